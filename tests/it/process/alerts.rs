@@ -10,6 +10,7 @@ use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::time::Instant;
 
 use futures_util::future::join_all;
 use reqwest::StatusCode;
@@ -21,7 +22,7 @@ use super::cluster::{free_address, leads, place, signed_up, together, until};
 use super::partitions::NamespaceNetwork;
 use super::status::metrics;
 use crate::harness::{TestBrowser, TestCluster, TestNode, eventually};
-use crate::program::{NodeProcess, NodeSetup};
+use crate::program::{NodeProcess, NodeSetup, PATIENCE};
 
 /// The metrics that the alerts read, beside `up`.
 const READ_BY_ALERTS: [&str; 4] = [
@@ -53,7 +54,7 @@ fn monitored(setup: NodeSetup) -> NodeSetup {
 }
 
 /// What Prometheus reads from the nodes of a cluster.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Scrapes {
     /// The metrics of each node, before and after counters may have grown; `None` if it is down.
     nodes: Vec<Option<(String, String)>>,
@@ -124,8 +125,8 @@ impl Scrapes {
         series.replace(",}'", "}'")
     }
 
-    /// Checks with promtool that exactly these alerts fire.
-    fn fire(&self, directory: &Path, alerts: &[&str]) {
+    /// Asks promtool whether exactly these alerts fire. If not, returns its report.
+    fn check(&self, directory: &Path, alerts: &[&str]) -> Result<(), String> {
         let mut samples = String::new();
         for alert in alerts {
             write!(
@@ -150,12 +151,21 @@ impl Scrapes {
             .arg(&file)
             .output()
             .expect("run promtool");
-        assert!(
-            result.status.success(),
-            "expected {alerts:?}: {}{}",
-            String::from_utf8_lossy(&result.stdout),
-            String::from_utf8_lossy(&result.stderr)
-        );
+        if result.status.success() {
+            return Ok(());
+        }
+        Err(String::from_utf8_lossy(&[result.stdout, result.stderr].concat()).into_owned())
+    }
+}
+
+/// Waits until exactly these alerts fire.
+///
+/// A single scrape proves nothing: it can meet a node that is setting its gauges, or that has seen
+/// only a part of a failure. The alerts wait for minutes for the same reason.
+async fn wait_for_alerts(directory: &Path, alerts: &[&str], scrape: impl AsyncFn() -> Scrapes) {
+    let deadline = Instant::now() + PATIENCE;
+    while let Err(report) = scrape().await.check(directory, alerts) {
+        assert!(Instant::now() < deadline, "expected {alerts:?}: {report}");
     }
 }
 
@@ -180,14 +190,18 @@ async fn missing_nodes_and_failing_requests_alert() {
     let setups = [(); 3].map(|()| monitored(place()));
     let mut nodes = together(&setups);
     nodes.iter().for_each(wait_for_metrics);
-    Scrapes::of(&nodes.iter().collect::<Vec<_>>()).fire(&prometheus, &[]);
+    wait_for_alerts(&prometheus, &[], async || {
+        Scrapes::of(&nodes.iter().collect::<Vec<_>>())
+    })
+    .await;
 
     let survivor = nodes.remove(setups.iter().position(leads).expect("find the leader"));
     nodes.remove(0).kill();
     wait_for_problem(&survivor, "node_silent");
-    Scrapes::of(&[&survivor, &nodes[0]])
-        .with_silent()
-        .fire(&prometheus, &["NodeDown", "NodeSilent"]);
+    wait_for_alerts(&prometheus, &["NodeDown", "NodeSilent"], async || {
+        Scrapes::of(&[&survivor, &nodes[0]]).with_silent()
+    })
+    .await;
 
     // the secret changes only when all nodes have the new one
     let at = setups
@@ -196,9 +210,12 @@ async fn missing_nodes_and_failing_requests_alert() {
         .expect("find a running node");
     setups[at].done(&["cluster", "rotate-secret"]);
     wait_for_problem(&survivor, "rotation_waits");
-    Scrapes::of(&[&survivor, &nodes[0]])
-        .with_silent()
-        .fire(&prometheus, &["NodeDown", "NodeSilent", "RotationWaits"]);
+    wait_for_alerts(
+        &prometheus,
+        &["NodeDown", "NodeSilent", "RotationWaits"],
+        async || Scrapes::of(&[&survivor, &nodes[0]]).with_silent(),
+    )
+    .await;
 
     nodes.remove(0).kill();
     wait_for_problem(&survivor, "majority_lost");
@@ -216,10 +233,18 @@ async fn missing_nodes_and_failing_requests_alert() {
         refusals.iter().all(StatusCode::is_server_error),
         "{refusals:?}"
     );
-    before.later(&[&survivor]).with_silent().with_silent().fire(
+    wait_for_alerts(
         &prometheus,
         &["MajorityLost", "NodeDown", "RequestsFail", "RotationWaits"],
-    );
+        async || {
+            before
+                .clone()
+                .later(&[&survivor])
+                .with_silent()
+                .with_silent()
+        },
+    )
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -235,13 +260,14 @@ async fn guessed_passwords_alert() {
             .await;
         assert!(refused.status().is_client_error());
     }
-    before
-        .later(&[&node])
-        .fire(&prometheus, &["SignInsRefused"]);
+    wait_for_alerts(&prometheus, &["SignInsRefused"], async || {
+        before.clone().later(&[&node])
+    })
+    .await;
 }
 
-#[test]
-fn differing_settings_alert() {
+#[tokio::test(flavor = "multi_thread")]
+async fn differing_settings_alert() {
     let Some(prometheus) = programs() else { return };
     let setups = [(); 3].map(|()| monitored(place()));
     let [first, second, third] = setups;
@@ -250,7 +276,10 @@ fn differing_settings_alert() {
     for node in &nodes {
         wait_for_problem(node, "settings_differ");
     }
-    Scrapes::of(&nodes.iter().collect::<Vec<_>>()).fire(&prometheus, &["SettingsDiffer"]);
+    wait_for_alerts(&prometheus, &["SettingsDiffer"], async || {
+        Scrapes::of(&nodes.iter().collect::<Vec<_>>())
+    })
+    .await;
 }
 
 /// Waits until a node in this process reports a problem. Returns its metrics.
@@ -276,9 +305,10 @@ async fn wrong_clock_alerts() {
     let Some(prometheus) = programs() else { return };
     let cluster = TestCluster::with(3, &[("metrics.listen", "127.0.0.1:0")]).await;
     cluster.nodes[2].clock.jump_wall(3_600_000);
-    metrics_with_problem(&cluster.nodes[0], "clock_off")
-        .await
-        .fire(&prometheus, &["ClockOff"]);
+    wait_for_alerts(&prometheus, &["ClockOff"], async || {
+        metrics_with_problem(&cluster.nodes[0], "clock_off").await
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -292,9 +322,10 @@ async fn late_and_failed_backups_alert() {
     let path = folder.to_str().expect("get the path as UTF-8");
     cluster.nodes[2].set("backup.folder", path);
     cluster.nodes[2].restart().await;
-    metrics_with_problem(&cluster.nodes[0], "backup_failed")
-        .await
-        .fire(&prometheus, &["BackupFailed"]);
+    wait_for_alerts(&prometheus, &["BackupFailed"], async || {
+        metrics_with_problem(&cluster.nodes[0], "backup_failed").await
+    })
+    .await;
 
     fs::remove_file(&folder).expect("delete the file");
     let made = cluster.nodes[2].ask(NodeRequest::MakeBackup).await;
@@ -304,9 +335,10 @@ async fn late_and_failed_backups_alert() {
     );
     cluster.nodes[2].stop().await;
     cluster.pass(2 * 86_400_000);
-    metrics_with_problem(&cluster.nodes[0], "backup_missing")
-        .await
-        .fire(&prometheus, &["BackupMissing", "NodeSilent"]);
+    wait_for_alerts(&prometheus, &["BackupMissing", "NodeSilent"], async || {
+        metrics_with_problem(&cluster.nodes[0], "backup_missing").await
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -330,9 +362,10 @@ async fn failing_mails_alert() {
         "{mailed:?}"
     );
     node.pass(2 * 3_600);
-    metrics_with_problem(&node, "mails_fail")
-        .await
-        .fire(&prometheus, &["MailsFail"]);
+    wait_for_alerts(&prometheus, &["MailsFail"], async || {
+        metrics_with_problem(&node, "mails_fail").await
+    })
+    .await;
 }
 
 /// A certificate for localhost that expires within a day, and its key.
@@ -401,10 +434,12 @@ async fn resources_that_run_out_alert() {
     for kind in ["disk_low", "memory_low", "store_full", "certificate_ends"] {
         wait_for_problem(&node, kind);
     }
-    Scrapes::of(&[&node]).fire(
+    wait_for_alerts(
         &prometheus,
         &["CertificateEnds", "DiskLow", "MemoryLow", "StoreFull"],
-    );
+        async || Scrapes::of(&[&node]),
+    )
+    .await;
 }
 
 /// Stores keys through the Redis port until there is no room.
@@ -426,8 +461,8 @@ fn fill_store(node: &NodeProcess) {
     );
 }
 
-#[test]
-fn follower_without_a_way_to_the_leader_alerts() {
+#[tokio::test(flavor = "multi_thread")]
+async fn follower_without_a_way_to_the_leader_alerts() {
     let Some(prometheus) = programs() else { return };
     let Some(network) = NamespaceNetwork::build() else {
         return;
@@ -444,7 +479,10 @@ fn follower_without_a_way_to_the_leader_alerts() {
     // the third node still hears both, and votes for no other leader
     let _partition = network.cut(&[(leader, follower), (follower, leader)]);
     wait_for_problem(&nodes[follower], "no_leader");
-    Scrapes::of(&[&nodes[follower]]).fire(&prometheus, &["NoLeader", "NodeSilent"]);
+    wait_for_alerts(&prometheus, &["NoLeader", "NodeSilent"], async || {
+        Scrapes::of(&[&nodes[follower]])
+    })
+    .await;
 }
 
 /// A real Prometheus. It is killed when this is dropped.
@@ -548,12 +586,9 @@ async fn all_queries_of_the_dashboard_return_data() {
         .collect();
     assert!(missing.len() > 20, "{missing:?}");
     let mut ada: TestBrowser = signed_up(&nodes[0]).await;
-    let deadline = std::time::Instant::now() + crate::program::PATIENCE;
+    let deadline = Instant::now() + PATIENCE;
     while !missing.is_empty() {
-        assert!(
-            std::time::Instant::now() < deadline,
-            "no data: {missing:#?}"
-        );
+        assert!(Instant::now() < deadline, "no data: {missing:#?}");
         assert!(ada.is_signed_in().await);
         for query in missing.clone() {
             if !prometheus.query(&query).await.is_empty() {
