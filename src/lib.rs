@@ -29,15 +29,15 @@
 //! state is fresh.
 //!
 //! # Modules
-//! This crate is [`cli`], [`node`], [`web`] and [`mail`]. All others are the crate `sojourn-core`,
-//! which a change in a page does not compile again; they have the same paths here.
+//! This crate is [`cli`], [`account_files`], [`node`], [`web`] and [`mail`]. All others are the crate
+//! `sojourn-core`, which a change in a page does not compile again; they have the same paths here.
 //!
 //! `tests/architecture.rs` defines which module may use which module and crate, and fails on a
 //! violation.
 //!
 //! | layer | modules |
 //! |---|---|
-//! | command line | [`cli`] |
+//! | command line | [`cli`]; [`account_files`] reads the files that it imports |
 //! | wiring | [`node`] opens and closes everything below |
 //! | protocols | [`web`]: HTTP; [`resp`]: the Redis protocol; [`control`]: the Unix socket that commands use |
 //! | services | [`identity`]: accounts, sessions, access rules; [`keyspace`]: Redis commands across the cluster |
@@ -69,6 +69,7 @@
 //! Middleware stacks, sticky sessions, a cache in front of the state, retries of writes with an
 //! unknown outcome, and eviction of live entries.
 
+pub mod account_files;
 pub mod cli;
 pub mod mail;
 pub mod node;

@@ -97,6 +97,15 @@ pub const PASSWORD_MIN_FLOOR: u64 = 8;
 pub const EMAIL_BYTES_MAX: usize = 254;
 /// Most code points of a first or last name.
 pub const NAME_CHARS_MAX: usize = 100;
+/// Most characters of a user name, as of an imported id.
+pub const USERNAME_CHARS_MAX: usize = 64;
+/// Most characters of a user name that people choose themselves. Generated ids are longer, so nobody
+/// can choose one that a service knows from a deleted account.
+pub const CHOSEN_USERNAME_CHARS_MAX: usize = 20;
+/// Most attributes that an operator defines.
+pub const ATTRIBUTES_MAX: usize = 16;
+/// Most code points in the text of an attribute: it may be sent in a header of every request.
+pub const ATTRIBUTE_CHARS_MAX: usize = 200;
 /// Most groups of one user: all of them are sent in one header.
 pub const GROUPS_MAX: usize = 64;
 /// Most accounts in one page of the JSON API: about 30 KB.
@@ -403,10 +412,17 @@ pub const CONTROL_HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
 pub const CONTROL_RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Most accounts or sessions in one page of a listing.
 pub const CONTROL_PAGE_ROWS: u32 = 1_000;
-/// Most bytes of rows in one request of an import. JSON escapes may need six times as much, which
-/// still fits into a line.
+/// Bytes of rows after which an import sends them to the node. With one more row, and its JSON
+/// escapes, they still fit into a line.
 pub const IMPORT_CHUNK_BYTES_MAX: usize = 128 << 10;
-/// Most users in one log entry of an import.
+/// Most bytes that an import takes from a pipe, which it copies to a temporary file: millions of
+/// accounts.
+pub const IMPORT_PIPE_BYTES_MAX: u64 = 1 << 30;
+/// Number of waiting mails from which an import waits before it invites more people.
+pub const IMPORT_MAILS_WAITING_MAX: usize = 1_000;
+/// Time after which it gives up if no mail leaves. The mail server has 15 seconds for each.
+pub const IMPORT_MAILS_TIMEOUT: Duration = Duration::from_secs(60);
+/// Most rows in one request of an import, and so in one log entry.
 pub const IMPORT_OP_USERS_MAX: usize = 200;
 
 // throttles

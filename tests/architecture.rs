@@ -16,9 +16,18 @@ const LAYERS: &[(&str, &[&str])] = &[
     (
         "cli",
         &[
-            "node", "config", "control", "logging", "limits", "clock", "random", "error",
+            "account_files",
+            "node",
+            "config",
+            "control",
+            "logging",
+            "limits",
+            "clock",
+            "random",
+            "error",
         ],
     ),
+    ("account_files", &["control"]),
     (
         "node",
         &[
@@ -173,6 +182,7 @@ const IDENTITY_LAYERS: &[&str] = &[
     "cookie",
     "http_client",
     "person_name",
+    "username",
     "email_address",
     "metrics",
 ];

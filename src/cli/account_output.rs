@@ -3,6 +3,7 @@
 //! Users choose their names and those of their passkeys, so everything passes through `output`,
 //! which replaces control characters.
 
+use std::collections::BTreeSet;
 use std::io::Write;
 
 use super::output::{self, format_time, replace_control_chars};
@@ -12,11 +13,16 @@ use crate::control::protocol::{
     AccountView, FactorType, FactorView, OneTimeLink, OneTimeLinkPurpose, OpenInvitation,
 };
 
+/// Prints the members of any of these groups; without groups, all accounts.
 pub(super) fn print_accounts(
     common: &CommonArgs,
+    groups: &[String],
     json: bool,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
+    let is_listed =
+        |user: &AccountView| groups.is_empty() || groups.iter().any(|it| user.groups.contains(it));
+    let select = |page: Vec<AccountView>| page.into_iter().filter(is_listed).collect();
     let pages = common.pages(|after| UserRequest::List { after })?;
     let row = |u: AccountView| {
         vec![
@@ -24,13 +30,15 @@ pub(super) fn print_accounts(
             u.profile.full_name(),
             format_time(u.created_at),
             describe_state(&u),
+            u.username,
+            u.groups.join(", "),
         ]
     };
     output::print_list(
         out,
         json,
-        pages,
-        &["EMAIL", "NAME", "CREATED", "STATE"],
+        pages.map(|page| page.map(select)),
+        &["EMAIL", "NAME", "CREATED", "STATE", "USER NAME", "GROUPS"],
         row,
     )
 }
@@ -88,6 +96,12 @@ pub(super) fn print_account(user: &AccountView, out: &mut dyn Write) -> Result<(
         ("created", format_time(user.created_at)),
         ("password", scheme.to_owned()),
     ];
+    if !user.username.is_empty() {
+        pairs.insert(1, ("user name", user.username.clone()));
+    }
+    for (name, text) in &user.attributes {
+        pairs.push((name, text.clone()));
+    }
     // a node of the previous version knows no factors
     for factor in user.factors.iter().flatten() {
         pairs.push(("factor", describe_factor(factor)));
@@ -155,4 +169,29 @@ pub(super) fn print_link(link: &OneTimeLink, out: &mut dyn Write) -> Result<(), 
         replace_control_chars(&link.url),
         format_time(link.expires_at)
     )?)
+}
+
+/// Warns if an access rule names one of these groups with other capital letters: it does not let
+/// its members pass.
+pub(super) fn warn_of_similar_groups(
+    common: &CommonArgs,
+    groups: &[String],
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    // this user may not be allowed to read the settings, and a missing hint is no failure
+    let Ok(config) = common.load_config() else {
+        return Ok(());
+    };
+    let similar: BTreeSet<&str> = config
+        .access
+        .iter()
+        .filter_map(|rule| rule.find_similar_group(groups))
+        .collect();
+    for name in similar {
+        writeln!(
+            out,
+            "  hint: an access rule names the group {name}, which is another one: capital letters count"
+        )?;
+    }
+    Ok(())
 }

@@ -4,7 +4,7 @@
 use std::io::{self, IsTerminal as _, Write};
 
 use clap::builder::NonEmptyStringValueParser;
-use clap::{Args, Subcommand, ValueEnum as _};
+use clap::{Args, Subcommand, ValueEnum};
 use serde::Serialize;
 
 use super::client_settings::{ClientLibrary, ClientSettings, split_origin};
@@ -46,6 +46,20 @@ Browsers return only to the callbacks that you name, so write them exactly as th
         #[arg(long)]
         json: bool,
     },
+    /// Change what an app with --callback receives
+    #[command(after_help = "\
+Example:
+  sojourn app set wiki --preferred-username username
+
+If the app finds its accounts by preferred_username instead of sub, rename them there at the same time.")]
+    Set {
+        /// Name of the app
+        #[arg(value_parser = NonEmptyStringValueParser::new())]
+        name: String,
+        /// What the app receives as preferred_username
+        #[arg(long, value_enum, value_name = "WHAT")]
+        preferred_username: PreferredUsername,
+    },
     /// Remove an app and its password; its keys stay until they expire
     #[command(after_help = "Example:\n  sojourn app remove shop")]
     Remove {
@@ -76,6 +90,14 @@ steps, so that people can sign in all the time: the previous secret stays valid 
         #[arg(long)]
         json: bool,
     },
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(super) enum PreferredUsername {
+    /// The user name; for people without one, the e-mail address
+    Username,
+    /// The e-mail address
+    Email,
 }
 
 #[derive(Debug, Args)]
@@ -115,6 +137,9 @@ pub(super) struct AppAddArgs {
     /// Let the app read the access token that the user's sign-in provider issued (keep_tokens)
     #[arg(long, conflicts_with_all = ["public", "native"])]
     may_read_tokens: bool,
+    /// What the app receives as preferred_username [default: username]
+    #[arg(long, value_enum, value_name = "WHAT", requires = "callback")]
+    preferred_username: Option<PreferredUsername>,
     /// Print only the settings for this library or program
     #[arg(
         long = "for",
@@ -144,6 +169,10 @@ impl AppCommand {
         match self {
             Self::Add(add) => add.run(common, out),
             Self::List { json } => print_apps(common, json, out),
+            Self::Set {
+                name,
+                preferred_username,
+            } => set_preferred_username(common, &name, preferred_username, out),
             Self::Remove { name } => remove_app(common, &name, out),
             Self::Rotate {
                 name, finish, undo, ..
@@ -216,6 +245,8 @@ impl AppAddArgs {
             post_logout_urls.dedup();
         }
         let oauth = OauthDetails {
+            gets_usernames: !self.callback.is_empty()
+                && self.preferred_username != Some(PreferredUsername::Email),
             callbacks: self.callback,
             logout_url: self.logout_url.unwrap_or_default(),
             post_logout_urls,
@@ -351,6 +382,27 @@ fn session_access_warning(app: &AppDetails) -> String {
     )
 }
 
+fn set_preferred_username(
+    common: &CommonArgs,
+    name: &str,
+    preferred: PreferredUsername,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    common.call_node::<()>(AppRequest::SetUsernames {
+        name: name.to_owned(),
+        gets_usernames: preferred == PreferredUsername::Username,
+    })?;
+    let what = match preferred {
+        PreferredUsername::Username => "user names",
+        PreferredUsername::Email => "e-mail addresses",
+    };
+    let name = replace_control_chars(name);
+    Ok(writeln!(
+        out,
+        "{name} receives {what} as preferred_username"
+    )?)
+}
+
 fn remove_app(common: &CommonArgs, name: &str, out: &mut dyn Write) -> Result<(), Failure> {
     let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
     let oauth = apps
@@ -390,6 +442,7 @@ fn app_row(app: AppDetails) -> Vec<String> {
         (app.sees_sessions, "sees sessions"),
         (!oauth.callbacks.is_empty(), "uses OpenID Connect"),
         (!oauth.logout_url.is_empty(), "has a logout URL"),
+        (oauth.gets_usernames, "gets user names"),
         (oauth.public, "public"),
         (oauth.may_read_tokens, "reads tokens of providers"),
         (app.rotating, "has two client secrets"),

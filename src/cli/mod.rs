@@ -25,6 +25,7 @@
 //!   arguments.
 //! - **Exit status:** 0 done, 1 failed, 2 wrong use (arguments or settings).
 
+mod account_edit;
 mod account_import;
 mod account_links;
 mod account_output;

@@ -136,8 +136,9 @@ const TIME_MEMBERS: [&str; 10] = [
 
 /// JSON members that contain others with times. The data of a session is not among them, because it
 /// belongs to apps.
-const PARENTS_OF_TIMES: [&str; 7] = [
+const PARENTS_OF_TIMES: [&str; 8] = [
     "factors",
+    "link",
     "nodes",
     "resources",
     "certificate",
@@ -146,7 +147,7 @@ const PARENTS_OF_TIMES: [&str; 7] = [
     "failure",
 ];
 
-fn with_formatted_times<T: Serialize>(value: &T) -> io::Result<Value> {
+pub(super) fn with_formatted_times<T: Serialize>(value: &T) -> io::Result<Value> {
     let mut value = serde_json::to_value(value)?;
     format_times(&mut value);
     Ok(value)

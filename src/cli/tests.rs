@@ -10,10 +10,10 @@ use tokio::sync::watch;
 
 use super::*;
 use crate::control::protocol::{
-    AccountImportReport, AccountView, AddedUser, ClusterNodeDetails, ClusterReport, FactorType,
-    FactorView, FinishedBackup, Health, Invitation, IssuedToken, KeyImportResult, LiveSession,
-    MailDelivery, NodeResources, NodeStatus, OneTimeLink, OneTimeLinkPurpose, OpenInvitation,
-    Password, Profile, RejectedRow, Role, RotationProgress, UpgradeStatus,
+    AccountView, AddedUser, ClusterNodeDetails, ClusterReport, FactorType, FactorView,
+    FinishedBackup, Health, Invitation, IssuedToken, KeyImportResult, LiveSession, MailDelivery,
+    NodeResources, NodeStatus, OneTimeLink, OneTimeLinkPurpose, OpenInvitation, Password, Profile,
+    Role, RotationProgress, UpgradeStatus,
 };
 use crate::control::{
     AppRequest, BackupScope, Caller, ClusterRequest, ControlHandler, ControlResponse as Response,
@@ -40,6 +40,8 @@ struct StubCommandHandler {
 
 fn account(email: &str) -> AccountView {
     AccountView {
+        username: String::new(),
+        attributes: [].into(),
         id: "01890a5d".into(),
         email: email.into(),
         profile: Profile::with_names("Ada", "Lovelace"),
@@ -267,16 +269,10 @@ impl StubCommandHandler {
                 })
             }
             UserRequest::Link { .. } => Response::Link(link()),
-            UserRequest::Import(chunk) => {
-                let bad = chunk.rows.contains("bad").then(|| RejectedRow {
-                    line: 3,
-                    why: "no address".into(),
-                });
-                Response::Imported(AccountImportReport {
-                    added: chunk.rows.lines().count() as u64,
-                    taken: 1,
-                    refused: Vec::from_iter(bad),
-                })
+            UserRequest::Import(_) | UserRequest::Edit { .. } | UserRequest::Attributes => {
+                return Err(Error::Internal(
+                    "tests with real nodes cover this request".into(),
+                ));
             }
             UserRequest::Groups { email, groups } => Response::User(AccountView {
                 groups,
@@ -300,7 +296,9 @@ impl StubCommandHandler {
             AppRequest::List => {
                 Response::Apps(vec![credentials::app(), credentials::rotating_app()])
             }
-            AppRequest::Remove { .. } | AppRequest::RotateEnd { .. } => Response::Done,
+            AppRequest::SetUsernames { .. }
+            | AppRequest::Remove { .. }
+            | AppRequest::RotateEnd { .. } => Response::Done,
         }
     }
 

@@ -2,23 +2,22 @@
 //!
 //! An account that an operator creates here is approved, and its e-mail address counts as verified.
 
-use std::collections::BTreeSet;
 use std::io::{self, IsTerminal as _, Write};
-use std::path::PathBuf;
 
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
 
-use super::account_import::{self, AccountFileFormat};
+use super::account_edit::{UserGroupsArgs, UserSetArgs};
+use super::account_import::{UserImportArgs, parse_pair, split_all_groups};
 use super::account_links::{UserInviteArgs, mail_link};
 use super::account_output::{
     print_account, print_accounts, print_invitations, print_link, print_requested_link,
+    warn_of_similar_groups,
 };
 use super::confirmation::confirm;
 use super::output::{self, replace_control_chars};
 use super::password_input::read_password;
 use super::{CommonArgs, Failure};
-use crate::config::split_groups;
 use crate::control::UserRequest;
 use crate::control::protocol::{
     AccountView, AddedUser, FactorType, OneTimeLink, OneTimeLinkPurpose, Profile, UserAddRequest,
@@ -62,8 +61,13 @@ deleted or loses the right.")]
         json: bool,
     },
     /// List accounts
-    #[command(after_help = "Example:\n  sojourn user list --json")]
+    #[command(
+        after_help = "Examples:\n  sojourn user list --group staff\n  sojourn user list --json"
+    )]
     List {
+        /// List only the members of this group; if repeated, of any of these groups
+        #[arg(long, value_name = "NAME")]
+        group: Vec<String>,
         /// Print JSON
         #[arg(long)]
         json: bool,
@@ -74,7 +78,7 @@ Examples:
   sojourn user show ada@example.com
   sojourn session list --user ada@example.com      shows where the user is signed in")]
     Show {
-        /// E-mail address of the account
+        /// E-mail address or user name of the account
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         email: String,
         /// Print JSON
@@ -96,7 +100,7 @@ Examples:
 On a terminal, the command asks once. Services keep what they have stored about the user. `sojourn user disable` \
 closes an account, but keeps its data.")]
     Delete {
-        /// E-mail address of the account
+        /// E-mail address or user name of the account
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         email: String,
         /// Do not ask
@@ -108,7 +112,7 @@ closes an account, but keeps its data.")]
         after_help = "Example:\n  sojourn user set-password ada@example.com --password-stdin < password.txt"
     )]
     SetPassword {
-        /// E-mail address of the account
+        /// E-mail address or user name of the account
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         email: String,
         /// Read the password from standard input, because other users of this machine can see
@@ -139,7 +143,7 @@ With --mail, the command waits for the answer of the mail server, so it also tes
 If no account has the address, the command fails, unless there is no admin yet. In that case, the person who opens the \
 link becomes the first admin.")]
     Link {
-        /// E-mail address of the account
+        /// E-mail address or user name of the account
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         email: String,
         /// Mail a link instead of printing one. It asks for the second factor, and removes all
@@ -158,7 +162,7 @@ Examples:
 
 Users can enter any address when they sign up, so services receive the address only after it is verified.")]
     Approve {
-        /// E-mail address of the account
+        /// E-mail address or user name of the account
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         email: String,
         /// Confirm that the address belongs to the user
@@ -176,44 +180,55 @@ command also approves the account and marks its address as verified.
 
 If users.mfa demands a second factor, a new admin without one can only add it, until that is done.")]
     Admin {
-        /// E-mail address of the account
+        /// E-mail address or user name of the account
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         email: String,
         /// Remove the right to administer, and end all sessions
         #[arg(long)]
         remove: bool,
     },
-    /// Set the groups of a user
+    /// Change the user name, the names or the attributes of an account
+    #[command(after_help = "\
+Examples:
+  sojourn user set ada@example.com --username ada
+  sojourn user set ada --attribute department=Sales --attribute phone=
+
+A user name has letters from a to z, digits, dots, - and _. No other account can ever get it, also after this one is \
+renamed or deleted. Services that know people by their user name may take a renamed user for a new one.
+
+The settings define attributes: [attributes.department].")]
+    Set(UserSetArgs),
+    /// Set the groups of a user, or change those of many
     #[command(after_help = "\
 Examples:
   sojourn user groups ada@example.com staff,admins
   sojourn user groups ada@example.com 'site admins'
   sojourn user groups ada@example.com              removes the user from all groups
+  sojourn user groups ada@example.com --add sales --remove support
+  sojourn user groups --file sales.csv --add sales
 
 Access rules for forward-auth ([[access]] in the settings) can require groups. Services receive the groups in the \
 header Remote-Groups.")]
-    Groups {
-        /// E-mail address of the account
-        #[arg(value_parser = NonEmptyStringValueParser::new())]
-        email: String,
-        /// All groups of the user, each as an argument or separated by commas; other groups are
-        /// removed
-        groups: Vec<String>,
-    },
-    /// Import accounts from a file
+    Groups(UserGroupsArgs),
+    /// Import accounts from a file, or change them
     #[command(after_help = "\
-Example:
-  sojourn user import users.csv
+Examples:
+  sojourn user import people.xlsx --dry-run
+  sojourn user import people.csv --group staff --derive-usernames --invite
 
-The file is CSV with a header, or has one JSON object per line. Its fields are id, email, password_hash, first_name, \
-last_name and created_at. Password hashes can be argon2, bcrypt, scrypt or PBKDF2; each is replaced by argon2id when \
-the user next signs in. Accounts with an existing address or id are skipped, so you can run the import again.")]
-    Import(UserImportArgs),
+The file can be a list from Excel or LibreOffice, a table or dump of MySQL or PostgreSQL, LDIF, JSON, or the users of \
+Authelia, Keycloak, Auth0 or Firebase. Its fields are email, and optionally id, username, first_name, last_name, name, \
+password_hash, created_at, groups, disabled, verified and your attributes, also in German, French or Spanish. People \
+keep their passwords; each hash is replaced by argon2id at the next sign-in.
+
+You can run the import again. It then changes names, user names and attributes, adds groups and disables accounts as \
+the file says. It never replaces a password, an address or an id, and never enables an account.")]
+    Import(Box<UserImportArgs>),
 }
 
 #[derive(Debug, Args)]
 pub(super) struct AccountEmailArg {
-    /// E-mail address of the account
+    /// E-mail address or user name of the account
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     email: String,
 }
@@ -232,18 +247,12 @@ pub(super) struct UserAddArgs {
     /// First and last name
     #[arg(long, default_value = "", hide_default_value = true)]
     name: String,
-}
-
-#[derive(Debug, Args)]
-pub(super) struct UserImportArgs {
-    /// File to import; - reads standard input
-    file: PathBuf,
-    /// Format of the file [default: detected from its first character]
-    #[arg(long, value_enum)]
-    format: Option<AccountFileFormat>,
-    /// Print JSON
-    #[arg(long)]
-    json: bool,
+    /// User name, with which the user can also sign in
+    #[arg(long, value_name = "NAME")]
+    username: Option<String>,
+    /// Text of an attribute that the settings define; can be repeated
+    #[arg(long, value_name = "NAME=TEXT", value_parser = parse_pair)]
+    attribute: Vec<(String, String)>,
 }
 
 impl UserCommand {
@@ -252,7 +261,9 @@ impl UserCommand {
             Self::Add(add) => add.run(common, out),
             Self::Invite(invite) => invite.run(common, out),
             Self::Invitations { json } => print_invitations(common, json, out),
-            Self::List { json } => print_accounts(common, json, out),
+            Self::List { group, json } => {
+                print_accounts(common, &split_all_groups(&group), json, out)
+            }
             Self::Show { email, json } => {
                 let user: AccountView = common.call_node(UserRequest::Show { email })?;
                 if json {
@@ -291,14 +302,9 @@ impl UserCommand {
                 email, mail: true, ..
             } => mail_link(common, &email, out),
             Self::Link { email, json, .. } => request_link(common, &email, json, out),
-            Self::Groups { email, groups } => set_groups(common, email, &groups, out),
-            Self::Import(import) => account_import::import_accounts(
-                common,
-                &import.file,
-                import.format,
-                import.json,
-                out,
-            ),
+            Self::Set(set) => set.run(common, out),
+            Self::Groups(groups) => groups.run(common, out),
+            Self::Import(import) => import.run(common, out),
         }
     }
 }
@@ -319,6 +325,8 @@ impl UserAddArgs {
             profile: Profile::with_names(first.trim_end(), last),
             admin: self.admin,
             password,
+            username: self.username.unwrap_or_default(),
+            attributes: self.attribute.into_iter().collect(),
         };
         let AddedUser { user, link } = common.call_node(UserRequest::Add(account))?;
         let role = if user.admin { " as an admin" } else { "" };
@@ -425,57 +433,6 @@ fn request_link(
     } else {
         Ok(())
     }
-}
-
-fn set_groups(
-    common: &CommonArgs,
-    email: String,
-    groups: &[String],
-    out: &mut dyn Write,
-) -> Result<(), Failure> {
-    let groups = groups
-        .iter()
-        .flat_map(|text| split_groups(text))
-        .map(str::to_owned)
-        .collect();
-    let user: AccountView = common.call_node(UserRequest::Groups { email, groups })?;
-    let names = if user.groups.is_empty() {
-        "no group".to_owned()
-    } else {
-        user.groups.join(", ")
-    };
-    writeln!(
-        out,
-        "{} is in {}",
-        replace_control_chars(&user.email),
-        replace_control_chars(&names)
-    )?;
-    warn_of_similar_groups(common, &user.groups, out)
-}
-
-/// Warns if an access rule names one of these groups with other capital letters: it does not let
-/// its members pass.
-fn warn_of_similar_groups(
-    common: &CommonArgs,
-    groups: &[String],
-    out: &mut dyn Write,
-) -> Result<(), Failure> {
-    // this user may not be allowed to read the settings, and a missing hint is no failure
-    let Ok(config) = common.load_config() else {
-        return Ok(());
-    };
-    let similar: BTreeSet<&str> = config
-        .access
-        .iter()
-        .filter_map(|rule| rule.find_similar_group(groups))
-        .collect();
-    for name in similar {
-        writeln!(
-            out,
-            "  hint: an access rule names the group {name}, which is another one: capital letters count"
-        )?;
-    }
-    Ok(())
 }
 
 fn approve(

@@ -9,10 +9,10 @@ use std::path::Path;
 
 use super::layer::SettingsLayer;
 use super::problem::SettingsProblem;
-use super::providers;
 use super::schema::{self, SETTINGS, Setting, SettingKind, VARIABLE_PREFIX};
 use super::text_file::{BYTE_ORDER_MARK, decode_secret, describe_file_error};
 use super::value::parse_text_value;
+use super::{attributes, providers};
 
 /// Variables with our prefix that are not settings: the log filter, and the path of the settings
 /// file.
@@ -28,6 +28,12 @@ pub(super) fn read_layers(
     for (name, value) in variables {
         let name = name.to_string_lossy();
         if !name.starts_with(VARIABLE_PREFIX) || NON_SETTING_VARIABLES.contains(&&*name) {
+            continue;
+        }
+        if let Some(table) = attributes::parse_variable(&name, &value.to_string_lossy())
+            && let Some(setting) = schema::find_setting("attributes")
+        {
+            layers.push(SettingsLayer::single(&name, setting, table));
             continue;
         }
         let Some((setting, content)) = find_setting_by_variable(&name) else {
@@ -86,8 +92,10 @@ enum VariableContent {
 
 fn find_setting_by_variable(name: &str) -> Option<(&'static Setting, VariableContent)> {
     let has_name = |s: &&Setting| {
-        !matches!(s.kind, SettingKind::AccessRules | SettingKind::Providers)
-            && schema::variable_name(s) == name
+        !matches!(
+            s.kind,
+            SettingKind::AccessRules | SettingKind::Providers | SettingKind::Attributes
+        ) && schema::variable_name(s) == name
     };
     if providers::find_variable_key(name).is_some() {
         return schema::find_setting("providers").map(|setting| (setting, VariableContent::Value));

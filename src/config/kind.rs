@@ -58,6 +58,8 @@ pub enum SettingKind {
     AccessRules,
     /// The tables of providers. Their variables have names of their own.
     Providers,
+    /// The tables of attributes. Their variables have names of their own.
+    Attributes,
     Choice(&'static [&'static str]),
 }
 
@@ -132,6 +134,7 @@ impl SettingKind {
             Self::Recipients => r#"a list of public keys such as ["age1…"]"#.into(),
             Self::AccessRules => "a list of rules".into(),
             Self::Providers => "a table of providers".into(),
+            Self::Attributes => "a table of attributes".into(),
             Self::Boolean => "true or false".into(),
             Self::BooleanOrAuto => r#""auto", true or false"#.into(),
             Self::SmtpUrl => {

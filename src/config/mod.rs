@@ -29,6 +29,7 @@
 //!   warning, because a private network may protect them.
 
 mod access;
+mod attributes;
 mod backup;
 mod branding;
 mod certificate;
@@ -63,6 +64,7 @@ use std::time::Duration;
 use ipnet::IpNet;
 
 pub use access::{AccessRule, group_name_error, split_groups};
+pub use attributes::AttributeConfig;
 pub use backup::{BackupConfig, BackupRecipient, BackupSchedule};
 pub use branding::{BrandingConfig, Logo};
 pub use certificate::read_validity;
@@ -117,6 +119,15 @@ pub struct WebConfig {
     /// `None`: plain HTTP.
     pub tls: Option<TlsFiles>,
     pub demo: DemoPolicy,
+    pub remote_user: RemoteUser,
+}
+
+/// How the header `Remote-User` names a user.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RemoteUser {
+    Id,
+    /// By the user name; by the id if there is none.
+    Username,
 }
 
 /// Whether `/demo` shows a session that people can try.
@@ -225,6 +236,16 @@ pub enum MfaPolicy {
     Required,
 }
 
+/// Whether people choose a user name when they create their account.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum UsernamePolicy {
+    #[default]
+    Off,
+    Optional,
+    Required,
+}
+
 #[derive(Debug, Clone)]
 pub struct AccountConfig {
     pub signup: SignupPolicy,
@@ -233,6 +254,9 @@ pub struct AccountConfig {
     /// Whether users who sign up are approved immediately.
     pub auto_approve: bool,
     pub mfa: MfaPolicy,
+    pub signup_username: UsernamePolicy,
+    /// Sorted by name.
+    pub attributes: Vec<AttributeConfig>,
 }
 
 #[derive(Debug, Clone)]
@@ -384,6 +408,11 @@ fn read_web(read: &mut read::SettingsReader<'_>) -> WebConfig {
             Some(true) => DemoPolicy::Always,
             Some(false) => DemoPolicy::Never,
         },
+        remote_user: if read.text("web.remote_user") == "username" {
+            RemoteUser::Username
+        } else {
+            RemoteUser::Id
+        },
     }
 }
 
@@ -424,12 +453,19 @@ fn read_users(read: &mut read::SettingsReader<'_>) -> AccountConfig {
         "admins" => MfaPolicy::Admins,
         _ => MfaPolicy::Required,
     };
+    let signup_username = match read.text("users.signup_username").as_str() {
+        "optional" => UsernamePolicy::Optional,
+        "required" => UsernamePolicy::Required,
+        _ => UsernamePolicy::Off,
+    };
     let password_min = usize::try_from(read.number("users.password_min")).unwrap_or(usize::MAX);
     AccountConfig {
         signup,
         password_min,
         auto_approve: read.flag("users.auto_approve"),
         mfa,
+        signup_username,
+        attributes: read.attributes("attributes"),
     }
 }
 

@@ -38,8 +38,11 @@ pub(super) fn settings_to_toml(merged: &MergedSettings, config: &Config) -> Stri
             || matches!(setting.kind, SettingKind::AccessRules) && config.access.is_empty();
         let comment = if is_commented_out { "# " } else { "" };
         out += &format!("# {} (default: {})\n", setting.meaning, setting.default);
-        if matches!(setting.kind, SettingKind::Providers) {
-            out += &providers_to_toml(merged, &value);
+        if matches!(
+            setting.kind,
+            SettingKind::Providers | SettingKind::Attributes
+        ) {
+            out += &tables_to_toml(merged, setting.key, &value);
         } else if is_hidden(setting, &value) {
             out += &format!(
                 "# {name} is set by {}, and hidden\n",
@@ -112,19 +115,19 @@ fn is_hidden(setting: &Setting, value: &Value) -> bool {
     setting.kind.is_secret() && value_to_toml(value) != setting.default
 }
 
-/// Writes a table for each provider. They are the last settings before the sections, because a
+/// Writes a table for each provider or attribute. They are the last settings before the sections, because a
 /// table ends the settings without one.
-fn providers_to_toml(merged: &MergedSettings, value: &Value) -> String {
+fn tables_to_toml(merged: &MergedSettings, setting: &str, value: &Value) -> String {
     let Some(tables) = value.as_dict().filter(|tables| !tables.is_empty()) else {
         // `providers = {}` would be a TOML error as soon as an operator adds a table
-        return "# providers = {}\n".into();
+        return format!("# {setting} = {{}}\n");
     };
     let mut out = String::new();
     for (name, members) in tables {
-        out += &format!("[providers.{name}]\n");
+        out += &format!("[{setting}.{name}]\n");
         for (key, value) in members.as_dict().into_iter().flatten() {
             if key == providers::SECRET_KEY {
-                let source = layers::source_name(merged, &format!("providers.{name}.{key}"));
+                let source = layers::source_name(merged, &format!("{setting}.{name}.{key}"));
                 out += &format!("# {key} is set by {source}, and hidden\n");
             } else {
                 out += &format!("{key} = {}\n", value_to_toml(value));

@@ -94,6 +94,14 @@ impl SettingsProblem {
                 hint,
             );
         }
+        if name.starts_with("SOJOURN_ATTRIBUTES") {
+            let hint =
+                "name an attribute and one of its settings, as in SOJOURN_ATTRIBUTES_PHONE_LABEL";
+            return Self::new(
+                format!("unknown setting {name} (from the environment)"),
+                hint,
+            );
+        }
         let known: Vec<String> = SETTINGS.iter().map(schema::variable_name).collect();
         let hint = match schema::closest_match(
             &schema::replace_synonym(name),

@@ -12,6 +12,7 @@ use figment::value::Value;
 use ipnet::IpNet;
 
 use super::access::{self, AccessRule};
+use super::attributes::{self, AttributeConfig};
 use super::backup::{self, BackupRecipient, BackupSchedule};
 use super::layers::{MergedSettings, default_value, setting_value, source_name};
 use super::origin::{self, Origin};
@@ -166,6 +167,15 @@ impl<'a> SettingsReader<'a> {
             providers::parse_providers(&value, &|path: &str| self.source_of(path));
         self.problems.extend(problems);
         providers
+    }
+
+    pub(super) fn attributes(&mut self, key: &str) -> Vec<AttributeConfig> {
+        let setting = schema::find_setting(key).expect("find the setting in the schema");
+        let value = setting_value(self.merged, setting);
+        let (attributes, problems) =
+            attributes::parse_attributes(&value, &|path: &str| self.source_of(path));
+        self.problems.extend(problems);
+        attributes
     }
 
     pub(super) fn duration(&mut self, key: &str) -> Duration {

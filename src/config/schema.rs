@@ -57,6 +57,13 @@ pub static SETTINGS: &[Setting] = &[
                   allowed_domains, groups_claim, trust_email, keep_tokens",
     },
     Setting {
+        key: "attributes",
+        default: "{}",
+        kind: SettingKind::Attributes,
+        meaning: "further fields of accounts, such as a department: [attributes.NAME] with label, claim, header, \
+                  editable",
+    },
+    Setting {
         key: "web.listen",
         default: r#""127.0.0.1:3000""#,
         kind: SettingKind::Address,
@@ -93,6 +100,13 @@ pub static SETTINGS: &[Setting] = &[
         kind: SettingKind::BooleanOrAuto,
         meaning: "where people can try a session; auto: at / and /demo if public_url is on localhost; true: on other \
                   hosts at /demo, too; false: nowhere",
+    },
+    Setting {
+        key: "web.remote_user",
+        default: r#""id""#,
+        kind: SettingKind::Choice(&["id", "username"]),
+        meaning: "how the header Remote-User names people to services behind a proxy; username: by their id only if \
+                  they have no user name",
     },
     Setting {
         key: "cluster.listen",
@@ -243,6 +257,13 @@ pub static SETTINGS: &[Setting] = &[
         kind: SettingKind::Choice(&["optional", "admins", "required"]),
         meaning: "whether users need a second factor, an authenticator app or a passkey; admins: only admins need one, \
                   required: all users; until they add one, they can do nothing else",
+    },
+    Setting {
+        key: "users.signup_username",
+        default: r#""off""#,
+        kind: SettingKind::Choice(&["off", "optional", "required"]),
+        meaning: "whether people choose a user name when they sign up or accept an invitation; admins can always give \
+                  one",
     },
     Setting {
         key: "mail.smtp",

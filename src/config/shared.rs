@@ -128,17 +128,19 @@ fn describe_provider(provider: &ProviderConfig) -> String {
     format!("{texts:?} {kind:?} {lists:?} {trust_email} {keep_tokens}")
 }
 
-fn digest_web(web: &WebConfig) -> [SettingDigest; 2] {
+fn digest_web(web: &WebConfig) -> [SettingDigest; 3] {
     let WebConfig {
         listen: _,
         trusted_proxies: _,
         redirect_domains,
         tls: _,
         demo,
+        remote_user,
     } = web;
     [
         ("web.redirect_domains", digest_set(redirect_domains.clone())),
         ("web.demo", digest([format!("{demo:?}")])),
+        ("web.remote_user", digest([format!("{remote_user:?}")])),
     ]
 }
 
@@ -207,18 +209,25 @@ fn digest_sessions(sessions: &SessionConfig, cookie_name: &str) -> [SettingDiges
     ]
 }
 
-fn digest_users(users: &AccountConfig) -> [SettingDigest; 4] {
+fn digest_users(users: &AccountConfig) -> [SettingDigest; 6] {
     let AccountConfig {
         signup,
         password_min,
         auto_approve,
         mfa,
+        signup_username,
+        attributes,
     } = users;
     [
         ("users.signup", digest([format!("{signup:?}")])),
         ("users.password_min", digest([password_min.to_string()])),
         ("users.auto_approve", digest([auto_approve.to_string()])),
         ("users.mfa", digest([format!("{mfa:?}")])),
+        (
+            "users.signup_username",
+            digest([format!("{signup_username:?}")]),
+        ),
+        ("attributes", digest([format!("{attributes:?}")])),
     ]
 }
 

@@ -8,6 +8,7 @@ use tempfile::TempDir;
 use super::*;
 
 mod access;
+mod attributes;
 mod branding;
 mod printed;
 mod providers;

@@ -149,7 +149,7 @@ impl ControlClient {
         loop {
             match self.read_line()? {
                 ResponseLine::Done(response) => {
-                    return response
+                    return (*response)
                         .try_into()
                         .map_err(|_| ControlError::UnexpectedResponse);
                 }

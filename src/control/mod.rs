@@ -34,7 +34,7 @@ mod tests;
 use tokio::sync::watch;
 
 use crate::error::Result;
-use crate::identity::SessionList;
+use crate::identity::{EarlierRows, SessionList};
 use crate::replicated_log::BoxFuture;
 pub use client::{BackupProgress, ControlClient, ControlError, find_owner};
 pub use protocol::{
@@ -70,11 +70,14 @@ pub trait ControlHandler: Send + Sync + 'static {
 }
 
 /// A command during its connection.
+#[derive(Default)]
 pub struct Caller {
     /// The Unix user who runs it.
     pub uid: u32,
     /// What is left of a list of sessions, and the request for its next page.
     pub unread_sessions: Option<(SessionRequest, SessionList)>,
+    /// What it has sent of a file with accounts.
+    pub imported_rows: EarlierRows,
 }
 
 /// Reports the progress of a backup. Only the latest report is kept, so frequent ones are cheap.

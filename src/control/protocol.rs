@@ -20,17 +20,19 @@ pub use super::requests::{
 };
 use crate::error::Error;
 pub use crate::identity::apps::OauthDetails;
+pub use crate::identity::passwords::{ExportedHash, HASH_SCHEMES};
 pub use crate::identity::{
-    AccountImportFormat, AccountImportReport, AccountView, AppDetails, AppRegistration, FactorType,
-    FactorView, Invitation, IssuedToken, LiveSession, MailDelivery, OneTimeLink,
-    OneTimeLinkPurpose, OpenInvitation, Profile, RejectedRow, TokenDetails,
+    AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, FactorType,
+    FactorView, ImportOptions, ImportRow, ImportedAccount, Invitation, Invite, IssuedToken,
+    LiveSession, MailDelivery, OneTimeLink, OneTimeLinkPurpose, OpenInvitation, Profile,
+    RejectedRow, RowResult, TokenDetails, UserEdit,
 };
 pub use crate::keyspace::imported_key::{
     Base64Bytes, ImportedKey, ImportedValue, KeyImportChunk, KeyImportResult, OverwriteCondition,
 };
 pub use crate::raft::{RotationProgress, UpgradeBlock, UpgradeStatus};
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UserAddRequest {
     /// E-mail address, not yet normalized.
     pub email: String,
@@ -39,6 +41,10 @@ pub struct UserAddRequest {
     pub admin: bool,
     /// If absent, the response contains a link that sets it.
     pub password: Option<Password>,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub username: String,
+    #[serde(default, skip_serializing_if = "Attributes::is_empty")]
+    pub attributes: Attributes,
 }
 
 /// A password, or another secret that is shown once. Hidden from `Debug`.
@@ -52,29 +58,18 @@ impl fmt::Debug for Password {
     }
 }
 
-/// Complete records of a file with accounts.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// Some rows of a file with accounts. All chunks of a file travel over one connection.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UserImportChunk {
-    pub format: AccountImportFormat,
-    /// The first line of a CSV file, which names the columns; empty for JSON Lines.
-    pub header: String,
-    /// The records, each with its line end.
-    pub rows: String,
-    /// Line number of the first record in the file, from 1.
-    pub first_line: u64,
+    pub options: ImportOptions,
+    pub rows: Vec<ImportRow>,
 }
 
-/// Shows only the size of the rows, because they contain password hashes.
-impl fmt::Debug for UserImportChunk {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "ImportChunk({:?}, {} bytes from line {})",
-            self.format,
-            self.rows.len(),
-            self.first_line
-        )
-    }
+/// An attribute that the node's settings define.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DefinedAttribute {
+    pub name: String,
+    pub label: String,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -103,6 +98,7 @@ pub enum ControlResponse {
     /// Whether any admin can sign in.
     HasAdmin(bool),
     Imported(AccountImportReport),
+    Attributes(Vec<DefinedAttribute>),
     /// A page of sessions; `next` is the cursor of the page after it.
     Sessions {
         sessions: Vec<LiveSession>,
@@ -164,6 +160,7 @@ answers! {
     Invitation { ControlResponse::Invited(invitation) => invitation, }
     bool { ControlResponse::HasAdmin(has_admin) => has_admin, }
     AccountImportReport { ControlResponse::Imported(report) => report, }
+    Vec<DefinedAttribute> { ControlResponse::Attributes(attributes) => attributes, }
     (Vec<OpenInvitation>, Option<String>) {
         ControlResponse::Invitations { invitations, next } => (invitations, next),
     }
@@ -252,7 +249,7 @@ pub enum ResponseLine {
     /// This many raw bytes follow after the line, then another line.
     File { bytes: u64 },
     /// The result.
-    Done(ControlResponse),
+    Done(Box<ControlResponse>),
     /// Why the request failed.
     Failed(ControlFailure),
 }

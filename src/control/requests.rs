@@ -9,7 +9,8 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
 use super::protocol::{
-    AppRegistration, KeyImportChunk, Password, TokenAddRequest, UserAddRequest, UserImportChunk,
+    AppRegistration, KeyImportChunk, Password, TokenAddRequest, UserAddRequest, UserEdit,
+    UserImportChunk,
 };
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -144,9 +145,15 @@ pub enum UserRequest {
     /// Response: `Invitations`.
     #[serde(rename = "user_invitations")]
     Invitations { after: Option<String> },
-    /// Adds the accounts of a chunk of a file. Response: `Imported`.
-    #[serde(rename = "user_import")]
+    /// Adds or changes the accounts of a chunk of a file. Response: `Imported`.
+    #[serde(rename = "user_import_rows")]
     Import(UserImportChunk),
+    /// Changes some fields of an account. Response: `User`.
+    #[serde(rename = "user_edit")]
+    Edit { email: String, edit: UserEdit },
+    /// The attributes that accounts can have. Response: `Attributes`.
+    #[serde(rename = "user_attributes")]
+    Attributes,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -189,6 +196,9 @@ pub enum AppRequest {
     /// Response: `Done`.
     #[serde(rename = "app_rotate_end")]
     RotateEnd { name: String, undo: bool },
+    /// Changes what an app receives as `preferred_username`. Response: `Done`.
+    #[serde(rename = "app_set_usernames")]
+    SetUsernames { name: String, gets_usernames: bool },
     /// The Redis clients on all nodes that connect without credentials. Response:
     /// `OpenClients`.
     #[serde(rename = "open_clients")]

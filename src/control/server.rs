@@ -130,7 +130,7 @@ async fn serve_connection(
 ) -> io::Result<()> {
     let mut caller = Caller {
         uid: stream.peer_cred()?.uid(),
-        unread_sessions: None,
+        ..Caller::default()
     };
     let (read, mut write) = stream.into_split();
     let mut read = BufReader::new(read);
@@ -198,7 +198,7 @@ async fn handle_request(
         request => wait_with_progress(write, handler.handle(request, caller), progress).await?,
     };
     match result {
-        Ok(response) => write_line(write, &ResponseLine::Done(response)).await,
+        Ok(response) => write_line(write, &ResponseLine::Done(Box::new(response))).await,
         Err(e) => {
             if let Error::Internal(detail) = &e {
                 error!(%detail, "a command failed");
@@ -242,7 +242,7 @@ async fn send_file(write: &mut OwnedWriteHalf, file: tokio::fs::File) -> io::Res
         );
         return Err(io::ErrorKind::UnexpectedEof.into());
     }
-    write_line(write, &ResponseLine::Done(ControlResponse::Done)).await
+    write_line(write, &ResponseLine::Done(Box::new(ControlResponse::Done))).await
 }
 
 async fn write_line(write: &mut OwnedWriteHalf, line: &ResponseLine) -> io::Result<()> {

@@ -305,7 +305,7 @@ fn newer_commands_work_or_give_a_hint() {
         error,
         "the node runs a version without this command\n  hint: restart it with the new version"
     );
-    assert_eq!(*known, ResponseLine::Done(ready()));
+    assert_eq!(*known, ResponseLine::Done(Box::new(ready())));
 }
 
 #[test]

@@ -35,6 +35,8 @@ pub enum MailLinkPurpose {
     ChangeEmail,
     /// Confirms the first second factor of the account.
     ConfirmFactor,
+    /// Sets the first password of an imported account.
+    Welcome,
 }
 
 /// What a link contains. It is sealed as a frame: add new fields at the end.
@@ -60,19 +62,20 @@ pub(super) struct OpenedLink {
 }
 
 impl MailLinkPurpose {
-    const ALL: [Self; 6] = [
+    const ALL: [Self; 7] = [
         Self::SignUp,
         Self::VerifyEmail,
         Self::Recover,
         Self::Invite,
         Self::ChangeEmail,
         Self::ConfirmFactor,
+        Self::Welcome,
     ];
 
     pub(crate) fn lifetime(self) -> Duration {
         match self {
             Self::Recover => limits::LINK_LIFETIME,
-            Self::Invite => limits::INVITATION_LIFETIME,
+            Self::Invite | Self::Welcome => limits::INVITATION_LIFETIME,
             Self::SignUp | Self::VerifyEmail | Self::ChangeEmail | Self::ConfirmFactor => {
                 limits::MAIL_LINK_LIFETIME
             }
@@ -87,6 +90,7 @@ impl MailLinkPurpose {
             Self::Invite => Purpose::Invite,
             Self::ChangeEmail => Purpose::ChangeEmail,
             Self::ConfirmFactor => Purpose::ConfirmFactor,
+            Self::Welcome => Purpose::Welcome,
         }
     }
 }

@@ -30,7 +30,7 @@
 //! | mails | `outbox` queues them; `mail_links` and `invitation_epoch` decide whether a link in them works |
 //! | changes | `user_changes` submits them; `replaceable_user` frees an address for its owner; `admin` and `admin_role` say who may change the accounts of others |
 //! | sessions | `sessions` begins and changes them; `checked_proof` is what a user proved for them; `visitor` finds them |
-//! | checks | `access`, `passwords`, `rate_limit`, `sealed` tokens, `cookie`, `person_name`, `email_address` |
+//! | checks | `access`, `passwords`, `rate_limit`, `sealed` tokens, `cookie`, `person_name`, `username`, `email_address` |
 //! | requests | `http_client` sends them to other servers |
 //!
 //! # Decisions and their cost
@@ -85,6 +85,7 @@ pub mod test_log;
 #[cfg(test)]
 mod test_server;
 mod user_changes;
+mod username;
 mod visitor;
 
 use std::collections::HashMap;
@@ -102,14 +103,19 @@ use crate::fault_injection::{self, Fault};
 use crate::logging::LogLimit;
 pub use crate::replicated_log::Consistency;
 use crate::replicated_log::ReplicatedLog;
-pub use crate::state::{AuthMethod, Profile, Scopes, SessionEvent, User, UserOutcome};
+pub use crate::state::{
+    Attributes, AuthMethod, Profile, Scopes, SessionEvent, User, UserEdit, UserOutcome,
+};
 use crate::state::{Key, State, UserRow, format};
 use crate::{config, limits, random};
 pub use accounts::SignUp;
 pub use accounts::account_view::{AccountOverview, AccountView};
 pub use accounts::admin_action::AdminAction;
 pub use accounts::admin_page::AccountSearchResult;
-pub use accounts::import::{AccountImportFormat, AccountImportReport, RejectedRow};
+pub use accounts::import::{
+    AccountImportReport, EarlierRows, ImportOptions, ImportRow, ImportedAccount, Invite,
+    RejectedRow, RowResult,
+};
 pub use accounts::invitation::Invitation;
 pub use accounts::links::{LinkPurpose, OneTimeLink, OneTimeLinkPurpose};
 pub use accounts::open_invitations::OpenInvitation;
@@ -153,6 +159,7 @@ use http_client::HttpClient;
 use passwords::HashPool;
 use providers::Providers;
 use sessions::touch_queue::TouchQueue;
+use username::normalize_username;
 
 /// Target of the security log: sign-ins, refusals, and changes to credentials. Lines name users by
 /// id and clients by address, never what was typed: an "e-mail address" may be a password in the
@@ -349,9 +356,9 @@ impl Identity {
         self.state.applied()
     }
 
-    /// Whether every node of the cluster runs this version or a later one.
-    pub fn is_upgraded(&self) -> bool {
-        self.log.format() >= format::NEWEST
+    /// Whether every node of the cluster runs version 0.2 or a later one.
+    pub fn is_past_first_version(&self) -> bool {
+        self.log.format() >= format::OPENID
     }
 
     /// Whether this node is the only one of its cluster, so that it is never behind.
@@ -455,11 +462,31 @@ impl Identity {
         self.query_users(move |users| users.by_id(&id)).await
     }
 
-    /// The account with this address.
-    pub async fn require_account(&self, address: &str) -> Result<Arc<UserRow>> {
-        self.find_user_by_email(normalize_email(address)?)
-            .await?
-            .ok_or(Error::NotFound("user"))
+    /// The user with this normalised address or user name.
+    async fn find_user_by_login(&self, login: String) -> Result<Option<Arc<UserRow>>> {
+        if login.contains('@') {
+            self.find_user_by_email(login).await
+        } else {
+            self.query_users(move |users| users.by_username(&login))
+                .await
+        }
+    }
+
+    /// The account with this address or user name.
+    ///
+    /// # Errors
+    /// `NotFound` for an address; `Invalid` for anything else.
+    pub async fn require_account(&self, login: &str) -> Result<Arc<UserRow>> {
+        let Ok(username) = normalize_username(login) else {
+            let row = self.find_user_by_email(normalize_email(login)?).await?;
+            return row.ok_or(Error::NotFound("user"));
+        };
+        let row = self.find_user_by_login(username).await?;
+        row.ok_or_else(|| Error::Invalid {
+            field: "email",
+            message: "No account has this user name, and an e-mail address must contain one @."
+                .into(),
+        })
     }
 }
 

@@ -76,6 +76,10 @@ pub enum MailKind {
     /// A personal access token was added. The log contains `FactorAdded` instead: see
     /// [`OutgoingMail::is_about_token`].
     TokenAdded,
+    /// A link that sets the first password of an imported account.
+    Welcome,
+    /// An account was imported with its password.
+    Moved,
 }
 
 /// A mail in the outbox. It is stored as a frame: add new fields at the end.
@@ -195,6 +199,7 @@ impl MailKind {
             Self::Invite => Some(MailLinkPurpose::Invite),
             Self::ChangeEmail => Some(MailLinkPurpose::ChangeEmail),
             Self::ConfirmFactor => Some(MailLinkPurpose::ConfirmFactor),
+            Self::Welcome => Some(MailLinkPurpose::Welcome),
             _ => None,
         }
     }
@@ -202,7 +207,7 @@ impl MailKind {
     /// The page to which a notice refers.
     fn page(self) -> &'static str {
         match self {
-            Self::AddressTaken => "/login",
+            Self::AddressTaken | Self::Moved => "/login",
             Self::NoAccount | Self::PasswordChanged => "/recover",
             Self::NewDevice => "/account/sessions",
             Self::EmailChanged => "/account",
@@ -302,6 +307,21 @@ impl Identity {
         }
     }
 
+    /// Queues a mail to a user, unless `budget` is used up.
+    ///
+    /// # Errors
+    /// `RateLimited`, `Full`, `Unavailable`, `OutcomeUnknown`.
+    pub(super) async fn queue_mail_within(
+        &self,
+        budget: AttemptBudget,
+        kind: MailKind,
+        user: &User,
+    ) -> Result<()> {
+        let mail = OutgoingMail::new(kind, &user.email, Some(&user.id));
+        self.submit_mail(mail, vec![budget], MailRequester::Identity)
+            .await
+    }
+
     /// Queues a mail that a client requested for any address, without an account. Such mails leave
     /// room for others.
     ///
@@ -385,8 +405,16 @@ impl Identity {
         }
         let mut due = find_due();
         // neither mails that fail again and again nor those that strangers request must delay mails
-        // about accounts
-        due.sort_by_key(|(_, mail)| (mail.attempts, mail.user.is_none(), mail.queued_at));
+        // about accounts, and nobody waits for those of an import
+        due.sort_by_key(|(_, mail)| {
+            let is_of_import = matches!(mail.kind, MailKind::Welcome | MailKind::Moved);
+            (
+                mail.attempts,
+                is_of_import,
+                mail.user.is_none(),
+                mail.queued_at,
+            )
+        });
         due.truncate(BATCH_MAX);
         let mut mails = Vec::with_capacity(due.len());
         for (id, mail) in due {
@@ -560,6 +588,11 @@ fn resolve_kind(
         MailKind::VerifyEmail if !is_own => None,
         // these links give access to the account, whose address is another one by now
         MailKind::Recover | MailKind::ConfirmFactor if user.is_some() && !is_own => None,
+        MailKind::Welcome | MailKind::Moved
+            if !is_own || user.is_some_and(|user| user.disabled) =>
+        {
+            None
+        }
         MailKind::Recover if holder.is_none_or(|holder| holder.disabled) => {
             Some(MailKind::NoAccount)
         }

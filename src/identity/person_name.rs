@@ -22,13 +22,18 @@ pub fn normalize(field: &'static str, text: &str) -> Result<String> {
             ),
         });
     }
-    if name.chars().any(|c| c.is_control() || is_format(c)) {
+    if !is_one_line(name) {
         return Err(Error::Invalid {
             field,
             message: "A name may not contain control characters.".into(),
         });
     }
     Ok(name.to_owned())
+}
+
+/// Whether a text is free of characters that could break or reorder a line.
+pub fn is_one_line(text: &str) -> bool {
+    !text.chars().any(|c| c.is_control() || is_format(c))
 }
 
 /// Line separators and characters that change the text direction. Joiners are allowed, because some

@@ -180,22 +180,23 @@ impl Identity {
         })
     }
 
-    /// The key for attempts from this browser, if it signed in to the account before.
+    /// The key for attempts from this browser, if it signed in to the account before. `login` is
+    /// its address or its user name.
     pub(crate) async fn find_device_attempts_key(
         &self,
-        email: &str,
+        login: &str,
         client: &Client,
     ) -> Result<Option<Key>> {
         if client.device_cookie.0.is_empty() {
             return Ok(None);
         }
-        let row = self.find_user_by_email(email.to_owned()).await?;
+        let row = self.find_user_by_login(login.to_owned()).await?;
         // an unknown address takes the same time
-        let password_hash = row.as_ref().map_or("", |row| &row.password_hash);
-        let account = DeviceAccount {
-            email,
-            password_hash,
+        let unknown = DeviceAccount {
+            email: login,
+            password_hash: "",
         };
+        let account = row.as_deref().map_or(unknown, DeviceAccount::of);
         let slot = self
             .find_device_slot(&client.device_cookie, account)
             .filter(|_| row.is_some());

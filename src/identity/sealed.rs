@@ -50,6 +50,7 @@ pub(crate) enum Purpose {
     Consent,
     ProviderSignIn,
     ProviderLink,
+    Welcome,
 }
 
 /// The content of a valid token.

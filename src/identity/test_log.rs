@@ -9,7 +9,9 @@ use parking_lot::Mutex;
 use sha2::Digest as _;
 use tokio::sync::Notify;
 
-use super::{Client, DeviceCookie, Identity, IdentitySettings};
+use super::{
+    Client, DeviceCookie, EarlierRows, Identity, IdentitySettings, ImportOptions, ImportRow,
+};
 use crate::clock::Millis;
 use crate::config::{Config, SettingsFile, SettingsSources};
 use crate::decide::{Op, Outcome, Overlay, decide};
@@ -17,8 +19,7 @@ use crate::error::{Error, Result};
 use crate::replicated_log::{BoxFuture, Confirmation, Consistency, ReplicatedLog};
 use crate::state::format::NEWEST;
 use crate::state::{
-    Change, ClusterFormat, Effect, Entry, Key, NEVER, Profile, Record, State, User, UserOutcome,
-    codec,
+    Change, ClusterFormat, Effect, Entry, Key, NEVER, Record, State, User, UserOutcome, codec,
 };
 
 /// Cluster time at the beginning of every test.
@@ -296,6 +297,21 @@ impl Identity {
         )
     }
 
+    /// Imports an account with this id.
+    pub async fn import_for_tests(&self, id: &str, email: &str) {
+        let row = ImportRow {
+            id: id.to_owned(),
+            email: email.to_owned(),
+            ..ImportRow::default()
+        };
+        let mut earlier = EarlierRows::default();
+        let options = ImportOptions::default();
+        let report = self
+            .import_accounts(vec![row], &options, &mut earlier)
+            .await;
+        assert_eq!(report.expect("import the account").refused, []);
+    }
+
     /// A service whose log refuses everything. Needs a tokio runtime.
     pub fn with_failing_log() -> Self {
         let (identity, log) = Self::with_in_memory_log();
@@ -310,14 +326,9 @@ impl User {
         Self {
             id: "u1".into(),
             email: "ada@example.com".into(),
-            profile: Profile::default(),
-            groups: Vec::new(),
-            created_at: 0,
-            admin: false,
             approved: true,
             verified: true,
-            disabled: false,
-            extension: Default::default(),
+            ..Self::default()
         }
     }
 }

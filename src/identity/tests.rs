@@ -49,7 +49,7 @@ async fn sign_up(identity: &Identity, email: &str) -> Result<Arc<User>> {
     let form = SignUp {
         email: email.to_owned(),
         password: PASSWORD.to_owned(),
-        profile: Profile::default(),
+        ..SignUp::default()
     };
     identity.sign_up(form, &client()).await
 }
@@ -227,15 +227,21 @@ async fn new_browser_is_reported_after_first_day() {
     let email = "eve@example.com".to_owned();
     let created_at = identity.now();
     identity
-        .add_user(NewUser {
-            id,
-            email,
-            created_at,
-            ..bob.clone()
-        })
+        .add_user(
+            NewUser {
+                id,
+                email,
+                created_at,
+                ..bob.clone()
+            },
+            &UserEdit::default(),
+        )
         .await
         .expect("create a new account");
-    identity.add_user(bob).await.expect("create an old account");
+    identity
+        .add_user(bob, &UserEdit::default())
+        .await
+        .expect("create an old account");
     let sign_in = async |email: &str, client: &Client| {
         let step = identity
             .sign_in(form(email, PASSWORD), &Visitor::default(), client)
@@ -274,7 +280,7 @@ async fn new_browser_is_reported_after_first_day() {
 async fn unknown_address_takes_as_long_as_costly_hash() {
     let (identity, _) = with_ada().await;
     identity
-        .add_user(bob(BCRYPT.to_owned()))
+        .add_user(bob(BCRYPT.to_owned()), &UserEdit::default())
         .await
         .expect("create the account");
     let requester = Requester {

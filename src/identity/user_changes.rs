@@ -6,9 +6,11 @@
 
 use std::sync::Arc;
 
+use super::username::username_taken_error;
 use super::{Identity, Session, User, UserOutcome, Visitor};
 use crate::decide::{Condition, EndUserSessions, Op, Outcome};
 use crate::error::{Error, Result};
+use crate::limits;
 use crate::state::{UserChange, format};
 
 impl Identity {
@@ -131,6 +133,8 @@ pub(super) fn check_user_outcome(outcome: UserOutcome) -> Result<()> {
         UserOutcome::NotFound => Err(Error::NotFound("user")),
         UserOutcome::InvalidLink => Err(Error::NotFound("link")),
         UserOutcome::Conflict => Err(address_taken_error()),
+        UserOutcome::UsernameTaken => Err(username_taken_error()),
+        UserOutcome::TooManyGroups => Err(too_many_groups_error()),
         UserOutcome::AdminExists => Err(Error::Conflict("An admin already exists.".into())),
         other => Err(Error::Internal(format!(
             "unexpected outcome of a user change: {other:?}"
@@ -140,6 +144,13 @@ pub(super) fn check_user_outcome(outcome: UserOutcome) -> Result<()> {
 
 pub(super) fn address_taken_error() -> Error {
     Error::Conflict("There is an account with this e-mail address already.".into())
+}
+
+pub(super) fn too_many_groups_error() -> Error {
+    Error::Invalid {
+        field: "groups",
+        message: format!("a user can be in at most {} groups", limits::GROUPS_MAX),
+    }
 }
 
 pub(super) fn all_sessions_of(user: String) -> Option<EndUserSessions> {

@@ -110,6 +110,8 @@ fn template_name(kind: MailKind) -> &'static str {
         MailKind::RecoveryCodeUsed => "recovery_code_used.txt",
         MailKind::Approved => "approved.txt",
         MailKind::TokenAdded => "token_added.txt",
+        MailKind::Welcome => "welcome.txt",
+        MailKind::Moved => "moved.txt",
     }
 }
 
@@ -185,6 +187,11 @@ static TEMPLATES: LazyLock<Environment<'static>> = LazyLock::new(|| {
             "token_added.txt",
             include_str!("../../templates/mail/token_added.txt"),
         ),
+        (
+            "welcome.txt",
+            include_str!("../../templates/mail/welcome.txt"),
+        ),
+        ("moved.txt", include_str!("../../templates/mail/moved.txt")),
     ] {
         environment
             .add_template(name, source)

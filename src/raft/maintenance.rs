@@ -21,7 +21,7 @@ use super::{RaftLog, metrics};
 use crate::fault_injection;
 
 /// A snapshot is written when the log has grown by this many bytes, or by a quarter of what entries
-/// use if that is more. A start reads the snapshot and then the log after it, and both must be
+/// and users take if that is more. A start reads the snapshot and then the log after it, and both must be
 /// quick.
 const SNAPSHOT_LOG_BYTES_MIN: u64 = if fault_injection::FREQUENT_SNAPSHOTS {
     32 << 10
@@ -82,8 +82,8 @@ pub async fn run_maintenance(log: Weak<RaftLog>) {
             &generation.entries,
             context.clock.wall_offset_ms(),
         );
-        let snapshot_threshold =
-            SNAPSHOT_LOG_BYTES_MIN.max(generation.entries.used_bytes() / SNAPSHOT_STATE_DIVISOR);
+        let state_bytes = generation.entries.used_bytes() + generation.users.file_bytes();
+        let snapshot_threshold = SNAPSHOT_LOG_BYTES_MIN.max(state_bytes / SNAPSHOT_STATE_DIVISOR);
         // openraft ignores the trigger while it writes a snapshot
         if log.snapshots.bytes_since_snapshot.load(Ordering::Relaxed) > snapshot_threshold
             && !log.snapshots.last_attempt.borrow().has_failed_recently()

@@ -49,6 +49,9 @@ pub struct OauthClient {
     pub is_native: bool,
     /// Whether it may request the access tokens of external providers.
     pub may_read_tokens: bool,
+    /// Whether `preferred_username` is the user name, for people who have one. Otherwise it is the
+    /// e-mail address.
+    pub gets_usernames: bool,
 }
 
 impl AppRecord {
@@ -100,7 +103,7 @@ mod tests {
             oauth: Some(Framed(client)),
             ..record
         };
-        let client = format!("012801017501{}00000001", "02".repeat(32));
+        let client = format!("012901017501{}0000000100", "02".repeat(32));
         assert_eq!(hex::encode(&record.encode()), older + &client);
         assert_eq!(AppRecord::decode(&record.encode()), Some(record));
     }

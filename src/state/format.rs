@@ -14,7 +14,7 @@ use super::{Entries, Key, codec};
 pub const OLDEST: u32 = 1;
 /// The newest format that this program reads and writes. Raise it for each new step, and give the
 /// step a name below.
-pub const NEWEST: u32 = OPENID;
+pub const NEWEST: u32 = USERNAMES;
 
 /// Snapshots contain the users' database with rows of frames. Before, each field of a user had a
 /// column. The log can change the status of an account, and Ops can require a live session.
@@ -24,6 +24,9 @@ pub const ACCOUNTS: u32 = 3;
 /// The log contains links to accounts at external providers, and apps that sign people in through
 /// OpenID Connect, with their grants.
 pub const OPENID: u32 = 4;
+/// Users have user names and attributes, and password hashes of more schemes. The log contains
+/// edits of users, and mails to people whose accounts were imported.
+pub const USERNAMES: u32 = 5;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

@@ -83,6 +83,7 @@ mod user_meta;
 mod user_rows;
 mod user_sessions;
 mod user_tables;
+mod username_rows;
 pub mod users;
 pub(crate) mod varint;
 
@@ -109,7 +110,7 @@ pub use record::{Change, Effect, LinkUse, NewUser, Record, UserChange, UserOutco
 pub use session_meta::{AuthMethod, SessionMeta, SessionMetaRef, SignedIn, UserId};
 pub use snapshot::Generation;
 pub use token::{PersonalAccessToken, Scopes};
-pub use user::{AccountStatus, User, UserExtension, UserRow};
+pub use user::{AccountStatus, Attributes, User, UserEdit, UserExtension, UserRow};
 pub use users::Users;
 
 use crate::clock::Millis;

@@ -12,9 +12,7 @@ use rusqlite::{Connection, Row, params};
 use super::frame_rows::FrameRow as _;
 use super::row_crc::{RowCrc, check_row};
 use super::user_rows::LinkRow;
-use super::{
-    LinkUse, PersonalAccessToken, Profile, Scopes, User, UserExtension, UserRow, user_meta,
-};
+use super::{LinkUse, PersonalAccessToken, Profile, Scopes, User, UserRow, user_meta};
 
 /// Creates all tables except `meta`, which has not changed.
 pub const SCHEMA: &str = "
@@ -69,7 +67,7 @@ pub fn read_user(row: &Row<'_>) -> rusqlite::Result<UserRow> {
         approved: row.get(8)?,
         verified: row.get(9)?,
         disabled: row.get(10)?,
-        extension: UserExtension::default(),
+        ..User::default()
     };
     let user_row = UserRow {
         user: Arc::new(user),

@@ -1,4 +1,4 @@
-//! Profile: what people say about themselves, at present their names.
+//! Profile: the names of a person.
 //!
 //! It passes whole through sign-up, invitation, import, providers, pages, the API and storage.
 //! `identity` normalises and checks it (`person_name`).
@@ -9,16 +9,8 @@ use serde::{Deserialize, Serialize};
 ///
 /// In JSON, its members stand beside the others of an account (`#[serde(flatten)]`).
 ///
-/// # A further field
-/// Records contain the two names alone ([`stored_names`]), because nothing can follow them there.
-/// So a further field needs
-/// - here: a line in [`Profile::FIELDS`] and in [`Profile::try_map`],
-/// - in the log: a new variant of `UserChange`, with a `Framed<Profile>` for each profile of which
-///   the change has only the names,
-/// - in the database: a value at the end of the frame in `user_rows`.
-///
-/// Then forms, imports, the API, `--json` and exports have it. The templates and
-/// `cli::account_output` decide where people see it.
+/// It cannot grow, because other values follow it in stored records ([`stored_names`]). Further
+/// fields belong to `User`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Profile {

@@ -16,7 +16,8 @@ use serde::{Deserialize, Serialize};
 use super::codec::{self, Framed};
 use super::profile::{Profile, stored_names};
 use super::{
-    AccountStatus, Entry, Factor, Key, Notification, PersonalAccessToken, ProviderAccount, format,
+    AccountStatus, Entry, Factor, Key, Notification, PersonalAccessToken, ProviderAccount, User,
+    UserEdit, format,
 };
 use crate::clock::Millis;
 
@@ -75,6 +76,21 @@ pub struct NewUser {
     pub approved: bool,
     /// Whether the user has proved that the address is theirs.
     pub verified: bool,
+}
+
+impl From<NewUser> for User {
+    fn from(new: NewUser) -> Self {
+        Self {
+            id: new.id,
+            email: new.email,
+            profile: new.profile,
+            created_at: new.created_at,
+            admin: new.admin,
+            approved: new.approved,
+            verified: new.verified,
+            ..Self::default()
+        }
+    }
 }
 
 /// The purpose of a one-time link.
@@ -218,6 +234,21 @@ pub enum UserChange {
     },
     /// Removes all accounts of the user at providers, and the groups from there.
     UnlinkAllProviders { user: String },
+    /// Adds a user with all fields; `Conflict` if the address or the id is taken, or
+    /// `UsernameTaken`.
+    Create {
+        user: Framed<User>,
+        password_hash: String,
+    },
+    /// Changes some fields of a user; `UsernameTaken`, or `TooManyGroups` if they would be in more
+    /// than `groups_max`.
+    Edit {
+        user: String,
+        edit: Framed<UserEdit>,
+        groups_max: u32,
+    },
+    /// Applies each of these changes, whatever becomes of the others.
+    Each(#[serde(deserialize_with = "codec::deserialize_nested")] Vec<UserChange>),
 }
 
 impl UserChange {
@@ -258,6 +289,11 @@ impl UserChange {
             | Self::SetProviderGroups { .. }
             | Self::AddLinkedUser { .. }
             | Self::UnlinkAllProviders { .. } => format::OPENID,
+            Self::Create { .. } | Self::Edit { .. } => format::USERNAMES,
+            Self::Each(changes) => changes
+                .iter()
+                .map(Self::since_format)
+                .fold(format::USERNAMES, u32::max),
         }
     }
 }
@@ -278,6 +314,11 @@ pub enum UserOutcome {
     TooManyTokens,
     /// The user has the maximum number of factors, or of accounts at providers.
     TooManyFactors,
+    /// The user name is or was another user's, or it is another user's id.
+    UsernameTaken,
+    TooManyGroups,
+    /// The outcomes of [`UserChange::Each`], in its order.
+    Each(#[serde(deserialize_with = "codec::deserialize_nested")] Vec<UserOutcome>),
 }
 
 impl fmt::Debug for NewUser {
@@ -317,6 +358,9 @@ impl fmt::Debug for UserChange {
             Self::SetProviderGroups { .. } => "SetProviderGroups",
             Self::AddLinkedUser { .. } => "AddLinkedUser",
             Self::UnlinkAllProviders { .. } => "UnlinkAllProviders",
+            Self::Create { .. } => "Create",
+            Self::Edit { .. } => "Edit",
+            Self::Each(_) => "Each",
         })
     }
 }

@@ -138,7 +138,7 @@ impl TokenCache {
                 ..
             }
             | UserChange::SpendLink { user, .. } => self.remove_if(|token| token.user == *user),
-            UserChange::Together(changes) => {
+            UserChange::Together(changes) | UserChange::Each(changes) => {
                 changes.iter().for_each(|change| self.invalidate(change))
             }
             _ => {}

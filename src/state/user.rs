@@ -1,6 +1,7 @@
 //! User: a person with an account, as all modules see them.
 
 use std::any::Any;
+use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use serde::{Deserialize, Serialize};
@@ -12,7 +13,7 @@ use crate::clock::Millis;
 ///
 /// It is stored as a frame: add new fields before `extension`. Zero, empty and `None` must mean "as
 /// before".
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct User {
     pub id: String,
     /// The normalised e-mail address.
@@ -26,9 +27,60 @@ pub struct User {
     pub approved: bool,
     pub verified: bool,
     pub disabled: bool,
+    /// The normalised user name; empty if there is none.
+    pub username: String,
+    pub attributes: Attributes,
     /// A value that another module caches with this user. It is not stored.
     #[serde(skip)]
     pub extension: UserExtension,
+}
+
+/// The texts of the attributes that the operator has defined, by their names.
+pub type Attributes = BTreeMap<String, String>;
+
+/// Changes to some fields of a user. What it does not name stays, so that edits at the same time do
+/// not undo each other.
+///
+/// It is stored as a frame: add new fields at the end. Zero, empty and `None` must mean "no change".
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct UserEdit {
+    pub first_name: Option<String>,
+    pub last_name: Option<String>,
+    /// An empty text removes the user name.
+    pub username: Option<String>,
+    /// An empty text removes the attribute.
+    pub attributes: Attributes,
+    pub add_groups: Vec<String>,
+    pub remove_groups: Vec<String>,
+}
+
+impl UserEdit {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// The user after this edit.
+    pub fn apply(&self, mut user: User) -> User {
+        let Self {
+            first_name,
+            last_name,
+            username,
+            attributes,
+            add_groups,
+            remove_groups,
+        } = self.clone();
+        user.profile.first_name = first_name.unwrap_or(user.profile.first_name);
+        user.profile.last_name = last_name.unwrap_or(user.profile.last_name);
+        user.username = username.unwrap_or(user.username);
+        user.attributes.extend(attributes);
+        user.attributes.retain(|_, text| !text.is_empty());
+        user.groups.extend(add_groups);
+        user.groups.retain(|group| !remove_groups.contains(group));
+        user.groups.sort();
+        user.groups.dedup();
+        user
+    }
 }
 
 /// Changes to the status of an account; `None` keeps the current value.

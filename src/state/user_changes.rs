@@ -17,10 +17,10 @@ use rusqlite::{Connection, OptionalExtension, params};
 use super::frame_rows::FrameRow as _;
 use super::user_rows::{LinkRow, set_email, update_user};
 use super::{
-    AccountStatus, LinkUse, NewUser, ProviderAccount, User, UserChange, UserExtension, UserOutcome,
+    AccountStatus, LinkUse, NewUser, ProviderAccount, User, UserChange, UserEdit, UserOutcome,
     UserRow,
 };
-use super::{factor_rows, provider_rows, token_rows};
+use super::{factor_rows, provider_rows, token_rows, username_rows};
 use crate::clock::Millis;
 
 /// Applies one change inside the caller's transaction.
@@ -145,6 +145,19 @@ pub fn apply(c: &Connection, change: &UserChange) -> rusqlite::Result<UserOutcom
             done_or_conflict(add_linked_user(c, user, account)?)
         }
         UserChange::UnlinkAllProviders { user } => provider_rows::unlink_all(c, user),
+        UserChange::Create {
+            user,
+            password_hash,
+        } => create_user(c, user, password_hash),
+        UserChange::Edit {
+            user,
+            edit,
+            groups_max,
+        } => edit_user(c, user, edit, *groups_max),
+        UserChange::Each(changes) => {
+            let outcomes = changes.iter().map(|change| apply(c, change));
+            outcomes.collect::<Result<_, _>>().map(UserOutcome::Each)
+        }
     }
 }
 
@@ -219,9 +232,11 @@ pub fn affected_users(change: &UserChange) -> Vec<&String> {
         | UserChange::UnlinkAllProviders { user }
         | UserChange::RemoveFactors { user, .. }
         | UserChange::ConfirmFactors { user }
+        | UserChange::Edit { user, .. }
         | UserChange::Delete { user } => vec![user],
         UserChange::AddFactor { factor, .. } => vec![&factor.user],
         UserChange::AddLinkedUser { user, .. } => vec![&user.id],
+        UserChange::Create { user, .. } => vec![&user.id],
         UserChange::AddLink { .. }
         | UserChange::AddToken { .. }
         | UserChange::DeleteToken { .. }
@@ -229,7 +244,9 @@ pub fn affected_users(change: &UserChange) -> Vec<&String> {
         | UserChange::UseFactor { .. }
         | UserChange::LinkProvider { .. }
         | UserChange::TouchProvider { .. } => Vec::new(),
-        UserChange::Together(changes) => changes.iter().flat_map(affected_users).collect(),
+        UserChange::Together(changes) | UserChange::Each(changes) => {
+            changes.iter().flat_map(affected_users).collect()
+        }
     }
 }
 
@@ -272,23 +289,57 @@ fn done_or_conflict(is_added: bool) -> rusqlite::Result<UserOutcome> {
 
 /// Returns `false` if the id or the address is taken.
 fn insert_new_user(c: &Connection, new: &NewUser) -> rusqlite::Result<bool> {
-    let user = User {
-        id: new.id.clone(),
-        email: new.email.clone(),
-        profile: new.profile.clone(),
-        groups: Vec::new(),
-        created_at: new.created_at,
-        admin: new.admin,
-        approved: new.approved,
-        verified: new.verified,
-        disabled: false,
-        extension: UserExtension::default(),
-    };
     let row = UserRow {
-        user: Arc::new(user),
+        user: Arc::new(new.clone().into()),
         password_hash: new.password_hash.clone(),
     };
     row.write(c, "INSERT OR IGNORE")
+}
+
+fn create_user(c: &Connection, user: &User, password_hash: &str) -> rusqlite::Result<UserOutcome> {
+    let has_username = !user.username.is_empty();
+    if has_username && !username_rows::is_free_for(c, &user.username, &user.id)? {
+        return Ok(UserOutcome::UsernameTaken);
+    }
+    let row = UserRow {
+        user: Arc::new(user.clone()),
+        password_hash: password_hash.to_owned(),
+    };
+    if username_rows::is_name_of_other(c, &user.id)? || !row.write(c, "INSERT OR IGNORE")? {
+        return Ok(UserOutcome::Conflict);
+    }
+    if has_username {
+        username_rows::reserve(c, &user.username, &user.id)?;
+    }
+    Ok(UserOutcome::Done)
+}
+
+fn edit_user(
+    c: &Connection,
+    id: &str,
+    edit: &UserEdit,
+    groups_max: u32,
+) -> rusqlite::Result<UserOutcome> {
+    let username = edit.username.as_deref().filter(|name| !name.is_empty());
+    if let Some(name) = username
+        && !username_rows::is_free_for(c, name, id)?
+    {
+        return Ok(UserOutcome::UsernameTaken);
+    }
+    let mut outcome = UserOutcome::NotFound;
+    update_user(c, id, |user, _| {
+        let edited = edit.apply(user.clone());
+        if edited.groups.len() > groups_max as usize {
+            outcome = UserOutcome::TooManyGroups;
+        } else {
+            *user = edited;
+            outcome = UserOutcome::Done;
+        }
+    })?;
+    if let (Some(name), UserOutcome::Done) = (username, &outcome) {
+        username_rows::reserve(c, name, id)?;
+    }
+    Ok(outcome)
 }
 
 fn import_users(c: &Connection, users: &[NewUser]) -> rusqlite::Result<UserOutcome> {

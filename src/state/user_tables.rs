@@ -11,6 +11,7 @@ use rusqlite::{Connection, Row};
 
 use super::frame_rows::FrameRow;
 use super::user_rows::LinkRow;
+use super::username_rows::UsernameRow;
 use super::{Factor, PersonalAccessToken, ProviderAccount, UserRow, previous_rows, user_meta};
 
 const SCHEMA: &[&str] = &[
@@ -20,13 +21,15 @@ const SCHEMA: &[&str] = &[
     PersonalAccessToken::SCHEMA,
     Factor::SCHEMA,
     ProviderAccount::SCHEMA,
+    UsernameRow::SCHEMA,
 ];
-const FRAME_TABLES: [&str; 5] = [
+const FRAME_TABLES: [&str; 6] = [
     UserRow::TABLE,
     LinkRow::TABLE,
     PersonalAccessToken::TABLE,
     Factor::TABLE,
     ProviderAccount::TABLE,
+    UsernameRow::TABLE,
 ];
 
 /// Creates the tables of a new database, or checks those of an existing one. If another version
@@ -57,6 +60,7 @@ pub fn open(c: &Connection) -> rusqlite::Result<u64> {
     PersonalAccessToken::read_all(c, |_| Ok(()))?;
     Factor::read_all(c, |_| Ok(()))?;
     ProviderAccount::read_all(c, |_| Ok(()))?;
+    UsernameRow::read_all(c, |_| Ok(()))?;
     user_meta::read_applied(c)
 }
 
@@ -81,6 +85,7 @@ fn rebuild(c: &Connection) -> rusqlite::Result<()> {
         fill(c, PersonalAccessToken::read_frame)?;
         fill(c, Factor::read_frame)?;
         fill(c, ProviderAccount::read_frame)?;
+        fill(c, UsernameRow::read_frame)?;
     }
     transaction.commit()
 }
@@ -159,7 +164,7 @@ fn error(kind: io::ErrorKind, why: String) -> rusqlite::Error {
 pub(super) mod tests {
     use std::sync::Arc;
 
-    use super::super::{LinkUse, Profile, Scopes, User, UserExtension};
+    use super::super::{LinkUse, Profile, Scopes, User};
     use super::*;
     use crate::hex;
     use crate::state::user_rows::update_user;
@@ -177,7 +182,7 @@ pub(super) mod tests {
             approved: true,
             verified: false,
             disabled: false,
-            extension: UserExtension::default(),
+            ..User::default()
         };
         UserRow {
             user: Arc::new(user),
@@ -244,10 +249,24 @@ pub(super) mod tests {
 
     #[test]
     fn stored_frames_are_stable() {
+        let fields = "0275310f616461406578616d706c652e636f6d034164610002057374616666036f7073fd00d8a0884103000001010000";
+        // older programs skip the zeros of fields that they do not know
         assert_eq!(
             hex::encode(&user().encode()),
-            "01300275310f616461406578616d706c652e636f6d034164610002057374616666036f7073fd00d8a0884103000001010000\
-             0468617368"
+            format!("0132{fields}00000468617368")
+        );
+        let named = User {
+            username: "ada".into(),
+            attributes: [("a".into(), "b".into())].into(),
+            ..User::clone(&user().user)
+        };
+        let named = UserRow {
+            user: Arc::new(named),
+            ..user()
+        };
+        assert_eq!(
+            hex::encode(&named.encode()),
+            format!("0139{fields}0361646101016101620468617368")
         );
         assert_eq!(
             hex::encode(&links()[0].encode()),

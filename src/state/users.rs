@@ -24,6 +24,7 @@ use super::{
 };
 use super::{
     factor_rows, previous_rows, provider_rows, token_rows, user_changes, user_meta, user_tables,
+    username_rows,
 };
 use crate::clock::Millis;
 use crate::fault_injection::{self, Fault};
@@ -76,6 +77,11 @@ impl Users {
 
     pub fn path(&self) -> &Path {
         &self.path
+    }
+
+    /// The size of the database without its newest changes; 0 if it is unknown.
+    pub fn file_bytes(&self) -> u64 {
+        self.path.metadata().map_or(0, |file| file.len())
     }
 
     /// The log index up to which all changes are applied.
@@ -170,20 +176,45 @@ impl Users {
         self.read_cached(&self.user_cache, id, |c| find_user_by(c, "id", id))
     }
 
-    /// The e-mail address of a user. Leaves the cache as it is: a long list would otherwise replace
-    /// the rows of active users.
+    /// Like [`by_id`](Self::by_id), but leaves the cache as it is: a long list would otherwise
+    /// replace the rows of active users.
+    pub fn peek(&self, id: &str) -> io::Result<Option<Arc<UserRow>>> {
+        match self.cached_user(id) {
+            Some(row) => Ok(Some(row)),
+            None => Ok(self.read(|c| find_user_by(c, "id", id))?.map(Arc::new)),
+        }
+    }
+
+    /// The e-mail address of a user. Leaves the cache as it is.
     pub fn email_of(&self, id: &str) -> io::Result<Option<String>> {
-        let row = match self.cached_user(id) {
-            Some(row) => Some(row),
-            None => self.read(|c| find_user_by(c, "id", id))?.map(Arc::new),
-        };
-        Ok(row.map(|row| row.user.email.clone()))
+        Ok(self.peek(id)?.map(|row| row.user.email.clone()))
     }
 
     /// The user with this normalised e-mail address.
     pub fn by_email(&self, email: &str) -> io::Result<Option<Arc<UserRow>>> {
         self.read(|c| find_user_by(c, "email", email))
             .map(|row| row.map(Arc::new))
+    }
+
+    /// The user with this normalised user name.
+    pub fn by_username(&self, name: &str) -> io::Result<Option<Arc<UserRow>>> {
+        self.read(|c| username_rows::find_user(c, name))
+            .map(|row| row.map(Arc::new))
+    }
+
+    /// Whether the user with this id can have this user name. The user need not exist yet.
+    pub fn is_username_free_for(&self, name: &str, user: &str) -> io::Result<bool> {
+        self.read(|c| username_rows::is_free_for(c, name, user))
+    }
+
+    /// Whether a new user cannot have this id, because it is or was the user name of another.
+    pub fn is_id_a_username(&self, id: &str) -> io::Result<bool> {
+        self.read(|c| username_rows::is_name_of_other(c, id))
+    }
+
+    /// Whether any user has, or had, a user name.
+    pub fn has_usernames(&self) -> io::Result<bool> {
+        self.read(username_rows::has_any)
     }
 
     /// Users whose addresses are after `after`, sorted by address, at most `limit`.
@@ -196,10 +227,14 @@ impl Users {
         })
     }
 
-    /// Like [`list`](Self::list), but only users whose addresses contain `part`.
+    /// Like [`list`](Self::list), but only users whose address, or present or former user name,
+    /// contains `part`.
     pub fn search(&self, part: &str, after: &str, limit: u32) -> io::Result<Vec<UserRow>> {
-        const SQL: &str =
-            "SELECT * FROM users WHERE email > ?1 AND instr(email, ?2) > 0 ORDER BY email LIMIT ?3";
+        const SQL: &str = "
+            SELECT * FROM users WHERE email > ?1
+            AND (instr(email, ?2) > 0 OR +id IN (SELECT user FROM usernames WHERE instr(name, ?2) > 0))
+            ORDER BY email LIMIT ?3
+        ";
         self.read(|c| {
             c.prepare_cached(SQL)?
                 .query_map(params![after, part, limit], UserRow::read)?

@@ -74,13 +74,14 @@ use std::time::Duration;
 use hyper::header::HeaderValue;
 use ipnet::IpNet;
 
-use crate::config::{Config, DemoPolicy, SignupPolicy};
+use crate::config::{AttributeConfig, Config, DemoPolicy, SignupPolicy};
 use crate::error::Result;
 use crate::identity::{Identity, SECURITY, Visitor};
 use crate::limits;
 use crate::logging::LogLimit;
 pub use admin::cluster_overview::ClusterOverview;
 pub use authz::DoctorLog;
+use authz::identity_headers::IdentityHeaders;
 pub use layout::Page;
 use layout::branding::Branding;
 pub use layout::viewer::{Owner, Viewer};
@@ -251,6 +252,10 @@ pub struct WebSettings {
     pub signup_policy: SignupPolicy,
     /// Minimum length of a password in characters.
     pub password_chars_min: usize,
+    /// The attributes that the operator has defined.
+    pub attributes: Vec<AttributeConfig>,
+    /// How proxies learn who a user is.
+    pub identity_headers: IdentityHeaders,
     /// What pages show of the operator.
     pub branding: Arc<Branding>,
     /// Services that the start page lists.
@@ -315,6 +320,11 @@ impl WebSettings {
             trusted_proxies: config.web.trusted_proxies.clone(),
             signup_policy: config.users.signup,
             password_chars_min: config.users.password_min,
+            attributes: config.users.attributes.clone(),
+            identity_headers: IdentityHeaders::new(
+                config.web.remote_user,
+                &config.users.attributes,
+            ),
             branding: Arc::new(Branding::new(&config.branding)),
             services: start::list_services(config),
             has_demo: config.web.demo == DemoPolicy::Always

@@ -17,6 +17,7 @@ mod account_pages;
 mod admin_pages;
 mod album;
 mod app_pages;
+mod detail_pages;
 mod guest_pages;
 
 /// Text that breaks out of an element, of a quoted attribute and of a comment.
@@ -161,8 +162,9 @@ fn visible_fields_have_label_and_autocomplete() {
             .collect();
         for tag in tags.iter().filter(|tag| name_of(tag) == "input") {
             let kind = attribute(tag, "type").expect("find the type attribute");
-            // a search term is no personal data that a browser should fill in
-            let fills = attribute(tag, "autocomplete") != Some("off") || kind == "search";
+            // a browser knows neither a search term, nor attributes, nor the details of others
+            let is_unknown = kind == "search" || tag.contains("id=\"details-");
+            let fills = attribute(tag, "autocomplete") != Some("off") || is_unknown;
             assert!(!tag.contains("onpaste") && fills, "{name}: {tag}");
             if kind == "hidden" || tag.contains("aria-hidden") {
                 continue;

@@ -6,10 +6,7 @@ mod invitations;
 use reqwest::header::LOCATION;
 use reqwest::{Method, Response, StatusCode};
 use serde_json::{Value, json};
-use sojourn::control::protocol::{
-    AccountImportFormat, AccountView, Password, Profile, TokenAddRequest, UserAddRequest,
-    UserImportChunk,
-};
+use sojourn::control::protocol::{AccountView, Password, Profile, TokenAddRequest, UserAddRequest};
 use sojourn::control::{ControlResponse, TokenRequest, UserRequest};
 
 use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestNode, body, eventually};
@@ -22,6 +19,7 @@ async fn admin(node: &TestNode) -> TestBrowser {
         profile: Profile::with_names("Root", ""),
         admin: true,
         password: Some(Password(PASSWORD.to_owned())),
+        ..UserAddRequest::default()
     };
     assert!(matches!(
         node.ask(UserRequest::Add(account)).await,
@@ -226,6 +224,7 @@ async fn accounts_are_searched_by_address_in_pages() {
             profile: Profile::with_names("<b>", ""),
             admin: false,
             password: Some(Password(PASSWORD.to_owned())),
+            ..UserAddRequest::default()
         };
         if n < 2 {
             node.ask(UserRequest::Add(account))
@@ -264,15 +263,7 @@ async fn accounts_with_special_characters_in_id_work() {
     {
         let email = format!("person{n}@example.org");
         let rows = serde_json::json!({"id": id, "email": email}).to_string();
-        let chunk = UserImportChunk {
-            format: AccountImportFormat::JsonLines,
-            header: String::new(),
-            rows,
-            first_line: 1,
-        };
-        node.ask(UserRequest::Import(chunk))
-            .await
-            .expect("import the account");
+        assert_eq!(node.import(&rows, &[]).await["added"], 1);
         assert_eq!(
             redirect_target(&root.form("/admin/users/disable", &[("id", id)]).await),
             "/admin?did=disable&q="

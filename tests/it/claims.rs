@@ -34,6 +34,7 @@ async fn account(node: &TestNode, email: &str, admin: bool) -> String {
         profile: Profile::with_names("Ada", "Stout"),
         admin,
         password,
+        ..UserAddRequest::default()
     };
     match node.ask(UserRequest::Add(account)).await {
         Ok(ControlResponse::UserAdded(added)) => added.user.id,

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use reqwest::{Response, StatusCode};
 use sojourn::control::UserRequest;
-use sojourn::control::protocol::{Profile, UserAddRequest};
+use sojourn::control::protocol::UserAddRequest;
 
 use crate::harness::{PASSWORD, TestBrowser, TestMailbox, TestNode};
 use crate::program::{NodeProcess, NodeSetup};
@@ -61,9 +61,9 @@ async fn node() -> TestNode {
     );
     let account = UserAddRequest {
         email: WITHOUT_PASSWORD.into(),
-        profile: Profile::default(),
         admin: false,
         password: None,
+        ..UserAddRequest::default()
     };
     assert!(node.ask(UserRequest::Add(account)).await.is_ok());
     node

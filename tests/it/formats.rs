@@ -457,3 +457,33 @@ async fn upgrade_to_newest_format_loses_nothing() {
         golden.check(&golden.restore(backup).await).await;
     }
 }
+
+#[tokio::test]
+async fn new_fields_of_accounts_wait_for_the_upgrade() {
+    let plain = "email,first_name,password_hash\nnew@example.com,Ida,scrypt:16:8:1$salt$00112233445566778899aabbccddeeff\n";
+    let newer = [
+        "email,username\nnamed@example.com,ida\n",
+        "email,groups\nmember@example.com,staff\n",
+        "email,password_hash\nfast@example.com,{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=\n",
+    ];
+    for golden in GoldenData::all() {
+        let node = golden.open_directory(&[]).await;
+        assert_eq!(node.import(plain, &[]).await["added"], 1);
+        let again = node.import(plain.replace("Ida", "Ada"), &[]).await;
+        assert_eq!((&again["taken"], &again["changed"]), (&json!(1), &json!(0)));
+        for file in newer {
+            let refused = node.run_with(&["user", "import", "-"], file).await;
+            assert!(
+                refused.err.contains("sojourn cluster upgrade"),
+                "{file}: {}",
+                refused.err
+            );
+        }
+        node.done(&["cluster", "upgrade"]).await;
+        for file in newer {
+            assert_eq!(node.import(file, &[]).await["added"], 1, "{file}");
+        }
+        let apps = node.done(&["app", "list"]).await;
+        assert!(!apps.contains("gets user names"), "{apps}");
+    }
+}

@@ -69,6 +69,7 @@ async fn person(node: &TestNode, email: &str, groups: &[&str]) -> TestBrowser {
         profile: Profile::with_names("Ädä", "Stout"),
         admin: false,
         password: Some(Password(PASSWORD.to_owned())),
+        ..UserAddRequest::default()
     };
     assert!(matches!(
         node.ask(UserRequest::Add(account)).await,

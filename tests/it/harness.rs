@@ -7,6 +7,7 @@
 
 mod browser;
 mod cluster;
+mod commands;
 mod front;
 mod mailbox;
 
@@ -330,6 +331,7 @@ impl TestNode {
             profile: Profile::with_names("Ada", "Stout"),
             admin: false,
             password,
+            ..UserAddRequest::default()
         };
         self.ask(control::UserRequest::Add(account))
             .await

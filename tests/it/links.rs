@@ -3,7 +3,7 @@
 use reqwest::StatusCode;
 use reqwest::header::{LOCATION, REFERRER_POLICY};
 use serde_json::json;
-use sojourn::control::protocol::{AddedUser, Profile, UserAddRequest};
+use sojourn::control::protocol::{AddedUser, UserAddRequest};
 use sojourn::control::{ControlResponse, UserRequest};
 
 use crate::harness::{PASSWORD, TestNode, body};
@@ -348,9 +348,9 @@ async fn restart_keeps_unexpired_first_admin_link() {
     write_link_file(&second).expect("write the link file");
     let account = UserAddRequest {
         email: ADA.into(),
-        profile: Profile::default(),
         admin: true,
         password: None,
+        ..UserAddRequest::default()
     };
     node.ask(UserRequest::Add(account))
         .await
@@ -368,9 +368,9 @@ async fn account_without_password_ignores_password_minimum() {
         let node = TestNode::with(&[("users.password_min", min_length)]).await;
         let account = UserAddRequest {
             email: ADA.into(),
-            profile: Profile::default(),
             admin: false,
             password: None,
+            ..UserAddRequest::default()
         };
         let reply = node.ask(UserRequest::Add(account)).await;
         let Ok(ControlResponse::UserAdded(AddedUser {
@@ -402,9 +402,9 @@ async fn first_admin_link_ends_when_admin_exists() {
     };
     let account = UserAddRequest {
         email: ADA.into(),
-        profile: Profile::default(),
         admin: true,
         password: None,
+        ..UserAddRequest::default()
     };
     let reply = node.ask(UserRequest::Add(account)).await;
     let Ok(ControlResponse::UserAdded(AddedUser {

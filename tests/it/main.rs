@@ -34,6 +34,7 @@ mod memory;
 mod openid;
 mod origin;
 mod pages;
+mod people;
 mod pour;
 mod process;
 mod program;

@@ -3,7 +3,6 @@
 use reqwest::StatusCode;
 use reqwest::header::LOCATION;
 use serde_json::json;
-use sojourn::control::protocol::{AccountImportFormat, UserImportChunk};
 use sojourn::control::{ControlResponse, UserRequest};
 
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
@@ -181,27 +180,9 @@ async fn password_scheme(node: &TestNode, email: &str) -> String {
 async fn imported_password_is_rehashed_at_signin() {
     let node = TestNode::start().await;
     let hash = "$2y$12$7Mj1fG3bdlpmRcXtZpwimOI4pItCQcj5x2.ZqydPbR5wWlKGVaQVe";
-    let rows = ["test@example.com", "other@example.com"]
-        .map(|email| {
-            json!({"email": email, "password_hash": hash, "first_name": "Test"}).to_string() + "\n"
-        })
-        .concat();
-    let chunk = UserImportChunk {
-        format: AccountImportFormat::JsonLines,
-        header: String::new(),
-        rows,
-        first_line: 1,
-    };
-    let imported = node.ask(UserRequest::Import(chunk.clone())).await;
-    assert!(
-        matches!(&imported, Ok(ControlResponse::Imported(i)) if i.added == 2 && i.refused.is_empty()),
-        "{imported:?}"
-    );
-    let again = node.ask(UserRequest::Import(chunk)).await;
-    assert!(
-        matches!(&again, Ok(ControlResponse::Imported(i)) if i.added == 0 && i.taken == 2),
-        "{again:?}"
-    );
+    let file = format!("email,password_hash\ntest@example.com,{hash}\nother@example.com,{hash}\n");
+    assert_eq!(node.import(&file, &[]).await["added"], 2);
+    assert_eq!(node.import(&file, &[]).await["taken"], 2);
 
     assert_eq!(password_scheme(&node, "test@example.com").await, "bcrypt");
     assert_eq!(

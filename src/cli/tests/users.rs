@@ -7,7 +7,7 @@ use crate::limits;
 fn user_list_requests_all_pages() {
     let node = StubCommandNode::start(true);
     insta::assert_snapshot!(node.run_successfully(&["user", "list"]), @"
-    EMAIL            NAME          CREATED               STATE
+    EMAIL            NAME          CREATED               STATE            USER NAME  GROUPS
     ada@example.com  Ada Lovelace  2023-11-14 22:13:20Z  admin, approved
     off@x.org        Ada Lovelace  2023-11-14 22:13:20Z  approved, disabled
     ");
@@ -302,35 +302,4 @@ fn user_link_warns_about_the_first_admin() {
     ");
     let json = node.run_successfully(&["user", "link", "nobody@example.com", "--json"]);
     assert!(json.contains("\"purpose\": \"first_admin\""), "{json}");
-}
-
-#[test]
-fn user_import_fails_if_records_are_rejected() {
-    let node = StubCommandNode::start(true);
-    let file = node.dir.path().join("users.csv");
-    let path = file.display().to_string();
-    std::fs::write(&file, "email\na@x.org\nb@x.org\n").expect("write the file");
-    let output = node.run_successfully(&["user", "import", &path]);
-    assert_eq!(
-        output,
-        "added 2, skipped 1 with an existing address or id, rejected 0\n"
-    );
-    std::fs::write(&file, "email\na@x.org\nbad\n").expect("write the file");
-    insta::assert_snapshot!(node.run(&["user", "import", &path]).expect_err("import a bad record"), @"
-    line 3: no address
-    added 2, skipped 1 with an existing address or id, rejected 1
-    some records were rejected
-      hint: correct them and import the file again; existing accounts are skipped
-    ");
-    let json = node
-        .run(&["user", "import", "--json", &path])
-        .expect_err("import a bad record");
-    assert!(json.contains("\"line\": 3"), "{json}");
-    let error = node
-        .run(&["user", "import", "/nowhere.csv"])
-        .expect_err("import a missing file");
-    assert!(
-        error.starts_with("cannot read /nowhere.csv: ") && error.contains("hint: "),
-        "{error}"
-    );
 }

@@ -15,6 +15,8 @@ fn every_setting_is_printed_with_meaning_and_default() {
     # access = []
     # accounts elsewhere with which people can sign in: [providers.NAME] with kind (google, microsoft, gitlab, keycloak, github or oidc), issuer, client_id, client_secret, scopes, label, allowed_domains, groups_claim, trust_email, keep_tokens (default: {})
     # providers = {}
+    # further fields of accounts, such as a department: [attributes.NAME] with label, claim, header, editable (default: {})
+    # attributes = {}
 
     [web]
     # address of the HTTP port; port 0 selects a free one (default: "127.0.0.1:3000")
@@ -29,6 +31,8 @@ fn every_setting_is_printed_with_meaning_and_default() {
     tls_key = ""
     # where people can try a session; auto: at / and /demo if public_url is on localhost; true: on other hosts at /demo, too; false: nowhere (default: "auto")
     demo = "auto"
+    # how the header Remote-User names people to services behind a proxy; username: by their id only if they have no user name (default: "id")
+    remote_user = "id"
 
     [cluster]
     # address of the cluster port, for other nodes; empty: off, for a single node (default: "127.0.0.1:3001")
@@ -85,6 +89,8 @@ fn every_setting_is_printed_with_meaning_and_default() {
     auto_approve = false
     # whether users need a second factor, an authenticator app or a passkey; admins: only admins need one, required: all users; until they add one, they can do nothing else (default: "optional")
     mfa = "optional"
+    # whether people choose a user name when they sign up or accept an invitation; admins can always give one (default: "off")
+    signup_username = "off"
 
     [mail]
     # server that sends mails to users: smtps://USER:PASSWORD@HOST, or smtp://… with ?tls=required; empty: off (default: "")

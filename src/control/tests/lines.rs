@@ -34,12 +34,15 @@ fn requests() -> Vec<(ControlRequest, &'static str)> {
         public: true,
         native: false,
         may_read_tokens: false,
+        gets_usernames: false,
     };
     let import = UserImportChunk {
-        format: AccountImportFormat::JsonLines,
-        header: String::new(),
-        rows: "{}\n".into(),
-        first_line: 1,
+        options: ImportOptions::default(),
+        rows: vec![ImportRow {
+            line: 2,
+            email: email(),
+            ..ImportRow::default()
+        }],
     };
     let key = ImportedKey {
         key: Base64Bytes(b"k".to_vec()),
@@ -56,6 +59,7 @@ fn requests() -> Vec<(ControlRequest, &'static str)> {
                 profile: Profile::with_names("Ada", "Lovelace"),
                 admin: true,
                 password: Some(Password("secret".into())),
+                ..UserAddRequest::default()
             }),
             r#"{"ask":"user_add","email":"ada@example.com","first_name":"Ada","last_name":"Lovelace","admin":true,"password":"secret"}"#,
         ),
@@ -139,7 +143,25 @@ fn requests() -> Vec<(ControlRequest, &'static str)> {
         ),
         request(
             UserRequest::Import(import),
-            r#"{"ask":"user_import","format":"json_lines","header":"","rows":"{}\n","first_line":1}"#,
+            r#"{"ask":"user_import_rows","options":{"is_dry_run":false,"adds_no_accounts":false,"add_groups":[],"remove_groups":[],"replaces":false,"derives_usernames":false,"verifies_addresses":false,"invite":"nobody","wants_links":false},"rows":[{"line":2,"id":"","email":"ada@example.com","username":"","first_name":"","last_name":"","password":null,"created_at":null,"disabled":null,"verified":null,"groups":null,"attributes":{}}]}"#,
+        ),
+        request(
+            UserRequest::Edit {
+                email: email(),
+                edit: UserEdit {
+                    username: Some("ada".into()),
+                    ..UserEdit::default()
+                },
+            },
+            r#"{"ask":"user_edit","email":"ada@example.com","edit":{"first_name":null,"last_name":null,"username":"ada","attributes":{},"add_groups":[],"remove_groups":[]}}"#,
+        ),
+        request(UserRequest::Attributes, r#"{"ask":"user_attributes"}"#),
+        request(
+            AppRequest::SetUsernames {
+                name: name(),
+                gets_usernames: true,
+            },
+            r#"{"ask":"app_set_usernames","name":"shop","gets_usernames":true}"#,
         ),
         request(
             SessionRequest::List {
@@ -271,6 +293,8 @@ fn account() -> AccountView {
         verified: false,
         disabled: false,
         groups: vec!["staff".into()],
+        username: "ada".into(),
+        attributes: Attributes::from([("phone".into(), "12".into())]),
         lacks_factor: true,
         password_scheme: "argon2id".into(),
         factors: None,
@@ -405,21 +429,21 @@ fn answers() -> Vec<(ControlResponse, &'static str)> {
                 factors: Some(vec![factor]),
                 ..account()
             }),
-            r#"{"done":{"user":{"id":"7","email":"ada@example.com","first_name":"Ada","last_name":"Lovelace","created_at":1,"admin":true,"approved":true,"verified":false,"disabled":false,"groups":["staff"],"lacks_factor":true,"password_scheme":"argon2id","factors":[{"kind":"totp","name":"phone","created_at":1,"last_used":2,"confirmed":true,"left":0}]}}}"#,
+            r#"{"done":{"user":{"id":"7","email":"ada@example.com","username":"ada","first_name":"Ada","last_name":"Lovelace","attributes":{"phone":"12"},"created_at":1,"admin":true,"approved":true,"verified":false,"disabled":false,"groups":["staff"],"lacks_factor":true,"password_scheme":"argon2id","factors":[{"kind":"totp","name":"phone","created_at":1,"last_used":2,"confirmed":true,"left":0}]}}}"#,
         ),
         (
             ControlResponse::UserAdded(AddedUser {
                 user: account(),
                 link: Some(link()),
             }),
-            r#"{"done":{"user_added":{"user":{"id":"7","email":"ada@example.com","first_name":"Ada","last_name":"Lovelace","created_at":1,"admin":true,"approved":true,"verified":false,"disabled":false,"groups":["staff"],"lacks_factor":true,"password_scheme":"argon2id"},"link":{"url":"https://a/link/b","expires":2,"purpose":"invitation"}}}}"#,
+            r#"{"done":{"user_added":{"user":{"id":"7","email":"ada@example.com","username":"ada","first_name":"Ada","last_name":"Lovelace","attributes":{"phone":"12"},"created_at":1,"admin":true,"approved":true,"verified":false,"disabled":false,"groups":["staff"],"lacks_factor":true,"password_scheme":"argon2id"},"link":{"url":"https://a/link/b","expires":2,"purpose":"invitation"}}}}"#,
         ),
         (
             ControlResponse::Users {
                 users: vec![account()],
                 next: Some(email()),
             },
-            r#"{"done":{"users":{"users":[{"id":"7","email":"ada@example.com","first_name":"Ada","last_name":"Lovelace","created_at":1,"admin":true,"approved":true,"verified":false,"disabled":false,"groups":["staff"],"lacks_factor":true,"password_scheme":"argon2id"}],"next":"ada@example.com"}}}"#,
+            r#"{"done":{"users":{"users":[{"id":"7","email":"ada@example.com","username":"ada","first_name":"Ada","last_name":"Lovelace","attributes":{"phone":"12"},"created_at":1,"admin":true,"approved":true,"verified":false,"disabled":false,"groups":["staff"],"lacks_factor":true,"password_scheme":"argon2id"}],"next":"ada@example.com"}}}"#,
         ),
         (
             ControlResponse::Link(link()),
@@ -468,14 +492,13 @@ fn answers() -> Vec<(ControlResponse, &'static str)> {
         ),
         (
             ControlResponse::Imported(AccountImportReport {
-                added: 1,
-                taken: 2,
+                accounts: Vec::new(),
                 refused: vec![RejectedRow {
                     line: 3,
                     why: "no address".into(),
                 }],
             }),
-            r#"{"done":{"imported":{"added":1,"taken":2,"refused":[{"line":3,"why":"no address"}]}}}"#,
+            r#"{"done":{"imported":{"accounts":[],"refused":[{"line":3,"why":"no address"}]}}}"#,
         ),
         (
             ControlResponse::Sessions {
@@ -616,7 +639,7 @@ fn requests_keep_their_lines() {
 #[test]
 fn answers_keep_their_lines() {
     for (answer, line) in answers() {
-        let answer = ResponseLine::Done(answer);
+        let answer = ResponseLine::Done(Box::new(answer));
         let written = serde_json::to_string(&answer).expect("write the answer");
         assert_eq!(written, line);
         let read: ResponseLine = serde_json::from_str(line).expect("read the line");

@@ -9,16 +9,21 @@ use serde::{Deserialize, Serialize};
 
 use crate::clock::Millis;
 use crate::identity::passwords::scheme_name;
-use crate::identity::{FactorView, LiveSession, Profile, ProviderAccountView};
-use crate::state::UserRow;
+use crate::identity::{Attributes, FactorView, LiveSession, Profile, ProviderAccountView};
+use crate::state::{User, UserRow};
 
 /// An account as operators and admins see it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccountView {
     pub id: String,
     pub email: String,
+    /// Empty if there is none.
+    #[serde(default)]
+    pub username: String,
     #[serde(flatten)]
     pub profile: Profile,
+    #[serde(default)]
+    pub attributes: Attributes,
     /// Milliseconds since the Unix epoch.
     pub created_at: Millis,
     pub admin: bool,
@@ -55,19 +60,27 @@ pub struct AccountOverview {
 impl AccountView {
     /// The account without its factors.
     pub(crate) fn of(row: &UserRow, lacks_factor: bool) -> Self {
-        let user = &row.user;
+        Self {
+            lacks_factor,
+            ..Self::of_user(&row.user, scheme_name(&row.password_hash))
+        }
+    }
+
+    pub(crate) fn of_user(user: &User, password_scheme: &str) -> Self {
         Self {
             id: user.id.clone(),
             email: user.email.clone(),
             profile: user.profile.clone(),
+            username: user.username.clone(),
+            attributes: user.attributes.clone(),
             created_at: user.created_at,
             admin: user.admin,
             approved: user.approved,
             verified: user.verified,
             disabled: user.disabled,
             groups: user.groups.clone(),
-            lacks_factor,
-            password_scheme: scheme_name(&row.password_hash).to_owned(),
+            lacks_factor: false,
+            password_scheme: password_scheme.to_owned(),
             factors: None,
         }
     }

@@ -19,6 +19,7 @@ use crate::identity::admin::Admin;
 use crate::identity::email_address::normalize_email;
 use crate::identity::outbox::MailKind;
 use crate::identity::user_changes::check_user_outcome;
+use crate::identity::username::normalize_username;
 use crate::identity::visitor::Visitor;
 use crate::identity::{Identity, SECURITY, User};
 use crate::state::{LinkUse, UserChange, UserRow};
@@ -49,7 +50,7 @@ impl Identity {
         Ok((self.view_accounts(&rows).await?, count))
     }
 
-    /// Up to `limit` accounts whose address contains `part`, sorted by address, starting after
+    /// Up to `limit` accounts whose address or user name contains `part`, sorted by address, starting after
     /// `after`.
     ///
     /// # Errors
@@ -79,7 +80,7 @@ impl Identity {
         })
     }
 
-    /// The id of the account that a program names by its id or its address.
+    /// The id of the account that a program names by its id, its address or its user name.
     ///
     /// # Errors
     /// As for [`Identity::require_admin`]; `NotFound`; `Conflict` if an imported id is the address
@@ -91,8 +92,8 @@ impl Identity {
     ) -> Result<String> {
         admin.into().user()?;
         let by_id = self.find_user_by_id(name.to_owned()).await?;
-        let by_address = match normalize_email(name) {
-            Ok(email) => self.find_user_by_email(email).await?,
+        let by_address = match normalize_email(name).or_else(|_| normalize_username(name)) {
+            Ok(login) => self.find_user_by_login(login).await?,
             Err(_) => None,
         };
         match (by_id, by_address) {
@@ -205,10 +206,14 @@ impl Identity {
     /// `NotFound`, `Invalid`; `Unavailable` until the cluster was upgraded.
     pub async fn change_account(&self, address: &str, what: AdminAction) -> Result<()> {
         let row = self.require_account(address).await?;
-        let notice = self
-            .submit_action(&row.user, what, what.to_op(row.user.id.clone()))
-            .await?;
-        self.complete_action(&row.user, what, notice).await
+        self.apply_action(&row.user, what).await
+    }
+
+    /// Applies an action to this user, for an operator.
+    pub(super) async fn apply_action(&self, user: &User, what: AdminAction) -> Result<()> {
+        let op = what.to_op(user.id.clone());
+        let notice = self.submit_action(user, what, op).await?;
+        self.complete_action(user, what, notice).await
     }
 
     /// Mails the user a link that sets a new password. Returns the link if mail is off: the admin

@@ -3,6 +3,7 @@
 pub(crate) mod account_view;
 pub(crate) mod admin_action;
 pub(crate) mod admin_page;
+mod edit;
 pub mod import;
 pub(crate) mod invitation;
 pub(crate) mod links;
@@ -13,6 +14,7 @@ pub(crate) mod own_account;
 pub(crate) mod own_password;
 mod recovery;
 pub(crate) mod verification;
+mod welcome;
 
 use std::sync::Arc;
 
@@ -21,14 +23,16 @@ use super::passwords::{Requester, rules};
 use super::user_changes::check_user_outcome;
 use super::{Client, Identity, Profile, SECURITY, User, Visitor, person_name, rate_limit};
 use crate::error::{Error, Result};
-use crate::state::{NewUser, UserChange};
+use crate::state::{NewUser, UserChange, UserEdit};
 
 /// A sign-up form, not yet validated.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct SignUp {
     pub email: String,
     pub password: String,
     pub profile: Profile,
+    /// Counts only if `users.signup_username` asks for it.
+    pub username: String,
 }
 
 impl Identity {
@@ -45,6 +49,7 @@ impl Identity {
                 "To sign up here, first ask for a link by e-mail.".into(),
             ));
         }
+        let edit = self.read_chosen_username(&form.username)?;
         let (user, password) = self.validate_sign_up(form)?;
         let requester = Requester {
             email: &user.email,
@@ -58,11 +63,11 @@ impl Identity {
         let hashed = self.hash_pool.hash(&password, requester).await;
         let added = match hashed {
             Ok(password_hash) => {
-                self.add_user(NewUser {
+                let user = NewUser {
                     password_hash,
                     ..user
-                })
-                .await
+                };
+                self.add_user(user, &edit).await
             }
             Err(error) => Err(error),
         };
@@ -108,9 +113,10 @@ impl Identity {
         )
     }
 
-    pub(super) async fn add_user(&self, user: NewUser) -> Result<Arc<User>> {
+    pub(super) async fn add_user(&self, user: NewUser, edit: &UserEdit) -> Result<Arc<User>> {
         let id = user.id.clone();
-        self.apply_user_change(UserChange::Add(user), None).await?;
+        self.apply_user_change(edit::add_change(user, edit), None)
+            .await?;
         self.load_user(id).await
     }
 

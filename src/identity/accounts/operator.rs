@@ -10,16 +10,15 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::account_view::{AccountOverview, AccountView};
-use super::import::{self, AccountImportFormat, AccountImportReport};
 use crate::clock::Millis;
 use crate::config;
 use crate::error::{Error, Result};
 use crate::identity::outbox::{MailKind, OutgoingMail};
 use crate::identity::passwords::Requester;
-use crate::identity::user_changes::all_sessions_of;
-use crate::identity::{AdminAction, Identity, SignUp, User, UserOutcome};
+use crate::identity::user_changes::{all_sessions_of, too_many_groups_error};
+use crate::identity::{AdminAction, Identity, SignUp, User};
 use crate::limits;
-use crate::state::{NewUser, UserChange, UserRow, codec};
+use crate::state::{Attributes, NewUser, UserChange, UserEdit, UserRow, codec, format};
 
 /// How often, and in which intervals, an operator's command looks whether a mail was sent. The mail
 /// server has 15 seconds to answer.
@@ -27,9 +26,11 @@ const MAIL_CHECKS_MAX: usize = 80;
 const MAIL_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
 /// A new account, created by an operator.
+#[derive(Default)]
 pub struct OperatorSignUp {
     pub form: SignUp,
     pub admin: bool,
+    pub attributes: Attributes,
 }
 
 /// What became of a mail that was just queued.
@@ -54,6 +55,14 @@ impl Identity {
     /// `Invalid`, `Conflict`.
     pub async fn add_account(&self, account: OperatorSignUp) -> Result<Arc<User>> {
         let mut form = account.form;
+        let edit = self.normalize_edit(UserEdit {
+            username: Some(form.username.clone()).filter(|name| !name.is_empty()),
+            attributes: account.attributes,
+            ..UserEdit::default()
+        })?;
+        if !edit.is_empty() {
+            self.log.needs(format::USERNAMES)?;
+        }
         let has_password = !form.password.is_empty();
         if !has_password {
             // satisfies every password rule; never stored
@@ -77,7 +86,7 @@ impl Identity {
             verified: true,
             ..user
         };
-        self.add_user(user).await
+        self.add_user(user, &edit).await
     }
 
     /// Up to `limit` accounts, sorted by address, starting after `after`.
@@ -275,41 +284,6 @@ impl Identity {
         )
         .await
     }
-
-    /// Imports the accounts in a part of a file. Skips invalid rows, and those whose address or id
-    /// already exists.
-    ///
-    /// # Errors
-    /// `Unavailable`, `OutcomeUnknown`. Invalid rows are in the report.
-    pub async fn import_accounts(
-        &self,
-        text: &str,
-        format: AccountImportFormat,
-    ) -> Result<AccountImportReport> {
-        let (users, refused) =
-            import::parse_accounts(text, Some(format), self.now(), &mut || self.new_uuid());
-        let mut report = AccountImportReport {
-            refused,
-            ..AccountImportReport::default()
-        };
-        for users in users.chunks(limits::IMPORT_OP_USERS_MAX) {
-            match self
-                .change_user(UserChange::Import(users.to_vec()), None)
-                .await?
-            {
-                UserOutcome::Imported(added) => {
-                    report.added += added;
-                    report.taken += users.len() as u64 - added;
-                }
-                other => {
-                    return Err(Error::Internal(format!(
-                        "unexpected outcome of an import: {other:?}"
-                    )));
-                }
-            }
-        }
-        Ok(report)
-    }
 }
 
 /// Checks the names of a user's groups, and sorts them.
@@ -326,11 +300,7 @@ pub(super) fn normalize_groups(mut groups: Vec<String>) -> Result<Vec<String>> {
     groups.sort();
     groups.dedup();
     if groups.len() > limits::GROUPS_MAX {
-        let message = format!("a user can be in at most {} groups", limits::GROUPS_MAX);
-        return Err(Error::Invalid {
-            field: "groups",
-            message,
-        });
+        return Err(too_many_groups_error());
     }
     Ok(groups)
 }

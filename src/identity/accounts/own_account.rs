@@ -13,7 +13,7 @@ use crate::identity::email_address::normalize_email;
 use crate::identity::outbox::MailKind;
 use crate::identity::user_changes::{address_taken_error, all_sessions_of, check_user_outcome};
 use crate::identity::{
-    Browser, Client, Identity, Profile, SECURITY, Session, SessionGrant, User, Visitor,
+    Attributes, Browser, Client, Identity, Profile, SECURITY, Session, SessionGrant, User, Visitor,
 };
 use crate::state::{AccountStatus, AuthMethods, UserChange, Users, format};
 
@@ -38,6 +38,8 @@ struct OwnData<'a> {
     email_verified: bool,
     #[serde(flatten)]
     profile: &'a Profile,
+    username: &'a str,
+    attributes: &'a Attributes,
     groups: &'a [String],
     admin: bool,
     approved: bool,
@@ -232,6 +234,8 @@ impl Identity {
             email: &user.email,
             email_verified: user.verified,
             profile: &user.profile,
+            username: &user.username,
+            attributes: &user.attributes,
             groups: &user.groups,
             admin: user.admin,
             approved: user.approved,

@@ -87,7 +87,8 @@ impl Identity {
             self.refund_attempts(refund).await;
         }
         let user = self.load_user(id).await?;
-        self.report_recovery(&user, methods, browser.client).await?;
+        self.report_recovery(link.purpose, &user, methods, browser.client)
+            .await?;
         self.begin_session_after_recovery(&user, methods.with(AuthMethods::LINK), browser)
             .await
     }
@@ -122,6 +123,7 @@ impl Identity {
     async fn find_recovered_account(&self, link: &OpenedLink) -> Result<Arc<UserRow>> {
         let row = match link.purpose {
             MailLinkPurpose::Recover => self.find_user_by_id(link.content.user.clone()).await?,
+            MailLinkPurpose::Welcome => self.find_welcomed_user(link.content.user.clone()).await?,
             _ => None,
         };
         // the owner of an earlier address must not get the account
@@ -206,13 +208,16 @@ impl Identity {
 
     async fn report_recovery(
         &self,
+        purpose: MailLinkPurpose,
         user: &User,
         methods: AuthMethods,
         client: &Client,
     ) -> Result<()> {
-        let purpose = MailLinkPurpose::Recover;
         let address = client.address;
         tracing::info!(target: SECURITY, user = user.id, ?purpose, %address, "a mailed link was used");
+        if purpose == MailLinkPurpose::Welcome {
+            return Ok(());
+        }
         if methods.contains(AuthMethods::RECOVERY_CODE) {
             self.queue_mail(MailKind::RecoveryCodeUsed, &user.email, Some(&user.id))
                 .await?;

@@ -3,6 +3,7 @@
 
 mod admins;
 mod double_clicks;
+mod many_invitations;
 
 use std::sync::Arc;
 
@@ -26,7 +27,7 @@ fn form(email: &str) -> SignUp {
     SignUp {
         email: email.to_owned(),
         password: PASSWORD.to_owned(),
-        profile: Profile::default(),
+        ..SignUp::default()
     }
 }
 
@@ -804,8 +805,8 @@ async fn own_data_has_its_published_members() {
     };
     assert_eq!(
         members(&data),
-        "admin approved connected_accounts created_at email email_verified factors first_name groups id last_name \
-         sessions tokens"
+        "admin approved attributes connected_accounts created_at email email_verified factors first_name groups id \
+         last_name sessions tokens username"
     );
     assert_eq!(
         members(&data["sessions"][0]),

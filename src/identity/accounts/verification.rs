@@ -10,6 +10,7 @@
 //! (`replaceable_user`).
 
 use super::SignUp;
+use super::edit::add_change;
 use crate::config::SignupPolicy;
 use crate::decide::EndUserSessions;
 use crate::error::{Error, Result};
@@ -22,7 +23,7 @@ use crate::identity::{
     AuthMethod, Browser, Client, Identity, SECURITY, SessionGrant, User, Visitor,
 };
 use crate::random;
-use crate::state::{AccountStatus, AuthMethods, NewUser, UserChange};
+use crate::state::{AccountStatus, AuthMethods, NewUser, UserChange, UserEdit};
 
 /// A valid link, as the page behind it shows it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -49,7 +50,9 @@ impl Identity {
             return Err(Error::NotFound("link"));
         }
         let needs_second_factor = match link.purpose {
-            MailLinkPurpose::Recover => self.needs_factor_for_recovery(&link).await?,
+            MailLinkPurpose::Recover | MailLinkPurpose::Welcome => {
+                self.needs_factor_for_recovery(&link).await?
+            }
             _ => false,
         };
         let LinkContent { email, user, .. } = link.content;
@@ -94,6 +97,7 @@ impl Identity {
         browser: Browser<'_>,
     ) -> Result<Option<SessionGrant>> {
         let link = self.open_sign_up_link(token).await?;
+        let edit = self.read_chosen_username(&form.username)?;
         let (user, password) = self.validate_sign_up(SignUp {
             email: link.content.email.clone(),
             ..form
@@ -104,21 +108,15 @@ impl Identity {
             is_known: true,
         };
         let password_hash = self.hash_pool.hash(&password, requester).await?;
-        match self
-            .add_linked_account(
-                &link,
-                NewUser {
-                    password_hash,
-                    ..user
-                },
-                browser,
-            )
-            .await
-        {
+        let user = NewUser {
+            password_hash,
+            ..user
+        };
+        match self.add_linked_account(&link, user, &edit, browser).await {
             // people press the button twice: the other request has used the link
-            Err(refusal @ (Error::NotFound("link") | Error::Conflict(_)))
-                if self.open_sign_up_link(token).await.is_err() =>
-            {
+            Err(
+                refusal @ (Error::NotFound("link") | Error::Conflict(_) | Error::Invalid { .. }),
+            ) if self.open_sign_up_link(token).await.is_err() => {
                 self.sign_in_after_repetition(&link.content.email, &password, refusal, browser)
                     .await
             }
@@ -145,8 +143,9 @@ impl Identity {
             password,
             ..form
         };
+        let edit = self.read_chosen_username(&form.username)?;
         let (user, _) = self.validate_sign_up(form)?;
-        self.add_linked_account(&link, user, browser).await
+        self.add_linked_account(&link, user, &edit, browser).await
     }
 
     async fn open_sign_up_link(&self, token: &str) -> Result<OpenedLink> {
@@ -162,6 +161,7 @@ impl Identity {
         &self,
         link: &OpenedLink,
         user: NewUser,
+        edit: &UserEdit,
         browser: Browser<'_>,
     ) -> Result<Option<SessionGrant>> {
         let is_invited = link.purpose == MailLinkPurpose::Invite;
@@ -176,12 +176,13 @@ impl Identity {
         let email = user.email.clone();
         let mut conditions = link.conditions();
         conditions.extend(self.find_role_conditions(&link.content.inviter).await?);
-        let (change, end) = match self.find_replaceable_holder(&email).await? {
-            Some(old) => (
-                replace_user(&old, UserChange::Add(user)),
-                all_sessions_of(old.id.clone()),
-            ),
-            None => (UserChange::Add(user), None),
+        let holder = self.find_replaceable_holder(&email).await?;
+        // SQLite would refuse it only after the link is used
+        self.check_username_is_free(&id, edit).await?;
+        let add = add_change(user, edit);
+        let (change, end) = match holder {
+            Some(old) => (replace_user(&old, add), all_sessions_of(old.id.clone())),
+            None => (add, None),
         };
         self.spend_mail_link(conditions, change, end).await?;
         tracing::info!(target: SECURITY, user = id, address = %browser.client.address, "signed up");

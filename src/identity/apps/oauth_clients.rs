@@ -10,9 +10,10 @@ use std::future::ready;
 use serde::{Deserialize, Serialize};
 
 use super::client_urls::{check_redirect_uri, is_private_use_uri};
-use super::{AppDetails, AppRegistration, check_prefix, digest_password};
+use super::{AppDetails, AppRegistration, check_prefix, concurrent_change_error, digest_password};
 use crate::error::{Error, Result};
 use crate::identity::Identity;
+use crate::state::codec::Framed;
 use crate::state::{AppRecord, Key, OauthClient, format};
 use crate::{limits, random};
 
@@ -34,6 +35,10 @@ pub struct OauthDetails {
     pub native: bool,
     /// Whether the app may read the access tokens of the user's sign-in provider.
     pub may_read_tokens: bool,
+    /// Whether `preferred_username` is the user name, for people who have one. Otherwise it is the
+    /// e-mail address.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub gets_usernames: bool,
 }
 
 impl Identity {
@@ -69,11 +74,36 @@ impl Identity {
             post_logout_uris: oauth.post_logout_urls,
             is_native: oauth.native,
             may_read_tokens: oauth.may_read_tokens,
+            gets_usernames: oauth.gets_usernames && self.log.format() >= format::USERNAMES,
         };
         let view = self
             .insert_app(new, if uses_redis { digest } else { [0; 32] }, Some(client))
             .await?;
         Ok((view, secret))
+    }
+
+    /// Changes what an app receives as `preferred_username`.
+    ///
+    /// # Errors
+    /// `NotFound`; `Conflict` if the app does not use OpenID Connect, or was changed meanwhile;
+    /// `Unavailable` until the cluster was upgraded.
+    pub async fn set_app_usernames(&self, name: &str, gets_usernames: bool) -> Result<()> {
+        self.log.needs(format::USERNAMES)?;
+        let (mut record, current) = self.load_app(name).await?;
+        match &mut record.oauth {
+            Some(Framed(client)) if !client.redirect_uris.is_empty() => {
+                client.gets_usernames = gets_usernames;
+            }
+            _ => {
+                let why = "this app does not use OpenID Connect\nhint: for services behind a proxy, set web.remote_user";
+                return Err(Error::Conflict(why.into()));
+            }
+        }
+        let is_set = self.compare_and_set_app(name, Some(current), Some(&record));
+        is_set
+            .await?
+            .then_some(())
+            .ok_or_else(concurrent_change_error)
     }
 
     /// The app with this client id, if it has callback URLs. Asks the leader before it reports an
@@ -110,6 +140,7 @@ impl OauthDetails {
             public: !has_redis_access && client.secrets.is_empty(),
             native: client.is_native,
             may_read_tokens: client.may_read_tokens,
+            gets_usernames: client.gets_usernames,
         }
     }
 

@@ -390,16 +390,20 @@ fn invalid_field(field: &'static str, message: String) -> Error {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::identity::{AdminAction, OperatorSignUp, Profile, SignUp};
+    use crate::identity::{AdminAction, OperatorSignUp, SignUp};
 
     async fn ada(identity: &Identity, admin: bool) -> Arc<User> {
         let form = SignUp {
             email: "ada@example.com".into(),
             password: String::new(),
-            profile: Profile::default(),
+            ..SignUp::default()
         };
         identity
-            .add_account(OperatorSignUp { form, admin })
+            .add_account(OperatorSignUp {
+                form,
+                admin,
+                ..OperatorSignUp::default()
+            })
             .await
             .expect("add the account")
     }

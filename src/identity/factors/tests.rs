@@ -6,9 +6,7 @@ use super::test_device::{TestDevice, show_code};
 use super::*;
 use crate::config::MfaPolicy;
 use crate::identity::test_log::client;
-use crate::identity::{
-    Browser, Cookies, OperatorSignUp, Profile, SessionGrant, SignIn, SignInStep, SignUp,
-};
+use crate::identity::{Browser, Cookies, OperatorSignUp, SessionGrant, SignIn, SignInStep, SignUp};
 use crate::state::AuthMethod;
 use crate::state::codec::Framed;
 
@@ -52,7 +50,7 @@ async fn sign_up(identity: &Identity) -> Arc<User> {
     let form = SignUp {
         email: "ada@example.com".into(),
         password: PASSWORD.into(),
-        profile: Profile::default(),
+        ..SignUp::default()
     };
     identity
         .sign_up(form, &client())
@@ -382,10 +380,13 @@ async fn last_way_to_sign_in_stays() {
     let form = SignUp {
         email: "ada@example.com".into(),
         password: String::new(),
-        profile: Profile::default(),
+        ..SignUp::default()
     };
     let user = identity
-        .add_account(OperatorSignUp { form, admin: false })
+        .add_account(OperatorSignUp {
+            form,
+            ..OperatorSignUp::default()
+        })
         .await
         .expect("add the account");
     let visitor = Visitor::default();
@@ -552,7 +553,7 @@ async fn refused_passkey_ends_no_session() {
     let form = SignUp {
         email: "bob@example.com".into(),
         password: PASSWORD.into(),
-        profile: Profile::default(),
+        ..SignUp::default()
     };
     let bob = identity
         .sign_up(form, &client())

@@ -1,16 +1,23 @@
 //! Claims: what an app learns about a user (OpenID Connect Core, 5.1 and 5.4).
 //!
 //! Apps treat an e-mail address as proof of identity. So an unverified one is left out, also as
-//! `preferred_username`.
+//! `preferred_username`. Apps may store that claim, so each keeps getting the address until the
+//! operator gives it user names.
 
 use serde_json::{Map, Value, json};
 
 use super::{OauthError, OauthScopes, refuse};
+use crate::config::AttributeConfig;
 use crate::identity::{Identity, User};
-use crate::state::{AuthMethods, Proof, format};
+use crate::state::{AuthMethods, OauthClient, Proof, format};
 
-/// The claims of `scopes` about a user.
-pub(super) fn user_claims(user: &User, scopes: OauthScopes) -> Map<String, Value> {
+/// The claims of `scopes` about a user, for an app.
+pub(super) fn user_claims(
+    user: &User,
+    scopes: OauthScopes,
+    app: &OauthClient,
+    attributes: &[AttributeConfig],
+) -> Map<String, Value> {
     let email = if user.verified {
         user.email.as_str()
     } else {
@@ -27,7 +34,13 @@ pub(super) fn user_claims(user: &User, scopes: OauthScopes) -> Map<String, Value
         add("name", json!(user.profile.full_name()));
         add("given_name", json!(user.profile.first_name));
         add("family_name", json!(user.profile.last_name));
-        add("preferred_username", json!(email));
+        let username = Some(&*user.username).filter(|name| app.gets_usernames && !name.is_empty());
+        add("preferred_username", json!(username.unwrap_or(email)));
+        for attribute in attributes.iter().filter(|it| !it.claim.is_empty()) {
+            if let Some(text) = user.attributes.get(&attribute.name) {
+                add(&attribute.claim, json!(text));
+            }
+        }
     }
     if scopes.contains(OauthScopes::EMAIL) {
         add("email", json!(email));
@@ -89,7 +102,12 @@ impl Identity {
                 "The app did not request the scope openid.",
             ));
         }
-        Ok(user_claims(&live.user, token.scopes))
+        Ok(user_claims(
+            &live.user,
+            token.scopes,
+            &live.app.client,
+            &self.settings.users.attributes,
+        ))
     }
 }
 
@@ -106,8 +124,14 @@ mod tests {
             groups,
             ..User::for_tests()
         };
-        let claims =
-            |user: &User, scopes| Value::Object(user_claims(user, OauthScopes::parse(scopes)));
+        let claims = |user: &User, scopes| {
+            Value::Object(user_claims(
+                user,
+                OauthScopes::parse(scopes),
+                &OauthClient::default(),
+                &[],
+            ))
+        };
         assert_eq!(claims(&ada, "openid"), json!({"sub": "u1"}));
         assert_eq!(
             claims(&ada, "openid profile email groups"),

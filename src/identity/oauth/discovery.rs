@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::OauthScopes;
 use crate::identity::Identity;
 
-/// All claims that ID tokens can contain, besides those that every token has.
+/// The claims that ID tokens can contain, besides attributes and those that every token has.
 const CLAIMS: [&str; 14] = [
     "sub",
     "name",
@@ -35,6 +35,11 @@ impl Identity {
         let issuer = self.issuer();
         let url = |path: &str| format!("{issuer}{path}");
         let client_auth_methods = ["client_secret_basic", "client_secret_post", "none"];
+        let attributes = self.settings.users.attributes.iter();
+        let own_claims = attributes
+            .map(|it| it.claim.as_str())
+            .filter(|claim| !claim.is_empty());
+        let claims: Vec<&str> = CLAIMS.into_iter().chain(own_claims).collect();
         json!({
             "issuer": issuer,
             "authorization_endpoint": url("/oauth/authorize"),
@@ -56,7 +61,7 @@ impl Identity {
             "code_challenge_methods_supported": ["S256"],
             "prompt_values_supported": ["none", "login", "consent", "select_account"],
             "acr_values_supported": ["1", "2"],
-            "claims_supported": CLAIMS,
+            "claims_supported": claims,
             "authorization_response_iss_parameter_supported": true,
             "backchannel_logout_supported": true,
             "backchannel_logout_session_supported": true,

@@ -49,7 +49,12 @@ impl Identity {
         let grant = &live.stored.grant;
         let issued_at = self.wall_secs(self.now());
         let lifetime_secs = i64::try_from(limits::APP_TOKEN_LIFETIME.as_secs()).unwrap_or(i64::MAX);
-        let mut claims = user_claims(&live.user, content.scopes);
+        let mut claims = user_claims(
+            &live.user,
+            content.scopes,
+            &live.app.client,
+            &self.settings.users.attributes,
+        );
         for (name, value) in [
             ("iss", json!(self.issuer())),
             ("aud", json!(grant.app)),

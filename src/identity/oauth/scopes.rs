@@ -18,7 +18,7 @@ const SCOPE_NAMES: [(&str, OauthScopes); 5] = [
 impl OauthScopes {
     /// An ID token.
     pub const OPENID: Self = Self(1);
-    /// The user's names.
+    /// The user's names, and the attributes that have a claim.
     pub const PROFILE: Self = Self(1 << 1);
     /// The e-mail address, if it is verified.
     pub const EMAIL: Self = Self(1 << 2);

@@ -77,9 +77,13 @@ impl Site {
             email,
             password,
             profile: Profile::with_names("Ada", "Stout"),
+            ..SignUp::default()
         };
         identity
-            .add_account(OperatorSignUp { form, admin: false })
+            .add_account(OperatorSignUp {
+                form,
+                ..OperatorSignUp::default()
+            })
             .await
             .expect("add the account");
         let app = AppRegistration {
@@ -237,7 +241,7 @@ async fn unapproved_and_disabled_accounts_enter_no_app() {
     let form = SignUp {
         email,
         password,
-        profile: Profile::default(),
+        ..SignUp::default()
     };
     site.identity
         .sign_up(form, &client())
@@ -400,10 +404,13 @@ async fn id_token_hint_must_name_the_user() {
     let form = SignUp {
         email: "bob@example.com".into(),
         password: PASSWORD.into(),
-        profile: Profile::default(),
+        ..SignUp::default()
     };
     site.identity
-        .add_account(OperatorSignUp { form, admin: false })
+        .add_account(OperatorSignUp {
+            form,
+            ..OperatorSignUp::default()
+        })
         .await
         .expect("add the account");
     let bob = site.sign_in("bob@example.com").await;

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::identity::test_log::client;
-use crate::identity::{AdminAction, Cookies, Profile, SignIn, SignInStep, SignUp, Visitor};
+use crate::identity::{AdminAction, Cookies, SignIn, SignInStep, SignUp, Visitor};
 use crate::state::Entry;
 
 const ADA: &str = "ada@example.com";
@@ -21,7 +21,7 @@ async fn admin(identity: &Identity) -> Visitor {
     let form = SignUp {
         email: email.clone(),
         password: password.clone(),
-        profile: Profile::default(),
+        ..SignUp::default()
     };
     identity
         .sign_up(form, &client())

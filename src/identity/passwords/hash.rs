@@ -1,36 +1,30 @@
-//! Password hash: reads stored hashes, and compares passwords with them.
+//! Stored hashes: the texts that an account can hold, and what each may cost to verify.
 //!
-//! New hashes are argon2id with OWASP's minimum parameters. Hashes of other programs are accepted,
-//! too: argon2 (PHC), bcrypt (`$2a$ $2b$ $2y$`), scrypt (PHC, like passlib), PBKDF2 with SHA-256 or
-//! SHA-512 (PHC and passlib's format), and Django's `pbkdf2_sha256$…`. The cost of verifying is
-//! checked when a hash is parsed. So a hash that would take a gigabyte or a minute is refused at
-//! import and never computed. Deliberately absent: MD5, SHA-1 and crypt(3) schemes, `$2x$`,
-//! peppered argon2.
+//! New hashes are argon2id with OWASP's minimum parameters. Every format of the cluster also reads
+//! argon2 and scrypt (PHC), bcrypt (`$2a$ $2b$ $2y$`) and PBKDF2 with SHA-256 or SHA-512 (PHC,
+//! passlib, Django); [`PasswordHash::needs_new_format`] tells the others apart. The cost of
+//! verifying is checked when a hash is parsed. So a hash that would take a gigabyte or a minute is
+//! refused at import and never computed. Deliberately absent: `$2x$`, peppered argon2.
 
 use std::ops::RangeInclusive;
 
-use argon2::{Algorithm, Argon2, Block, Params, Version};
 use base64::Engine as _;
-use base64::alphabet;
-use base64::engine::general_purpose::STANDARD_NO_PAD;
-use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
-use parking_lot::Mutex;
-use sha2::{Sha256, Sha512};
-use subtle::ConstantTimeEq as _;
 
-use crate::error::{Error, Result};
+use super::digest::DigestKind;
+use super::encoding::{BASE64, BCRYPT64, parse_decimal};
+use super::recipe::Recipe;
 
 /// Memory per hash in KiB. With `TIME_COST` and `LANES`, the minimum of OWASP's Password Storage
 /// Cheat Sheet.
 pub const MEMORY_KIB: u32 = 19_456;
 /// Passes over the memory.
-const TIME_COST: u32 = 2;
+pub const TIME_COST: u32 = 2;
 /// Parallel lanes.
-const LANES: u32 = 1;
+pub const LANES: u32 = 1;
 /// Bytes of salt (NIST SP 800-63B-4 asks for 4 or more, RFC 9106 recommends 16).
 pub const SALT_BYTES: usize = 16;
 /// Bytes of hash.
-const HASH_BYTES: usize = 32;
+pub const HASH_BYTES: usize = 32;
 
 /// The longest stored hash, bytes.
 const HASH_TEXT_MAX: usize = 512;
@@ -38,20 +32,15 @@ const HASH_TEXT_MAX: usize = 512;
 const MEMORY_MAX: u64 = 1 << 30;
 /// The most memory traffic (memory × passes) of one verification, in bytes: a few seconds.
 const TRAFFIC_MAX: u64 = 8 << 30;
+/// The most memory traffic of the argon2 around a fast hash. It runs once for each recipe.
+const WRAPPER_TRAFFIC_MAX: u64 = TRAFFIC_MAX / 8;
 /// bcrypt's cost is an exponent of two: 16 takes about four seconds.
 const BCRYPT_COST_MAX: u32 = 16;
 /// The most PBKDF2 iterations: a few seconds.
-const PBKDF2_ROUNDS_MAX: u32 = 10_000_000;
+pub const PBKDF2_ROUNDS_MAX: u32 = 10_000_000;
 /// Shorter hashes could match by chance; longer ones only cost time.
-const ACCEPTED_HASH_BYTES: RangeInclusive<usize> = 16..=64;
-const ACCEPTED_SALT_BYTES: RangeInclusive<usize> = 1..=128;
-
-/// Ignores unused bits of the last character, because some programs leave random ones in salts.
-const LENIENT: GeneralPurposeConfig = GeneralPurposeConfig::new()
-    .with_decode_allow_trailing_bits(true)
-    .with_decode_padding_mode(DecodePaddingMode::Indifferent);
-const BASE64: GeneralPurpose = GeneralPurpose::new(&alphabet::STANDARD, LENIENT);
-const BCRYPT64: GeneralPurpose = GeneralPurpose::new(&alphabet::BCRYPT, LENIENT);
+pub const ACCEPTED_HASH_BYTES: RangeInclusive<usize> = 16..=64;
+pub const ACCEPTED_SALT_BYTES: RangeInclusive<usize> = 1..=128;
 
 /// A parsed password hash.
 #[derive(Clone, PartialEq, Eq)]
@@ -60,25 +49,56 @@ pub enum PasswordHash {
     Argon2(Argon2Hash),
     /// OpenBSD's bcrypt; ignores everything after 72 bytes of password.
     Bcrypt {
+        input: BcryptInput,
         cost: u32,
         salt: [u8; 16],
         hash: Vec<u8>,
     },
-    /// RFC 7914; the cost is two to the power of `log_n`.
-    Scrypt {
-        log_n: u8,
-        block: u32,
-        lanes: u32,
-        salt: Vec<u8>,
-        hash: Vec<u8>,
-    },
+    /// RFC 7914.
+    Scrypt(ScryptHash),
+    /// `$firebase-scrypt$…`, with the parts of `$scrypt$…`. The hash is the key stream of
+    /// AES-256-CTR under the key that scrypt derives.
+    FirebaseScrypt(ScryptHash),
     /// RFC 8018.
     Pbkdf2 {
-        digest: Pbkdf2Digest,
+        digest: DigestKind,
         rounds: u32,
         salt: Vec<u8>,
         hash: Vec<u8>,
     },
+    /// `$imported$RECIPE$HASH`: a slow hash that has none of the forms above.
+    Imported { recipe: Recipe, hash: Vec<u8> },
+    /// `$wrapped$RECIPE$argon2id$…`: argon2id of a fast hash. If the exported text had two
+    /// readings, there are two recipes with `;` between them, and either may match.
+    Wrapped {
+        recipes: Vec<Recipe>,
+        wrapper: Argon2Hash,
+    },
+}
+
+/// What a program gives to bcrypt.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum BcryptInput {
+    Password,
+    /// `$2y$`, which PHP writes: the password. Symfony replaces one that is longer than 72 bytes or
+    /// contains NUL by its SHA-512 in base64. The hash does not show that, so both are tried.
+    Php,
+    /// Django's `bcrypt_sha256`: SHA-256 in hex.
+    Sha256Hex,
+    /// passlib's `$bcrypt-sha256$`, version 1: SHA-256 in base64.
+    Sha256Base64,
+    /// Its version 2: HMAC-SHA-256 in base64, with the text of the salt as the key.
+    HmacBase64,
+}
+
+/// A parsed scrypt hash. The cost is two to the power of `log_n`.
+#[derive(Clone, PartialEq, Eq)]
+pub struct ScryptHash {
+    pub log_n: u8,
+    pub block: u32,
+    pub lanes: u32,
+    pub salt: Vec<u8>,
+    pub hash: Vec<u8>,
 }
 
 /// A parsed argon2 hash.
@@ -102,21 +122,18 @@ pub enum Argon2Kind {
     Id,
 }
 
-/// The hash function in PBKDF2's HMAC.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Pbkdf2Digest {
-    Sha256,
-    Sha512,
-}
-
 /// The scheme of a stored hash, for display; empty without a hash.
 pub fn scheme_name(stored: &str) -> &'static str {
     match parse_hash(stored) {
         _ if stored.is_empty() => "",
         Ok(PasswordHash::Argon2(_)) if stored.starts_with("$argon2id$") => "argon2id",
         Ok(PasswordHash::Argon2(_)) => "argon2",
+        Ok(PasswordHash::Bcrypt { input, .. }) if input.is_digest() => "bcrypt-sha256",
         Ok(PasswordHash::Bcrypt { .. }) => "bcrypt",
-        Ok(PasswordHash::Scrypt { .. }) => "scrypt",
+        Ok(PasswordHash::Scrypt(_)) => "scrypt",
+        Ok(PasswordHash::FirebaseScrypt(_)) => "firebase-scrypt",
+        Ok(PasswordHash::Imported { recipe, .. }) => recipe.method.name(),
+        Ok(PasswordHash::Wrapped { .. }) => "wrapped",
         Ok(PasswordHash::Pbkdf2 { .. }) => "pbkdf2",
         Err(_) => "unknown",
     }
@@ -135,15 +152,37 @@ pub fn parse_hash(text: &str) -> Result<PasswordHash, String> {
     }
     let parts: Vec<&str> = text.split('$').collect();
     let parsed = match parts[..] {
-        ["", "argon2d", ref rest @ ..] => parse_argon2(Argon2Kind::D, rest),
-        ["", "argon2i", ref rest @ ..] => parse_argon2(Argon2Kind::I, rest),
-        ["", "argon2id", ref rest @ ..] => parse_argon2(Argon2Kind::Id, rest),
-        ["", "2a" | "2b" | "2y", cost, salt_and_hash] => parse_bcrypt(cost, salt_and_hash),
-        ["", "scrypt", params, salt, hash] => parse_scrypt(params, salt, hash),
-        ["", "pbkdf2-sha256", params, salt, hash] => parse_pbkdf2(Pbkdf2Digest::Sha256, params, salt, hash),
-        ["", "pbkdf2-sha512", params, salt, hash] => parse_pbkdf2(Pbkdf2Digest::Sha512, params, salt, hash),
+        ["", "argon2d", ref rest @ ..] => {
+            parse_argon2(Argon2Kind::D, rest).map(PasswordHash::Argon2)
+        }
+        ["", "argon2i", ref rest @ ..] => {
+            parse_argon2(Argon2Kind::I, rest).map(PasswordHash::Argon2)
+        }
+        ["", "argon2id", ref rest @ ..] => {
+            parse_argon2(Argon2Kind::Id, rest).map(PasswordHash::Argon2)
+        }
+        ["", "2a" | "2b", cost, rest] => parse_bcrypt(BcryptInput::Password, cost, rest),
+        ["", "2y", cost, rest] => parse_bcrypt(BcryptInput::Php, cost, rest),
+        ["bcrypt_sha256", "", "2a" | "2b" | "2y", cost, rest] => {
+            parse_bcrypt(BcryptInput::Sha256Hex, cost, rest)
+        }
+        ["", "bcrypt-sha256", params, salt, hash] => parse_passlib_bcrypt(params, salt, hash),
+        ["", "scrypt", params, salt, hash] => {
+            parse_scrypt(params, salt, hash).map(PasswordHash::Scrypt)
+        }
+        ["", "firebase-scrypt", params, salt, hash] => {
+            parse_scrypt(params, salt, hash).map(PasswordHash::FirebaseScrypt)
+        }
+        ["", "imported", recipe, hash] => parse_imported(recipe, hash),
+        ["", "wrapped", recipes, "argon2id", ref rest @ ..] => parse_wrapped(recipes, rest),
+        ["", "pbkdf2-sha256", params, salt, hash] => {
+            parse_pbkdf2(DigestKind::Sha256, params, salt, hash)
+        }
+        ["", "pbkdf2-sha512", params, salt, hash] => {
+            parse_pbkdf2(DigestKind::Sha512, params, salt, hash)
+        }
         ["pbkdf2_sha256", rounds, salt, hash] => parse_django(rounds, salt, hash),
-        _ => Err("unknown password hash scheme; hint: use argon2, bcrypt ($2a$ $2b$ $2y$), scrypt or PBKDF2".into()),
+        _ => Err("the password hash is damaged, or its scheme is unknown".into()),
     }?;
     if !ACCEPTED_HASH_BYTES.contains(&parsed.hash().len()) {
         return Err("the password hash is damaged: its length is wrong".into());
@@ -151,28 +190,50 @@ pub fn parse_hash(text: &str) -> Result<PasswordHash, String> {
     Ok(parsed)
 }
 
-impl PasswordHash {
-    /// The hash that the correct password derives.
-    fn hash(&self) -> &[u8] {
+impl BcryptInput {
+    fn is_digest(self) -> bool {
         match self {
-            Self::Argon2(argon2) => &argon2.hash,
-            Self::Bcrypt { hash, .. } | Self::Scrypt { hash, .. } | Self::Pbkdf2 { hash, .. } => {
+            Self::Password | Self::Php => false,
+            Self::Sha256Hex | Self::Sha256Base64 | Self::HmacBase64 => true,
+        }
+    }
+}
+
+impl PasswordHash {
+    /// Whether nodes from before the format for imported hashes cannot verify this one.
+    pub(super) fn needs_new_format(&self) -> bool {
+        match self {
+            Self::Argon2(_) | Self::Scrypt(_) | Self::Pbkdf2 { .. } => false,
+            Self::Bcrypt { input, .. } => input.is_digest(),
+            Self::FirebaseScrypt(_) | Self::Imported { .. } | Self::Wrapped { .. } => true,
+        }
+    }
+
+    /// The hash that the correct password derives.
+    pub(super) fn hash(&self) -> &[u8] {
+        match self {
+            Self::Argon2(argon2)
+            | Self::Wrapped {
+                wrapper: argon2, ..
+            } => &argon2.hash,
+            Self::Scrypt(scrypt) | Self::FirebaseScrypt(scrypt) => &scrypt.hash,
+            Self::Bcrypt { hash, .. } | Self::Imported { hash, .. } | Self::Pbkdf2 { hash, .. } => {
                 hash
             }
         }
     }
 
     /// The memory that a derivation needs.
-    fn memory_bytes(&self) -> u64 {
+    pub(super) fn memory_bytes(&self) -> u64 {
         match self {
-            Self::Argon2(argon2) => u64::from(argon2.memory_kib) * 1_024,
-            Self::Scrypt {
-                log_n,
-                block,
-                lanes,
-                ..
-            } => scrypt_bytes(*log_n, *block, *lanes).unwrap_or(u64::MAX),
-            Self::Bcrypt { .. } | Self::Pbkdf2 { .. } => 0,
+            Self::Argon2(argon2)
+            | Self::Wrapped {
+                wrapper: argon2, ..
+            } => u64::from(argon2.memory_kib) * 1_024,
+            Self::Scrypt(scrypt) | Self::FirebaseScrypt(scrypt) => {
+                scrypt_bytes(scrypt.log_n, scrypt.block, scrypt.lanes).unwrap_or(u64::MAX)
+            }
+            Self::Bcrypt { .. } | Self::Pbkdf2 { .. } | Self::Imported { .. } => 0,
         }
     }
 }
@@ -213,149 +274,7 @@ pub fn is_strong_enough(hash: &PasswordHash) -> bool {
         && argon2.hash.len() >= HASH_BYTES
 }
 
-/// The memory of one thread, allocated for its first hash and reused.
-#[derive(Default)]
-pub struct Argon2Memory {
-    pub(super) blocks: Vec<Block>,
-}
-
-/// KiB that [`Argon2Memory`] reserves. More than 32 MiB, although only the first 19 are used: when
-/// a smaller block is freed, glibc raises its threshold for separate mappings, and the next such
-/// block would stay with the process. Untouched address space costs nothing.
-const RESERVED_KIB: usize = 33 * 1_024;
-
-/// Locked while a hash runs that needs more than a thread's own memory, so that only one such hash
-/// runs at a time.
-static LARGE_HASH_LOCK: Mutex<()> = Mutex::new(());
-
-impl Argon2Memory {
-    /// Hashes `password` with the current parameters, as a PHC string.
-    pub fn hash(&mut self, password: &[u8], salt: &[u8]) -> Result<String> {
-        let mut out = [0; HASH_BYTES];
-        let params =
-            Params::new(MEMORY_KIB, TIME_COST, LANES, Some(HASH_BYTES)).map_err(argon2_error)?;
-        self.argon2(
-            Argon2::new(Algorithm::Argon2id, Version::V0x13, params),
-            password,
-            salt,
-            &mut out,
-        )?;
-        let salt = STANDARD_NO_PAD.encode(salt);
-        let hash = STANDARD_NO_PAD.encode(out);
-        Ok(format!(
-            "$argon2id$v=19$m={MEMORY_KIB},t={TIME_COST},p={LANES}${salt}${hash}"
-        ))
-    }
-
-    /// Whether `password` derives the hash. Compares in constant time.
-    pub fn matches(&mut self, password: &[u8], hash: &PasswordHash) -> Result<bool> {
-        let is_large = hash.memory_bytes() > u64::from(MEMORY_KIB) * 1_024;
-        let _one_at_a_time = is_large.then(|| LARGE_HASH_LOCK.lock());
-        let mut out = vec![0; hash.hash().len()];
-        self.derive(password, hash, &mut out)?;
-        Ok(out.ct_eq(hash.hash()).into())
-    }
-
-    /// Derives a hash from `password` into `out`, which has the length of [`PasswordHash::hash`].
-    ///
-    /// # Errors
-    /// `Internal` if the library refuses parameters that [`parse_hash`] accepted.
-    fn derive(&mut self, password: &[u8], hash: &PasswordHash, out: &mut [u8]) -> Result<()> {
-        match hash {
-            PasswordHash::Argon2(argon2) => {
-                self.argon2(argon2_for(argon2)?, password, &argon2.salt, out)?
-            }
-            PasswordHash::Bcrypt { cost, salt, .. } => {
-                let derived = bcrypt::bcrypt(*cost, *salt, &bcrypt_key(password));
-                out.copy_from_slice(&derived[..out.len()]);
-            }
-            PasswordHash::Scrypt {
-                log_n,
-                block,
-                lanes,
-                salt,
-                ..
-            } => {
-                let params = scrypt::Params::new(*log_n, *block, *lanes)
-                    .map_err(|e| Error::internal("scrypt", e))?;
-                scrypt::scrypt(password, salt, &params, out)
-                    .map_err(|e| Error::internal("scrypt", e))?;
-            }
-            PasswordHash::Pbkdf2 {
-                digest: Pbkdf2Digest::Sha256,
-                rounds,
-                salt,
-                ..
-            } => {
-                pbkdf2::pbkdf2_hmac::<Sha256>(password, salt, *rounds, out);
-            }
-            PasswordHash::Pbkdf2 {
-                digest: Pbkdf2Digest::Sha512,
-                rounds,
-                salt,
-                ..
-            } => {
-                pbkdf2::pbkdf2_hmac::<Sha512>(password, salt, *rounds, out);
-            }
-        }
-        Ok(())
-    }
-
-    fn argon2(
-        &mut self,
-        context: Argon2<'_>,
-        password: &[u8],
-        salt: &[u8],
-        out: &mut [u8],
-    ) -> Result<()> {
-        let count = context.params().block_count();
-        if count > MEMORY_KIB as usize {
-            return context
-                .hash_password_into(password, salt, out)
-                .map_err(argon2_error);
-        }
-        if self.blocks.is_empty() {
-            self.blocks.reserve_exact(RESERVED_KIB);
-            self.blocks.resize(MEMORY_KIB as usize, Block::new());
-        }
-        context
-            .hash_password_into_with_memory(password, salt, out, &mut self.blocks[..count])
-            .map_err(argon2_error)
-    }
-}
-
-fn argon2_for(argon2: &Argon2Hash) -> Result<Argon2<'static>> {
-    let algorithm = match argon2.kind {
-        Argon2Kind::D => Algorithm::Argon2d,
-        Argon2Kind::I => Algorithm::Argon2i,
-        Argon2Kind::Id => Algorithm::Argon2id,
-    };
-    let version = if argon2.version == 0x13 {
-        Version::V0x13
-    } else {
-        Version::V0x10
-    };
-    let params = Params::new(
-        argon2.memory_kib,
-        argon2.passes,
-        argon2.lanes,
-        Some(argon2.hash.len()),
-    )
-    .map_err(argon2_error)?;
-    Ok(Argon2::new(algorithm, version, params))
-}
-
-fn argon2_error(cause: argon2::Error) -> Error {
-    Error::internal("argon2", cause)
-}
-
-/// bcrypt's key: the password and a closing NUL, cut at 72 bytes. A NUL inside the password does
-/// not end it, as it would in C, because then a prefix of the password could sign in.
-fn bcrypt_key(password: &[u8]) -> Vec<u8> {
-    password.iter().copied().chain([0]).take(72).collect()
-}
-
-fn parse_argon2(kind: Argon2Kind, rest: &[&str]) -> Result<PasswordHash, String> {
+fn parse_argon2(kind: Argon2Kind, rest: &[&str]) -> Result<Argon2Hash, String> {
     let (version, params, salt, hash) = match rest {
         ["v=19", params, salt, hash] => (0x13, params, salt, hash),
         ["v=16", params, salt, hash] | [params, salt, hash] => (0x10, params, salt, hash),
@@ -370,7 +289,7 @@ fn parse_argon2(kind: Argon2Kind, rest: &[&str]) -> Result<PasswordHash, String>
     if passes == 0 || lanes == 0 || memory_kib < 8 * lanes || salt.len() < 8 {
         return Err(damaged_hash_error("argon2"));
     }
-    Ok(PasswordHash::Argon2(Argon2Hash {
+    Ok(Argon2Hash {
         kind,
         version,
         memory_kib,
@@ -378,10 +297,47 @@ fn parse_argon2(kind: Argon2Kind, rest: &[&str]) -> Result<PasswordHash, String>
         lanes,
         salt,
         hash: decode_base64(hash)?,
-    }))
+    })
 }
 
-fn parse_bcrypt(cost: &str, salt_and_hash: &str) -> Result<PasswordHash, String> {
+fn parse_imported(recipe: &str, hash: &str) -> Result<PasswordHash, String> {
+    let recipe = Recipe::parse(recipe)?;
+    let hash = decode_base64(hash)?;
+    if hash.len() != recipe.length {
+        return Err(damaged_hash_error(recipe.method.name()));
+    }
+    Ok(PasswordHash::Imported { recipe, hash })
+}
+
+fn parse_wrapped(recipes: &str, wrapper: &[&str]) -> Result<PasswordHash, String> {
+    let recipes: Vec<Recipe> = recipes
+        .splitn(2, ';')
+        .map(Recipe::parse)
+        .collect::<Result<_, _>>()?;
+    let wrapper = parse_argon2(Argon2Kind::Id, wrapper)?;
+    let traffic = u64::from(wrapper.memory_kib) * 1_024 * u64::from(wrapper.passes);
+    let has_costly_pair = recipes.len() > 1 && recipes.iter().any(|recipe| recipe.rounds > 1);
+    if traffic > WRAPPER_TRAFFIC_MAX || has_costly_pair {
+        return Err(costly_hash_error("wrapped"));
+    }
+    Ok(PasswordHash::Wrapped { recipes, wrapper })
+}
+
+fn parse_passlib_bcrypt(params: &str, salt: &str, hash: &str) -> Result<PasswordHash, String> {
+    let (input, cost) = match params.split(',').collect::<Vec<_>>()[..] {
+        ["2a" | "2b", cost] => (BcryptInput::Sha256Base64, Some(cost)),
+        ["v=2", "t=2b", cost] => (BcryptInput::HmacBase64, cost.strip_prefix("r=")),
+        _ => return Err(damaged_hash_error("bcrypt")),
+    };
+    let cost = cost.ok_or_else(|| damaged_hash_error("bcrypt"))?;
+    parse_bcrypt(input, cost, &format!("{salt}{hash}"))
+}
+
+fn parse_bcrypt(
+    input: BcryptInput,
+    cost: &str,
+    salt_and_hash: &str,
+) -> Result<PasswordHash, String> {
     let cost = parse_decimal(cost)
         .filter(|c| *c >= 4)
         .ok_or_else(|| damaged_hash_error("bcrypt"))?;
@@ -402,10 +358,15 @@ fn parse_bcrypt(cost: &str, salt_and_hash: &str) -> Result<PasswordHash, String>
     let hash = BCRYPT64
         .decode(hash)
         .map_err(|_| damaged_hash_error("bcrypt"))?;
-    Ok(PasswordHash::Bcrypt { cost, salt, hash })
+    Ok(PasswordHash::Bcrypt {
+        input,
+        cost,
+        salt,
+        hash,
+    })
 }
 
-fn parse_scrypt(params: &str, salt: &str, hash: &str) -> Result<PasswordHash, String> {
+fn parse_scrypt(params: &str, salt: &str, hash: &str) -> Result<ScryptHash, String> {
     let [log_n, block, lanes] = parse_params(params, ["ln", "r", "p"])?;
     if log_n == 0 || block == 0 || lanes == 0 {
         return Err(damaged_hash_error("scrypt"));
@@ -417,7 +378,7 @@ fn parse_scrypt(params: &str, salt: &str, hash: &str) -> Result<PasswordHash, St
     if memory.saturating_mul(u64::from(lanes)) > TRAFFIC_MAX {
         return Err(costly_hash_error("scrypt"));
     }
-    Ok(PasswordHash::Scrypt {
+    Ok(ScryptHash {
         log_n,
         block,
         lanes,
@@ -435,7 +396,7 @@ fn scrypt_bytes(log_n: u8, block: u32, lanes: u32) -> Option<u64> {
 }
 
 fn parse_pbkdf2(
-    digest: Pbkdf2Digest,
+    digest: DigestKind,
     params: &str,
     salt: &str,
     hash: &str,
@@ -473,7 +434,7 @@ fn parse_django(rounds: &str, salt: &str, hash: &str) -> Result<PasswordHash, St
     let rounds = parse_rounds(rounds)?;
     let salt = salt.as_bytes().to_vec();
     Ok(PasswordHash::Pbkdf2 {
-        digest: Pbkdf2Digest::Sha256,
+        digest: DigestKind::Sha256,
         rounds,
         salt,
         hash: decode_base64(hash)?,
@@ -515,15 +476,6 @@ fn parse_params<const N: usize>(params: &str, names: [&str; N]) -> Result<[u32; 
     Ok(out)
 }
 
-/// Parses decimal digits only: no sign, no spaces.
-fn parse_decimal(text: &str) -> Option<u32> {
-    if text.bytes().all(|b| b.is_ascii_digit()) {
-        text.parse().ok()
-    } else {
-        None
-    }
-}
-
 /// Base64, padded or not; passlib writes `.` for `+`.
 fn decode_base64(text: &str) -> Result<Vec<u8>, String> {
     let bytes = BASE64
@@ -536,11 +488,11 @@ fn decode_base64(text: &str) -> Result<Vec<u8>, String> {
     }
 }
 
-fn damaged_hash_error(scheme: &str) -> String {
+pub fn damaged_hash_error(scheme: &str) -> String {
     format!("the {scheme} password hash is damaged")
 }
 
-fn costly_hash_error(scheme: &str) -> String {
+pub fn costly_hash_error(scheme: &str) -> String {
     format!("the parameters of the {scheme} hash would cost too much memory or time to verify")
 }
 
@@ -550,7 +502,10 @@ impl std::fmt::Debug for PasswordHash {
         f.write_str(match self {
             Self::Argon2(_) => "Argon2",
             Self::Bcrypt { .. } => "Bcrypt",
-            Self::Scrypt { .. } => "Scrypt",
+            Self::Scrypt(_) => "Scrypt",
+            Self::FirebaseScrypt(_) => "FirebaseScrypt",
+            Self::Imported { .. } => "Imported",
+            Self::Wrapped { .. } => "Wrapped",
             Self::Pbkdf2 { .. } => "Pbkdf2",
         })
     }

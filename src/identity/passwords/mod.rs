@@ -8,9 +8,16 @@
 //! not give the same hash. Form KC would also merge characters that look different. Nothing else is
 //! changed: no trimming, case folding or truncation, NUL included.
 //!
-//! `hash` reads and computes hashes, and `rules` says which passwords may be chosen.
+//! `hash` reads stored hashes and `derive` computes them. `exported` reads the hashes of other
+//! programs, and `imported` turns them into stored ones. `rules` says which passwords may be chosen.
 
+mod derive;
+mod digest;
+mod encoding;
+mod exported;
 mod hash;
+mod imported;
+mod recipe;
 pub mod rules;
 
 use std::hash::{BuildHasher as _, RandomState};
@@ -29,8 +36,11 @@ use super::rate_limit::IPV6_SITE_PREFIX_LENGTH;
 use crate::error::{Error, Result};
 use crate::listen::connection_limit::network_of;
 use crate::{limits, random};
-use hash::{Argon2Memory, SALT_BYTES, dummy_hash, has_current_cost, is_strong_enough};
+use derive::Argon2Memory;
+pub use exported::{ExportedHash, HASH_SCHEMES};
 pub use hash::{PasswordHash, parse_hash, scheme_name};
+use hash::{SALT_BYTES, dummy_hash, has_current_cost, is_strong_enough};
+pub use imported::ImportedHash;
 
 /// How long an idle thread keeps its memory.
 const MEMORY_IDLE_TIMEOUT: Duration = Duration::from_secs(10);

@@ -6,6 +6,7 @@ use proptest::prelude::*;
 use super::hash::MEMORY_KIB;
 use super::*;
 
+mod exported;
 mod worker_pool;
 
 /// In form C. The hashes below are based on its UTF-8.

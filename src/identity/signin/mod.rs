@@ -10,7 +10,8 @@
 //! `passkey` signs in without a password, `provider` after a sign-in elsewhere, `without_password`
 //! after a sign-up or a link. `step_up` asks signed-in users for a new proof.
 //!
-//! An account is identified by its e-mail address in one spelling; see `email_address`.
+//! An account is identified by its e-mail address or its user name, each in one spelling. Attempts
+//! are counted for each of the two: a common count would tell strangers that they belong together.
 
 mod passkey;
 pub(crate) mod provider;
@@ -27,6 +28,7 @@ use super::outbox::MailKind;
 use super::passwords::Requester;
 use super::rate_limit::{ConsumedAttempt, DeviceAccount, DeviceTrust};
 use super::sessions::{NewSession, ProvedUser, SessionGrant};
+use super::username::normalize_username;
 use super::{AuthMethod, Browser, Client, Identity, SECURITY, User, UserOutcome, Visitor};
 use crate::error::{Error, Result};
 use crate::limits;
@@ -36,6 +38,7 @@ use second_factor::{PendingContent, PendingSignIn};
 /// A sign-in form, not yet validated.
 #[derive(Clone)]
 pub struct SignIn {
+    /// The address, or the user name.
     pub email: String,
     pub password: String,
     pub remember: bool,
@@ -90,7 +93,9 @@ impl Identity {
         }
         // an invalid address belongs to no account and is treated like an unknown one; its case is
         // kept, because folding could turn it into another user's address
-        let email = normalize_email(&form.email).unwrap_or_else(|_| form.email.trim().to_owned());
+        let email = normalize_email(&form.email)
+            .or_else(|_| normalize_username(&form.email))
+            .unwrap_or_else(|_| form.email.trim().to_owned());
         let device_key = self.find_device_attempts_key(&email, client).await?;
         let requester = Requester {
             email: &email,
@@ -119,7 +124,7 @@ impl Identity {
     ) -> Result<SignInStep> {
         // needs no freshness check: this node has already applied the counted attempt, so its state
         // is current
-        let (row, epoch) = self.find_user_and_epoch_by_email(requester.email).await?;
+        let (row, epoch) = self.find_user_and_epoch_by_login(requester.email).await?;
         let user_id = row.as_ref().map(|row| row.user.id.clone());
         let address = browser.client.address;
         let VerifiedUser { row, needs_rehash } =
@@ -257,12 +262,12 @@ impl Identity {
         Ok(())
     }
 
-    /// The row for an address, and the user's epoch.
-    async fn find_user_and_epoch_by_email(
+    /// The row for an address or a user name, and the user's epoch.
+    async fn find_user_and_epoch_by_login(
         &self,
-        email: &str,
+        login: &str,
     ) -> Result<(Option<Arc<UserRow>>, u64)> {
-        let row = self.find_user_by_email(email.to_owned()).await?;
+        let row = self.find_user_by_login(login.to_owned()).await?;
         // an unknown address has an empty id, so that it costs the second query, too
         self.find_user_and_epoch_by_id(row.map(|row| row.user.id.clone()).unwrap_or_default())
             .await

@@ -324,10 +324,13 @@ async fn own_issuer_links_verified_users_but_no_admins() {
     let ada = site.visit(claims("7", ADA)).await;
     assert_eq!(user_of(&ada).email, ADA);
     identity
-        .add_user(NewUser {
-            admin: true,
-            ..bob(String::new())
-        })
+        .add_user(
+            NewUser {
+                admin: true,
+                ..bob(String::new())
+            },
+            &UserEdit::default(),
+        )
         .await
         .expect("create an admin");
     site.offered_link(claims("8", "bob@example.com")).await;

@@ -39,6 +39,13 @@ pub async fn execute(
                 .await
                 .map(|_| ControlResponse::Done)
         }
+        AppRequest::SetUsernames {
+            name,
+            gets_usernames,
+        } => identity
+            .set_app_usernames(&name, gets_usernames)
+            .await
+            .map(|()| ControlResponse::Done),
         AppRequest::OpenClients => Ok(ControlResponse::OpenClients(
             cluster::list_unauthenticated_clients(log).await,
         )),

@@ -84,10 +84,21 @@ impl AuditEntry {
             UserRequest::MailLink { email } => Self::account("user link --mail", email),
             UserRequest::ResetFactors { email } => Self::account("user reset-factors", email),
             UserRequest::SetPassword { email, .. } => Self::account("user set-password", email),
+            UserRequest::Import(chunk) if chunk.options.is_dry_run => return None,
+            UserRequest::Import(chunk) if chunk.options.adds_no_accounts => {
+                Self::command("user groups --file")
+            }
             UserRequest::Import(_) => Self::command("user import"),
+            UserRequest::Edit { email, edit }
+                if edit.add_groups.is_empty() && edit.remove_groups.is_empty() =>
+            {
+                Self::account("user set", email)
+            }
+            UserRequest::Edit { email, .. } => Self::account("user groups", email),
             UserRequest::List { .. }
             | UserRequest::Show { .. }
             | UserRequest::Invitations { .. }
+            | UserRequest::Attributes
             | UserRequest::HasAdmin => return None,
         };
         Some(entry)
@@ -115,6 +126,7 @@ impl AuditEntry {
                 Self::named(command, &new.name)
             }
             AppRequest::Remove { name } => Self::named("app remove", name),
+            AppRequest::SetUsernames { name, .. } => Self::named("app set", name),
             AppRequest::Rotate { name } => Self::named("app rotate", name),
             AppRequest::RotateEnd { name, undo: true } => Self::named("app rotate --undo", name),
             AppRequest::RotateEnd { name, undo: false } => Self::named("app rotate --finish", name),

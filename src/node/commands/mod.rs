@@ -46,7 +46,7 @@ impl ControlService {
     ) -> Result<ControlResponse> {
         match request {
             ControlRequest::Node(request) => node::execute(self, request).await,
-            ControlRequest::User(request) => user::execute(&self.identity, request).await,
+            ControlRequest::User(request) => user::execute(&self.identity, request, caller).await,
             ControlRequest::Session(request) => {
                 session::execute(&self.identity, request, caller).await
             }

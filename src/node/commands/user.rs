@@ -1,7 +1,7 @@
 //! Executes `sojourn user` by calling `identity`.
 
-use crate::control::protocol::{AddedUser, UserAddRequest, UserImportChunk};
-use crate::control::{ControlResponse, UserRequest};
+use crate::control::protocol::{AddedUser, DefinedAttribute, UserAddRequest};
+use crate::control::{Caller, ControlResponse, UserRequest};
 use crate::error::{Error, Result};
 use crate::identity::{AccountView, AdminAction, Identity, OneTimeLink, OperatorSignUp, SignUp};
 use crate::limits;
@@ -10,7 +10,11 @@ use crate::limits;
 ///
 /// # Errors
 /// Those of `identity`.
-pub async fn execute(identity: &Identity, request: UserRequest) -> Result<ControlResponse> {
+pub async fn execute(
+    identity: &Identity,
+    request: UserRequest,
+    caller: &mut Caller,
+) -> Result<ControlResponse> {
     // include changes that other nodes have just made
     identity.catch_up().await?;
     match request {
@@ -84,7 +88,15 @@ pub async fn execute(identity: &Identity, request: UserRequest) -> Result<Contro
         UserRequest::Link { email } => create_link(identity, &email)
             .await
             .map(ControlResponse::Link),
-        UserRequest::Import(chunk) => import_accounts(identity, chunk).await,
+        UserRequest::Import(chunk) => identity
+            .import_accounts(chunk.rows, &chunk.options, &mut caller.imported_rows)
+            .await
+            .map(ControlResponse::Imported),
+        UserRequest::Edit { email, edit } => {
+            let user = identity.edit_account(&email, edit).await?;
+            show_account(identity, &user.email).await
+        }
+        UserRequest::Attributes => Ok(list_attributes(identity)),
     }
 }
 
@@ -140,12 +152,14 @@ async fn add_account(identity: &Identity, new: UserAddRequest) -> Result<Control
         email: new.email,
         password: new.password.map(|password| password.0).unwrap_or_default(),
         profile: new.profile,
+        username: new.username,
     };
     let email = form.email.clone();
     let added = identity
         .add_account(OperatorSignUp {
             form,
             admin: new.admin,
+            attributes: new.attributes,
         })
         .await;
     let user = added.map_err(|error| match error {
@@ -182,13 +196,10 @@ async fn create_link(identity: &Identity, email: &str) -> Result<OneTimeLink> {
     }
 }
 
-async fn import_accounts(identity: &Identity, chunk: UserImportChunk) -> Result<ControlResponse> {
-    let header_lines = u64::from(!chunk.header.is_empty());
-    let text = format!("{}{}", chunk.header, chunk.rows);
-    let mut report = identity.import_accounts(&text, chunk.format).await?;
-    for row in &mut report.refused {
-        // its line in the whole file
-        row.line = (row.line + chunk.first_line).saturating_sub(1 + header_lines);
-    }
-    Ok(ControlResponse::Imported(report))
+fn list_attributes(identity: &Identity) -> ControlResponse {
+    let attributes = identity.attributes().iter().map(|it| DefinedAttribute {
+        name: it.name.clone(),
+        label: it.label.clone(),
+    });
+    ControlResponse::Attributes(attributes.collect())
 }

@@ -14,7 +14,7 @@ use std::time::Instant;
 use openraft::{EntryPayload, LogIdOptionExt as _};
 
 use crate::raft::types::{LogEntry, LogId, Vote};
-use crate::state::{Change, Effect, Notification, UserChange};
+use crate::state::{Attributes, Change, Effect, Notification, UserChange};
 
 /// Most entries that stay in memory after they are in redb.
 const WINDOW_ENTRIES: usize = 4_096;
@@ -204,7 +204,6 @@ pub fn approx_entry_bytes(entry: &LogEntry) -> usize {
 /// The approximate size of a Change.
 pub fn approx_change_bytes(change: &Change) -> usize {
     const EFFECT: usize = 32;
-    const USER: usize = 512;
     let effects = change.effects.iter().map(|effect| match effect {
         Effect::Put(key, entry) => EFFECT + key.as_bytes().len() + entry.len(),
         Effect::Remove(key) => EFFECT + key.as_bytes().len(),
@@ -215,10 +214,57 @@ pub fn approx_change_bytes(change: &Change) -> usize {
             EFFECT + user.len() + key.as_bytes().len()
         }
     });
-    let users = match &change.user_change {
-        None => 0,
-        Some(UserChange::Import(users)) => users.len() * USER,
-        Some(_) => USER,
-    };
-    effects.sum::<usize>() + users
+    effects.sum::<usize>() + change.user_change.as_ref().map_or(0, approx_user_bytes)
+}
+
+fn approx_user_bytes(change: &UserChange) -> usize {
+    const USER: usize = 512;
+    match change {
+        UserChange::Import(users) => users.len() * USER,
+        UserChange::Together(changes) | UserChange::Each(changes) => {
+            changes.iter().map(approx_user_bytes).sum()
+        }
+        UserChange::Create { user, .. } => USER + approx_list_bytes(&user.groups, &user.attributes),
+        UserChange::Edit { edit, .. } => {
+            USER + approx_list_bytes(&edit.add_groups, &edit.attributes)
+        }
+        _ => USER,
+    }
+}
+
+fn approx_list_bytes(groups: &[String], attributes: &Attributes) -> usize {
+    /// The first node of a map has room for eleven pairs.
+    const MAP: usize = 22 * size_of::<String>();
+    let texts = groups
+        .iter()
+        .chain(attributes.keys())
+        .chain(attributes.values());
+    let text_bytes: usize = texts.map(|text| size_of::<String>() + text.len()).sum();
+    text_bytes + if attributes.is_empty() { 0 } else { MAP }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::User;
+    use crate::state::codec::{self, Framed};
+
+    /// The cache, snapshots and requests to followers are bounded by this size.
+    #[test]
+    fn size_of_an_import_covers_its_encoding() {
+        let user = User {
+            groups: vec!["g".repeat(64); 64],
+            attributes: [("a".into(), "x".repeat(800))].into(),
+            ..User::for_tests()
+        };
+        let create = UserChange::Create {
+            user: Framed(user),
+            password_hash: "h".repeat(100),
+        };
+        let change = Change {
+            effects: Vec::new(),
+            user_change: Some(UserChange::Each(vec![create; 200])),
+        };
+        assert!(approx_change_bytes(&change) > codec::encode(&change).len());
+    }
 }

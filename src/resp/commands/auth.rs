@@ -30,7 +30,7 @@ impl RedisContext {
     pub fn warn_after_upgrade(&self) {
         if self.settings.is_auth_optional
             && self.identity.has_apps()
-            && !self.identity.is_upgraded()
+            && !self.identity.is_past_first_version()
         {
             tracing::warn!(
                 "apps without a password are refused at the Redis port, because other apps have one; hint: `sojourn app \

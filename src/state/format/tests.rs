@@ -125,7 +125,13 @@ fn each_format_adds_a_fixed_number_of_user_changes() {
         .iter()
         .map(UserChange::since_format)
         .collect();
-    let expected = [(OLDEST, 14), (FRAMED_USERS, 2), (ACCOUNTS, 6), (OPENID, 6)];
+    let expected = [
+        (OLDEST, 14),
+        (FRAMED_USERS, 2),
+        (ACCOUNTS, 6),
+        (OPENID, 6),
+        (USERNAMES, 3),
+    ];
     assert_eq!(
         formats,
         expected.map(|(format, count)| vec![format; count]).concat()

@@ -7,14 +7,18 @@ use crate::error::{Error, Result};
 use crate::identity::ConnectedApp;
 use crate::web::layout::time_format::DisplayTime;
 use crate::web::oauth::authorize::describe_scopes;
-use crate::web::{HttpResponse, Owner, Page, WebContext};
+use crate::web::{HttpResponse, Owner, Page, WebContext, WebSettings};
 
 const NOTICES: [Notice; 1] = [("end", "The app has no access to your account any more.")];
 
 /// `GET /account/apps`
 pub async fn show_apps(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let apps = context.identity.list_connected_apps(owner).await?;
-    let page = AppsPage::new(requested_notice(owner.request, &NOTICES)?, apps);
+    let page = AppsPage::new(
+        requested_notice(owner.request, &NOTICES)?,
+        apps,
+        &context.settings,
+    );
     owner.show(&page)
 }
 
@@ -53,9 +57,15 @@ struct ConnectedAppRow {
 }
 
 impl AppsPage {
-    pub fn new(notice: Option<&'static str>, apps: Vec<ConnectedApp>) -> Self {
+    pub fn new(
+        notice: Option<&'static str>,
+        apps: Vec<ConnectedApp>,
+        settings: &WebSettings,
+    ) -> Self {
         let row = |app: ConnectedApp| ConnectedAppRow {
-            scopes: describe_scopes(&app.scopes).join(", ").to_lowercase(),
+            scopes: describe_scopes(&app.scopes, settings)
+                .join(", ")
+                .to_lowercase(),
             connected: DisplayTime::date_and_time(app.connected_at),
             id: app.id,
             name: app.app,

@@ -42,6 +42,7 @@ pub(super) fn routes() -> Vec<Route> {
         GET "/home" => show_home(anyone);
         GET PROFILE_PATH => profile::show_profile(owner);
         POST "/account/profile" => profile::save_names(owner) keeping (Profile::FIELDS) from PROFILE_PATH;
+        POST "/account/attributes" => profile::save_attributes(owner) from PROFILE_PATH;
         POST "/account/email" => profile::change_email(owner) from PROFILE_PATH;
         GET "/account/data" => profile::download_data(owner) from PROFILE_PATH;
         POST "/account/delete" => profile::delete_account(owner) from PROFILE_PATH;

@@ -1,4 +1,4 @@
-//! Profile: the names and the address of an account, a copy of its data, and its deletion.
+//! Profile: the names, the attributes and the address of an account, a copy of its data, and its deletion.
 
 use bytes::Bytes;
 use hyper::StatusCode;
@@ -9,11 +9,13 @@ use super::{Notice, PROFILE_PATH, redirect_with_notice, requested_notice};
 use crate::error::{Error, Result};
 use crate::identity::{EmailChange, Profile};
 use crate::web::layout::FormError;
+use crate::web::layout::attribute_fields::{AttributeField, read_attributes};
 use crate::web::layout::time_format::DisplayTime;
 use crate::web::server::response;
 use crate::web::{HttpResponse, Owner, Page, WebContext};
 
-const NOTICES: [Notice; 4] = [
+const NOTICES: [Notice; 5] = [
+    ("details", "Your details are saved."),
     ("names", "Your name is saved."),
     ("address", "Your e-mail address is changed."),
     (
@@ -55,6 +57,31 @@ pub async fn save_names(context: &WebContext, owner: &Owner<'_>) -> Result<HttpR
                         names,
                         ..ProfilePage::load(context, owner)
                     })
+                })
+                .await
+        }
+    }
+}
+
+/// `POST /account/attributes`
+pub async fn save_attributes(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
+    let defined = &context.settings.attributes;
+    let entered = read_attributes(defined, &owner.request.parse_form()?)?;
+    match context
+        .identity
+        .set_own_attributes(owner, entered.clone())
+        .await
+    {
+        Ok(()) => redirect_with_notice(PROFILE_PATH, "details"),
+        Err(error) => {
+            owner
+                .refuse(error, &[], async |form_error| {
+                    let mut texts = owner.user.attributes.clone();
+                    texts.extend(entered);
+                    let mut page = ProfilePage::load(context, owner);
+                    page.details.attributes = AttributeField::list(defined, &texts);
+                    page.details.form_error = form_error;
+                    Ok(page)
                 })
                 .await
         }
@@ -134,6 +161,7 @@ pub struct ProfilePage {
     pub since: DisplayTime,
     pub notice: Option<&'static str>,
     pub names: NameForm,
+    pub details: OwnDetails,
     pub email: EmailForm,
     pub delete_error: Option<FormError>,
 }
@@ -146,6 +174,14 @@ pub struct NameForm {
     pub form_error: Option<FormError>,
     /// Whether the names were entered before a new sign-in, and are not saved yet.
     pub is_unsaved: bool,
+}
+
+/// The user name and the attributes.
+#[derive(Debug, Clone, Default, Serialize)]
+pub struct OwnDetails {
+    pub username: String,
+    pub attributes: Vec<AttributeField>,
+    pub form_error: Option<FormError>,
 }
 
 /// The form with the address.
@@ -167,6 +203,14 @@ impl ProfilePage {
             names: NameForm {
                 profile: owner.user.profile.clone(),
                 ..NameForm::default()
+            },
+            details: OwnDetails {
+                username: owner.user.username.clone(),
+                attributes: AttributeField::list(
+                    &context.settings.attributes,
+                    &owner.user.attributes,
+                ),
+                form_error: None,
             },
             email: EmailForm {
                 value: owner.user.email.clone(),

@@ -9,9 +9,10 @@ use super::actions::find_notice;
 use super::{ADMIN_PATH, AccountRow, LinkBox};
 use crate::clock::Millis;
 use crate::error::{Error, Result};
-use crate::identity::{AccountOverview, FactorType, FactorView, LiveSession, OneTimeLink};
+use crate::identity::{AccountOverview, FactorType, FactorView, LiveSession, OneTimeLink, Profile};
 use crate::web::account::providers::ProviderRow;
 use crate::web::layout::FormError;
+use crate::web::layout::attribute_fields::AttributeField;
 use crate::web::layout::time_format::DisplayTime;
 use crate::web::server::response;
 use crate::web::{HttpResponse, Owner, Page, WebContext};
@@ -36,6 +37,7 @@ pub struct AccountPage {
     /// A new link to set the password, shown only once.
     pub link: Option<LinkBox>,
     pub account: AccountRow,
+    pub details: DetailsForm,
     /// The groups in the form, separated by commas.
     pub groups: String,
     pub groups_error: Option<FormError>,
@@ -43,6 +45,16 @@ pub struct AccountPage {
     factors: Vec<AccountFactorRow>,
     providers: Vec<ProviderRow>,
     sessions: Vec<AccountSessionRow>,
+}
+
+/// The form with the names, the user name and the attributes.
+#[derive(Clone, Serialize)]
+pub struct DetailsForm {
+    #[serde(flatten)]
+    pub profile: Profile,
+    pub username: String,
+    pub attributes: Vec<AttributeField>,
+    pub form_error: Option<FormError>,
 }
 
 /// A passkey, the authenticator app, or the set of recovery codes.
@@ -119,6 +131,12 @@ impl AccountPage {
         Self {
             notice: None,
             link: None,
+            details: DetailsForm {
+                profile: overview.account.profile.clone(),
+                username: overview.account.username.clone(),
+                attributes: Vec::new(),
+                form_error: None,
+            },
             groups: overview.account.groups.join(", "),
             groups_error: None,
             has_password: !overview.account.password_scheme.is_empty(),
@@ -143,11 +161,12 @@ impl AccountPage {
 
     pub(super) async fn load(context: &WebContext, admin: &Owner<'_>, id: &str) -> Result<Self> {
         let identity = &context.identity;
-        Ok(Self::new(
-            identity.show_account(admin, id).await?,
-            &admin.user.id,
-            identity.to_date(identity.now()),
-        ))
+        let overview = identity.show_account(admin, id).await?;
+        let attributes =
+            AttributeField::list(&context.settings.attributes, &overview.account.attributes);
+        let mut page = Self::new(overview, &admin.user.id, identity.to_date(identity.now()));
+        page.details.attributes = attributes;
+        Ok(page)
     }
 
     pub fn with_link(self, link: OneTimeLink) -> Self {

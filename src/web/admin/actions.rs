@@ -4,11 +4,12 @@
 //! The API lacks the actions whose forms have further fields, and the deletion, after which there
 //! is no account to return.
 
-use super::account::AccountPage;
+use super::account::{AccountPage, DetailsForm};
 use super::{ACCOUNT_PATH, ADMIN_PATH, encode_query};
 use crate::error::{Error, Result};
-use crate::identity::{Admin, AdminAction, Identity, OneTimeLink};
+use crate::identity::{Admin, AdminAction, Identity, OneTimeLink, Profile, UserEdit};
 use crate::web::layout::RejectedForm;
+use crate::web::layout::attribute_fields::{AttributeField, read_attributes};
 use crate::web::layout::error_page::to_sentence;
 use crate::web::server::body::Form;
 use crate::web::server::response;
@@ -59,10 +60,11 @@ const RECOVER: &str = "recover";
 const DELETE: &str = "delete";
 const END_SESSION: &str = "end-session";
 const SET_GROUPS: &str = "groups";
+const SET_DETAILS: &str = "details";
 /// The notice after an invitation was withdrawn.
 pub(super) const WITHDRAW: &str = "withdraw";
 /// Further notices.
-const NOTICES: [(&str, &str); 6] = [
+const NOTICES: [(&str, &str); 7] = [
     (
         RECOVER,
         "A link to set a new password is on its way by mail.",
@@ -70,6 +72,7 @@ const NOTICES: [(&str, &str); 6] = [
     (DELETE, "The account is deleted."),
     (END_SESSION, "The session has ended."),
     (SET_GROUPS, "The groups are saved."),
+    (SET_DETAILS, "The details are saved."),
     ("gone", "This account no longer exists."),
     (
         WITHDRAW,
@@ -144,14 +147,33 @@ async fn run_form(
             let groups = names.map(str::to_owned).collect();
             identity.set_groups_as_admin(admin, id, groups).await
         }
+        SET_DETAILS => {
+            let edit = read_details(identity, form)?;
+            identity.edit_account_as_admin(admin, id, edit).await
+        }
         _ => return run_action(identity, admin, id, name).await,
     };
     result.map(|()| None)
 }
 
+/// The details that a form contains.
+fn read_details(identity: &Identity, form: &Form) -> Result<UserEdit> {
+    let read = |field| {
+        let text = form.text(field)?;
+        Ok::<_, Error>(form.has_field(field).then(|| text.to_owned()))
+    };
+    Ok(UserEdit {
+        first_name: read("first_name")?,
+        last_name: read("last_name")?,
+        username: read("username")?,
+        attributes: read_attributes(identity.attributes(), form)?,
+        ..UserEdit::default()
+    })
+}
+
 /// `POST /admin/users/{action}`. Fields: `id`; `from=account` returns to the page of the account,
 /// otherwise to the list with the search term `q`; `session` (a handle) to end it; `groups`,
-/// separated by commas.
+/// separated by commas; the fields of [`DetailsForm`].
 pub async fn submit(context: &WebContext, admin: &Owner<'_>) -> Result<HttpResponse> {
     let form = admin.request.parse_form()?;
     let id = form.text("id")?;
@@ -179,8 +201,34 @@ pub async fn submit(context: &WebContext, admin: &Owner<'_>) -> Result<HttpRespo
                 field: "groups", ..
             },
         ) => show_rejected_groups(context, admin, &form, error).await,
+        Err(error @ Error::Invalid { .. }) if name == SET_DETAILS => {
+            show_rejected_details(context, admin, &form, error).await
+        }
         Err(error) => Err(error),
     }
+}
+
+/// The page of the account, with the details as they were entered.
+async fn show_rejected_details(
+    context: &WebContext,
+    admin: &Owner<'_>,
+    form: &Form,
+    error: Error,
+) -> Result<HttpResponse> {
+    let defined = &context.settings.attributes;
+    let fields = [&["username"], &Profile::FIELDS[..]].concat();
+    admin
+        .refuse(error, &fields, async |form_error| {
+            let mut page = AccountPage::load(context, admin, form.text("id")?).await?;
+            page.details = DetailsForm {
+                profile: Profile::read(|field| form.text(field))?,
+                username: form.text("username")?.to_owned(),
+                attributes: AttributeField::list(defined, &read_attributes(defined, form)?),
+                form_error,
+            };
+            Ok(page)
+        })
+        .await
 }
 
 /// The page of the account, with the groups as they were entered.

@@ -209,7 +209,7 @@ impl FailedMailRow {
         let content = match mail.kind {
             MailKind::SignUp => "a link to sign up",
             MailKind::Recover => "a link to set a new password",
-            MailKind::Invite => "an invitation",
+            MailKind::Invite | MailKind::Welcome => "an invitation",
             MailKind::VerifyEmail | MailKind::ChangeEmail | MailKind::ConfirmFactor => {
                 "a link to confirm something"
             }

@@ -79,6 +79,14 @@ pub fn routes() -> Vec<Route> {
         get("/api/v1/users", handler!(users::list)),
         // imported ids and addresses can contain a slash
         get("/api/v1/users/{id}", handler!(users::show)).with_free_params(),
+        Route::json(
+            Method::PATCH,
+            "/api/v1/users/{id}",
+            Json,
+            handler!(users::edit),
+        )
+        .with_auth_source(AuthSource::Header)
+        .with_free_params(),
         post(
             "/api/v1/users/{id}/{action}",
             Empty,

@@ -62,6 +62,7 @@ use crate::web::{HttpResponse, Request, WebContext, authz};
         users::list,
         users::show,
         users::change,
+        users::edit,
         invitations::list,
         invitations::invite,
         invitations::withdraw,

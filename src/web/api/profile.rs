@@ -1,12 +1,15 @@
 //! Profile: who is signed in, and changes of the password. `GET /profile` is what services request
 //! most.
 
+use std::collections::BTreeMap;
+
 use hyper::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa::openapi::schema::{Object, ObjectBuilder, Type};
 
 use crate::clock::format_rfc3339;
+use crate::config::AttributeConfig;
 use crate::error::{Error, Result};
 use crate::identity::{PasswordChange, Profile, Scopes, User};
 use crate::web::rendered_user::RenderedUser;
@@ -28,7 +31,9 @@ pub async fn profile(context: &WebContext, request: &Request) -> Result<HttpResp
             .ok_or(Error::NotSignedIn)?,
     };
     // rendered once per cached user, because services request it constantly
-    let body = RenderedUser::profile(&user, || response::encode_json(&ProfileBody::of(&user)))?;
+    let body = RenderedUser::profile(&user, || {
+        response::encode_json(&ProfileBody::of(&user, &context.settings.attributes))
+    })?;
     Ok(response::encoded_json(StatusCode::OK, body))
 }
 
@@ -99,16 +104,24 @@ pub struct ProfileBody<'a> {
     pub id: &'a str,
     #[serde(flatten)]
     pub status: AccountStatusBody<'a>,
+    /// The user name, if there is one. It is never another person's, but admins can change it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub username: Option<&'a str>,
     #[serde(flatten)]
     #[schema(schema_with = profile_schema)]
     pub profile: &'a Profile,
     pub groups: &'a [String],
+    /// The attributes that the operator has defined and the user has, if any.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(required = false)]
+    pub attributes: BTreeMap<&'a str, &'a str>,
     #[schema(format = DateTime)]
     pub created_at: String,
 }
 
 impl<'a> ProfileBody<'a> {
-    pub fn of(user: &'a User) -> Self {
+    pub fn of(user: &'a User, defined: &'a [AttributeConfig]) -> Self {
+        let text = |it: &'a AttributeConfig| Some((&*it.name, &**user.attributes.get(&it.name)?));
         let User {
             id,
             profile,
@@ -119,8 +132,10 @@ impl<'a> ProfileBody<'a> {
         Self {
             id,
             status: AccountStatusBody::of(user),
+            username: Some(&*user.username).filter(|name| !name.is_empty()),
             profile,
             groups,
+            attributes: defined.iter().filter_map(text).collect(),
             created_at: format_rfc3339(*created_at),
         }
     }

@@ -14,7 +14,7 @@ use utoipa::ToSchema;
 use super::profile::ProfileBody;
 use crate::clock::{Millis, format_rfc3339};
 use crate::error::{Error, Result};
-use crate::identity::{LiveSession, RawMembers, Scopes, Session, User};
+use crate::identity::{LiveSession, RawMembers, Scopes, Session, User, Visitor};
 use crate::web::server::{authenticate, response};
 use crate::web::{HttpResponse, Request, WebContext};
 
@@ -51,7 +51,7 @@ pub async fn show(context: &WebContext, request: &Request) -> Result<HttpRespons
         StatusCode::OK,
         &SessionBody::of(
             session,
-            visitor.user.as_deref(),
+            describe_user(context, &visitor),
             data,
             context.identity.now(),
         ),
@@ -104,7 +104,7 @@ pub async fn patch(context: &WebContext, request: &Request) -> Result<HttpRespon
         .readable_data(&granted.session, app.as_ref())?;
     let body = SessionBody::of(
         &granted.session,
-        visitor.user.as_deref(),
+        describe_user(context, &visitor),
         data,
         context.identity.now(),
     );
@@ -211,7 +211,7 @@ pub struct SessionBody<'a> {
 impl<'a> SessionBody<'a> {
     pub fn of(
         session: &Session,
-        user: Option<&'a User>,
+        user: Option<ProfileBody<'a>>,
         data: RawMembers<'a>,
         now: Millis,
     ) -> Self {
@@ -219,10 +219,15 @@ impl<'a> SessionBody<'a> {
             id: session.handle(),
             authenticated: user.is_some(),
             expires_in: session.expires_in_secs(now),
-            user: user.map(ProfileBody::of),
+            user,
             data,
         }
     }
+}
+
+fn describe_user<'a>(context: &'a WebContext, visitor: &'a Visitor) -> Option<ProfileBody<'a>> {
+    let user = visitor.user.as_deref()?;
+    Some(ProfileBody::of(user, &context.settings.attributes))
 }
 
 /// One of the user's sessions.

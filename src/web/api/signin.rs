@@ -38,6 +38,7 @@ pub async fn signup(context: &WebContext, request: &Request) -> Result<HttpRespo
         email,
         password,
         profile,
+        username,
     } = request.parse_body()?;
     let client = request.client(&context.settings);
     if context.identity.is_mail_enabled() {
@@ -54,6 +55,7 @@ pub async fn signup(context: &WebContext, request: &Request) -> Result<HttpRespo
         email,
         password,
         profile,
+        username,
     };
     let user = context.identity.sign_up(form, &client).await?;
     let body = SignedUpBody {
@@ -215,12 +217,15 @@ pub struct SignUpBody {
     #[serde(flatten)]
     #[schema(schema_with = new_profile_schema)]
     pub profile: Profile,
+    /// Ignored unless `users.signup_username` asks for it.
+    pub username: String,
 }
 
 /// The credentials for a sign-in.
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(default)]
 pub struct SignInBody {
+    /// The e-mail address, or the user name.
     #[schema(example = "ada@example.com", required = true)]
     pub email: String,
     #[schema(format = Password, required = true)]
@@ -265,6 +270,9 @@ pub struct SignedInBody<'a> {
 pub struct UserBody<'a> {
     pub id: &'a str,
     pub email: &'a str,
+    /// The user name, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub username: Option<&'a str>,
     #[serde(flatten)]
     #[schema(schema_with = profile_schema)]
     pub profile: &'a Profile,
@@ -284,6 +292,7 @@ impl<'a> UserBody<'a> {
         Self {
             id,
             email,
+            username: Some(&*user.username).filter(|name| !name.is_empty()),
             profile,
             created_at: format_rfc3339(*created_at),
         }

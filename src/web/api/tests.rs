@@ -26,6 +26,8 @@ fn ada() -> User {
 
 fn account() -> AccountView {
     AccountView {
+        username: String::new(),
+        attributes: [].into(),
         id: "u1".to_owned(),
         email: "ada@example.com".to_owned(),
         profile: Profile::with_names("Ada", "Lovelace"),
@@ -61,7 +63,7 @@ fn assert_json(body: &impl Serialize, expected: Value) {
 #[test]
 fn own_account_has_its_published_members() {
     assert_json(
-        &ProfileBody::of(&ada()),
+        &ProfileBody::of(&ada(), &[]),
         json!({
             "id": "u1", "email": "ada@example.com", "email_verified": true, "approved": true,
             "first_name": "Ada", "last_name": "Lovelace", "groups": ["staff"],

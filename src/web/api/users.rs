@@ -3,10 +3,11 @@
 //! These routes need a token with the scope `admin`, and ignore cookies. They offer most actions of
 //! `/admin`, under the same names.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hyper::StatusCode;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::factors::FactorBody;
@@ -14,7 +15,9 @@ use super::profile::profile_schema;
 use super::session::ListedBody;
 use crate::clock::format_rfc3339;
 use crate::error::{Error, Result};
-use crate::identity::{AccountOverview, AccountView, Admin, OneTimeLink, Profile, Scopes, User};
+use crate::identity::{
+    AccountOverview, AccountView, Admin, Attributes, OneTimeLink, Profile, Scopes, User, UserEdit,
+};
 use crate::limits;
 use crate::web::admin::actions::run_action;
 use crate::web::server::{authenticate, response};
@@ -36,7 +39,7 @@ pub(super) async fn authenticate_admin(
 /// Lists accounts by address, in pages.
 #[utoipa::path(get, path = "/api/v1/users", tag = "admin", operation_id = "listUsers", security(("token" = ["admin"])),
     params(
-        ("q" = Option<String>, Query, description = "a part of the address to search for"),
+        ("q" = Option<String>, Query, description = "a part of the address or user name to search for"),
         ("after" = Option<String>, Query, description = "`next` of the page before"),
     ),
     responses(
@@ -64,7 +67,7 @@ pub async fn list(context: &WebContext, request: &Request) -> Result<HttpRespons
 
 /// Shows an account, how its user signs in, and where.
 #[utoipa::path(get, path = "/api/v1/users/{id}", tag = "admin", operation_id = "getUser", security(("token" = ["admin"])),
-    params(("id" = String, Path, description = "the id or the e-mail address")),
+    params(("id" = String, Path, description = "the id, the e-mail address or the user name")),
     responses(
         (status = 200, description = "the account", body = UserDetailsBody),
         (status = 404, description = "there is no such account"),
@@ -91,7 +94,7 @@ pub async fn show(context: &WebContext, request: &Request) -> Result<HttpRespons
 /// password; if no mail server is configured, the response contains the link.
 #[utoipa::path(post, path = "/api/v1/users/{id}/{action}", tag = "admin", operation_id = "changeUser", security(("token" = ["admin"])),
     params(
-        ("id" = String, Path, description = "the id or the e-mail address"),
+        ("id" = String, Path, description = "the id, the e-mail address or the user name"),
         ("action" = String, Path, description = "one of the names above"),
     ),
     responses(
@@ -113,6 +116,55 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
     )
 }
 
+/// Changes the names, the user name, the attributes or single groups of an account. What the body
+/// does not name stays.
+#[utoipa::path(patch, path = "/api/v1/users/{id}", tag = "admin", operation_id = "editUser", security(("token" = ["admin"])),
+    params(("id" = String, Path, description = "the id, the e-mail address or the user name")),
+    request_body = UserEditBody,
+    responses(
+        (status = 200, description = "the account as it is now", body = UserDetailsBody),
+        (status = 404, description = "there is no such account"),
+        (status = 409, description = "this is the id of one account and the address of another"),
+        (status = 422, description = "a field breaks a rule, or the user name is taken"),
+    ))]
+pub async fn edit(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let admin = authenticate_admin(context, request).await?;
+    let identity = &context.identity;
+    let admin = Admin::TokenOwner(&admin);
+    let id = identity.find_account_id(admin, request.param("id")).await?;
+    let body: UserEditBody = request.parse_body()?;
+    identity
+        .edit_account_as_admin(admin, &id, body.into())
+        .await?;
+    let account = identity.show_account(admin, &id).await?;
+    response::json(StatusCode::OK, &UserDetailsBody::of(&account, None))
+}
+
+/// Changes to an account. An empty text removes a value.
+#[derive(Default, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct UserEditBody {
+    pub first_name: Option<String>,
+    pub last_name: Option<String>,
+    pub username: Option<String>,
+    pub attributes: BTreeMap<String, String>,
+    pub add_groups: Vec<String>,
+    pub remove_groups: Vec<String>,
+}
+
+impl From<UserEditBody> for UserEdit {
+    fn from(body: UserEditBody) -> Self {
+        Self {
+            first_name: body.first_name,
+            last_name: body.last_name,
+            username: body.username,
+            attributes: body.attributes,
+            add_groups: body.add_groups,
+            remove_groups: body.remove_groups,
+        }
+    }
+}
+
 /// An account as admins see it.
 #[derive(Serialize, ToSchema)]
 pub struct ManagedUserBody<'a> {
@@ -120,10 +172,17 @@ pub struct ManagedUserBody<'a> {
     pub email: &'a str,
     /// Whether the user or an admin has confirmed that the address belongs to the account.
     pub email_verified: bool,
+    /// The user name, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub username: Option<&'a str>,
     #[serde(flatten)]
     #[schema(schema_with = profile_schema)]
     pub profile: &'a Profile,
     pub groups: &'a [String],
+    /// The attributes that the user has, if any.
+    #[serde(skip_serializing_if = "Attributes::is_empty")]
+    #[schema(value_type = BTreeMap<String, String>, required = false)]
+    pub attributes: &'a Attributes,
     pub admin: bool,
     /// Whether the user may open services behind a proxy.
     pub approved: bool,
@@ -141,6 +200,8 @@ impl<'a> ManagedUserBody<'a> {
             email_verified: account.verified,
             profile: &account.profile,
             groups: &account.groups,
+            username: Some(&*account.username).filter(|name| !name.is_empty()),
+            attributes: &account.attributes,
             admin: account.admin,
             approved: account.approved,
             disabled: account.disabled,

@@ -15,10 +15,11 @@ use hyper::header::{HeaderMap, HeaderName, HeaderValue};
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 
 use super::ProxyDialect;
+use crate::config::{AttributeConfig, RemoteUser};
 use crate::identity::User;
 use crate::web::rendered_user::RenderedUser;
 
-/// The headers, in the order of their rendered values.
+/// The headers that every service gets, in the order of their rendered values.
 const HEADER_NAMES: [HeaderName; 4] = [
     HeaderName::from_static("remote-user"),
     HeaderName::from_static("remote-email"),
@@ -26,55 +27,88 @@ const HEADER_NAMES: [HeaderName; 4] = [
     HeaderName::from_static("remote-groups"),
 ];
 
-/// The equivalent headers of oauth2-proxy.
+/// The equivalent headers of oauth2-proxy. It has none for the person's name.
 const OAUTH2_HEADER_NAMES: [HeaderName; 4] = [
     HeaderName::from_static("x-auth-request-user"),
     HeaderName::from_static("x-auth-request-email"),
-    HeaderName::from_static("x-auth-request-preferred-username"),
+    OAUTH2_USERNAME,
     HeaderName::from_static("x-auth-request-groups"),
 ];
+const OAUTH2_USERNAME: HeaderName = HeaderName::from_static("x-auth-request-preferred-username");
 
 /// Characters that must be percent-encoded.
 const ENCODED: &AsciiSet = &CONTROLS.add(b'%');
 
-/// Adds the identity headers of a user, or empty ones if there is none.
-pub fn insert(headers: &mut HeaderMap, user: Option<&Arc<User>>, dialect: ProxyDialect) {
-    let mut values = user.map_or_else(Bytes::new, |user| {
-        RenderedUser::identity_headers(user, || encode_identity(user))
-    });
-    for (name, oauth2_name) in HEADER_NAMES.into_iter().zip(OAUTH2_HEADER_NAMES) {
-        let end = values
-            .iter()
-            .position(|byte| *byte == b'\n')
-            .unwrap_or(values.len());
-        let value = values.split_to(end);
-        let _line_end = values.split_to(values.len().min(1));
-        let value = HeaderValue::from_maybe_shared(value).unwrap_or(HeaderValue::from_static(""));
-        if dialect == ProxyDialect::OAuth2 {
-            headers.insert(oauth2_name, value.clone());
+/// The headers of this installation.
+#[derive(Debug, Clone)]
+pub struct IdentityHeaders {
+    remote_user: RemoteUser,
+    /// The attributes that have a header, by their names.
+    attributes: Vec<(String, HeaderName)>,
+}
+
+impl IdentityHeaders {
+    pub fn new(remote_user: RemoteUser, attributes: &[AttributeConfig]) -> Self {
+        let with_header = |it: &AttributeConfig| Some((it.name.clone(), it.header.parse().ok()?));
+        Self {
+            remote_user,
+            attributes: attributes.iter().filter_map(with_header).collect(),
         }
-        headers.insert(name, value);
+    }
+
+    /// Adds the identity headers of a user, or empty ones if there is none.
+    pub fn insert(&self, headers: &mut HeaderMap, user: Option<&Arc<User>>, dialect: ProxyDialect) {
+        let mut values = user.map_or_else(Bytes::new, |user| {
+            RenderedUser::identity_headers(user, || self.encode(user))
+        });
+        for (name, oauth2_name) in HEADER_NAMES.into_iter().zip(OAUTH2_HEADER_NAMES) {
+            let value = take_line(&mut values);
+            if dialect == ProxyDialect::OAuth2 {
+                headers.insert(oauth2_name, value.clone());
+            }
+            headers.insert(name, value);
+        }
+        for (_, name) in &self.attributes {
+            headers.insert(name, take_line(&mut values));
+        }
+        // people choose their names freely, so a name could be another person's user name
+        if dialect == ProxyDialect::OAuth2 && self.remote_user == RemoteUser::Username {
+            headers.insert(OAUTH2_USERNAME, headers["remote-user"].clone());
+        }
+    }
+
+    /// All header values, one per line.
+    fn encode(&self, user: &User) -> Bytes {
+        let has_username = self.remote_user == RemoteUser::Username && !user.username.is_empty();
+        let name = user.profile.full_name();
+        let groups = user.groups.join(",");
+        let mut values: Vec<&str> = vec![
+            if has_username {
+                &user.username
+            } else {
+                &user.id
+            },
+            if user.verified { &user.email } else { "" },
+            &name,
+            &groups,
+        ];
+        for (name, _) in &self.attributes {
+            values.push(user.attributes.get(name).map_or("", String::as_str));
+        }
+        let encode = |value| utf8_percent_encode(value, ENCODED).to_string();
+        let lines: Vec<String> = values.into_iter().map(encode).collect();
+        Bytes::from(lines.join("\n"))
     }
 }
 
-/// All header values, one per line.
-fn encode_identity(user: &User) -> Bytes {
-    let email = if user.verified {
-        user.email.as_str()
-    } else {
-        ""
-    };
-    let values = [
-        user.id.clone(),
-        email.to_owned(),
-        user.profile.full_name(),
-        user.groups.join(","),
-    ];
-    Bytes::from(
-        values
-            .map(|value| utf8_percent_encode(&value, ENCODED).to_string())
-            .join("\n"),
-    )
+fn take_line(values: &mut Bytes) -> HeaderValue {
+    let end = values
+        .iter()
+        .position(|byte| *byte == b'\n')
+        .unwrap_or(values.len());
+    let value = values.split_to(end);
+    let _line_end = values.split_to(values.len().min(1));
+    HeaderValue::from_maybe_shared(value).unwrap_or(HeaderValue::from_static(""))
 }
 
 #[cfg(test)]
@@ -93,7 +127,7 @@ mod tests {
 
     fn headers_for(user: Option<User>) -> Vec<String> {
         let mut headers = HeaderMap::new();
-        insert(
+        IdentityHeaders::new(RemoteUser::Id, &[]).insert(
             &mut headers,
             user.map(Arc::new).as_ref(),
             ProxyDialect::ForwardAuth,

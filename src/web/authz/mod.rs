@@ -11,7 +11,7 @@
 
 pub mod denied_page;
 mod doctor_log;
-mod identity_headers;
+pub mod identity_headers;
 mod implied_targets;
 pub mod original_request;
 
@@ -170,8 +170,8 @@ async fn check_access(
             .decide_access(&original.target, user.map(|user| &**user)),
         Ord::max,
     ) {
-        AccessDecision::Pass => Ok(allow_access(user, dialect)),
-        AccessDecision::PassAnonymous => Ok(allow_access(None, dialect)),
+        AccessDecision::Pass => Ok(allow_access(context, user, dialect)),
+        AccessDecision::PassAnonymous => Ok(allow_access(context, None, dialect)),
         AccessDecision::SignInRequired => request_sign_in(context, request, &original, dialect),
         AccessDecision::Ambiguous(ambiguous) => {
             context.doctor_log.record_refused(request);
@@ -190,13 +190,18 @@ async fn check_access(
     }
 }
 
-fn allow_access(user: Option<&Arc<User>>, dialect: ProxyDialect) -> HttpResponse {
+fn allow_access(
+    context: &WebContext,
+    user: Option<&Arc<User>>,
+    dialect: ProxyDialect,
+) -> HttpResponse {
     let mut response = response::empty(if dialect == ProxyDialect::OAuth2 {
         StatusCode::ACCEPTED
     } else {
         StatusCode::OK
     });
-    identity_headers::insert(response.headers_mut(), user, dialect);
+    let headers = &context.settings.identity_headers;
+    headers.insert(response.headers_mut(), user, dialect);
     response
 }
 

@@ -10,6 +10,7 @@
 //! can forbid both.
 
 pub(crate) mod assets;
+pub(crate) mod attribute_fields;
 pub mod branding;
 pub mod error_page;
 mod frame;

@@ -15,7 +15,7 @@ use crate::web::account::confirm::CONFIRM_PATH;
 use crate::web::server::response;
 use crate::web::signin::next_query;
 use crate::web::signin::waiting::WaitingPage;
-use crate::web::{HttpResponse, Page, Request, Viewer, WebContext};
+use crate::web::{HttpResponse, Page, Request, Viewer, WebContext, WebSettings};
 
 /// Fields of the form for consent that are not part of the app's request: the prompt, and the
 /// button.
@@ -96,7 +96,9 @@ impl CheckedAuthorization<'_> {
             AuthorizationStep::ProveAgain { next } => {
                 response::redirect(&format!("{CONFIRM_PATH}{}", next_query(&next)))
             }
-            AuthorizationStep::Consent(prompt) => self.viewer.show(&ConsentPage::new(prompt)),
+            AuthorizationStep::Consent(prompt) => self
+                .viewer
+                .show(&ConsentPage::new(prompt, self.viewer.settings)),
             AuthorizationStep::Denied(denied) => self.deny(denied),
         }
     }
@@ -150,7 +152,7 @@ pub struct ConsentPage {
     /// Where people continue; `None` for an app on their device.
     host: Option<String>,
     /// What the app receives, in words.
-    scopes: Vec<&'static str>,
+    scopes: Vec<String>,
     /// Hidden fields of both forms.
     fields: Vec<(String, String)>,
     /// The page that leads to another account.
@@ -158,7 +160,7 @@ pub struct ConsentPage {
 }
 
 impl ConsentPage {
-    pub fn new(prompt: ConsentPrompt) -> Self {
+    pub fn new(prompt: ConsentPrompt, settings: &WebSettings) -> Self {
         let ConsentPrompt {
             app,
             host,
@@ -170,7 +172,7 @@ impl ConsentPage {
         } = prompt;
         fields.push(("consent".to_owned(), token));
         let host = Some(host).filter(|_| !is_native);
-        let scopes = describe_scopes(&scopes);
+        let scopes = describe_scopes(&scopes, settings);
         Self {
             app,
             host,
@@ -186,7 +188,7 @@ impl Page for ConsentPage {
 }
 
 /// What an app with these scopes receives, in words.
-pub(crate) fn describe_scopes(scopes: &[&str]) -> Vec<&'static str> {
+pub(crate) fn describe_scopes(scopes: &[&str], settings: &WebSettings) -> Vec<String> {
     let describe = |scope: &&str| match *scope {
         "openid" => Some("An identifier of your account"),
         "profile" => Some("Your name"),
@@ -195,5 +197,14 @@ pub(crate) fn describe_scopes(scopes: &[&str]) -> Vec<&'static str> {
         "offline_access" => Some("Access to this also after you sign out"),
         _ => None,
     };
-    scopes.iter().filter_map(describe).collect()
+    let mut words: Vec<String> = scopes
+        .iter()
+        .filter_map(describe)
+        .map(str::to_owned)
+        .collect();
+    if scopes.contains(&"profile") {
+        let claimed = settings.attributes.iter().filter(|it| !it.claim.is_empty());
+        words.extend(claimed.map(|it| it.label.clone()));
+    }
+    words
 }

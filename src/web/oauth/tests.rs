@@ -22,10 +22,14 @@ async fn site(is_native: bool) -> WebContext {
         email: ADA.to_owned(),
         password: PASSWORD.to_owned(),
         profile: Profile::with_names("Ada", ""),
+        ..SignUp::default()
     };
     context
         .identity
-        .add_account(OperatorSignUp { form, admin: false })
+        .add_account(OperatorSignUp {
+            form,
+            ..OperatorSignUp::default()
+        })
         .await
         .expect("add the account");
     let app = AppRegistration {

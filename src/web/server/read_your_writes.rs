@@ -47,7 +47,7 @@ pub(crate) fn remember_write(
     if !may_have_written || context.identity.is_single_node() {
         return response;
     }
-    if is_unknown || !context.identity.is_upgraded() {
+    if is_unknown || !context.identity.is_past_first_version() {
         response::set_recent_write_cookie(
             &mut response,
             settings,

@@ -21,8 +21,12 @@ pub async fn show_mail_link(context: &WebContext, viewer: &Viewer<'_>) -> Result
         link => link?,
     };
     match link.purpose {
-        MailLinkPurpose::SignUp | MailLinkPurpose::Invite => new_account::show_form(viewer, &link),
-        MailLinkPurpose::Recover => new_password::show_form(context, viewer, &link),
+        MailLinkPurpose::SignUp | MailLinkPurpose::Invite => {
+            new_account::show_form(context, viewer, &link)
+        }
+        MailLinkPurpose::Recover | MailLinkPurpose::Welcome => {
+            new_password::show_form(context, viewer, &link)
+        }
         MailLinkPurpose::VerifyEmail
         | MailLinkPurpose::ChangeEmail
         | MailLinkPurpose::ConfirmFactor => match refuse_others(viewer, &link)? {
@@ -40,7 +44,9 @@ pub async fn submit_mail_link(context: &WebContext, viewer: &Viewer<'_>) -> Resu
             MailLinkPurpose::SignUp | MailLinkPurpose::Invite => {
                 new_account::submit_form(context, viewer, &link).await
             }
-            MailLinkPurpose::Recover => new_password::submit_form(context, viewer, &link).await,
+            MailLinkPurpose::Recover | MailLinkPurpose::Welcome => {
+                new_password::submit_form(context, viewer, &link).await
+            }
             _ => confirm(context, viewer, &link).await,
         },
         Err(error) => Err(error),

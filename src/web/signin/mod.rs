@@ -244,6 +244,8 @@ pub struct SignInPage {
     pub passkey: Option<PasskeyChallenge>,
     /// Whether a mail can replace a forgotten password.
     pub has_recovery: bool,
+    /// Whether people may enter a user name instead of their address.
+    pub has_usernames: bool,
     /// Whether the address or the password is wrong.
     pub is_refused: bool,
     pub form_error: Option<FormError>,
@@ -285,6 +287,8 @@ impl SignInPage {
             new_provider_account: link
                 .map(|link| format!("{} account {}", link.provider, link.account)),
             has_recovery: identity.is_mail_enabled(),
+            // if in doubt, the field accepts both
+            has_usernames: identity.has_usernames().await.unwrap_or(true),
             ..Self::new(next, settings)
         }
     }

@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::mail_link::form_path;
 use super::providers::{LINK_PATH, read_provider_cookie};
 use super::signed_in_response;
+use crate::config::UsernamePolicy;
 use crate::error::{Error, Result};
 use crate::identity::{MailLink, MailLinkPurpose, Profile, SessionGrant, SignUp};
 use crate::web::layout::{FormError, password_hint};
@@ -14,12 +15,12 @@ use crate::web::server::response;
 use crate::web::{HttpResponse, Page, Viewer, WebContext, WebSettings};
 
 /// Shows the form.
-pub(super) fn show_form(viewer: &Viewer<'_>, link: &MailLink) -> Result<HttpResponse> {
-    viewer.show(&NewAccountPage::new(
-        link,
-        form_path(viewer.request),
-        viewer.settings,
-    ))
+pub(super) fn show_form(
+    context: &WebContext,
+    viewer: &Viewer<'_>,
+    link: &MailLink,
+) -> Result<HttpResponse> {
+    viewer.show(&NewAccountPage::load(context, viewer, link))
 }
 
 /// Creates the account and signs in.
@@ -33,11 +34,13 @@ pub(super) async fn submit_form(
         email: link.email.clone(),
         password: form.raw("password").to_owned(),
         profile: Profile::read(|field| form.text(field))?,
+        username: form.text("username")?.to_owned(),
     };
     let has_passkey = form.text("with")? == "passkey";
     let page = NewAccountPage {
         profile: sign_up.profile.clone(),
-        ..NewAccountPage::new(link, form_path(viewer.request), &context.settings)
+        username: sign_up.username.clone(),
+        ..NewAccountPage::load(context, viewer, link)
     };
     match create_account(context, viewer, sign_up, has_passkey).await {
         Ok(Some(granted)) => {
@@ -60,7 +63,7 @@ pub(super) async fn submit_form(
             "/login?made"
         }),
         Err(error) => {
-            let fields = [&["password"], &Profile::FIELDS[..]].concat();
+            let fields = [&["password", "username"], &Profile::FIELDS[..]].concat();
             viewer
                 .refuse(error, &fields, async |form_error| {
                     Ok(NewAccountPage { form_error, ..page })
@@ -102,6 +105,8 @@ pub struct NewAccountPage {
     pub is_invitation: bool,
     #[serde(flatten)]
     pub profile: Profile,
+    pub username: String,
+    pub username_policy: UsernamePolicy,
     pub password_hint: String,
     pub form_error: Option<FormError>,
 }
@@ -113,8 +118,17 @@ impl NewAccountPage {
             email: link.email.clone(),
             is_invitation: link.purpose == MailLinkPurpose::Invite,
             profile: Profile::default(),
+            username: String::new(),
+            username_policy: UsernamePolicy::Off,
             password_hint: password_hint(settings),
             form_error: None,
+        }
+    }
+
+    fn load(context: &WebContext, viewer: &Viewer<'_>, link: &MailLink) -> Self {
+        Self {
+            username_policy: context.identity.username_policy(),
+            ..Self::new(link, form_path(viewer.request), &context.settings)
         }
     }
 }

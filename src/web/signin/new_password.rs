@@ -1,4 +1,4 @@
-//! New password: the form behind a mailed link to recover an account.
+//! New password: the form behind a mailed link to recover an account, or to enter an imported one.
 //!
 //! The link proves only who reads the mail. So an account with a second factor asks for it, too.
 
@@ -8,7 +8,7 @@ use super::mail_link::form_path;
 use super::second_factor::{PresentedFactor, reject_factor};
 use super::{parse_passkey_answer, signed_in_response};
 use crate::error::Result;
-use crate::identity::{FactorProof, MailLink, PasskeyChallenge};
+use crate::identity::{FactorProof, MailLink, MailLinkPurpose, PasskeyChallenge};
 use crate::web::layout::{FormError, password_hint};
 use crate::web::server::response;
 use crate::web::{HttpResponse, Page, Request, Viewer, WebContext, WebSettings};
@@ -85,6 +85,8 @@ pub struct NewPasswordPage {
     pub path: String,
     pub email: String,
     pub password_hint: String,
+    /// Whether the account has never had a password.
+    pub is_first: bool,
     pub needs_second_factor: bool,
     /// The challenge, if the person uses a passkey instead of a code.
     pub passkey: Option<PasskeyChallenge>,
@@ -97,6 +99,7 @@ impl NewPasswordPage {
             path,
             email: link.email.clone(),
             password_hint: password_hint(settings),
+            is_first: link.purpose == MailLinkPurpose::Welcome,
             needs_second_factor: link.needs_second_factor,
             passkey: None,
             form_error: None,

@@ -97,6 +97,7 @@ async fn redeem_link(
         email: page.email.clone(),
         password: password.to_owned(),
         profile: page.profile.clone(),
+        username: String::new(),
     };
     context
         .identity

@@ -10,7 +10,7 @@ use super::mail_request::MailRequestPage;
 use super::{
     next_query, requested_redirect, signed_in_response, target_or_home, validate_redirect,
 };
-use crate::config::SignupPolicy;
+use crate::config::{SignupPolicy, UsernamePolicy};
 use crate::error::{Error, Result};
 use crate::identity::{AuthMethod, Profile, ProviderButton, SessionGrant, SignUp};
 use crate::web::layout::{FormError, password_hint};
@@ -20,7 +20,7 @@ use crate::web::{HttpResponse, Page, Viewer, WebContext};
 
 /// The names of the fields of a form for a new account.
 pub(super) fn form_fields() -> Vec<&'static str> {
-    [&["email", "password"], &Profile::FIELDS[..]].concat()
+    [&["email", "password", "username"], &Profile::FIELDS[..]].concat()
 }
 
 /// `GET /signup`, `GET /register`
@@ -59,6 +59,7 @@ pub async fn submit_sign_up(context: &WebContext, viewer: &Viewer<'_>) -> Result
     let page = SignUpForm {
         email: sign_up.email.clone(),
         profile: sign_up.profile.clone(),
+        username: sign_up.username.clone(),
         ..SignUpForm::load(context, next)
     };
     match create_account_and_session(context, viewer, &form, sign_up).await {
@@ -83,6 +84,7 @@ fn parse_sign_up_form(form: &Form) -> Result<SignUp> {
         email: form.text("email")?.to_owned(),
         password: form.raw("password").to_owned(),
         profile: Profile::read(|field| form.text(field))?,
+        username: form.text("username")?.to_owned(),
     })
 }
 
@@ -114,6 +116,8 @@ pub struct SignUpForm {
     pub email: String,
     #[serde(flatten)]
     pub profile: Profile,
+    pub username: String,
+    pub username_policy: UsernamePolicy,
     pub password_hint: String,
     /// The validated page after sign-up; empty for the default page.
     pub next: String,
@@ -135,6 +139,7 @@ impl SignUpForm {
     fn load(context: &WebContext, next: String) -> Self {
         Self {
             providers: context.identity.provider_buttons(),
+            username_policy: context.identity.username_policy(),
             ..Self::new(next, password_hint(&context.settings))
         }
     }

@@ -77,8 +77,12 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
         email: "bob@example.com".to_owned(),
         password: String::new(),
         profile: Profile::with_names(text, ""),
+        ..SignUp::default()
     };
-    let bob = OperatorSignUp { form, admin: false };
+    let bob = OperatorSignUp {
+        form,
+        ..OperatorSignUp::default()
+    };
     let bob = context.identity.add_account(bob).await;
     let mut browser = TestBrowser::new(&context);
     browser.sign_in_as(&bob.expect("add the account")).await;

@@ -87,8 +87,12 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
             email: format!("{name}@department.example.com"),
             password: String::new(),
             profile: Profile::with_names(text, text),
+            ..SignUp::default()
         };
-        let account = OperatorSignUp { form, admin: false };
+        let account = OperatorSignUp {
+            form,
+            ..OperatorSignUp::default()
+        };
         identity.add_account(account).await.expect("add an account");
     }
     let app = AppRegistration {

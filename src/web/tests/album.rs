@@ -10,7 +10,7 @@ use hyper::{StatusCode, header};
 use parking_lot::Mutex;
 use regex_lite::Regex;
 
-use super::{account_pages, admin_pages, app_pages, guest_pages};
+use super::{account_pages, admin_pages, app_pages, detail_pages, guest_pages};
 use crate::web::layout::error_page;
 use crate::web::signin::tests::{ORIGIN, text};
 use crate::web::{HttpResponse, WebContext, WebSettings};
@@ -37,6 +37,7 @@ fn open_all(entered: &str) -> NamedPages {
         account_pages::open_all(&mut album, entered).await;
         admin_pages::open_all(&mut album, entered).await;
         app_pages::open_all(&mut album, entered).await;
+        detail_pages::open_all(&mut album, entered).await;
     });
     let settings = WebSettings::with_public_url(ORIGIN);
     for status in [400, 401, 403, 404, 405, 413, 415, 422, 429, 500, 503, 504] {

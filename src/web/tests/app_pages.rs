@@ -93,8 +93,12 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
         email: "bob@example.com".to_owned(),
         password: String::new(),
         profile: Profile::with_names(text, ""),
+        ..SignUp::default()
     };
-    let account = OperatorSignUp { form, admin: false };
+    let account = OperatorSignUp {
+        form,
+        ..OperatorSignUp::default()
+    };
     let user = context.identity.add_account(account).await;
     let user = user.expect("add the account");
     let mut bob = TestBrowser::new(&context);

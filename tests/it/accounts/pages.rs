@@ -299,6 +299,7 @@ async fn check_pages_of_others(pages: &mut PageCheck, node: &TestNode, mailbox: 
         profile: Profile::with_names("Grace", ""),
         admin: true,
         password,
+        ..UserAddRequest::default()
     };
     node.ask(UserRequest::Add(admin))
         .await

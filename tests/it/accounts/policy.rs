@@ -84,6 +84,7 @@ async fn tokens_wait_for_demanded_factor() {
         profile: Profile::with_names("Ada", "Stout"),
         admin: true,
         password,
+        ..UserAddRequest::default()
     };
     node.ask(UserRequest::Add(account))
         .await

@@ -338,7 +338,10 @@ async fn imported_password_hash_becomes_argon2id_at_signin() {
         "import",
         &setup.file("people.csv").display().to_string(),
     ]);
-    assert_eq!(report, json!({"added": 1, "taken": 1, "refused": []}));
+    assert_eq!(
+        (&report["added"], &report["taken"], &report["refused"]),
+        (&json!(1), &json!(1), &json!([]))
+    );
 
     for email in ["test@example.com", "csv@example.com"] {
         let shown = || setup.json(&["user", "show", email]);
@@ -785,18 +788,11 @@ fn import_that_adds_nothing_says_why() {
         setup.run(&["user", "import", &file])
     };
     for (content, cause) in [
-        (
-            &b"[{\"email\":\"a@example.com\"},{\"email\":\"b@example.com\"}]"[..],
-            "JSON array",
-        ),
-        (
-            b"email,first_name\ra@example.com,Ada\rb@example.com,Bob\r",
-            "old Macs",
-        ),
-        (b"", "contains no accounts"),
+        (&b""[..], "contains no accounts"),
+        (b"[]", "contains no accounts"),
         (b"email,first_name\n", "contains no accounts"),
         (b"\n \n", "contains no accounts"),
-        (b"a@example.com\nb@example.com\n", "not a header"),
+        (b"a@example.com,Ada\nb@example.com,Bob\n", "--header"),
     ] {
         let done = import(content);
         let text = done.out + &done.err;
@@ -812,30 +808,6 @@ fn import_that_adds_nothing_says_why() {
         again.status == 0 && again.out.contains("all accounts of the file exist already"),
         "{}",
         again.out
-    );
-
-    // the last record cannot be read, long after the first ones were added
-    let mut late = b"email,last_name\n".to_vec();
-    for at in 0..4_000 {
-        late.extend_from_slice(format!("person{at}@example.com,{}\n", "x".repeat(90)).as_bytes());
-    }
-    let stopped = import(&[&late[..], b"\xff@example.com,x\n"].concat());
-    assert!(
-        stopped.status == 1
-            && stopped.out.starts_with("added ")
-            && !stopped.out.starts_with("added 0")
-    );
-    assert!(
-        stopped
-            .err
-            .contains("the rest of the file was not imported: the record at line 4002"),
-        "{}",
-        stopped.err
-    );
-    assert!(
-        stopped.err.contains("existing accounts are skipped"),
-        "{}",
-        stopped.err
     );
     node.stop();
 }

@@ -4,9 +4,7 @@ use futures_util::future::join_all;
 use reqwest::header::HOST;
 use reqwest::{Method, StatusCode};
 use serde_json::json;
-use sojourn::control::protocol::{
-    AccountImportFormat, Invitation, Password, Profile, UserAddRequest, UserImportChunk,
-};
+use sojourn::control::protocol::{Invitation, Password, UserAddRequest};
 use sojourn::control::{ControlResponse, UserRequest};
 
 use super::{ADA, NEW_PASSWORD, PUBLIC_URL};
@@ -218,32 +216,21 @@ async fn no_way_gives_an_address_to_two_accounts() {
         assert_eq!(changed.status(), StatusCode::CONFLICT, "{spelling}");
         let account = UserAddRequest {
             email: spelling.into(),
-            profile: Profile::default(),
             admin: false,
             password: None,
+            ..UserAddRequest::default()
         };
         let rows = json!({"id": "eve", "email": spelling}).to_string();
-        let chunk = UserImportChunk {
-            format: AccountImportFormat::JsonLines,
-            header: String::new(),
-            rows,
-            first_line: 1,
-        };
+        assert_eq!(node.import(&rows, &[]).await["added"], 0, "{spelling}");
         for request in [
             UserRequest::Add(account),
             UserRequest::Invite {
                 email: spelling.into(),
                 admin: true,
             },
-            UserRequest::Import(chunk),
         ] {
-            // an import reports the rows that it has left out
             let response = node.ask(request).await;
-            let is_refused = match &response {
-                Ok(ControlResponse::Imported(report)) => report.added == 0,
-                other => other.is_err(),
-            };
-            assert!(is_refused, "{spelling}: {response:?}");
+            assert!(response.is_err(), "{spelling}: {response:?}");
         }
     }
     assert_eq!(node.status().await.users, 2);

@@ -4,11 +4,10 @@
 use super::super::admin_action::AdminAction::{
     Delete, Disable, EndSessions, RemoveAdmin, ResetFactors,
 };
-use super::super::import::AccountImportFormat;
 use super::*;
 use crate::identity::factors::test_device::TestDevice;
 use crate::identity::test_log::client;
-use crate::identity::{Browser, Cookies, OperatorSignUp, Profile, SignIn, SignInStep, SignUp};
+use crate::identity::{Browser, Cookies, OperatorSignUp, SignIn, SignInStep, SignUp};
 
 const ADA: &str = "ada@example.com";
 const BOB: &str = "bob@example.com";
@@ -31,10 +30,14 @@ async fn admin(identity: &Identity, email: &str) -> (Arc<User>, Visitor) {
     let form = SignUp {
         email: email.to_owned(),
         password: PASSWORD.to_owned(),
-        profile: Profile::default(),
+        ..SignUp::default()
     };
     identity
-        .add_account(OperatorSignUp { form, admin: true })
+        .add_account(OperatorSignUp {
+            form,
+            admin: true,
+            ..OperatorSignUp::default()
+        })
         .await
         .expect("add the account");
     let SignInStep::SignedIn(user, grant) = sign_in(identity, email).await else {
@@ -190,11 +193,7 @@ async fn account_is_found_by_id_or_address() {
         identity.find_account_id(&visitor, "nobody").await,
         Err(Error::NotFound("user"))
     ));
-    let text = format!("{{\"id\":\"{ADA}\",\"email\":\"{BOB}\"}}");
-    identity
-        .import_accounts(&text, AccountImportFormat::JsonLines)
-        .await
-        .expect("import Bob");
+    identity.import_for_tests(ADA, BOB).await;
     assert!(matches!(
         identity.find_account_id(&visitor, ADA).await,
         Err(Error::Conflict(_))

@@ -5,7 +5,6 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::identity::accounts::import::AccountImportFormat;
 use crate::limits;
 
 impl Site {
@@ -545,11 +544,7 @@ async fn users_with_similar_ids_share_no_grants() {
     let site = Site::new(registration()).await;
     let mut signed_in = Vec::new();
     for (id, email) in [("7", "bob@example.com"), ("7:1", "eve@example.com")] {
-        let row = json!({"id": id, "email": email}).to_string();
-        site.identity
-            .import_accounts(&row, AccountImportFormat::JsonLines)
-            .await
-            .expect("import the account");
+        site.identity.import_for_tests(id, email).await;
         site.identity
             .set_account_password(email, PASSWORD)
             .await

@@ -1,0 +1,344 @@
+//! Column names: what the name of a column means, in four languages and in well-known programs.
+//!
+//! Names are compared as keys: without case, accents, spaces and punctuation. So `E-Mail Address`,
+//! `email_address` and `emailAddress` are one name.
+
+use unicode_normalization::UnicodeNormalization;
+
+use super::ReadOptions;
+use super::record::Naming;
+
+/// What a column says about an account.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Field {
+    Id,
+    Email,
+    Username,
+    /// The whole name.
+    Name,
+    FirstName,
+    LastName,
+    PasswordHash,
+    PasswordSalt,
+    CreatedAt,
+    Groups,
+    Disabled,
+    Enabled,
+    /// A word such as `active` or `locked`.
+    Status,
+    /// A time, if the account is disabled.
+    DisabledAt,
+    Verified,
+    /// A time, if the address is verified.
+    VerifiedAt,
+    /// The attribute with this index in [`ReadOptions::attributes`].
+    Attribute(usize),
+}
+
+/// The fields that `--column` can name.
+pub const FIELDS: &[(&str, Field)] = &[
+    ("id", Field::Id),
+    ("email", Field::Email),
+    ("username", Field::Username),
+    ("name", Field::Name),
+    ("first_name", Field::FirstName),
+    ("last_name", Field::LastName),
+    ("password_hash", Field::PasswordHash),
+    ("password_salt", Field::PasswordSalt),
+    ("created_at", Field::CreatedAt),
+    ("groups", Field::Groups),
+    ("disabled", Field::Disabled),
+    ("enabled", Field::Enabled),
+    ("verified", Field::Verified),
+];
+
+/// The keys of each field, separated by spaces.
+const SPELLINGS: &[(Field, &str)] = &[
+    (
+        Field::Id,
+        "userid accountid benutzerid idutilisateur idusuario",
+    ),
+    (
+        Field::Email,
+        "mail emailaddress mailaddress emailaddr useremail usermail primaryemail workemail \
+         businessemail emailadresse mailadresse courriel adresseemail adressemail \
+         adressecourriel adresseelectronique mel correo correoelectronico direcciondecorreo \
+         direcciondecorreoelectronico",
+    ),
+    (
+        Field::Username,
+        "login loginname userlogin samaccountname accountname benutzername nutzername \
+         anmeldename benutzerkennung nomdutilisateur nomutilisateur identifiant usuario \
+         nombredeusuario nombreusuario",
+    ),
+    (
+        Field::Name,
+        "fullname realname vollername vollstandigername vorundnachname nom nomcomplet \
+         nometprenom prenometnom nombre nombrecompleto nombreyapellidos nombreyapellido",
+    ),
+    (
+        Field::FirstName,
+        "first fname givenname givennames forename vorname vornamen prenom prenoms nombredepila \
+         nombres",
+    ),
+    (
+        Field::LastName,
+        "last lname surname familyname sn nachname familienname zuname nomdefamille apellido \
+         apellidos",
+    ),
+    (
+        Field::PasswordHash,
+        "password passwd pass pwd pwhash passhash hashedpassword encryptedpassword \
+         cryptedpassword passworddigest userpass userpassword passwort passworthash kennwort \
+         motdepasse contrasena",
+    ),
+    (Field::PasswordSalt, "salt"),
+    (
+        Field::CreatedAt,
+        "created createdon createddate createdtime datecreated creationdate createdate \
+         createtime insertedat datejoined joined joinedat registered registeredat \
+         registrationdate userregistered signupdate whencreated erstellt erstelltam \
+         erstellungsdatum angelegt angelegtam registriertam creele datedecreation datecreation \
+         datedinscription creado creadoel fechadecreacion fechacreacion fechadealta \
+         fechaderegistro",
+    ),
+    (
+        Field::Groups,
+        "group groupnames usergroups memberof roles authorities gruppe gruppen rollen groupe \
+         groupes grupo grupos",
+    ),
+    (
+        Field::Disabled,
+        "isdisabled blocked isblocked locked islocked accountlocked banned isbanned suspended \
+         issuspended inactive deactivated deleted isdeleted gesperrt deaktiviert inaktiv \
+         geloscht desactive bloque inactif suspendu desactivado deshabilitado bloqueado inactivo \
+         suspendido",
+    ),
+    (
+        Field::Enabled,
+        "isenabled accountenabled active isactive activated accountnonlocked accountnonexpired \
+         aktiv aktiviert actif activo activado habilitado",
+    ),
+    (
+        Field::Status,
+        "status state accountstatus kontostatus statut etat estado",
+    ),
+    (
+        Field::DisabledAt,
+        "deletedat disabledat blockedat lockedat bannedat suspendedat deactivatedat discardedat \
+         geloschtam gesperrtam supprimele eliminadoel fechadebaja",
+    ),
+    (
+        Field::Verified,
+        "isverified emailverified isemailverified confirmed emailconfirmed verifiziert bestatigt \
+         verifie verificado",
+    ),
+    (
+        Field::VerifiedAt,
+        "emailverifiedat verifiedat confirmedat emailconfirmedat",
+    ),
+];
+
+/// Keys that fill a field only if no column has a key of [`SPELLINGS`] for it.
+const WEAK_SPELLINGS: &[(Field, &str)] = &[
+    (Field::Id, "uuid guid"),
+    (Field::Username, "uid user benutzer utilisateur"),
+    (
+        Field::Name,
+        "displayname cn anzeigename nomaffiche nombreparamostrar",
+    ),
+    (Field::PasswordHash, "hash"),
+];
+
+/// Keys of columns that Sojourn has no use for. Nobody becomes an admin by a file.
+const UNUSED: &str = "nr no lfdnr updated updatedat updatedon modified modifiedat lastmodified \
+    lastlogin lastloginat lastseen lastseenat lastip loginscount logincount admin isadmin \
+    issuperuser superuser isstaff userpermissions remembertoken apitoken twofactorsecret \
+    twofactorrecoverycodes twofactorconfirmedat currentteamid profilephotopath avatar avatarurl \
+    picture nickname locale timezone usernamecanonical emailcanonical confirmationtoken \
+    passwordrequestedat credentialsexpired credentialsexpireat credentialsnonexpired \
+    usernicename userurl useractivationkey userstatus resetpasswordtoken resetpasswordsentat \
+    remembercreatedat signincount currentsigninat lastsigninat currentsigninip lastsigninip \
+    confirmationsentat unconfirmedemail failedattempts unlocktoken geandertam letzteanmeldung \
+    modifiele derniereconnexion ultimoacceso";
+
+/// Keys that name the same attribute.
+const ATTRIBUTE_SYNONYMS: &[&str] = &[
+    "department dept departmentnumber abteilung departement service departamento",
+    "phone phonenumber telephone telephonenumber tel telefon telefonnummer numerodetelephone \
+     telefono",
+    "mobile mobilephone cellphone handy mobil mobiltelefon portable movil celular",
+    "employeenumber employeeid employeeno staffnumber personnelnumber personalnummer personalnr \
+     mitarbeiternummer matricule numerodemploye numerodeempleado",
+    "title jobtitle position stellenbezeichnung funktion poste fonction cargo puesto",
+];
+
+/// What the name of a column tells.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Meaning {
+    /// Of several columns for one field, the one with the lowest rank fills it.
+    Field {
+        field: Field,
+        rank: usize,
+    },
+    /// The operator has left the column out, or Sojourn has no use for it.
+    Unused,
+    Unknown,
+}
+
+/// The rank of a column that `--column` names.
+pub const RANK_CHOSEN: usize = 0;
+const RANK_USUAL: usize = 1;
+const RANK_WEAK: usize = 2;
+
+impl Meaning {
+    pub fn of(name: &str, naming: Naming, options: &ReadOptions) -> Self {
+        let key = key(name);
+        let is_named = |other: &str| self::key(other) == key;
+        if options.ignored.iter().any(|ignored| is_named(ignored)) {
+            return Self::Unused;
+        }
+        let chosen = options.columns.iter().find(|(column, _)| is_named(column));
+        if let Some(field) = chosen.and_then(|(_, field)| Field::named(field, options)) {
+            return Self::Field {
+                field,
+                rank: RANK_CHOSEN,
+            };
+        }
+        // exports keep attributes in members like `user_metadata.department`
+        let attribute = name
+            .rsplit('.')
+            .find(|part| !part.is_empty())
+            .unwrap_or(name);
+        let attribute = find_attribute(&key, options)
+            .or_else(|| find_attribute(&self::key(attribute), options));
+        let usual = |field| Self::Field {
+            field,
+            rank: RANK_USUAL,
+        };
+        if let Naming::Export(names) = naming {
+            let known = names
+                .iter()
+                .zip(RANK_USUAL..)
+                .find(|((name, _), _)| is_named(name));
+            let known = known.map(|(&(_, field), rank)| Self::Field { field, rank });
+            return known.or(attribute).unwrap_or(Self::Unused);
+        }
+        let own = FIELDS.iter().find(|(name, _)| is_named(name));
+        let weak = |field| Self::Field {
+            field,
+            rank: RANK_WEAK,
+        };
+        let unused = (name == "#" || has_word(UNUSED, &key)).then_some(Self::Unused);
+        own.map(|(_, field)| usual(*field))
+            .or(attribute)
+            .or_else(|| find_spelling(SPELLINGS, &key).map(usual))
+            .or_else(|| find_spelling(WEAK_SPELLINGS, &key).map(weak))
+            .or(unused)
+            .unwrap_or(Self::Unknown)
+    }
+
+    pub fn field(self) -> Option<Field> {
+        match self {
+            Self::Field { field, .. } => Some(field),
+            Self::Unused | Self::Unknown => None,
+        }
+    }
+}
+
+impl Field {
+    /// The field or attribute that the operator means by this name.
+    pub fn named(name: &str, options: &ReadOptions) -> Option<Self> {
+        let name = name.trim();
+        let own = FIELDS.iter().find(|(own, _)| *own == name);
+        let attribute = options.attributes.iter().position(|(own, _)| own == name);
+        own.map(|(_, field)| *field)
+            .or(attribute.map(Self::Attribute))
+    }
+
+    pub fn takes_yes_no(self) -> bool {
+        matches!(
+            self,
+            Self::Disabled | Self::Enabled | Self::Status | Self::Verified | Self::Attribute(_)
+        )
+    }
+
+    /// The name by which the operator knows the field.
+    pub fn name(self, options: &ReadOptions) -> &str {
+        match self {
+            Self::Attribute(index) => &options.attributes[index].0,
+            Self::Status | Self::DisabledAt => "disabled",
+            Self::VerifiedAt => "verified",
+            _ => FIELDS
+                .iter()
+                .find(|(_, field)| *field == self)
+                .map_or("", |(name, _)| name),
+        }
+    }
+}
+
+/// The form in which names and words are compared.
+pub fn key(name: &str) -> String {
+    let letters = name.nfd().filter(|c| c.is_alphanumeric());
+    letters.flat_map(char::to_lowercase).collect()
+}
+
+/// Whether `word` is one of the words that `list` separates by spaces.
+pub fn has_word(list: &str, word: &str) -> bool {
+    list.split(' ').any(|listed| listed == word)
+}
+
+fn find_spelling(spellings: &[(Field, &str)], key: &str) -> Option<Field> {
+    let found = spellings.iter().find(|(_, keys)| has_word(keys, key));
+    found.map(|(field, _)| *field)
+}
+
+fn find_attribute(column: &str, options: &ReadOptions) -> Option<Meaning> {
+    let find = |matches: &dyn Fn(&str) -> bool, rank| {
+        let mut attributes = options.attributes.iter();
+        let index =
+            attributes.position(|(name, label)| matches(&key(name)) || matches(&key(label)))?;
+        Some(Meaning::Field {
+            field: Field::Attribute(index),
+            rank,
+        })
+    };
+    find(&|name| name == column && !name.is_empty(), RANK_USUAL).or_else(|| {
+        let synonyms = ATTRIBUTE_SYNONYMS
+            .iter()
+            .find(|keys| has_word(keys, column))?;
+        find(&|name| has_word(synonyms, name), RANK_WEAK)
+    })
+}
+
+/// Whether a message may quote this as a name. It may not if it could be a hash or an address.
+pub fn is_quotable(name: &str) -> bool {
+    let digits = name.bytes().filter(u8::is_ascii_digit).count();
+    let has_odd_sign = name.contains(|c: char| c.is_control() || "$@{=+".contains(c));
+    !name.is_empty() && name.chars().count() <= 64 && digits <= 4 && !has_odd_sign
+}
+
+/// Names for a message: in backticks, and only the first ones of a long list.
+pub fn quote_all<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
+    const SHOWN_MAX: usize = 40;
+    let mut quoted: Vec<String> = names.into_iter().map(quote).collect();
+    if quoted.len() > SHOWN_MAX {
+        let more = quoted.len() - SHOWN_MAX;
+        quoted.truncate(SHOWN_MAX);
+        quoted.push(format!("and {more} more"));
+    }
+    quoted.join(", ")
+}
+
+pub fn quote(name: &str) -> String {
+    if is_quotable(name) {
+        format!("`{name}`")
+    } else {
+        "(name not shown)".to_owned()
+    }
+}
+
+/// A flag with its value, as it can be pasted into a shell.
+pub fn flag(flag: &str, value: &str) -> String {
+    format!("{flag} '{}'", value.replace('\'', r"'\''"))
+}

@@ -1,0 +1,151 @@
+//! Dates: reads times as databases, directories, spreadsheets and people write them.
+//!
+//! A time without a zone is UTC. A number is told by its size: days of a spreadsheet, 20240131,
+//! seconds or milliseconds. Numbers between those ranges are no dates, so none becomes a day in
+//! 1970 by mistake.
+
+use jiff::Timestamp;
+use jiff::civil::{Date, Time};
+use jiff::tz::Offset;
+
+use super::DateOrder;
+use super::column_names::{has_word, key};
+
+const DAY_MS: f64 = 86_400_000.0;
+/// The number that spreadsheets have for 1970-01-01.
+const SERIAL_OF_1970: f64 = 25_569.0;
+
+const MONTHS: [&str; 12] = [
+    "jan january januar janv janvier ene enero",
+    "feb february februar fevr fevrier febrero",
+    "mar march mrz marz mars marzo",
+    "apr april avr avril abr abril",
+    "may mai mayo",
+    "jun june juni juin junio",
+    "jul july juli juil juillet julio",
+    "aug august aout ago agosto",
+    "sep sept september septembre septiembre",
+    "oct october okt oktober octobre octubre",
+    "nov november novembre noviembre",
+    "dec december dez dezember decembre dic diciembre",
+];
+
+/// Whether the text is one of the ways to say that there is no time.
+pub fn is_none(text: &str) -> bool {
+    matches!(text, "" | "0" | "NULL" | "null" | "\\N") || text.starts_with("0000-00-00")
+}
+
+/// Milliseconds since the Unix epoch. `order` is for dates like 01/02/2024.
+pub fn parse(text: &str, order: DateOrder) -> Option<i64> {
+    if let Ok(time) = text.parse::<Timestamp>() {
+        return Some(time.as_millisecond());
+    }
+    parse_number(text)
+        .or_else(|| parse_generalized(text))
+        .or_else(|| parse_written(text, order))
+}
+
+/// The time of a number in a spreadsheet's cell for dates.
+pub fn from_serial(days: f64) -> Option<Timestamp> {
+    let seconds = ((days - SERIAL_OF_1970) * DAY_MS / 1_000.0).round();
+    Timestamp::from_second(seconds as i64).ok()
+}
+
+fn parse_number(text: &str) -> Option<i64> {
+    // 1.7E+09 has lost its digits
+    if text.contains(['e', 'E']) {
+        return None;
+    }
+    let number: f64 = text.replace(',', ".").parse().ok()?;
+    match number {
+        // each range begins in 1971 or 1973
+        25_934.0..73_051.0 => from_serial(number).map(Timestamp::as_millisecond),
+        19_700_101.0..21_000_101.0 => parse_generalized(&format!("{text}000000")),
+        31_536_000.0..1e10 => Some((number * 1_000.0).round() as i64),
+        1e11..1e13 => Some(number as i64),
+        _ => None,
+    }
+}
+
+/// LDAP's generalized time: 20240131120000.0Z.
+fn parse_generalized(text: &str) -> Option<i64> {
+    let (date, time) = text.split_at_checked(8)?;
+    if time.len() < 4 || !date.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    let with_zone = format!("{date}T{time}").parse::<Timestamp>();
+    let time = with_zone.or_else(|_| format!("{date}T{time}Z").parse());
+    time.ok().map(Timestamp::as_millisecond)
+}
+
+/// Three parts of a date, and maybe a time.
+fn parse_written(text: &str, order: DateOrder) -> Option<i64> {
+    let (date, time) = match text.find(':') {
+        Some(colon) => text.split_at(text[..colon].rfind([' ', 'T'])?),
+        None => (text, ""),
+    };
+    let date = parse_date(date, order)?;
+    let (time, offset) = match time.get(1..) {
+        Some(time) => parse_time(time)?,
+        None => (Time::midnight(), Offset::UTC),
+    };
+    let time = offset.to_timestamp(date.to_datetime(time)).ok()?;
+    Some(time.as_millisecond())
+}
+
+fn parse_date(text: &str, order: DateOrder) -> Option<Date> {
+    let parts = text.split(['-', '/', '.', ',', ' ']);
+    let parts: Vec<&str> = parts.filter(|part| !matches!(*part, "" | "de")).collect();
+    let [first, second, third] = parts[..] else {
+        return None;
+    };
+    let is_day_first = order == DateOrder::DayFirst || text.contains('.');
+    let (year, month, day) = if first.len() == 4 && first.parse::<u16>().is_ok() {
+        (first, second, third)
+    } else if month_named(second).is_some() || is_day_first && month_named(first).is_none() {
+        (third, second, first)
+    } else {
+        (third, first, second)
+    };
+    // 24-01-20 may have its year at either end
+    if year.len() == 2 && text.contains('-') && month_named(month).is_none() {
+        return None;
+    }
+    let year = match (year.len(), year.parse::<i16>().ok()?) {
+        (4, year) => year,
+        (2, year @ 70..) => 1900 + year,
+        (2, year) => 2000 + year,
+        _ => return None,
+    };
+    let month = month.parse().ok().or_else(|| month_named(month))?;
+    Date::new(year, month, day.parse().ok()?).ok()
+}
+
+fn month_named(text: &str) -> Option<i8> {
+    let name = text.starts_with(char::is_alphabetic).then(|| key(text))?;
+    let found = MONTHS
+        .iter()
+        .zip(1..)
+        .find(|(names, _)| has_word(names, &name));
+    found.map(|(_, month)| month)
+}
+
+/// 9:05, 09:05:00.5, 9:05 PM or 09:05:00 +0100.
+fn parse_time(text: &str) -> Option<(Time, Offset)> {
+    let end = text.find(|c: char| !c.is_ascii_digit() && c != ':' && c != '.');
+    let (clock, rest) = text.split_at(end.unwrap_or(text.len()));
+    let (hour, minutes) = clock.split_once(':')?;
+    let rest = rest.trim().to_ascii_uppercase();
+    let (hour, zone) = match (hour.parse::<u8>().ok()?, rest.split_at_checked(2)) {
+        (hour @ 1..=12, Some(("AM", zone))) => (hour % 12, zone.trim()),
+        (hour @ 1..=12, Some(("PM", zone))) => (hour % 12 + 12, zone.trim()),
+        (hour, _) => (hour, rest.as_str()),
+    };
+    let offset = match zone {
+        "" | "Z" | "UTC" | "GMT" => Offset::UTC,
+        _ => jiff::fmt::strtime::parse("%z", zone.replace(':', ""))
+            .ok()?
+            .offset()?,
+    };
+    Some((format!("{hour:02}:{minutes}").parse().ok()?, offset))
+}

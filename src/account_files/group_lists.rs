@@ -1,0 +1,66 @@
+//! Group lists: the names of the groups in one cell.
+//!
+//! Spaces never separate groups: `site admins` must not make anyone a member of `admins`. For the
+//! same reason, a list in a notation with quotes is read by that notation, or not at all.
+
+use super::ldif::distinguished_name;
+use super::record::trim;
+
+/// `None` if the text begins like JSON, an array of PostgreSQL or one of PHP, but is none.
+pub fn parse(text: &str) -> Option<Vec<String>> {
+    if text.starts_with('[') {
+        // Python prints lists with single quotes
+        serde_json::from_str(text)
+            .ok()
+            .or_else(|| split(text[1..].strip_suffix(']')?, &[',']))
+    } else if let Some(items) = text.strip_prefix('{') {
+        split(items.strip_suffix('}')?, &[',']).filter(|_| !items.contains("\":"))
+    } else if text.starts_with("a:") && text.ends_with('}') {
+        parse_php_array(text)
+    } else if text
+        .get(..3)
+        .is_some_and(|start| start.eq_ignore_ascii_case("cn="))
+    {
+        Some(
+            text.split([';', '|', '\n'])
+                .map(distinguished_name::first_value)
+                .collect(),
+        )
+    } else {
+        split(text, &[',', ';', '|', '\n'])
+    }
+}
+
+/// Splits at the separators that are outside of quotes.
+fn split(text: &str, separators: &[char]) -> Option<Vec<String>> {
+    let mut names = Vec::new();
+    let mut name = String::new();
+    let mut quote = None;
+    let mut chars = text.chars();
+    while let Some(c) = chars.next() {
+        match quote {
+            Some(open) if c == open => quote = None,
+            Some(_) if c == '\\' => name.push(chars.next()?),
+            None if matches!(c, '"' | '\'') && trim(&name).is_empty() => quote = Some(c),
+            None if separators.contains(&c) => names.push(std::mem::take(&mut name)),
+            _ => name.push(c),
+        }
+    }
+    names.push(name);
+    names.retain(|name| trim(name) != "NULL");
+    quote.is_none().then_some(names)
+}
+
+/// What PHP's `serialize` makes of a list of strings: `a:1:{i:0;s:9:"ROLE_USER";}`.
+fn parse_php_array(text: &str) -> Option<Vec<String>> {
+    let mut rest = text.split_once('{')?.1;
+    let mut names = Vec::new();
+    while rest != "}" {
+        let (_index, item) = rest.strip_prefix("i:")?.split_once(";s:")?;
+        let (length, item) = item.split_once(":\"")?;
+        let (name, after) = item.split_at_checked(length.parse().ok()?)?;
+        names.push(name.to_owned());
+        rest = after.strip_prefix("\";")?;
+    }
+    Some(names)
+}

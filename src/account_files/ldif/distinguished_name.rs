@@ -1,0 +1,59 @@
+//! Distinguished names: the names of entries in a directory, as RFC 4514 writes them.
+//!
+//! A group may spell the name of a member in another way than the member's own entry does.
+
+/// The value of the first part: `staff` for `CN=staff,OU=Groups,DC=example,DC=com`.
+pub fn first_value(name: &str) -> String {
+    let first = parts(name).into_iter().next().unwrap_or_default();
+    first
+        .split_once('=')
+        .map_or(first.as_str(), |(_, value)| value)
+        .trim()
+        .to_owned()
+}
+
+/// A text that is the same for all spellings of a name.
+pub fn normalize(name: &str) -> String {
+    // `uniqueMember` may add a number, like #'0101'B
+    let name = name.rsplit_once("#'").map_or(name, |(name, _)| name);
+    let parts = parts(name);
+    let words = parts
+        .iter()
+        .flat_map(|part| part.splitn(2, '='))
+        .map(str::trim);
+    words.collect::<Vec<_>>().join("\n").to_lowercase()
+}
+
+/// The parts between the commas, without their escapes.
+fn parts(name: &str) -> Vec<String> {
+    let mut parts = Vec::new();
+    let mut part = Vec::new();
+    let mut rest = name.as_bytes();
+    loop {
+        rest = match rest {
+            [b'\\', high, low, rest @ ..] if let Some(byte) = from_hex(*high, *low) => {
+                part.push(byte);
+                rest
+            }
+            [b',', rest @ ..] => {
+                parts.push(std::mem::take(&mut part));
+                rest
+            }
+            [b'\\', byte, rest @ ..] | [byte, rest @ ..] => {
+                part.push(*byte);
+                rest
+            }
+            [] => break,
+        };
+    }
+    parts.push(part);
+    parts
+        .iter()
+        .map(|part| String::from_utf8_lossy(part).into_owned())
+        .collect()
+}
+
+fn from_hex(high: u8, low: u8) -> Option<u8> {
+    let digit = |byte| char::from(byte).to_digit(16);
+    u8::try_from(digit(high)? * 16 + digit(low)?).ok()
+}

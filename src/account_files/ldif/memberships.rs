@@ -1,0 +1,73 @@
+//! Memberships: who is in which group, according to the group entries of an LDIF file.
+//!
+//! A group may come after its members, so a pass of its own collects them. Each membership takes 16
+//! bytes: a keyed hash of 64 bits stands for the member's name. Two of a million names have the
+//! same hash in one of 37 million imports.
+
+use std::hash::{BuildHasher, RandomState};
+
+use super::distinguished_name::{first_value, normalize};
+use super::entries::{self, Entry, Member};
+use crate::account_files::FileError;
+use crate::account_files::text::Text;
+
+#[derive(Default)]
+pub struct Memberships {
+    hasher: RandomState,
+    group_names: Vec<String>,
+    /// The hash of a member and the index of its group, sorted.
+    pairs: Vec<(u64, usize)>,
+    /// Some entry lists members, or the groups that it is in.
+    pub has_groups: bool,
+    /// A group is a member of a group.
+    pub has_nested_groups: bool,
+}
+
+impl Memberships {
+    pub fn collect(text: &mut Text) -> Result<Self, FileError> {
+        let mut all = Self::default();
+        let mut groups = Vec::new();
+        while let Some(entry) = entries::read(text, &mut |member| {
+            all.pairs.push((all.hash(member), all.group_names.len()))
+        })? {
+            all.has_groups |= entry.has_members || entry.has("memberOf");
+            if entry.has_members {
+                all.group_names.push(first_value(&entry.name));
+                groups.push(all.hash(Member::Name(&entry.name)));
+            }
+        }
+        all.pairs.sort_unstable();
+        all.has_nested_groups = groups
+            .into_iter()
+            .any(|group| all.groups_of_member(group).next().is_some());
+        Ok(all)
+    }
+
+    /// The groups that the person's entry names, and those that name the person.
+    pub fn groups_of(&self, person: &Entry) -> Vec<String> {
+        let members =
+            std::iter::once(Member::Name(&person.name)).chain(person.texts("uid").map(Member::Uid));
+        let listing = members.flat_map(|member| self.groups_of_member(self.hash(member)));
+        person
+            .texts("memberOf")
+            .map(first_value)
+            .chain(listing.cloned())
+            .collect()
+    }
+
+    fn groups_of_member(&self, hash: u64) -> impl Iterator<Item = &String> {
+        let start = self.pairs.partition_point(|(member, _)| *member < hash);
+        let pairs = self.pairs[start..]
+            .iter()
+            .take_while(move |(member, _)| *member == hash);
+        pairs.map(|(_, group)| &self.group_names[*group])
+    }
+
+    fn hash(&self, member: Member) -> u64 {
+        match member {
+            Member::Name(name) => self.hasher.hash_one(("dn", normalize(name))),
+            // unlike most attributes, `memberUid` tells capitals from small letters
+            Member::Uid(uid) => self.hasher.hash_one(("uid", uid)),
+        }
+    }
+}

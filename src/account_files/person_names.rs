@@ -1,0 +1,71 @@
+//! Person names: splits a whole name, and takes an address out of `Ada <ada@example.com>`.
+//!
+//! No rule fits all names. The last name is the last word, with particles such as `van der`.
+
+use super::column_names::has_word;
+use super::record::trim;
+
+const PARTICLES: &str =
+    "von vom zu zur van der den ter ten de del della di da dos das du des la le el al bin ibn";
+const SUFFIXES: &str = "jr jr. sr sr. ii iii iv phd ph.d. md";
+
+/// The first and the last name.
+pub fn split(name: &str) -> (String, String) {
+    let words: Vec<&str> = name.split_whitespace().collect();
+    let is_suffix = |word: &str| has_word(SUFFIXES, &word.to_lowercase());
+    let name = words.join(" ");
+    if let Some((last, first)) = name.split_once(',')
+        && !is_suffix(first.trim())
+    {
+        return (first.trim().to_owned(), last.trim().to_owned());
+    }
+    // French lists write DUPONT Jean
+    let capitals = words.iter().take_while(|word| is_in_capitals(word)).count();
+    if (1..words.len()).contains(&capitals) {
+        return (words[capitals..].join(" "), words[..capitals].join(" "));
+    }
+    if words.len() < 2 {
+        return (name, String::new());
+    }
+    let mut start = words.len() - 1;
+    if start > 1 && is_suffix(words[start]) {
+        start -= 1;
+    }
+    while start > 1 && has_word(PARTICLES, &words[start - 1].to_lowercase()) {
+        start -= 1;
+    }
+    (words[..start].join(" "), words[start..].join(" "))
+}
+
+/// Initials such as JP and J.R. do not count.
+fn is_in_capitals(word: &str) -> bool {
+    word.chars().count() > 2
+        && word
+            .chars()
+            .all(|c| c.is_uppercase() || c == '-' || c == '\'')
+}
+
+/// The name, which may be empty, and the address.
+pub fn split_mailbox(text: &str) -> (&str, &str) {
+    let bracketed = text.strip_suffix('>').and_then(|text| text.split_once('<'));
+    // in a list of several mailboxes, none is chosen
+    let bracketed = bracketed.filter(|(_, address)| !address.contains('<'));
+    let (name, address) = bracketed.unwrap_or(("", text));
+    let address = match address.split_at_checked(7) {
+        Some((scheme, address)) if scheme.eq_ignore_ascii_case("mailto:") => address,
+        _ => address,
+    };
+    (trim(name).trim_matches('"'), trim(address))
+}
+
+/// Whether the text looks like one address and nothing else. The node checks it exactly.
+pub fn is_address(text: &str) -> bool {
+    let Some((local, domain)) = split_mailbox(text).1.split_once('@') else {
+        return false;
+    };
+    let is_domain = domain
+        .chars()
+        .all(|c| c.is_alphanumeric() || c == '.' || c == '-');
+    let is_local = !local.contains(|c: char| c.is_whitespace() || ",;:|".contains(c));
+    is_domain && is_local && !local.is_empty() && !domain.is_empty()
+}

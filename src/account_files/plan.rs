@@ -1,0 +1,322 @@
+//! Plan: decides which column fills which field, from the survey of the whole file.
+//!
+//! The meaning of a name can depend on the other columns: `Name` beside `Vorname` is the last name.
+//! What cannot be decided is an error that names the flag which decides it.
+
+use super::column_names::{
+    FIELDS, Field, Meaning, RANK_CHOSEN, flag, is_quotable, key, quote, quote_all,
+};
+use super::record::Naming;
+use super::survey::{Column, Survey};
+use super::{DateOrder, FileError, ReadOptions};
+
+pub struct Plan<'a> {
+    pub options: &'a ReadOptions,
+    /// The columns with their final meanings. An unknown one rejects the records that fill it.
+    pub survey: Survey,
+    pub date_order: DateOrder,
+    /// A column such as `Name` was taken for a half of the name, but may have the whole name.
+    pub has_guessed_half: bool,
+    naming: Naming,
+}
+
+impl<'a> Plan<'a> {
+    pub fn new(
+        survey: Survey,
+        naming: Naming,
+        options: &'a ReadOptions,
+    ) -> Result<Self, FileError> {
+        let mut plan = Self {
+            options,
+            survey,
+            naming,
+            date_order: DateOrder::DayFirst,
+            has_guessed_half: false,
+        };
+        if plan.survey.readable == 0 {
+            return Ok(plan);
+        }
+        plan.check_chosen_columns()?;
+        plan.leave_out_needless_columns();
+        plan.settle_user_names();
+        plan.settle_name_column();
+        plan.check_address_column()?;
+        plan.check_unknown_columns()?;
+        if !plan.is_export() {
+            plan.settle_rivals()?;
+        }
+        plan.date_order = plan.find_date_order()?;
+        Ok(plan)
+    }
+
+    pub fn is_export(&self) -> bool {
+        matches!(self.naming, Naming::Export(_))
+    }
+
+    fn columns_of(&self, field: Field) -> impl Iterator<Item = &Column> {
+        let columns = self.survey.columns.iter();
+        columns.filter(move |column| column.meaning.field() == Some(field))
+    }
+
+    fn has(&self, field: Field) -> bool {
+        self.columns_of(field).next().is_some()
+    }
+
+    fn names(&self) -> String {
+        quote_all(
+            self.survey
+                .columns
+                .iter()
+                .map(|column| column.name.as_str()),
+        )
+    }
+
+    fn check_chosen_columns(&self) -> Result<(), FileError> {
+        for (name, _) in &self.options.columns {
+            if !self
+                .survey
+                .columns
+                .iter()
+                .any(|column| key(&column.name) == key(name))
+            {
+                return Err(FileError::new(
+                    format!("--column names `{name}`, but the file has no such column"),
+                    format!("its columns are {}", self.names()),
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    fn leave_out_needless_columns(&mut self) {
+        for column in &mut self.survey.columns {
+            let is_name = matches!(column.meaning.field(), Some(Field::Email | Field::Username));
+            let is_empty = column.meaning == Meaning::Unknown && column.seen.filled == 0;
+            if is_empty || self.options.only_names && !is_name {
+                column.meaning = Meaning::Unused;
+            }
+        }
+    }
+
+    /// A `uid` is a user name in directories, but an id in databases. In Spring's table, the user
+    /// names are the addresses.
+    fn settle_user_names(&mut self) {
+        let has_email = self.has(Field::Email);
+        let is_table = !self.is_export();
+        for column in &mut self.survey.columns {
+            let Meaning::Field {
+                field: field @ Field::Username,
+                rank,
+            } = &mut column.meaning
+            else {
+                continue;
+            };
+            let seen = &column.seen;
+            if !has_email && !self.options.only_names && seen.addresses * 2 >= seen.filled.max(1) {
+                *field = Field::Email;
+            } else if is_table
+                && *rank != RANK_CHOSEN
+                && key(&column.name) == "uid"
+                && seen.ids == seen.filled
+            {
+                *field = Field::Id;
+            }
+        }
+    }
+
+    /// Beside a column for one half of the name, `Name`, `Nom` and `Nombre` are the other half.
+    fn settle_name_column(&mut self) {
+        let other_half = match (
+            self.has(Field::FirstName),
+            self.has(Field::LastName),
+            self.naming,
+        ) {
+            (_, _, Naming::Export(_)) => return,
+            (true, false, _) => Field::LastName,
+            (false, true, _) => Field::FirstName,
+            _ => return,
+        };
+        for column in &mut self.survey.columns {
+            if let Meaning::Field {
+                field: field @ Field::Name,
+                rank,
+            } = &mut column.meaning
+                && *rank != RANK_CHOSEN
+                && matches!(key(&column.name).as_str(), "name" | "nom" | "nombre")
+            {
+                *field = other_half;
+                self.has_guessed_half = true;
+            }
+        }
+    }
+
+    fn check_address_column(&self) -> Result<(), FileError> {
+        if self.has(Field::Email) || self.options.only_names && self.has(Field::Username) {
+            return Ok(());
+        }
+        Err(FileError::new(
+            format!(
+                "the file has no column with e-mail addresses, only {}",
+                self.names()
+            ),
+            "every account needs an address; if a column has them, name it: --column 'NAME=email'",
+        ))
+    }
+
+    fn check_unknown_columns(&self) -> Result<(), FileError> {
+        let unknown: Vec<&str> = self
+            .survey
+            .columns
+            .iter()
+            .filter(|column| column.meaning == Meaning::Unknown)
+            .filter(|column| column.is_in_first_record || !matches!(self.naming, Naming::JsonLines))
+            .map(|column| column.name.as_str())
+            .collect();
+        let Some(first) = unknown.first() else {
+            return Ok(());
+        };
+        let quotable = unknown.iter().filter(|name| is_quotable(name));
+        let ignore: Vec<String> = quotable.map(|name| flag("--ignore", name)).collect();
+        let example = if is_quotable(first) { first } else { "NAME" };
+        let plural = if unknown.len() == 1 { "" } else { "s" };
+        Err(FileError::new(
+            format!(
+                "unknown column{plural} {}",
+                quote_all(unknown.iter().copied())
+            ),
+            format!(
+                "to leave out: {}; to import: {}, where FIELD is one of {}, or an attribute that you define as [attributes.NAME] in the settings",
+                ignore.join(" "),
+                flag("--column", &format!("{example}=FIELD")),
+                field_names(self.options),
+            ),
+        ))
+    }
+
+    /// Leaves one column for each field, except where the values of several can be combined.
+    fn settle_rivals(&mut self) -> Result<(), FileError> {
+        let mut rivals: Vec<(usize, Field, usize)> = Vec::new();
+        for (index, column) in self.survey.columns.iter().enumerate() {
+            if let Meaning::Field { field, rank } = column.meaning
+                && !matches!(
+                    field,
+                    Field::Groups | Field::Disabled | Field::Enabled | Field::DisabledAt
+                )
+            {
+                rivals.push((index, field, rank));
+            }
+        }
+        let columns = &mut self.survey.columns;
+        rivals.sort_by_key(|(index, _, rank)| {
+            (
+                *rank != RANK_CHOSEN,
+                columns[*index].seen.filled == 0,
+                *rank,
+            )
+        });
+        let mut winners: Vec<(usize, Field, usize)> = Vec::new();
+        for (index, field, rank) in rivals {
+            let Some((winner, _, best)) = winners.iter().find(|(_, taken, _)| *taken == field)
+            else {
+                winners.push((index, field, rank));
+                continue;
+            };
+            if rank == *best && columns[index].seen.filled > 0 {
+                let names = quote_all([columns[*winner].name.as_str(), &columns[index].name]);
+                return Err(FileError::new(
+                    format!(
+                        "the columns {names} both give the field `{}`",
+                        field.name(self.options)
+                    ),
+                    format!(
+                        "leave one out, as with {}, or give it another field with --column",
+                        flag("--ignore", &columns[index].name)
+                    ),
+                ));
+            }
+            columns[index].meaning = Meaning::Unused;
+        }
+        Ok(())
+    }
+
+    fn find_date_order(&self) -> Result<DateOrder, FileError> {
+        const HINT: &str = "say which comes first: --dates day-first or --dates month-first";
+        let column = self.columns_of(Field::CreatedAt).next();
+        let (None, Some(Column { seen, .. })) = (self.options.dates, column) else {
+            return Ok(self.options.dates.unwrap_or(DateOrder::DayFirst));
+        };
+        match (seen.day_first, seen.month_first, &seen.ambiguous_date) {
+            (Some(day), Some(month), _) => Err(FileError::new(
+                format!(
+                    "the date at line {day} has the day first, but the one at line {month} the month"
+                ),
+                HINT,
+            )),
+            (None, None, Some((line, date))) => Err(FileError::new(
+                format!("the date `{date}` at line {line} can be read in two ways"),
+                HINT,
+            )),
+            (None, Some(_), _) => Ok(DateOrder::MonthFirst),
+            (Some(_), None, _) | (None, None, None) => Ok(DateOrder::DayFirst),
+        }
+    }
+
+    /// What the operator should know about the decisions.
+    pub fn notes(&self) -> Vec<String> {
+        let mut renamed = Vec::new();
+        let mut left_out = Vec::new();
+        let mut remarks = Vec::new();
+        for column in &self.survey.columns {
+            let Some(field) = column.meaning.field() else {
+                if column.meaning == Meaning::Unused && column.seen.filled > 0 {
+                    left_out.push(column.name.as_str());
+                }
+                continue;
+            };
+            let is_documented = self.is_export() && !matches!(field, Field::Attribute(_));
+            let field_name = field.name(self.options);
+            if key(&column.name) != key(field_name) && !is_documented {
+                renamed.push(format!("{} as {field_name}", quote(&column.name)));
+            }
+            remarks.extend(self.remark(column, field));
+        }
+        let mut notes = Vec::new();
+        if !renamed.is_empty() {
+            notes.push(format!("columns: {}", renamed.join(", ")));
+        }
+        if !left_out.is_empty() && !self.options.only_names {
+            notes.push(format!("left out: {}", quote_all(left_out)));
+        }
+        notes.extend(remarks);
+        notes
+    }
+
+    fn remark(&self, column: &Column, field: Field) -> Option<String> {
+        let name = quote(&column.name);
+        let seen = &column.seen;
+        let has_empty_cells = seen.filled < self.survey.readable;
+        match field {
+            Field::LastName => seen.null_word.map(|line| {
+                format!("NULL in {name} counts as empty, first at line {line}; if it is a name, write Null")
+            }),
+            Field::Id => seen.point_zero.map(|line| {
+                format!("ids that end in .0 keep that end, first at line {line}; did a program turn them into fractions?")
+            }),
+            Field::Enabled if seen.marks > 0 && seen.marks == seen.filled && has_empty_cells => {
+                Some(format!("accounts without a mark in {name} are disabled"))
+            }
+            Field::CreatedAt if seen.ambiguous_date.is_some() => Some(match self.date_order {
+                DateOrder::DayFirst => format!("dates in {name} have the day first"),
+                DateOrder::MonthFirst => format!("dates in {name} have the month first"),
+            }),
+            _ => None,
+        }
+    }
+}
+
+/// The names that `--column` takes as fields.
+pub fn field_names(options: &ReadOptions) -> String {
+    let own = FIELDS.iter().map(|(name, _)| *name);
+    let attributes = options.attributes.iter().map(|(name, _)| name.as_str());
+    own.chain(attributes).collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,144 @@
+//! Survey: the first pass, which learns what the columns of a file hold.
+//!
+//! One row often settles what another leaves open: 31/01/2024 tells how to read 01/02/2024, and an
+//! `x` tells what an empty cell in its column means.
+
+use std::collections::HashMap;
+
+use super::column_names::{Field, Meaning};
+use super::person_names::is_address;
+use super::record::{Naming, Record, Value};
+use super::{COLUMNS_MAX, DateOrder, FileError, ReadOptions, dates, yes_no};
+
+#[derive(Default)]
+pub struct Survey {
+    /// In the order in which the file first names them.
+    pub columns: Vec<Column>,
+    /// The index in `columns` for each name.
+    pub indexes: HashMap<String, usize>,
+    /// Records that have values.
+    pub readable: u64,
+    /// Some records begin on the same line, so that a line does not identify a record.
+    pub shares_lines: bool,
+    last_line: u64,
+}
+
+pub struct Column {
+    pub name: String,
+    pub meaning: Meaning,
+    pub is_in_first_record: bool,
+    pub seen: Seen,
+}
+
+/// What the cells of a column have held. The counts are kept only for fields that need them.
+#[derive(Default)]
+pub struct Seen {
+    pub filled: u64,
+    pub addresses: u64,
+    /// Cells with an `x` or a tick.
+    pub marks: u64,
+    /// Cells with a number, or with a text that is too long for a user name that someone chose.
+    pub ids: u64,
+    /// The first line with the word `NULL`.
+    pub null_word: Option<u64>,
+    /// The first line with a number like `12.0`.
+    pub point_zero: Option<u64>,
+    /// The first line with a date that is valid only if the day is first.
+    pub day_first: Option<u64>,
+    pub month_first: Option<u64>,
+    /// The first date that can be read in both ways, with its line.
+    pub ambiguous_date: Option<(u64, String)>,
+}
+
+impl Survey {
+    pub fn add(
+        &mut self,
+        record: Record,
+        naming: Naming,
+        options: &ReadOptions,
+    ) -> Result<(), FileError> {
+        self.shares_lines |= record.line == self.last_line;
+        self.last_line = record.line;
+        let Ok(values) = record.values else {
+            return Ok(());
+        };
+        for (name, value) in values {
+            let index = match self.indexes.get(&name) {
+                Some(index) => *index,
+                None => self.add_column(name, naming, options)?,
+            };
+            let column = &mut self.columns[index];
+            column.seen.add(&value, column.meaning.field(), record.line);
+        }
+        self.readable += 1;
+        Ok(())
+    }
+
+    fn add_column(
+        &mut self,
+        name: String,
+        naming: Naming,
+        options: &ReadOptions,
+    ) -> Result<usize, FileError> {
+        const NAME_BYTES_MAX: usize = 1_024;
+        let index = self.columns.len();
+        if index == COLUMNS_MAX {
+            return Err(FileError::too_many_columns());
+        }
+        if name.len() > NAME_BYTES_MAX {
+            let why = format!(
+                "a name at line {} has more than {NAME_BYTES_MAX} bytes",
+                self.last_line
+            );
+            return Err(FileError::new(why, "is a quote missing?"));
+        }
+        self.indexes.insert(name.clone(), index);
+        self.columns.push(Column {
+            meaning: Meaning::of(&name, naming, options),
+            name,
+            is_in_first_record: self.readable == 0,
+            seen: Seen::default(),
+        });
+        Ok(index)
+    }
+}
+
+impl Seen {
+    fn add(&mut self, value: &Value, field: Option<Field>, line: u64) {
+        if *value == Value::NullWord {
+            self.null_word.get_or_insert(line);
+        }
+        if value.is_empty() {
+            return;
+        }
+        self.filled += 1;
+        let text = value.text();
+        match field {
+            Some(Field::Username) => {
+                self.addresses += u64::from(is_address(text));
+                self.ids += u64::from(text.len() >= 20 || text.parse::<u64>().is_ok());
+            }
+            Some(Field::Id) if text.ends_with(".0") => {
+                self.point_zero.get_or_insert(line);
+            }
+            Some(Field::Enabled) => self.marks += u64::from(yes_no::is_mark(text)),
+            Some(Field::CreatedAt) => self.add_date(text, line),
+            _ => {}
+        }
+    }
+
+    fn add_date(&mut self, text: &str, line: u64) {
+        match (
+            dates::parse(text, DateOrder::DayFirst),
+            dates::parse(text, DateOrder::MonthFirst),
+        ) {
+            (Some(_), None) => self.day_first = self.day_first.or(Some(line)),
+            (None, Some(_)) => self.month_first = self.month_first.or(Some(line)),
+            (Some(one), Some(other)) if one != other => {
+                self.ambiguous_date
+                    .get_or_insert_with(|| (line, text.to_owned()));
+            }
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! Groups: changes for one person and for everyone in a file, and the list of members.
+
+use serde_json::{Value, json};
+
+use super::{ADA, BOB, node};
+
+#[tokio::test]
+async fn single_groups_are_added_and_removed() {
+    let node = node().await;
+    node.import(format!("email,groups\n{ADA},sales;staff\n"), &[])
+        .await;
+    let output = node
+        .done(&[
+            "user",
+            "groups",
+            ADA,
+            "--add",
+            "site admins,cooks",
+            "--remove",
+            "sales",
+        ])
+        .await;
+    assert_eq!(output, "ada@example.com is in cooks, site admins, staff\n");
+    let many: Vec<String> = (0..62).map(|n| format!("g{n}")).collect();
+    for (flags, why) in [
+        (&["--add", &*many.join(",")][..], "at most 64 groups"),
+        (&["--add", "a", "--remove", "a"], "both name a"),
+        (&["staff", "--add", "a"], "cannot be used with"),
+        (&["--dry-run"], "--dry-run"),
+    ] {
+        let message = node
+            .refused(&[&["user", "groups", ADA], flags].concat())
+            .await;
+        assert!(message.contains(why), "{message}");
+    }
+    assert_eq!(
+        node.account(ADA).await["groups"],
+        json!(["cooks", "site admins", "staff"])
+    );
+}
+
+#[tokio::test]
+async fn file_changes_the_groups_of_existing_accounts() {
+    let node = node().await;
+    node.import(
+        format!("email,username,groups\n{ADA},,old\n{BOB},bob,old\neve@example.com,,old\n"),
+        &[],
+    )
+    .await;
+    let file = format!(
+        "E-Mail;Login;Nachname;Gruppen;Schuhgröße\n{ADA};;Other;admins;38\n;bob;;;44\nnew@example.com;;;;40\n"
+    );
+    let args = [
+        "user", "groups", "--file", "-", "--add", "new", "--remove", "old",
+    ];
+    node.run_with(&[&args[..], &["--dry-run"]].concat(), &file)
+        .await;
+    assert_eq!(node.account(ADA).await["groups"], json!(["old"]));
+
+    let output = node.run_with(&args, &file).await;
+    assert_eq!(output.status, 1);
+    assert!(
+        output.out.contains("line 4: there is no such account"),
+        "{}",
+        output.out
+    );
+    assert!(
+        output
+            .out
+            .contains("changed 2, left 0 as they were, rejected 1"),
+        "{}",
+        output.out
+    );
+    let ada = node.account(ADA).await;
+    assert_eq!(
+        (&ada["groups"], &ada["last_name"]),
+        (&json!(["new"]), &json!(""))
+    );
+
+    let members = node
+        .done(&["user", "list", "--group", "new", "--json"])
+        .await;
+    let members: Vec<Value> = serde_json::from_str(&members).expect("parse the list");
+    let emails: Vec<&Value> = members.iter().map(|member| &member["email"]).collect();
+    assert_eq!(emails, [ADA, BOB]);
+    let table = node.done(&["user", "list", "--group", "old"]).await;
+    let rows: Vec<&str> = table.lines().collect();
+    assert!(
+        rows.len() == 2 && rows[0].ends_with("GROUPS") && rows[1].ends_with("old"),
+        "{table}"
+    );
+}
