@@ -176,6 +176,10 @@ pub const APP_NAME_BYTES_MAX: usize = 64;
 /// Most callback URLs of one app, and most URLs to which it returns after signing out: some for
 /// each environment. Each authorization compares them.
 pub const APP_URLS_MAX: usize = 20;
+/// Fewest bytes of a client secret that an operator chooses. Only a fast digest of it is stored.
+pub const CHOSEN_SECRET_BYTES_MIN: usize = 16;
+/// How long a page of a sign-in to an app may stay open without asking again: a tab from yesterday.
+pub const AUTHORIZATION_PAGE_LIFETIME: Duration = Duration::from_secs(86_400);
 /// Most bytes of one of these URLs. The longest that people configure have about 200.
 pub const APP_URL_BYTES_MAX: usize = 1 << 10;
 /// Most tokens of one account: enough for every machine of a person, and it stops a script that

@@ -4,12 +4,14 @@
 use std::io::{self, IsTerminal as _, Write};
 
 use clap::builder::NonEmptyStringValueParser;
-use clap::{Args, Subcommand, ValueEnum};
+use clap::{Args, Subcommand, ValueEnum as _};
 use serde::Serialize;
 
-use super::client_settings::{ClientLibrary, ClientSettings, split_origin};
+use super::app_set::{AppSetArgs, GroupsDelivery, PreferredUsername};
+use super::client_settings::{ClientLibrary, ClientSettings};
 use super::confirmation::confirm;
 use super::output::{self, Table, format_time, replace_control_chars};
+use super::password_input::read_secret;
 use super::{CommonArgs, Failure};
 use crate::control::AppRequest;
 use crate::control::protocol::{
@@ -39,27 +41,24 @@ rejected. The command lists these clients and asks before it adds the app.
 With --callback, the app signs people in through OpenID Connect. The command prints settings to paste into the app. \
 Browsers return only to the callbacks that you name, so write them exactly as the app does.")]
     Add(AppAddArgs),
-    /// List apps with prefix, memory use and rights
+    /// List apps with prefix, memory use, callbacks and rights
     #[command(after_help = "Example:\n  sojourn app list --json")]
     List {
         /// Print JSON
         #[arg(long)]
         json: bool,
     },
-    /// Change what an app with --callback receives
+    /// Change the URLs of an app with --callback, or what it receives; its secret stays
     #[command(after_help = "\
-Example:
-  sojourn app set wiki --preferred-username username
+Examples:
+  sojourn app set wiki --callback https://wiki.example.org/callback
+  sojourn app set wiki --logout-url https://wiki.example.org/backchannel-logout
+  sojourn app set wiki --groups always --preferred-username username
+
+The URLs of an option replace all earlier ones of that kind. The command prints what it has replaced.
 
 If the app finds its accounts by preferred_username instead of sub, rename them there at the same time.")]
-    Set {
-        /// Name of the app
-        #[arg(value_parser = NonEmptyStringValueParser::new())]
-        name: String,
-        /// What the app receives as preferred_username
-        #[arg(long, value_enum, value_name = "WHAT")]
-        preferred_username: PreferredUsername,
-    },
+    Set(AppSetArgs),
     /// Remove an app and its password; its keys stay until they expire
     #[command(after_help = "Example:\n  sojourn app remove shop")]
     Remove {
@@ -86,23 +85,18 @@ steps, so that people can sign in all the time: the previous secret stays valid 
         /// End the rotation of a client secret: only the previous one stays valid
         #[arg(long, conflicts_with = "json")]
         undo: bool,
+        /// Read the new client secret from standard input, instead of creating one
+        #[arg(long, conflicts_with_all = ["finish", "undo"])]
+        secret_stdin: bool,
         /// Print JSON
         #[arg(long)]
         json: bool,
     },
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(super) enum PreferredUsername {
-    /// The user name; for people without one, the e-mail address
-    Username,
-    /// The e-mail address
-    Email,
-}
-
 #[derive(Debug, Args)]
 pub(super) struct AppAddArgs {
-    /// Name of the app: lower-case letters, digits, dots, - and _
+    /// Name of the app: letters, digits, dots, - and _; with --callback, it is the client id
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     name: String,
     /// Prefix of the keys that the app may use at the Redis port
@@ -120,11 +114,14 @@ pub(super) struct AppAddArgs {
     /// Where browsers return to the app after they signed in with OpenID Connect; can be repeated
     #[arg(long, value_name = "URL", conflicts_with = "prefix")]
     callback: Vec<String>,
+    /// Read the client secret from standard input, instead of creating one
+    #[arg(long, requires = "callback", conflicts_with_all = ["public", "native"])]
+    secret_stdin: bool,
     /// The app cannot keep a secret, because it runs in the browser
     #[arg(long, requires = "callback")]
     public: bool,
-    /// The app runs on the device of its user and cannot keep a secret; any port of localhost can
-    /// be in its callback
+    /// The app runs on the device of its user and cannot keep a secret; its callback can have any
+    /// port of localhost, or a scheme of its own
     #[arg(long, requires = "callback")]
     native: bool,
     /// Where Sojourn tells the app that a session has ended (back-channel logout)
@@ -140,6 +137,9 @@ pub(super) struct AppAddArgs {
     /// What the app receives as preferred_username [default: username]
     #[arg(long, value_enum, value_name = "WHAT", requires = "callback")]
     preferred_username: Option<PreferredUsername>,
+    /// When the app receives the user's groups [default: asked]
+    #[arg(long, value_enum, value_name = "WHEN", requires = "callback")]
+    groups: Option<GroupsDelivery>,
     /// Print only the settings for this library or program
     #[arg(
         long = "for",
@@ -169,10 +169,7 @@ impl AppCommand {
         match self {
             Self::Add(add) => add.run(common, out),
             Self::List { json } => print_apps(common, json, out),
-            Self::Set {
-                name,
-                preferred_username,
-            } => set_preferred_username(common, &name, preferred_username, out),
+            Self::Set(set) => set.run(common, out),
             Self::Remove { name } => remove_app(common, &name, out),
             Self::Rotate {
                 name, finish, undo, ..
@@ -188,8 +185,19 @@ impl AppCommand {
                     replace_control_chars(&name)
                 )?)
             }
-            Self::Rotate { name, json, .. } => {
-                let added: AppWithSecret = common.call_node(AppRequest::Rotate { name })?;
+            Self::Rotate {
+                name,
+                secret_stdin,
+                json,
+                ..
+            } => {
+                let request = if secret_stdin {
+                    let secret = read_secret()?;
+                    AppRequest::RotateTo { name, secret }
+                } else {
+                    AppRequest::Rotate { name }
+                };
+                let added: AppWithSecret = common.call_node(request)?;
                 if json {
                     print_with_secret(&added, out)?
                 } else {
@@ -207,6 +215,7 @@ impl AppAddArgs {
         let yes = self.yes;
         let library = self.library;
         let json = self.json;
+        let secret = self.secret_stdin.then(read_secret).transpose()?;
         let new = self.into_request();
         if let Some((library, oauth)) = library.zip(new.oauth.as_ref())
             && library.find_callback(oauth).is_none()
@@ -220,7 +229,10 @@ impl AppAddArgs {
         if !yes && !new.prefix.is_empty() {
             confirm_lockout(common)?;
         }
-        let added: AppWithSecret = common.call_node(AppRequest::Add(new))?;
+        let added: AppWithSecret = common.call_node(match secret {
+            Some(secret) => AppRequest::AddWithSecret { app: new, secret },
+            None => AppRequest::Add(new),
+        })?;
         match (client_settings(&added), library) {
             _ if json => print_with_secret(&added, out)?,
             (Some(settings), Some(library)) => write!(out, "{}", settings.text(library))?,
@@ -235,25 +247,20 @@ impl AppAddArgs {
     }
 
     fn into_request(self) -> AppRegistration {
-        let mut post_logout_urls = self.post_logout_url;
-        if post_logout_urls.is_empty() && !self.native {
-            post_logout_urls = self
-                .callback
-                .iter()
-                .map(|url| format!("{}/", split_origin(url).0))
-                .collect();
-            post_logout_urls.dedup();
-        }
-        let oauth = OauthDetails {
+        let mut oauth = OauthDetails {
             gets_usernames: !self.callback.is_empty()
                 && self.preferred_username != Some(PreferredUsername::Email),
             callbacks: self.callback,
             logout_url: self.logout_url.unwrap_or_default(),
-            post_logout_urls,
+            post_logout_urls: self.post_logout_url,
             public: self.public || self.native,
             native: self.native,
             may_read_tokens: self.may_read_tokens,
+            always_gets_groups: self.groups == Some(GroupsDelivery::Always),
         };
+        if oauth.post_logout_urls.is_empty() {
+            oauth.post_logout_urls = oauth.start_pages();
+        }
         AppRegistration {
             name: self.name,
             prefix: self.prefix.unwrap_or_default(),
@@ -382,27 +389,6 @@ fn session_access_warning(app: &AppDetails) -> String {
     )
 }
 
-fn set_preferred_username(
-    common: &CommonArgs,
-    name: &str,
-    preferred: PreferredUsername,
-    out: &mut dyn Write,
-) -> Result<(), Failure> {
-    common.call_node::<()>(AppRequest::SetUsernames {
-        name: name.to_owned(),
-        gets_usernames: preferred == PreferredUsername::Username,
-    })?;
-    let what = match preferred {
-        PreferredUsername::Username => "user names",
-        PreferredUsername::Email => "e-mail addresses",
-    };
-    let name = replace_control_chars(name);
-    Ok(writeln!(
-        out,
-        "{name} receives {what} as preferred_username"
-    )?)
-}
-
 fn remove_app(common: &CommonArgs, name: &str, out: &mut dyn Write) -> Result<(), Failure> {
     let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
     let oauth = apps
@@ -430,7 +416,7 @@ fn print_apps(common: &CommonArgs, json: bool, out: &mut dyn Write) -> Result<()
         out,
         json,
         [Ok(apps)],
-        &["NAME", "PREFIX", "USES", "OF", "CREATED", ""],
+        &["NAME", "PREFIX", "USES", "OF", "CREATED", "CALLBACKS", ""],
         app_row,
     )
 }
@@ -443,6 +429,7 @@ fn app_row(app: AppDetails) -> Vec<String> {
         (!oauth.callbacks.is_empty(), "uses OpenID Connect"),
         (!oauth.logout_url.is_empty(), "has a logout URL"),
         (oauth.gets_usernames, "gets user names"),
+        (oauth.always_gets_groups, "always gets groups"),
         (oauth.public, "public"),
         (oauth.may_read_tokens, "reads tokens of providers"),
         (app.rotating, "has two client secrets"),
@@ -466,6 +453,7 @@ fn app_row(app: AppDetails) -> Vec<String> {
         used,
         share,
         format_time(app.created_at),
+        oauth.callbacks.join(" "),
         rights.join(", "),
     ]
 }

@@ -189,7 +189,7 @@ impl ClientSettings<'_> {
 }
 
 /// Splits a URL behind its host and port.
-pub(super) fn split_origin(url: &str) -> (&str, &str) {
+fn split_origin(url: &str) -> (&str, &str) {
     let host = url.find("://").map_or(0, |scheme| scheme + 3);
     url[host..]
         .find('/')

@@ -30,6 +30,7 @@ mod account_import;
 mod account_links;
 mod account_output;
 mod app;
+mod app_set;
 mod backup;
 mod client_settings;
 mod cluster;

@@ -19,6 +19,20 @@ pub(super) fn read_password(alternative: &str) -> Result<Password, Failure> {
     parse_password(io::stdin().lock())
 }
 
+/// Reads a client secret from standard input. The node checks it.
+pub(super) fn read_secret() -> Result<Password, Failure> {
+    let usage = || {
+        let hint = "printf %s \"$SECRET\" | sojourn app … --secret-stdin";
+        Failure::Usage(format!(
+            "--secret-stdin needs one line from a pipe or a file\n  hint: {hint}"
+        ))
+    };
+    if io::stdin().is_terminal() {
+        return Err(usage());
+    }
+    parse_password(io::stdin().lock()).map_err(|_| usage())
+}
+
 /// Reads a password, with or without line ends after it. Blanks belong to it.
 fn parse_password(input: impl Read) -> Result<Password, Failure> {
     let mut bytes = Vec::new();

@@ -290,15 +290,17 @@ impl StubCommandHandler {
             AppRequest::Rotate { name } if name == "wiki" => {
                 credentials::secret_of(credentials::rotating_app())
             }
-            AppRequest::Rotate { .. } => credentials::secret_of(credentials::app()),
+            AppRequest::Rotate { .. }
+            | AppRequest::RotateTo { .. }
+            | AppRequest::AddWithSecret { .. } => credentials::secret_of(credentials::app()),
             AppRequest::OpenClients if self.ready => Response::OpenClients(Vec::new()),
             AppRequest::OpenClients => Response::OpenClients(vec![credentials::open_client()]),
             AppRequest::List => {
                 Response::Apps(vec![credentials::app(), credentials::rotating_app()])
             }
-            AppRequest::SetUsernames { .. }
-            | AppRequest::Remove { .. }
-            | AppRequest::RotateEnd { .. } => Response::Done,
+            AppRequest::Set { .. } | AppRequest::Remove { .. } | AppRequest::RotateEnd { .. } => {
+                Response::Done
+            }
         }
     }
 

@@ -19,7 +19,7 @@ pub use super::requests::{
     TokenRequest, UserRequest,
 };
 use crate::error::Error;
-pub use crate::identity::apps::OauthDetails;
+pub use crate::identity::apps::{OauthChange, OauthDetails};
 pub use crate::identity::passwords::{ExportedHash, HASH_SCHEMES};
 pub use crate::identity::{
     AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, FactorType,
@@ -70,6 +70,8 @@ pub struct UserImportChunk {
 pub struct DefinedAttribute {
     pub name: String,
     pub label: String,
+    /// The header in which proxies receive it; empty: none.
+    pub header: String,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

@@ -9,8 +9,8 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
 use super::protocol::{
-    AppRegistration, KeyImportChunk, Password, TokenAddRequest, UserAddRequest, UserEdit,
-    UserImportChunk,
+    AppRegistration, KeyImportChunk, OauthChange, Password, TokenAddRequest, UserAddRequest,
+    UserEdit, UserImportChunk,
 };
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -196,9 +196,18 @@ pub enum AppRequest {
     /// Response: `Done`.
     #[serde(rename = "app_rotate_end")]
     RotateEnd { name: String, undo: bool },
-    /// Changes what an app receives as `preferred_username`. Response: `Done`.
-    #[serde(rename = "app_set_usernames")]
-    SetUsernames { name: String, gets_usernames: bool },
+    /// Adds an app with a client secret that the operator has chosen. Response: `AppSecret`.
+    #[serde(rename = "app_add_with_secret")]
+    AddWithSecret {
+        app: AppRegistration,
+        secret: Password,
+    },
+    /// Adds a second client secret that the operator has chosen. Response: `AppSecret`.
+    #[serde(rename = "app_rotate_to")]
+    RotateTo { name: String, secret: Password },
+    /// Changes the URLs of an app, or what it receives. Response: `Done`.
+    #[serde(rename = "app_set")]
+    Set { name: String, change: OauthChange },
     /// The Redis clients on all nodes that connect without credentials. Response:
     /// `OpenClients`.
     #[serde(rename = "open_clients")]

@@ -11,7 +11,7 @@ use super::tombstone::tombstone_deadline;
 use super::{BeginSession, EditSession, EndUserSessions, Outcome, Overlay};
 use crate::clock::Millis;
 use crate::fault_injection::{self, Fault};
-use crate::limits::APP_SESSION_VALUE_BYTES_MAX;
+use crate::limits::{APP_SESSION_VALUE_BYTES_MAX, SESSION_VALUE_BYTES_MAX};
 use crate::state::memory_usage::MemoryOwner;
 use crate::state::{Effect, Entry, Key, NEVER, Proof, SessionMeta};
 
@@ -34,9 +34,11 @@ pub(super) fn begin_session(
         return Outcome::Gone;
     }
     // what apps have written until now, which the caller may not have read
-    let kept_value = continued
-        .as_ref()
-        .and_then(|(old, _)| take_over_members(old.value(), &begin.value));
+    let source = match &continued {
+        Some((old, _)) => Some(old.clone()),
+        None => own_previous_session(begin, view),
+    };
+    let kept_value = source.and_then(|old| take_over_members(old.value(), &begin.value));
     let value = kept_value.as_ref().map_or(&*begin.value, String::as_bytes);
     let meta = new_session_meta(begin, proof, continued.as_ref().map(|(_, old)| old), view);
     let entry = Entry::session(&meta, value, meta.extended_deadline(view.now), view.now);
@@ -144,6 +146,20 @@ fn continued_session(begin: &BeginSession, view: &Overlay<'_>) -> Option<(Entry,
             .as_ref()
             .filter(|old| view.requester.as_ref() == Some(*old))?,
     )
+}
+
+/// The browser's previous session, if its data belongs to the user who signs in: it is theirs, or a
+/// visitor's. A session that names anybody else, in any way that apps do, is another person's.
+fn own_previous_session(begin: &BeginSession, view: &Overlay<'_>) -> Option<Entry> {
+    let user = &begin.signed_in.as_ref()?.user;
+    let (entry, meta) = view.session_or_foreign(begin.replaces.as_ref()?)?;
+    if entry.value().len() > SESSION_VALUE_BYTES_MAX {
+        return None;
+    }
+    let signed_in = meta.and_then(|meta| meta.signed_in).map(|it| it.user);
+    let named = || foreign_session::claimed_user(entry.value()).map(|claim| claim.user);
+    let is_own = signed_in.or_else(named).is_none_or(|owner| owner == *user);
+    is_own.then_some(entry)
 }
 
 /// Whether the user of the new session is still signed in to the one that it continues. An app may

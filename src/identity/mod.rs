@@ -133,7 +133,7 @@ pub use metrics::describe_sign_ins;
 pub use oauth::introspection::{AppTokenInfo, IntrospectionResult};
 pub use oauth::{
     AuthorizationStep, ClientRequest, ConnectedApp, ConsentAnswer, ConsentPrompt,
-    DeniedAuthorization, Fields, LogoutStep, OauthError, TokenResponse,
+    DeniedAuthorization, Fields, FormAnswer, LogoutStep, OauthError, TokenResponse, WayBack,
 };
 pub use outbox::{FailedMail, MailFailure, MailKind, OutboxSummary, RenderableMail};
 pub use providers::{

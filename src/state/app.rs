@@ -52,6 +52,8 @@ pub struct OauthClient {
     /// Whether `preferred_username` is the user name, for people who have one. Otherwise it is the
     /// e-mail address.
     pub gets_usernames: bool,
+    /// Whether it receives the groups also without the scope `groups`.
+    pub always_gets_groups: bool,
 }
 
 impl AppRecord {
@@ -103,7 +105,7 @@ mod tests {
             oauth: Some(Framed(client)),
             ..record
         };
-        let client = format!("012901017501{}0000000100", "02".repeat(32));
+        let client = format!("012a01017501{}000000010000", "02".repeat(32));
         assert_eq!(hex::encode(&record.encode()), older + &client);
         assert_eq!(AppRecord::decode(&record.encode()), Some(record));
     }

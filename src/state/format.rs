@@ -25,7 +25,8 @@ pub const ACCOUNTS: u32 = 3;
 /// OpenID Connect, with their grants.
 pub const OPENID: u32 = 4;
 /// Users have user names and attributes, and password hashes of more schemes. The log contains
-/// edits of users, and mails to people whose accounts were imported.
+/// edits of users, and mails to people whose accounts were imported. Apps may get user names, and
+/// groups that they did not ask for.
 pub const USERNAMES: u32 = 5;
 
 /// Why a change that older programs cannot read is refused, and what to do.

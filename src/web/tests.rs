@@ -93,10 +93,15 @@ fn pages_comply_with_content_security_policy() {
                 let is_app = attribute_name == "href" && target.starts_with("otpauth:");
                 let is_own = target.starts_with('#')
                     || (target.starts_with('/') && !target.starts_with("//"));
-                assert!(is_own || is_app, "{name}: {tag}");
+                assert!(is_own || is_app || is_answer_for_app(&tag), "{name}: {tag}");
             }
         }
     }
+}
+
+/// Whether this is the one form that leaves the site; its page has a policy of its own.
+fn is_answer_for_app(tag: &str) -> bool {
+    tag.starts_with("<form ") && tag.ends_with(" data-send>")
 }
 
 /// A tag without the values of its attributes.
@@ -356,7 +361,8 @@ fn links_and_forms_have_a_route() {
                     Some(method.as_str()),
                     "{name}: {tag}"
                 );
-                assert!(has_route(&method, &target), "{name}: no route for {tag}");
+                let is_served = has_route(&method, &target) || is_answer_for_app(&tag);
+                assert!(is_served, "{name}: no route for {tag}");
             }
             let href = attribute(&tag, "href").map(|target| target.replace("&#x2f;", "/"));
             if let Some(target) =

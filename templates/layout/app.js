@@ -131,3 +131,6 @@ document.addEventListener('submit', event => {
 });
 // the browser shows the page from its memory
 addEventListener('pageshow', event => { if (event.persisted) sentAt = -Infinity; });
+
+// an answer for an app needs no click: <form data-send>
+each('form[data-send]', form => form.querySelector('button').click());

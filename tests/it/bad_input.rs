@@ -102,6 +102,8 @@ pub const ROUTES: &[(&str, &[&str], bool)] = &[
     ("/api/v1/invitations/x", &["DELETE"], false),
     ("/api/v1/events", &["GET"], false),
     ("/.well-known/openid-configuration", &["GET"], false),
+    ("/.well-known/oauth-authorization-server", &["GET"], false),
+    ("/.well-known/webfinger", &["GET"], false),
     ("/oauth/jwks", &["GET"], false),
     ("/oauth/token", &["POST"], false),
     ("/oauth/userinfo", &["GET", "POST"], false),

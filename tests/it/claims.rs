@@ -252,3 +252,44 @@ async fn second_import_leaves_ended_sessions_until_flush() {
         assert!(import(&node, sid, &id, may_sign_in).await);
     }
 }
+
+#[tokio::test]
+async fn sign_in_keeps_only_the_own_data() {
+    let node = node().await;
+    let ada = account(&node, ADA, false).await;
+    let bob = account(&node, "bob@example.com", false).await;
+    let password = app(&node, true).await;
+    let mut wire = RespClient::connect(node.redis()).await;
+    assert_eq!(wire.run(&["AUTH", "blog", &password]).await, "+OK");
+    for (sid, mut value, is_kept) in [
+        ("visitor", json!({}), true),
+        ("signed-out", json!({"passport": {}}), true),
+        (
+            "same",
+            json!({"passport": {"user": ada, "role": "admin"}}),
+            true,
+        ),
+        ("other", json!({"passport": {"user": bob}}), false),
+        ("unknown", json!({"passport": {"user": {"id": 7}}}), false),
+        ("django", json!({"_auth_user_id": "7"}), false),
+        ("large", json!({"fill": "x".repeat(64 << 10)}), false),
+    ] {
+        let mut browser = claim_user(&node, &password, sid, &Value::Null).await;
+        value["cart"] = json!(["stout"]);
+        let key = format!("sess:{sid}");
+        assert_eq!(
+            wire.run(&["SET", &key, &value.to_string(), "EX", "600"])
+                .await,
+            "+OK"
+        );
+        browser.sign_in(ADA, PASSWORD).await;
+        assert_ne!(browser.sid(), sid);
+        let stored = wire.run(&["GET", &format!("sess:{}", browser.sid())]).await;
+        assert_eq!(stored.contains("stout"), is_kept, "{sid}: {stored}");
+        assert!(
+            stored.contains(&ada) && !stored.contains("admin"),
+            "{sid}: {stored}"
+        );
+        assert!(!wire.run(&["GET", &key]).await.contains("stout"), "{sid}");
+    }
+}

@@ -457,3 +457,24 @@ async fn anonymous_sessions_are_limited_per_address() {
         StatusCode::OK
     );
 }
+
+#[tokio::test]
+async fn data_follows_one_person_through_sign_ins() {
+    let node = TestNode::start().await;
+    node.add_account("ada@example.com").await;
+    node.add_account("bob@example.com").await;
+    let mut browser = node.visitor();
+    browser.patch(&json!({"cart": ["stout"]})).await;
+    let cart = json!({"client": {"cart": ["stout"]}});
+    for (email, expected) in [
+        ("ada@example.com", &cart),
+        ("ada@example.com", &cart),
+        ("bob@example.com", &json!({})),
+    ] {
+        let sid = browser.sid().to_owned();
+        browser.sign_in(email, PASSWORD).await;
+        assert_ne!(browser.sid(), sid);
+        let session = browser.session().await.expect("read the session");
+        assert_eq!(&session["data"], expected, "{email}");
+    }
+}

@@ -162,11 +162,6 @@ async fn signin_replaces_session_id() {
     );
     assert_ne!(victim.session_cookie(), known);
     assert!(victim.is_signed_in().await);
-    assert_eq!(
-        victim.session().await.expect("read the session")["data"],
-        json!({}),
-        "data of the old session is not copied"
-    );
     assert!(attacker.session().await.is_none(), "the old ID is invalid");
     assert!(!attacker.is_signed_in().await);
 }

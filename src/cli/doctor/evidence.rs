@@ -243,7 +243,7 @@ mod tests {
 
     #[test]
     fn path_refused_by_the_service_is_not_stopped() {
-        let probes = probes::forged_probes("nonce", "app.example.com");
+        let probes = probes::forged_probes("nonce", "app.example.com", &[]);
         let probe = probes
             .iter()
             .find(|probe| probe.kind == ProbeKind::Path)

@@ -26,7 +26,8 @@ use ureq::tls::TlsConfig;
 
 use super::{CommonArgs, Failure};
 use crate::config::hide_url_credentials;
-use crate::control::NodeRequest;
+use crate::control::protocol::DefinedAttribute;
+use crate::control::{NodeRequest, UserRequest};
 use crate::random;
 use evidence::ProbeEvidence;
 use probes::Probe;
@@ -83,7 +84,7 @@ impl DoctorArgs {
             return Err(blocked_error(&plain_response));
         }
         let mut responses = Vec::new();
-        for probe in probes::forged_probes(&nonce, &base.authority) {
+        for probe in probes::forged_probes(&nonce, &base.authority, &attribute_headers(common)) {
             let response = send(&probe)?;
             responses.push((probe, response));
         }
@@ -203,6 +204,16 @@ impl DoctorArgs {
         text += &String::from_utf8_lossy(&body);
         Ok(ProbeResponse { status, text })
     }
+}
+
+/// The headers in which services receive attributes. Without a node on this machine they are
+/// unknown, and the report says that the node does not answer.
+fn attribute_headers(common: &CommonArgs) -> Vec<String> {
+    let attributes: Vec<DefinedAttribute> = common
+        .call_node(UserRequest::Attributes)
+        .unwrap_or_default();
+    let headers = attributes.into_iter().map(|attribute| attribute.header);
+    headers.filter(|header| !header.is_empty()).collect()
 }
 
 struct ServiceUrl {

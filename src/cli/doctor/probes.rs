@@ -113,8 +113,8 @@ pub(super) fn host_probes(nonce: &str, scheme: &str) -> Vec<Probe> {
     probes
 }
 
-/// All probes that go to the host of the service.
-pub(super) fn forged_probes(nonce: &str, authority: &str) -> Vec<Probe> {
+/// All probes that go to the host of the service. `own_headers` are those of attributes.
+pub(super) fn forged_probes(nonce: &str, authority: &str, own_headers: &[String]) -> Vec<Probe> {
     let mut probes: Vec<Probe> = Vec::new();
     let mut add = |kind, name: String, fill: &dyn Fn(&mut Probe)| {
         let mut probe = Probe {
@@ -124,7 +124,10 @@ pub(super) fn forged_probes(nonce: &str, authority: &str) -> Vec<Probe> {
         fill(&mut probe);
         probes.push(probe);
     };
-    for name in IDENTITY_HEADERS {
+    for name in IDENTITY_HEADERS
+        .into_iter()
+        .chain(own_headers.iter().map(String::as_str))
+    {
         for spelling in [
             name.to_owned(),
             name.to_lowercase(),

@@ -35,6 +35,7 @@ fn requests() -> Vec<(ControlRequest, &'static str)> {
         native: false,
         may_read_tokens: false,
         gets_usernames: false,
+        always_gets_groups: false,
     };
     let import = UserImportChunk {
         options: ImportOptions::default(),
@@ -157,11 +158,21 @@ fn requests() -> Vec<(ControlRequest, &'static str)> {
         ),
         request(UserRequest::Attributes, r#"{"ask":"user_attributes"}"#),
         request(
-            AppRequest::SetUsernames {
+            AppRequest::Set {
                 name: name(),
-                gets_usernames: true,
+                change: OauthChange {
+                    gets_usernames: Some(true),
+                    ..OauthChange::default()
+                },
             },
-            r#"{"ask":"app_set_usernames","name":"shop","gets_usernames":true}"#,
+            r#"{"ask":"app_set","name":"shop","change":{"callbacks":null,"logout_url":null,"post_logout_urls":null,"gets_usernames":true,"always_gets_groups":null}}"#,
+        ),
+        request(
+            AppRequest::RotateTo {
+                name: name(),
+                secret: Password("s".into()),
+            },
+            r#"{"ask":"app_rotate_to","name":"shop","secret":"s"}"#,
         ),
         request(
             SessionRequest::List {

@@ -1,13 +1,31 @@
 //! Client URLs: checks the URLs that an app registers for OpenID Connect.
 //!
 //! Sojourn compares them exactly with those in requests (RFC 9700, 2.1). They are therefore
-//! accepted only in the spelling that browsers and libraries send. Authorization codes must not
+//! accepted only in spellings that browsers and libraries send. Authorization codes must not
 //! travel in plain text, so `http` is allowed only on the user's own machine, or if Sojourn itself
 //! has no TLS.
 
 use std::net::Ipv6Addr;
 
 use crate::{config, limits};
+
+/// Schemes that belong to no app: with them, the browser itself would run, show or fetch something.
+const BROWSER_SCHEMES: [&str; 14] = [
+    "about",
+    "blob",
+    "data",
+    "file",
+    "filesystem",
+    "ftp",
+    "http",
+    "https",
+    "jar",
+    "javascript",
+    "vbscript",
+    "view-source",
+    "ws",
+    "wss",
+];
 
 /// Checks a URL to which browsers are redirected.
 ///
@@ -18,9 +36,7 @@ pub(super) fn check_redirect_uri(url: &str, is_http_allowed: bool) -> Result<(),
     let Some((scheme, rest)) = url.split_once("://") else {
         return Err("write the whole URL, with https://");
     };
-    let Some((authority, path)) = rest.find('/').map(|slash| rest.split_at(slash)) else {
-        return Err("write the path, too, even if it is only /");
-    };
+    let (authority, path) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
     let (host, port) = match authority.rsplit_once(':') {
         Some((host, port)) if !port.ends_with(']') => (host, Some(port)),
         _ => (authority, None),
@@ -29,9 +45,6 @@ pub(super) fn check_redirect_uri(url: &str, is_http_allowed: bool) -> Result<(),
         return Err("write the host as browsers do: in lower case, without a user name");
     }
     match (scheme, port) {
-        ("https", Some("443")) | ("http", Some("80")) => {
-            return Err("remove the port: it is the default");
-        }
         (_, Some(port)) if !is_port(port) => return Err("correct the port"),
         ("https", _) => {}
         ("http", _)
@@ -46,19 +59,28 @@ pub(super) fn check_redirect_uri(url: &str, is_http_allowed: bool) -> Result<(),
     Ok(())
 }
 
-/// Whether the URL has a scheme that belongs to one app, such as `com.example.app:/callback` (RFC
-/// 8252, 7.1).
-pub(super) fn is_private_use_uri(url: &str) -> bool {
-    let is_scheme_char =
-        |c: u8| c.is_ascii_lowercase() || c.is_ascii_digit() || b"+-.".contains(&c);
-    check_characters(url).is_ok()
-        && url.split_once(':').is_some_and(|(scheme, rest)| {
-            let begins_with_letter = scheme.starts_with(|c: char| c.is_ascii_lowercase());
-            begins_with_letter
-                && scheme.contains('.')
-                && scheme.bytes().all(is_scheme_char)
-                && rest.starts_with('/')
-        })
+/// Whether the URL has a scheme that an app has claimed on its device, such as
+/// `com.example.app:/callback` (RFC 8252, 7.1) or `x-cyberduck-action:oauth`.
+pub(super) fn has_own_scheme(url: &str) -> bool {
+    let Some((scheme, rest)) = url.split_once(':') else {
+        return false;
+    };
+    let is_scheme_char = |c: u8| c.is_ascii_alphanumeric() || b"+-.".contains(&c);
+    let is_scheme =
+        scheme.starts_with(|c: char| c.is_ascii_alphabetic()) && scheme.bytes().all(is_scheme_char);
+    // `localhost:8000` is a host and a port
+    let is_host = rest.starts_with(|c: char| c.is_ascii_digit());
+    let is_for_browser = BROWSER_SCHEMES.contains(&scheme.to_ascii_lowercase().as_str());
+    is_scheme && !is_host && !is_for_browser && !rest.is_empty() && check_characters(url).is_ok()
+}
+
+/// Scheme, host and port of an http or https URL.
+pub(crate) fn web_origin(url: &str) -> Option<&str> {
+    let rest = url
+        .strip_prefix("https://")
+        .or_else(|| url.strip_prefix("http://"))?;
+    let path = rest.find(['/', '?']).map_or("", |at| &rest[at..]);
+    url.strip_suffix(path)
 }
 
 fn is_normalized_host(host: &str) -> bool {
@@ -112,6 +134,9 @@ mod tests {
         for valid in [
             "https://wiki.example.com/callback",
             "https://wiki.example.com/",
+            "https://wiki.example.com",
+            "https://wiki.example.com:8006?next=/a",
+            "https://wiki.example.com:443/callback",
             "https://wiki.example.com:8443/index.php?title=Special:Login&x=%20",
             "http://localhost:4000/callback",
             "http://127.0.0.1/callback",
@@ -122,12 +147,10 @@ mod tests {
         for invalid in [
             "",
             "wiki.example.com/callback",
-            "https://wiki.example.com",
             "https:///callback",
             "https://Wiki.example.com/callback",
             "HTTPS://wiki.example.com/callback",
             "https://ada@wiki.example.com/callback",
-            "https://wiki.example.com:443/callback",
             "https://wiki.example.com:/callback",
             "https://wiki.example.com:70000/callback",
             "https://wiki.example.com/a/../callback",
@@ -157,16 +180,30 @@ mod tests {
     }
 
     #[test]
-    fn private_use_schemes_contain_a_dot() {
-        assert!(is_private_use_uri("com.example.app:/callback"));
+    fn own_schemes_exclude_those_of_browsers() {
+        for valid in [
+            "com.example.app:/callback",
+            "app.immich:///oauth-callback",
+            "audiobookshelf://oauth",
+            "x-cyberduck-action:oauth",
+            "msauth.com.Example.App://auth",
+        ] {
+            assert!(has_own_scheme(valid), "{valid}");
+        }
         for invalid in [
             "javascript:/x",
+            "JavaScript:alert(1)",
+            "data:text/html,x",
+            "file:///etc/passwd",
+            "blob:https://a.example/1",
             "https://a.example/",
+            "HTTP://a.example/",
+            "localhost:8000/callback",
             "com.example.app",
-            "Com.example:/x",
             "com.example:x y",
+            "notes:",
         ] {
-            assert!(!is_private_use_uri(invalid), "{invalid}");
+            assert!(!has_own_scheme(invalid), "{invalid}");
         }
     }
 }

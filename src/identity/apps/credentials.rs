@@ -1,9 +1,10 @@
 //! Credentials: the passwords of apps at the Redis port, and the client secrets of apps that use
 //! OpenID Connect.
 //!
-//! Both are random and long, which is why a fast digest is sufficient. They are shown once. A new
-//! password replaces the old one immediately. A new client secret is valid beside the previous one
-//! until an operator ends the rotation, so that the app can change it without an interruption.
+//! Both are random and long, which is why a fast digest is sufficient; a client secret that the
+//! operator chooses must be long, too. They are shown once. A new password replaces the old one
+//! immediately. A new client secret is valid beside the previous one until an operator ends the
+//! rotation, so that the app can change it without an interruption.
 
 use std::future::ready;
 
@@ -111,9 +112,33 @@ impl Identity {
     /// `NotFound`; `Conflict` if a rotation has begun before, if the app is public, or if it was
     /// changed meanwhile.
     pub async fn rotate_app_password(&self, name: &str) -> Result<(AppDetails, String)> {
+        self.begin_rotation(name, None).await
+    }
+
+    /// Like [`Identity::rotate_app_password`], with a client secret that the operator has chosen.
+    ///
+    /// # Errors
+    /// Also `Invalid` if the secret is too short, or if the app has a prefix.
+    pub async fn rotate_to_secret(
+        &self,
+        name: &str,
+        secret: String,
+    ) -> Result<(AppDetails, String)> {
+        check_chosen_secret(&secret)?;
+        self.begin_rotation(name, Some(secret)).await
+    }
+
+    async fn begin_rotation(
+        &self,
+        name: &str,
+        chosen_secret: Option<String>,
+    ) -> Result<(AppDetails, String)> {
         let (record, current) = self.load_app(name).await?;
-        let password = random::token::<32>();
         let has_redis_access = record.has_redis_access();
+        if has_redis_access && chosen_secret.is_some() {
+            return Err(no_choice_error());
+        }
+        let password = chosen_secret.unwrap_or_else(random::token::<32>);
         let digest = digest_password(password.as_bytes());
         let record = match record.oauth {
             Some(Framed(oauth)) if !has_redis_access => {
@@ -205,6 +230,30 @@ fn into_scope(app: AppRecord) -> Option<AppScope> {
         may_sign_in,
         share,
     })
+}
+
+/// Checks a client secret that the operator has chosen. Some apps encode their secret in the header
+/// and others do not, so one with `%` or a blank would arrive in two forms.
+pub(super) fn check_chosen_secret(secret: &str) -> Result<()> {
+    let min = limits::CHOSEN_SECRET_BYTES_MIN;
+    let max = limits::PASSWORD_BYTES_MAX;
+    let is_plain = secret.bytes().all(|c| c.is_ascii_graphic() && c != b'%');
+    if is_plain && (min..=max).contains(&secret.len()) {
+        return Ok(());
+    }
+    Err(Error::Invalid {
+        field: "secret",
+        message: format!(
+            "a client secret has {min} to {max} ASCII characters, without blanks and %"
+        ),
+    })
+}
+
+pub(super) fn no_choice_error() -> Error {
+    Error::Invalid {
+        field: "secret",
+        message: "only an app with a callback that is not public can have a chosen secret".into(),
+    }
 }
 
 fn is_plausible(name: &str, password: &[u8]) -> bool {

@@ -25,8 +25,9 @@ use crate::error::{Error, Result};
 use crate::state::codec::Framed;
 use crate::state::{AppRecord, Key, OauthClient};
 use crate::{limits, random};
+pub(crate) use client_urls::web_origin;
 pub use credentials::{AppPasswordDigest, KeptSecret, digest_password};
-pub use oauth_clients::OauthDetails;
+pub use oauth_clients::{OauthChange, OauthDetails};
 
 /// The Redis user whose password gives access to all keys.
 const DEFAULT_USER_NAME: &str = "default";
@@ -74,7 +75,7 @@ impl Identity {
     /// `Invalid`; `Conflict` if the name is taken or the prefix partly overlaps another app's.
     pub async fn add_app(&self, new: AppRegistration) -> Result<(AppDetails, String)> {
         if let Some(oauth) = new.oauth.clone() {
-            return self.add_oauth_app(new, oauth).await;
+            return self.add_oauth_app(new, oauth, None).await;
         }
         check_prefix(&new.prefix)?;
         let password = random::token::<32>();
@@ -82,6 +83,23 @@ impl Identity {
             .insert_app(new, digest_password(password.as_bytes()), None)
             .await?;
         Ok((view, password))
+    }
+
+    /// Adds an app with callback URLs whose client secret is fixed already.
+    ///
+    /// # Errors
+    /// Those of [`Identity::add_app`]; `Invalid` for a public app and one of the Redis port.
+    pub async fn add_app_with_secret(
+        &self,
+        new: AppRegistration,
+        secret: String,
+    ) -> Result<(AppDetails, String)> {
+        credentials::check_chosen_secret(&secret)?;
+        let oauth = new.oauth.clone().unwrap_or_default();
+        if oauth.callbacks.is_empty() || oauth.public || oauth.native {
+            return Err(credentials::no_choice_error());
+        }
+        self.add_oauth_app(new, oauth, Some(secret)).await
     }
 
     async fn insert_app(
@@ -265,13 +283,20 @@ fn is_overlapping(a: &[u8], b: &[u8]) -> bool {
 
 fn check_name_and_share(new: &AppRegistration) -> Result<()> {
     let refuse = |field, message: String| Err(Error::Invalid { field, message });
-    let is_valid = |c: u8| c.is_ascii_lowercase() || c.is_ascii_digit() || b"._-".contains(&c);
+    let is_valid = |c: u8| c.is_ascii_alphanumeric() || b"._-".contains(&c);
     let AppRegistration { name, share, .. } = new;
     if name.is_empty() || name.len() > limits::APP_NAME_BYTES_MAX || !name.bytes().all(is_valid) {
         let max = limits::APP_NAME_BYTES_MAX;
         return refuse(
             "name",
-            format!("an app's name has 1 to {max} lower-case letters, digits, dots, - and _"),
+            format!("an app's name has 1 to {max} letters, digits, dots, - and _"),
+        );
+    }
+    // a client id may be fixed in the app; a user of the Redis port is always configured
+    if !new.prefix.is_empty() && name.bytes().any(|c| c.is_ascii_uppercase()) {
+        return refuse(
+            "name",
+            "an app with a prefix has only lower-case letters in its name".into(),
         );
     }
     if name == DEFAULT_USER_NAME {

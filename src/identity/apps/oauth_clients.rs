@@ -9,7 +9,7 @@ use std::future::ready;
 
 use serde::{Deserialize, Serialize};
 
-use super::client_urls::{check_redirect_uri, is_private_use_uri};
+use super::client_urls::{check_redirect_uri, has_own_scheme, web_origin};
 use super::{AppDetails, AppRegistration, check_prefix, concurrent_change_error, digest_password};
 use crate::error::{Error, Result};
 use crate::identity::Identity;
@@ -39,11 +39,25 @@ pub struct OauthDetails {
     /// e-mail address.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub gets_usernames: bool,
+    /// Whether the app receives the groups also without the scope `groups`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub always_gets_groups: bool,
+}
+
+/// A change of [`OauthDetails`]. `None` keeps a member as it is.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct OauthChange {
+    pub callbacks: Option<Vec<String>>,
+    pub logout_url: Option<String>,
+    pub post_logout_urls: Option<Vec<String>>,
+    pub gets_usernames: Option<bool>,
+    pub always_gets_groups: Option<bool>,
 }
 
 impl Identity {
     /// Adds an app that uses OpenID Connect and returns its client secret, which is not stored. The
-    /// secret is empty for public apps.
+    /// secret is empty for public apps, and random unless the operator has chosen one.
     ///
     /// # Errors
     /// `Invalid`; `Conflict` if the name is taken; `Unavailable` until the whole cluster runs this
@@ -52,15 +66,19 @@ impl Identity {
         &self,
         new: AppRegistration,
         oauth: OauthDetails,
+        chosen_secret: Option<String>,
     ) -> Result<(AppDetails, String)> {
         oauth.check(&new, !self.settings.public_url.is_https())?;
         self.log.needs(format::OPENID)?;
+        if oauth.always_gets_groups {
+            self.log.needs(format::USERNAMES)?;
+        }
         let uses_redis = !new.prefix.is_empty();
         let is_public = oauth.public || oauth.native;
         let secret = if is_public {
             String::new()
         } else {
-            random::token::<32>()
+            chosen_secret.unwrap_or_else(random::token::<32>)
         };
         let digest = digest_password(secret.as_bytes());
         let client = OauthClient {
@@ -75,6 +93,7 @@ impl Identity {
             is_native: oauth.native,
             may_read_tokens: oauth.may_read_tokens,
             gets_usernames: oauth.gets_usernames && self.log.format() >= format::USERNAMES,
+            always_gets_groups: oauth.always_gets_groups,
         };
         let view = self
             .insert_app(new, if uses_redis { digest } else { [0; 32] }, Some(client))
@@ -82,23 +101,31 @@ impl Identity {
         Ok((view, secret))
     }
 
-    /// Changes what an app receives as `preferred_username`.
+    /// Changes the URLs of an app, or what it receives. Its secrets and its grants stay valid.
     ///
     /// # Errors
-    /// `NotFound`; `Conflict` if the app does not use OpenID Connect, or was changed meanwhile;
-    /// `Unavailable` until the cluster was upgraded.
-    pub async fn set_app_usernames(&self, name: &str, gets_usernames: bool) -> Result<()> {
-        self.log.needs(format::USERNAMES)?;
+    /// `NotFound`; `Invalid`; `Conflict` if the app does not use OpenID Connect, or was changed
+    /// meanwhile; `Unavailable` until the cluster was upgraded.
+    pub async fn change_oauth_app(&self, name: &str, change: OauthChange) -> Result<()> {
         let (mut record, current) = self.load_app(name).await?;
-        match &mut record.oauth {
-            Some(Framed(client)) if !client.redirect_uris.is_empty() => {
-                client.gets_usernames = gets_usernames;
-            }
-            _ => {
-                let why = "this app does not use OpenID Connect\nhint: for services behind a proxy, set web.remote_user";
-                return Err(Error::Conflict(why.into()));
-            }
+        let client = record.oauth.take().map(|Framed(client)| client);
+        let Some(client) = client.filter(|client| !client.redirect_uris.is_empty()) else {
+            let why = "this app does not use OpenID Connect\nhint: for services behind a proxy, set web.remote_user";
+            return Err(Error::Conflict(why.into()));
+        };
+        let changed = OauthDetails::of(&client, false).with_change(change);
+        changed.check_urls(!self.settings.public_url.is_https())?;
+        if changed.gets_usernames || changed.always_gets_groups {
+            self.log.needs(format::USERNAMES)?;
         }
+        record.oauth = Some(Framed(OauthClient {
+            redirect_uris: changed.callbacks,
+            logout_uri: changed.logout_url,
+            post_logout_uris: changed.post_logout_urls,
+            gets_usernames: changed.gets_usernames,
+            always_gets_groups: changed.always_gets_groups,
+            ..client
+        }));
         let is_set = self.compare_and_set_app(name, Some(current), Some(&record));
         is_set
             .await?
@@ -141,6 +168,34 @@ impl OauthDetails {
             native: client.is_native,
             may_read_tokens: client.may_read_tokens,
             gets_usernames: client.gets_usernames,
+            always_gets_groups: client.always_gets_groups,
+        }
+    }
+
+    /// The start pages of the sites that have a callback. Browsers return there after a sign-out,
+    /// unless the operator names other URLs.
+    pub fn start_pages(&self) -> Vec<String> {
+        if self.native {
+            return Vec::new();
+        }
+        let origins = self.callbacks.iter().filter_map(|url| web_origin(url));
+        let mut pages: Vec<String> = origins.map(|origin| format!("{origin}/")).collect();
+        pages.dedup();
+        pages
+    }
+
+    fn with_change(mut self, change: OauthChange) -> Self {
+        let returns_to_start = self.post_logout_urls == self.start_pages();
+        self.callbacks = change.callbacks.unwrap_or(self.callbacks);
+        if returns_to_start {
+            self.post_logout_urls = self.start_pages();
+        }
+        Self {
+            logout_url: change.logout_url.unwrap_or(self.logout_url),
+            post_logout_urls: change.post_logout_urls.unwrap_or(self.post_logout_urls),
+            gets_usernames: change.gets_usernames.unwrap_or(self.gets_usernames),
+            always_gets_groups: change.always_gets_groups.unwrap_or(self.always_gets_groups),
+            ..self
         }
     }
 
@@ -163,10 +218,7 @@ impl OauthDetails {
                 || self.public
                 || self.native
             {
-                return refuse(
-                    "redirect_uris",
-                    "an app that signs people in needs a callback URL",
-                );
+                return Err(no_callback_error());
             }
             return check_prefix(&new.prefix);
         }
@@ -186,6 +238,11 @@ impl OauthDetails {
                 message: format!("{url}: {why}"),
             })
         };
+        if self.callbacks.is_empty() {
+            return Err(no_callback_error());
+        }
+        // a server with a secret may also serve its own phone app, which passes the code on to it
+        let is_server = !self.public && self.callbacks.iter().any(|url| web_origin(url).is_some());
         for (field, urls) in [
             ("redirect_uris", &self.callbacks),
             ("post_logout_uris", &self.post_logout_urls),
@@ -197,11 +254,15 @@ impl OauthDetails {
                 );
                 return Err(Error::Invalid { field, message });
             }
-            for url in urls
-                .iter()
-                .filter(|url| !self.native || !is_private_use_uri(url))
-            {
-                if let Err(why) = check_redirect_uri(url, is_http_allowed) {
+            for url in urls {
+                let checked = if !has_own_scheme(url) {
+                    check_redirect_uri(url, is_http_allowed)
+                } else if self.native || is_server {
+                    Ok(())
+                } else {
+                    Err("begin with https://, or use --native for an app on people's devices")
+                };
+                if let Err(why) = checked {
                     return refuse(field, url, why);
                 }
             }
@@ -212,6 +273,13 @@ impl OauthDetails {
             Err(why) if !self.logout_url.is_empty() => refuse("logout_uri", &self.logout_url, why),
             _ => Ok(()),
         }
+    }
+}
+
+fn no_callback_error() -> Error {
+    Error::Invalid {
+        field: "redirect_uris",
+        message: "an app that signs people in needs a callback URL".to_owned(),
     }
 }
 

@@ -5,9 +5,12 @@
 //! own device has no host that a rule could name, and a program there can use the tokens at the
 //! app's other hosts. For it, the strictest decision for any of the app's redirect URIs counts.
 
+use std::collections::BTreeSet;
+
 use super::client::OauthApp;
 use crate::config;
 use crate::identity::access::{AccessDecision, AccessTarget};
+use crate::identity::apps::web_origin;
 use crate::identity::{Identity, User};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -19,6 +22,21 @@ pub(super) enum AppAccess {
 }
 
 impl Identity {
+    /// The origins of the web apps that the user may enter, sorted. An app with several callbacks
+    /// has the origin of the first one that is not on the user's own machine, if there is any.
+    pub fn list_app_origins(&self, user: &User) -> Vec<String> {
+        let records = self.state.current().entries.apps();
+        let apps = records.into_iter().filter_map(OauthApp::new);
+        let origins = apps.filter(|app| !app.client.is_native).filter_map(|app| {
+            let uris = app.client.redirect_uris.iter();
+            let web_uris = uris.filter(|uri| web_origin(uri).is_some());
+            let uri = web_uris.min_by_key(|uri| is_on_device(uri))?;
+            let is_allowed = self.decide_app_access(user, &app, uri) == AppAccess::Allowed;
+            web_origin(uri).filter(|_| is_allowed).map(str::to_owned)
+        });
+        origins.collect::<BTreeSet<_>>().into_iter().collect()
+    }
+
     pub(super) fn decide_app_access(
         &self,
         user: &User,

@@ -11,7 +11,9 @@
 use sha2::{Digest as _, Sha256};
 
 use super::app_access::{AppAccess, redirect_host};
-use super::request::{AuthorizationRequest, RedirectTarget, STARTED, append_query, known_fields};
+use super::request::{
+    AuthorizationRequest, FormAnswer, RedirectTarget, STARTED, append_query, known_fields,
+};
 use super::{Fields, OauthError, OauthScopes, find_field, refuse};
 use crate::clock::Millis;
 use crate::error::Result;
@@ -27,6 +29,8 @@ const PATH: &str = "/oauth/authorize";
 pub enum AuthorizationStep {
     /// Return to the app, with a code or an error.
     Redirect(String),
+    /// The same, for an app that wants a form.
+    Post(FormAnswer),
     /// Show this text for the app's developer. The browser must not be redirected.
     Refused(String),
     /// Sign in, and then continue at `next`, a path on this server.
@@ -133,9 +137,9 @@ impl Identity {
         };
         match self.decide_step(&target, fields, visitor, consent).await {
             Ok(step) => Ok(step),
-            Err(OauthError::Refused { code, description }) => Ok(AuthorizationStep::Redirect(
-                target.error_url(code, &description),
-            )),
+            Err(OauthError::Refused { code, description }) => {
+                Ok(answer(&target, &error_parameters(code, &description)))
+            }
             Err(OauthError::Failed(error)) => Err(error),
         }
     }
@@ -198,9 +202,8 @@ impl Identity {
             }
             _ => {}
         }
-        Ok(AuthorizationStep::Redirect(target.code_url(
-            &self.create_code(target, request, user, session),
-        )))
+        let code = self.create_code(target, request, user, session);
+        Ok(answer(target, &[("code", &code)]))
     }
 
     /// Checks that the user is the one whom the app expects.
@@ -244,7 +247,7 @@ impl Identity {
         Ok(Some(AuthorizationStep::Denied(DeniedAuthorization {
             app: app.clone(),
             is_waiting: access == AppAccess::Waiting,
-            back: target.error_url("access_denied", description),
+            back: target.url(&error_parameters("access_denied", description)),
         })))
     }
 
@@ -263,11 +266,11 @@ impl Identity {
         Ok(ConsentPrompt {
             app: target.app.name.clone(),
             host: redirect_host(&target.uri).to_owned(),
-            is_native: target.app.client.is_native,
-            scopes: request.scopes.names(),
+            is_native: target.is_open_to_device,
+            scopes: request.scopes.given_to(&target.app.client).names(),
             token: self.seal(
                 Purpose::Consent,
-                limits::PENDING_SIGN_IN_LIFETIME,
+                limits::AUTHORIZATION_PAGE_LIFETIME,
                 &question,
             ),
             fields: known_fields(fields)
@@ -284,7 +287,7 @@ impl Identity {
             Some(_) => find_field(fields, STARTED).to_owned(),
             None => self.seal(
                 Purpose::Authorization,
-                limits::PENDING_SIGN_IN_LIFETIME,
+                limits::AUTHORIZATION_PAGE_LIFETIME,
                 &self.now(),
             ),
         };
@@ -325,8 +328,22 @@ impl Authorization<'_> {
     fn needs_consent(&self) -> bool {
         let app = &self.target.app;
         let is_offline = self.request.scopes.contains(OauthScopes::OFFLINE_ACCESS);
-        self.request.prompt.wants_consent || app.client.is_native || app.is_public() && is_offline
+        let is_unproved = self.target.is_open_to_device || app.is_public() && is_offline;
+        self.request.prompt.wants_consent || is_unproved
     }
+}
+
+/// The step that brings these parameters to the app.
+fn answer(target: &RedirectTarget, parameters: &[(&str, &str)]) -> AuthorizationStep {
+    if target.wants_form {
+        AuthorizationStep::Post(target.form(parameters))
+    } else {
+        AuthorizationStep::Redirect(target.url(parameters))
+    }
+}
+
+fn error_parameters<'a>(code: &'a str, description: &'a str) -> [(&'a str, &'a str); 2] {
+    [("error", code), ("error_description", description)]
 }
 
 /// The oldest sign-in that the app accepts whose request this page on our server is, in seconds;

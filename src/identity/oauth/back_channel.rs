@@ -10,7 +10,8 @@
 //!
 //! Each app has one request at a time, so that an app that does not answer delays no other one. The
 //! leader tries for an hour, with longer and longer pauses, and signs a new token each time,
-//! because they expire.
+//! because they expire. Status 400 is a failure like others: an app must answer so whenever it
+//! could not sign the user out (2.8), also if only its database was away.
 //!
 //! This task also adds the next signing key in time.
 
@@ -242,15 +243,6 @@ impl Identity {
             .await;
         match answer.map_err(|error| format!("{path}: {error}"))? {
             200..=299 => Ok(()),
-            // the app cannot use the token, mostly because it has ended the session itself
-            // (Back-Channel Logout, 2.8)
-            400 => {
-                tracing::debug!(
-                    app = app.name,
-                    "an app has refused a logout token, which is not sent again"
-                );
-                Ok(())
-            }
             status => Err(format!("{path} answers with status {status}")),
         }
     }

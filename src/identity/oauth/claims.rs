@@ -46,7 +46,7 @@ pub(super) fn user_claims(
         add("email", json!(email));
         add("email_verified", json!(user.verified));
     }
-    if scopes.contains(OauthScopes::GROUPS) {
+    if scopes.given_to(app).contains(OauthScopes::GROUPS) {
         add("groups", json!(user.groups));
     }
     claims

@@ -2,7 +2,8 @@
 //!
 //! An app sends its secret in the header (`client_secret_basic`) or in the form
 //! (`client_secret_post`). A public app has none; for it, PKCE proves that the code reached the
-//! program that asked for it.
+//! program that asked for it. Some native apps send a secret that is in every copy of them. It
+//! proves nothing (RFC 8252, 8.5), so it is ignored.
 
 use percent_encoding::percent_decode_str;
 
@@ -70,6 +71,10 @@ impl Identity {
                 )),
             };
         }
+        let known = self.find_oauth_app(&name).await?.and_then(OauthApp::new);
+        if let Some(native) = known.filter(|app| app.client.is_native && app.is_public()) {
+            return Ok(native);
+        }
         let app = match self
             .authenticate_client(&name, &secret, request.client)
             .await
@@ -119,8 +124,8 @@ fn read_credentials(request: &ClientRequest<'_>) -> Result<(String, String), Oau
             "The header Authorization is not encoded correctly.",
         ));
     };
-    if !sent("client_secret").is_empty() {
-        let why = "The client secret is in the header and in the form. Send it only once.";
+    if !sent("client_secret").is_empty() && sent("client_secret") != secret {
+        let why = "The header and the form contain different client secrets.";
         return Err(refuse("invalid_request", why));
     }
     if !sent("client_id").is_empty() && sent("client_id") != id {
@@ -183,7 +188,7 @@ mod tests {
             Err("invalid_client")
         );
         assert_eq!(
-            read(Some(("a", "x")), &[("client_secret", "x")]),
+            read(Some(("a", "x")), &[("client_secret", "y")]),
             Err("invalid_request")
         );
         assert_eq!(

@@ -16,6 +16,7 @@ use subtle::ConstantTimeEq as _;
 
 use super::client::{ClientRequest, OauthApp};
 use super::grant::{Grant, GrantEnd, LiveGrant, StoredGrant};
+use super::redirect_uri::spellings;
 use super::request::{AuthorizationRequest, RedirectTarget};
 use super::token_format::RefreshToken;
 use super::{Fields, OauthError, OauthScopes, find_field, refuse};
@@ -245,8 +246,9 @@ fn check_code(code: &CodeContent, app: &OauthApp, fields: &Fields) -> Result<(),
     if code.app != app.name {
         return invalid("The code was made for another app.");
     }
-    let redirect_digest: [u8; 32] = Sha256::digest(find_field(fields, "redirect_uri")).into();
-    if code.redirect_digest != redirect_digest {
+    let digests =
+        spellings(find_field(fields, "redirect_uri")).map(|uri| Sha256::digest(uri).into());
+    if !digests.contains(&code.redirect_digest) {
         return invalid("The redirect_uri is not the one of the authorization request.");
     }
     let verifier = find_field(fields, "code_verifier");

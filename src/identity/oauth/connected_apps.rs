@@ -25,10 +25,10 @@ pub struct ConnectedApp {
 }
 
 impl ConnectedApp {
-    fn new(app: String, grants: &[Grant], current: &Session) -> Self {
+    fn new(app: String, given: OauthScopes, grants: &[Grant], current: &Session) -> Self {
         let scopes = grants
             .iter()
-            .fold(OauthScopes::default(), |all, grant| all.with(grant.scopes));
+            .fold(given, |all, grant| all.with(grant.scopes));
         Self {
             id: app.clone(),
             app,
@@ -55,10 +55,12 @@ impl Identity {
         for StoredGrant { grant, .. } in self.load_live_grants(&user.id).await? {
             by_app.entry(grant.app.clone()).or_default().push(grant);
         }
-        Ok(by_app
-            .into_iter()
-            .map(|(app, grants)| ConnectedApp::new(app, &grants, session))
-            .collect())
+        let connected = by_app.into_iter().map(|(app, grants)| {
+            let client = self.oauth_app(&app).and_then(|record| record.oauth);
+            let given = client.map(|client| OauthScopes::default().given_to(&client));
+            ConnectedApp::new(app, given.unwrap_or_default(), &grants, session)
+        });
+        Ok(connected.collect())
     }
 
     /// Ends an app's access to the visitor's account, in all sessions. The app is notified, to sign

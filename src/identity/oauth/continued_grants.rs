@@ -1,5 +1,5 @@
 //! Continued grants: users stay signed in to their apps when their session continues under a new
-//! id.
+//! id, and when they sign in again in the same browser.
 //!
 //! Each grant names the next session before that session begins, and the old one ends in the same
 //! step. So at every moment one of the grant's sessions is live, and the leader sends no logout
@@ -10,6 +10,7 @@
 //! claim keeps naming the first session.
 
 use super::grant::{Grant, GrantEnd, StoredGrant};
+use crate::clock::Millis;
 use crate::error::{Error, Result};
 use crate::identity::{Identity, Session};
 use crate::state::Key;
@@ -33,7 +34,7 @@ impl Grant {
 
     /// This grant with `next`, which is about to continue `current`. The oldest other sessions have
     /// ended, or have never begun.
-    fn continued_by(&self, current: &Key, next: &Key) -> Self {
+    fn continued_by(&self, current: &Key, next: &Key, ends_at: Millis) -> Self {
         let mut continued = self.continued.clone();
         continued.retain(|session| session != current);
         continued.drain(..continued.len().saturating_sub(CONTINUED_MAX - 2));
@@ -45,17 +46,24 @@ impl Grant {
         );
         Self {
             continued,
+            session_ends_at: self.session_ends_at.max(ends_at),
             ..self.clone()
         }
     }
 }
 
 impl Identity {
-    /// Lets the grants of a session also count for the one that is about to continue it.
+    /// Lets the grants of a session also count for the one that is about to continue it, and that
+    /// ends at `ends_at` at the latest.
     ///
     /// # Errors
     /// `Unavailable`, also if an app changes its grant again and again; `OutcomeUnknown`; `Full`.
-    pub(crate) async fn continue_grants(&self, session: &Session, next: &Key) -> Result<()> {
+    pub(crate) async fn continue_grants(
+        &self,
+        session: &Session,
+        next: &Key,
+        ends_at: Millis,
+    ) -> Result<()> {
         let Some(user) = session.meta().user() else {
             return Ok(());
         };
@@ -64,7 +72,8 @@ impl Identity {
             if stored.grant.is_of_session(&session.key)
                 && stored.grant.end != GrantEnd::Disconnected
             {
-                self.continue_grant(stored, &session.key, next).await?;
+                self.continue_grant(stored, &session.key, next, ends_at)
+                    .await?;
             }
         }
         Ok(())
@@ -75,10 +84,14 @@ impl Identity {
         mut stored: StoredGrant,
         current: &Key,
         next: &Key,
+        ends_at: Millis,
     ) -> Result<()> {
         for _ in 0..TRIES_MAX {
             if self
-                .replace_grant(&stored, Some(&stored.grant.continued_by(current, next)))
+                .replace_grant(
+                    &stored,
+                    Some(&stored.grant.continued_by(current, next, ends_at)),
+                )
                 .await?
             {
                 return Ok(());

@@ -30,6 +30,15 @@ impl Identity {
         self.settings.public_url.to_string()
     }
 
+    /// Names this server as the issuer for a resource (OpenID Connect Discovery, 2). The answer is
+    /// the same for all, so it does not tell who has an account.
+    pub fn webfinger(&self, resource: &str) -> Value {
+        json!({
+            "subject": resource,
+            "links": [{"rel": "http://openid.net/specs/connect/1.0/issuer", "href": self.issuer()}],
+        })
+    }
+
     /// The document behind `/.well-known/openid-configuration`.
     pub fn openid_configuration(&self) -> Value {
         let issuer = self.issuer();
@@ -51,7 +60,7 @@ impl Identity {
             "end_session_endpoint": url("/oauth/logout"),
             "scopes_supported": OauthScopes::all().names(),
             "response_types_supported": ["code"],
-            "response_modes_supported": ["query"],
+            "response_modes_supported": ["query", "form_post"],
             "grant_types_supported": ["authorization_code", "refresh_token"],
             "subject_types_supported": ["public"],
             "id_token_signing_alg_values_supported": ["RS256"],
@@ -65,6 +74,7 @@ impl Identity {
             "authorization_response_iss_parameter_supported": true,
             "backchannel_logout_supported": true,
             "backchannel_logout_session_supported": true,
+            // only the claim `groups` is read from it
             "claims_parameter_supported": false,
             "request_parameter_supported": false,
             "request_uri_parameter_supported": false,

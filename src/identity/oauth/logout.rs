@@ -2,10 +2,12 @@
 //! Logout).
 //!
 //! Any page can do that. So the user is asked, unless the app sends the ID token that it got for
-//! this user. The browser returns only to URLs that the operator has registered.
+//! this user. The browser returns only to URLs that the operator has registered. A wrong one never
+//! keeps the session: people believe that they have signed out, and leave the computer.
 
 use super::client::OauthApp;
 use super::id_token::IdTokenHint;
+use super::redirect_uri::find_match;
 use super::request::append_query;
 use super::{Fields, find_field};
 use crate::error::Result;
@@ -27,10 +29,17 @@ pub enum LogoutStep {
         app: Option<String>,
         fields: Vec<(String, String)>,
     },
-    /// End the visitor's session, and then redirect the browser, or show that the user is signed
-    /// out.
-    SignOut { redirect: Option<String> },
-    /// Show this text for the app's developer.
+    /// End the visitor's session.
+    SignOut(WayBack),
+}
+
+/// Where the browser continues after a sign-out.
+#[derive(Debug, PartialEq, Eq)]
+pub enum WayBack {
+    /// The app has named no URL.
+    None,
+    Url(String),
+    /// The browser must not return. The text tells the app's developer why.
     Refused(String),
 }
 
@@ -49,51 +58,17 @@ impl Identity {
             .read_id_token(find_field(fields, "id_token_hint"))
             .await?;
         let name = find_field(fields, "client_id");
-        let uri = find_field(fields, "post_logout_redirect_uri");
-        if hint
-            .as_ref()
-            .is_some_and(|hint| !name.is_empty() && hint.aud != name)
-        {
-            return Ok(refused(
-                "The id_token_hint belongs to another app than client_id.",
-            ));
-        }
+        // a token of another app proves nothing
+        let hint = hint.filter(|hint| name.is_empty() || hint.aud == name);
         let app = match hint.as_ref().map_or(name, |hint| hint.aud.as_str()) {
             "" => None,
             name => self.find_oauth_app(name).await?.and_then(OauthApp::new),
-        };
-        let redirect = match (&app, uri) {
-            (_, "") => None,
-            (None, _) => {
-                return Ok(refused(
-                    "A post_logout_redirect_uri also needs the id_token_hint of the sign-in, or the client_id.",
-                ));
-            }
-            (Some(app), uri)
-                if app
-                    .client
-                    .post_logout_uris
-                    .iter()
-                    .any(|registered| registered == uri) =>
-            {
-                Some(append_query(
-                    uri.to_owned(),
-                    [("state", find_field(fields, "state"))].into_iter(),
-                ))
-            }
-            (Some(app), _) => {
-                return Ok(LogoutStep::Refused(format!(
-                    "The post_logout_redirect_uri is not registered for the app {}. Add the app with \
-                     `--post-logout-url`, and exactly this URL.",
-                    app.name
-                )));
-            }
         };
         if is_confirmed
             || visitor.session.is_none()
             || hint.is_some_and(|hint| is_for(&hint, visitor))
         {
-            return Ok(LogoutStep::SignOut { redirect });
+            return Ok(LogoutStep::SignOut(find_way_back(app.as_ref(), fields)));
         }
         let sent = PARAMETERS
             .iter()
@@ -106,8 +81,24 @@ impl Identity {
     }
 }
 
-fn refused(why: &str) -> LogoutStep {
-    LogoutStep::Refused(why.to_owned())
+fn find_way_back(app: Option<&OauthApp>, fields: &Fields) -> WayBack {
+    let uri = find_field(fields, "post_logout_redirect_uri");
+    if uri.is_empty() {
+        return WayBack::None;
+    }
+    let Some(app) = app else {
+        let why = "A post_logout_redirect_uri also needs the id_token_hint of the sign-in, or the client_id.";
+        return WayBack::Refused(why.to_owned());
+    };
+    if find_match(&app.client.post_logout_uris, uri, &app.client).is_none() {
+        return WayBack::Refused(format!(
+            "The post_logout_redirect_uri is not registered. Register it with `sojourn app set {} --post-logout-url`. \
+             The app sent {uri}",
+            app.name
+        ));
+    }
+    let state = [("state", find_field(fields, "state"))];
+    WayBack::Url(append_query(uri.to_owned(), state.into_iter()))
 }
 
 /// Whether the app got the ID token for the visitor's session or user.

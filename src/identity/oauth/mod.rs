@@ -5,8 +5,8 @@
 //!
 //! # The path of a sign-in to an app
 //!
-//! 1. The browser brings an authorization request. `request` validates it, and `authorize` decides
-//!    whether the visitor must sign in, prove again who they are, or agree.
+//! 1. The browser brings an authorization request. `request` and `redirect_uri` validate it, and
+//!    `authorize` decides whether the visitor must sign in, prove again who they are, or agree.
 //! 2. `code` seals the answer into an authorization code. Nothing is stored yet.
 //! 3. The app authenticates (`client`) and exchanges the code (`token`). This creates a grant
 //!    (`grant`): one entry that ends with the session. The app gets an access token and a refresh
@@ -53,6 +53,7 @@ mod grant;
 mod id_token;
 pub(super) mod introspection;
 mod logout;
+mod redirect_uri;
 mod refresh;
 mod request;
 mod scopes;
@@ -66,7 +67,8 @@ pub(super) use authorize::demanded_age_secs;
 pub use authorize::{AuthorizationStep, ConsentAnswer, ConsentPrompt, DeniedAuthorization};
 pub use client::ClientRequest;
 pub use connected_apps::ConnectedApp;
-pub use logout::LogoutStep;
+pub use logout::{LogoutStep, WayBack};
+pub use request::FormAnswer;
 use scopes::OauthScopes;
 pub(super) use signing_keys::SigningKeyCache;
 pub use token::TokenResponse;

@@ -7,21 +7,24 @@ use std::fmt::Write as _;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use serde::Serialize;
 
 use super::client::OauthApp;
+use super::redirect_uri::{UriMatch, find_match};
 use super::{Fields, OauthError, OauthScopes, find_field, refuse};
 use crate::identity::Identity;
+use crate::identity::apps::web_origin;
 use crate::identity::http_client::encode_text;
 use crate::limits;
-use crate::state::OauthClient;
 
 /// The parameters that a request keeps while the person signs in. Others are ignored.
-const PARAMETERS: [&str; 14] = [
+const PARAMETERS: [&str; 15] = [
     "client_id",
     "redirect_uri",
     "response_type",
     "response_mode",
     "scope",
+    "claims",
     "state",
     "nonce",
     "code_challenge",
@@ -40,8 +43,20 @@ pub(super) const STARTED: &str = "started";
 pub(super) struct RedirectTarget {
     pub app: OauthApp,
     pub uri: String,
+    /// Whether any program on the user's device could receive the answer in place of the app.
+    pub is_open_to_device: bool,
+    /// Whether the app wants the answer as a form, and not in the query.
+    pub wants_form: bool,
     state: String,
     issuer: String,
+}
+
+/// An answer that the browser posts to the app (OAuth 2.0 Form Post Response Mode).
+#[derive(Debug, Clone, Serialize)]
+pub struct FormAnswer {
+    /// The redirect URI, which is a web address.
+    pub url: String,
+    pub fields: Vec<(String, String)>,
 }
 
 /// A valid request.
@@ -70,21 +85,33 @@ pub(super) struct Prompt {
 }
 
 impl RedirectTarget {
-    pub fn code_url(&self, code: &str) -> String {
-        self.url(&[("code", code)])
+    /// The redirect URI with these parameters in its query.
+    pub fn url(&self, parameters: &[(&str, &str)]) -> String {
+        append_query(self.uri.clone(), self.complete(parameters))
     }
 
-    pub fn error_url(&self, code: &str, description: &str) -> String {
-        self.url(&[("error", code), ("error_description", description)])
+    /// A form with these parameters.
+    pub fn form(&self, parameters: &[(&str, &str)]) -> FormAnswer {
+        let fields = self.complete(parameters);
+        FormAnswer {
+            url: self.uri.clone(),
+            fields: fields
+                .map(|(name, value)| (name.to_owned(), value.to_owned()))
+                .collect(),
+        }
     }
 
-    /// The redirect URI with these parameters, the app's state, and our name (RFC 9207).
-    fn url<'a>(&'a self, parameters: &[(&'a str, &'a str)]) -> String {
+    /// These parameters, the app's state, and our name (RFC 9207).
+    fn complete<'a>(
+        &'a self,
+        parameters: &'a [(&'a str, &'a str)],
+    ) -> impl Iterator<Item = (&'a str, &'a str)> {
         let common = [
             ("state", self.state.as_str()),
             ("iss", self.issuer.as_str()),
         ];
-        append_query(self.uri.clone(), parameters.iter().copied().chain(common))
+        let all = parameters.iter().copied().chain(common);
+        all.filter(|(_, value)| !value.is_empty())
     }
 }
 
@@ -131,47 +158,23 @@ impl Identity {
         if uri.is_empty() {
             return Err(invalid("The parameter redirect_uri is missing.".into()));
         }
-        if !is_registered(&app.client, uri) {
+        let Some(found) = find_match(&app.client.redirect_uris, uri, &app.client) else {
             return Err(invalid(format!(
                 "The redirect_uri is not a callback URL of the app {}. It must be equal to one of those that `sojourn \
                  app list` shows, also in http or https, the port, and a slash at the end. The app sent {uri}",
                 app.name
             )));
-        }
-        let uri = uri.to_owned();
-        let state = find_field(fields, "state").to_owned();
+        };
+        let is_web = web_origin(uri).is_some();
         Ok(RedirectTarget {
-            app,
-            uri,
-            state,
+            uri: uri.to_owned(),
+            is_open_to_device: app.client.is_native || !is_web || found == UriMatch::OtherPort,
+            wants_form: is_web && find_field(fields, "response_mode") == "form_post",
+            state: find_field(fields, "state").to_owned(),
             issuer: self.issuer(),
+            app,
         })
     }
-}
-
-fn is_registered(client: &OauthClient, uri: &str) -> bool {
-    let is_same_loopback = |registered: &str| {
-        let registered = split_loopback(registered);
-        registered.is_some() && registered == split_loopback(uri)
-    };
-    client
-        .redirect_uris
-        .iter()
-        .any(|registered| registered == uri || client.is_native && is_same_loopback(registered))
-}
-
-/// Host and path of a URI on the own machine, without the port: a native app listens on any free
-/// one (RFC 8252, 7.3).
-fn split_loopback(uri: &str) -> Option<(&str, &str)> {
-    let rest = uri.strip_prefix("http://")?;
-    let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
-    let is_port =
-        |port: &str| (1..=5).contains(&port.len()) && port.bytes().all(|b| b.is_ascii_digit());
-    let host = match authority.rsplit_once(':') {
-        Some((host, port)) if is_port(port) => host,
-        _ => authority,
-    };
-    matches!(host, "127.0.0.1" | "[::1]" | "localhost").then_some((host, path))
 }
 
 impl AuthorizationRequest {
@@ -204,8 +207,10 @@ impl AuthorizationRequest {
                 ));
             }
         }
-        if !matches!(sent("response_mode"), "" | "query") {
-            return invalid("The only response_mode is query.");
+        match sent("response_mode") {
+            "" | "query" => {}
+            "form_post" if web_origin(sent("redirect_uri")).is_some() => {}
+            _ => return invalid("The response_mode is query, or form_post for a web address."),
         }
         if sent("nonce").len() > limits::NONCE_BYTES_MAX {
             return invalid("The nonce is too long.");
@@ -218,7 +223,7 @@ impl AuthorizationRequest {
             },
         };
         Ok(Self {
-            scopes: OauthScopes::parse(sent("scope")),
+            scopes: OauthScopes::parse(sent("scope")).with(OauthScopes::of_claims(sent("claims"))),
             nonce: sent("nonce").to_owned(),
             challenge: parse_challenge(fields, app)?,
             prompt: Prompt::parse(sent("prompt"))?,
@@ -282,12 +287,12 @@ fn parse_challenge(fields: &Fields, app: &OauthApp) -> Result<Option<[u8; 32]>, 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::state::OauthClient;
 
-    fn app(is_public: bool, is_native: bool) -> OauthApp {
+    fn app(is_public: bool) -> OauthApp {
         let client = OauthClient {
             redirect_uris: vec!["https://a.example/cb".into(), "http://127.0.0.1/cb".into()],
             secrets: if is_public { Vec::new() } else { vec![[1; 32]] },
-            is_native,
             ..OauthClient::default()
         };
         OauthApp {
@@ -314,7 +319,7 @@ mod tests {
 
     #[test]
     fn mistakes_are_named_by_their_codes() {
-        let app = app(false, false);
+        let app = app(false);
         for (query, expected) in [
             ("", "invalid_request"),
             ("response_type=token", "unsupported_response_type"),
@@ -354,7 +359,7 @@ mod tests {
 
     #[test]
     fn unknown_parameters_change_nothing() {
-        let app = app(false, false);
+        let app = app(false);
         let plain = parse(&app, "response_type=code&scope=openid+email&nonce=n")
             .expect("parse the request");
         assert_eq!(plain.scopes.names(), ["openid", "email"]);
@@ -368,7 +373,7 @@ mod tests {
         let with_challenge =
             format!("response_type=code&code_challenge={challenge}&code_challenge_method=S256");
         for is_public in [true, false] {
-            let app = app(is_public, false);
+            let app = app(is_public);
             let plain = parse(&app, "response_type=code").map(|request| request.challenge);
             assert_eq!(
                 plain,
@@ -388,56 +393,21 @@ mod tests {
     }
 
     #[test]
-    fn redirect_uris_match_exactly() {
-        let web = app(false, false).client;
-        assert!(is_registered(&web, "https://a.example/cb"));
-        for other in [
-            "https://a.example/cb/",
-            "https://a.example/cb?x=1",
-            "https://A.example/cb",
-            "http://a.example/cb",
-            "https://a.example/cb#x",
-            "https://a.example:443/cb",
-            "https://a.example.evil.example/cb",
-            "http://127.0.0.1:1234/cb",
-        ] {
-            assert!(!is_registered(&web, other), "{other}");
-        }
-    }
-
-    #[test]
-    fn native_apps_use_any_loopback_port() {
-        let native = app(true, true).client;
-        assert!(
-            ["http://127.0.0.1:1234/cb", "http://127.0.0.1/cb"]
-                .iter()
-                .all(|uri| is_registered(&native, uri))
-        );
-        for other in [
-            "http://127.0.0.1:1234/other",
-            "http://127.0.0.1:1234@evil.example/cb",
-            "http://127.0.0.1:x/cb",
-            "http://localhost:1234/cb",
-            "https://127.0.0.1:1234/cb",
-            "https://a.example:1234/cb",
-        ] {
-            assert!(!is_registered(&native, other), "{other}");
-        }
-    }
-
-    #[test]
     fn answer_extends_the_query_of_the_redirect_uri() {
         let target = |uri: &str, state: &str| RedirectTarget {
-            app: app(false, false),
+            app: app(false),
             uri: uri.into(),
+            is_open_to_device: false,
+            wants_form: false,
             state: state.into(),
             issuer: "http://localhost:3000".into(),
         };
         assert_eq!(
-            target("https://a.example/cb", "a&b").code_url("x"),
+            target("https://a.example/cb", "a&b").url(&[("code", "x")]),
             "https://a.example/cb?code=x&state=a%26b&iss=http%3A%2F%2Flocalhost%3A3000"
         );
-        let refused = target("https://a.example/cb?x=1", "").error_url("access_denied", "No.");
+        let refused = target("https://a.example/cb?x=1", "")
+            .url(&[("error", "access_denied"), ("error_description", "No.")]);
         let expected = "https://a.example/cb?x=1&error=access_denied&error_description=No.&iss=";
         assert!(refused.starts_with(expected), "{refused}");
         assert!(!refused.contains("state="));

@@ -1,6 +1,9 @@
 //! Scopes: which claims about a user an app receives.
 
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::state::OauthClient;
 
 /// A set of the scopes that apps can request. Others are ignored, as OpenID Connect demands.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,6 +47,28 @@ impl OauthScopes {
             .split(' ')
             .filter_map(known)
             .fold(Self::default(), Self::with)
+    }
+
+    /// The scope `groups`, if an app names that claim in the parameter `claims` (OpenID Connect
+    /// Core, 5.5). It could ask for the scope, too, so it gains nothing by the parameter.
+    pub fn of_claims(request: &str) -> Self {
+        let request: Value = serde_json::from_str(request).unwrap_or_default();
+        let names_groups = |part: &&str| request[*part].get("groups").is_some();
+        if ["id_token", "userinfo"].iter().any(names_groups) {
+            Self::GROUPS
+        } else {
+            Self::default()
+        }
+    }
+
+    /// These scopes, and those that the operator gives to the app in any case.
+    #[must_use]
+    pub fn given_to(self, app: &OauthClient) -> Self {
+        if app.always_gets_groups {
+            self.with(Self::GROUPS)
+        } else {
+            self
+        }
     }
 
     pub fn names(self) -> Vec<&'static str> {

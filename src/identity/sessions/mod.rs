@@ -105,6 +105,8 @@ pub(crate) struct NewSession<'a> {
     pub remember: bool,
     /// Attempts that are refunded when the session begins.
     pub refund: RefundAttempts,
+    /// Its id, if the caller had to know it before; otherwise it is random.
+    pub sid: Option<String>,
     /// Set if it continues the browser's previous session, which must be live until then.
     pub continues: Option<Continuation>,
     /// When the user proved who they are, in cluster time; `None` for now.
@@ -113,8 +115,6 @@ pub(crate) struct NewSession<'a> {
 
 /// What a session takes from the one that it continues under a new id.
 pub(crate) struct Continuation {
-    /// The new session id.
-    pub sid: String,
     /// How long the session can still last.
     pub lifetime_ms: i64,
 }
@@ -129,7 +129,8 @@ pub(crate) struct ProvedUser<'a> {
 }
 
 impl Identity {
-    /// Begins a session with new cookies. The browser's previous session ends.
+    /// Begins a session with new cookies. The browser's previous session ends; the leader decides
+    /// whether its data is kept.
     pub(crate) async fn begin_session(
         &self,
         new_session: NewSession<'_>,
@@ -141,11 +142,7 @@ impl Identity {
             String::new()
         };
         for _ in 0..SESSION_ID_TRIES {
-            let continued_sid = new_session
-                .continues
-                .as_ref()
-                .map(|continuation| continuation.sid.clone());
-            let sid = continued_sid.unwrap_or_else(random::token::<24>);
+            let sid = new_session.sid.clone().unwrap_or_else(random::token::<24>);
             let begin = self.begin_session_op(&new_session, &sid, &account_cookie, browser);
             let key = begin.key.clone();
             let lifetime_secs = begin.lifetime_ms / 1_000;

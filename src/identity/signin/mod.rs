@@ -15,6 +15,7 @@
 
 mod passkey;
 pub(crate) mod provider;
+mod same_person;
 pub(crate) mod second_factor;
 pub(crate) mod step_up;
 mod without_password;
@@ -216,7 +217,7 @@ impl Identity {
         browser: Browser<'_>,
     ) -> Result<(Arc<User>, SessionGrant)> {
         let client = browser.client;
-        let grant = self.begin_session(new_session, browser).await?;
+        let grant = self.begin_signed_in_session(new_session, browser).await?;
         tracing::info!(target: SECURITY, user = row.user.id, address = %client.address, "signed in");
         let proof = grant.session.meta().proof();
         count_sign_in(proof.methods);

@@ -293,7 +293,8 @@ impl Identity {
         let epoch = meta.epoch().ok_or(Error::NotSignedIn)?;
         let sid = random::token::<24>();
         let next = self.session_key(&sid);
-        self.continue_grants(session, &next).await?;
+        self.continue_grants(session, &next, meta.absolute_deadline)
+            .await?;
         self.continue_tokens(session, &next).await;
         let new_session = NewSession {
             user: Some(ProvedUser {
@@ -307,8 +308,8 @@ impl Identity {
             data: session.data(),
             remember: meta.remember(),
             refund: RefundAttempts::default(),
+            sid: Some(sid),
             continues: Some(Continuation {
-                sid,
                 lifetime_ms: meta.absolute_deadline - self.now(),
             }),
             proved_at: Some(proved_at),

@@ -76,7 +76,7 @@ impl Identity {
             proof,
         });
         match self
-            .begin_session(
+            .begin_signed_in_session(
                 NewSession {
                     user,
                     ..NewSession::default()

@@ -18,7 +18,8 @@ pub async fn execute(
     request: AppRequest,
 ) -> Result<ControlResponse> {
     match request {
-        AppRequest::Add(new) => add_app(identity, new).await,
+        AppRequest::Add(new) => add_app(identity, new, None).await,
+        AppRequest::AddWithSecret { app, secret } => add_app(identity, app, Some(secret)).await,
         AppRequest::List => identity.list_apps().await.map(ControlResponse::Apps),
         AppRequest::Remove { name } => identity
             .remove_app(&name)
@@ -39,11 +40,12 @@ pub async fn execute(
                 .await
                 .map(|_| ControlResponse::Done)
         }
-        AppRequest::SetUsernames {
-            name,
-            gets_usernames,
-        } => identity
-            .set_app_usernames(&name, gets_usernames)
+        AppRequest::RotateTo { name, secret } => identity
+            .rotate_to_secret(&name, secret.0)
+            .await
+            .map(|added| app_secret(identity, added)),
+        AppRequest::Set { name, change } => identity
+            .change_oauth_app(&name, change)
             .await
             .map(|()| ControlResponse::Done),
         AppRequest::OpenClients => Ok(ControlResponse::OpenClients(
@@ -52,16 +54,21 @@ pub async fn execute(
     }
 }
 
-async fn add_app(identity: &Identity, new: AppRegistration) -> Result<ControlResponse> {
+async fn add_app(
+    identity: &Identity,
+    new: AppRegistration,
+    secret: Option<Password>,
+) -> Result<ControlResponse> {
     let oauth = new.oauth.as_ref();
     if oauth.is_some_and(|oauth| !oauth.callbacks.is_empty()) {
         // the first app creates them, which takes seconds: the first sign-in must not wait for it
         identity.signing_keys().await?;
     }
-    identity
-        .add_app(new)
-        .await
-        .map(|added| app_secret(identity, added))
+    let added = match secret {
+        Some(Password(secret)) => identity.add_app_with_secret(new, secret).await?,
+        None => identity.add_app(new).await?,
+    };
+    Ok(app_secret(identity, added))
 }
 
 fn app_secret(identity: &Identity, (app, password): (AppDetails, String)) -> ControlResponse {

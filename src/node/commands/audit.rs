@@ -114,7 +114,7 @@ impl AuditEntry {
 
     fn for_app(request: &AppRequest) -> Option<Self> {
         let entry = match request {
-            AppRequest::Add(new) => {
+            AppRequest::Add(new) | AppRequest::AddWithSecret { app: new, .. } => {
                 let oauth = new.oauth.as_ref();
                 let command = if new.may_sign_in {
                     "app add --may-sign-in"
@@ -126,8 +126,10 @@ impl AuditEntry {
                 Self::named(command, &new.name)
             }
             AppRequest::Remove { name } => Self::named("app remove", name),
-            AppRequest::SetUsernames { name, .. } => Self::named("app set", name),
-            AppRequest::Rotate { name } => Self::named("app rotate", name),
+            AppRequest::Set { name, .. } => Self::named("app set", name),
+            AppRequest::Rotate { name } | AppRequest::RotateTo { name, .. } => {
+                Self::named("app rotate", name)
+            }
             AppRequest::RotateEnd { name, undo: true } => Self::named("app rotate --undo", name),
             AppRequest::RotateEnd { name, undo: false } => Self::named("app rotate --finish", name),
             AppRequest::List | AppRequest::OpenClients => return None,

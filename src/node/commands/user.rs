@@ -200,6 +200,7 @@ fn list_attributes(identity: &Identity) -> ControlResponse {
     let attributes = identity.attributes().iter().map(|it| DefinedAttribute {
         name: it.name.clone(),
         label: it.label.clone(),
+        header: it.header.clone(),
     });
     ControlResponse::Attributes(attributes.collect())
 }

@@ -31,7 +31,7 @@ use confirm::CONFIRM_PATH;
 use new_factor::{APP_PATH, PASSKEY_PATH};
 
 const PROFILE_PATH: &str = "/account";
-const SECURITY_PATH: &str = "/account/security";
+pub(super) const SECURITY_PATH: &str = "/account/security";
 const SESSIONS_PATH: &str = "/account/sessions";
 const APPS_PATH: &str = "/account/apps";
 const TOKENS_PATH: &str = "/account/tokens";

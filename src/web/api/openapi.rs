@@ -16,7 +16,7 @@ use super::{
     tokens, users,
 };
 use crate::error::Result;
-use crate::web::oauth::client;
+use crate::web::oauth::{client, well_known};
 use crate::web::server::problem::ProblemBody;
 use crate::web::server::response;
 use crate::web::{HttpResponse, Request, WebContext, authz};
@@ -54,6 +54,8 @@ use crate::web::{HttpResponse, Request, WebContext, authz};
         tokens::end,
         tokens::introspect,
         client::configuration,
+        well_known::authorization_server,
+        well_known::webfinger,
         client::signing_keys,
         client::exchange_token,
         client::userinfo,

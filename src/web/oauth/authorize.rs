@@ -7,7 +7,7 @@
 use hyper::StatusCode;
 use serde::Serialize;
 
-use super::departure::redirect_to_origin;
+use super::departure::{post_to_origin, redirect_to_origin};
 use super::{AUTHORIZE_PATH, MessageLink, MessagePage, encode_fields, redirect_with_fields};
 use crate::error::Result;
 use crate::identity::{AuthorizationStep, ConsentAnswer, ConsentPrompt, DeniedAuthorization};
@@ -79,6 +79,7 @@ impl CheckedAuthorization<'_> {
     fn take(&self, step: AuthorizationStep) -> Result<HttpResponse> {
         match step {
             AuthorizationStep::Redirect(url) => redirect_to_origin(self.viewer, &url),
+            AuthorizationStep::Post(answer) => post_to_origin(self.viewer, answer),
             AuthorizationStep::Refused(reason) => self
                 .viewer
                 .show_as(StatusCode::BAD_REQUEST, &refusal_page(reason)),

@@ -6,12 +6,20 @@
 //! the form. Other clients get an ordinary redirect.
 
 use hyper::header::{self, HeaderValue};
+use serde::Serialize;
 
 use super::{MessageLink, MessagePage};
 use crate::error::{Error, Result};
+use crate::identity::FormAnswer;
 use crate::web::server::request::is_from_own_page;
 use crate::web::server::response;
-use crate::web::{HttpResponse, Viewer};
+use crate::web::{HttpResponse, Page, Viewer};
+
+/// The policy of other pages, without `form-action`: it would also judge the redirects with which
+/// the app answers. The page has only this form, and escapes all that is in it.
+const FORM_POST_POLICY: HeaderValue = HeaderValue::from_static(
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; frame-ancestors 'none'; base-uri 'none'",
+);
 
 /// Redirects to `url`, which `identity` has checked.
 ///
@@ -26,6 +34,32 @@ pub(crate) fn redirect_to_origin(viewer: &Viewer<'_>, url: &str) -> Result<HttpR
     let mut response = viewer.show(&departure_page(url))?;
     response.headers_mut().insert(header::REFRESH, refresh);
     Ok(response)
+}
+
+/// Shows a page that posts an answer to an app.
+///
+/// # Errors
+/// Those of [`Viewer::show`].
+pub(super) fn post_to_origin(viewer: &Viewer<'_>, answer: FormAnswer) -> Result<HttpResponse> {
+    let page = FormPostPage {
+        host: find_host(&answer.url).unwrap_or_default().to_owned(),
+        answer,
+    };
+    let mut response = viewer.show(&page)?;
+    response
+        .headers_mut()
+        .insert(header::CONTENT_SECURITY_POLICY, FORM_POST_POLICY);
+    Ok(response)
+}
+
+#[derive(Serialize)]
+struct FormPostPage {
+    host: String,
+    answer: FormAnswer,
+}
+
+impl Page for FormPostPage {
+    const TEMPLATE: &'static str = "form_post.html";
 }
 
 /// The page that people see for a moment, or longer if their browser asks before it opens a native

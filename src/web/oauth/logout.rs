@@ -4,12 +4,10 @@
 //! `identity` decides whether the app proves enough, or people must confirm it. A form of another
 //! site cannot confirm.
 
-use hyper::StatusCode;
-
 use super::departure::redirect_to_origin;
 use super::{LOGOUT_PATH, MessageLink, MessagePage, redirect_with_fields};
 use crate::error::Result;
-use crate::identity::LogoutStep;
+use crate::identity::{LogoutStep, WayBack};
 use crate::web::server::request::is_cross_site;
 use crate::web::server::response;
 use crate::web::signin::signout::SignOutPage;
@@ -51,42 +49,30 @@ async fn take_step(
         .await?
     {
         LogoutStep::Confirm { app, fields } => viewer.show(&SignOutPage::for_app(app, fields)),
-        LogoutStep::SignOut { redirect } => {
+        LogoutStep::SignOut(way_back) => {
             context.identity.sign_out(viewer).await?;
-            let response = match redirect {
-                Some(url) => redirect_to_origin(viewer, &url)?,
-                None => viewer.show(&signed_out_page())?,
+            let response = match way_back {
+                WayBack::Url(url) => redirect_to_origin(viewer, &url)?,
+                WayBack::None => viewer.show(&signed_out_page(String::new()))?,
+                WayBack::Refused(why) => {
+                    let hint =
+                        format!("You can close this page. For the people who run the app: {why}");
+                    viewer.show(&signed_out_page(hint))?
+                }
             };
             response::clear_session_cookies(response, &context.settings)
         }
-        LogoutStep::Refused(reason) => {
-            viewer.show_as(StatusCode::BAD_REQUEST, &refusal_page(reason))
-        }
     }
 }
 
-pub(crate) fn signed_out_page() -> MessagePage {
+fn signed_out_page(hint: String) -> MessagePage {
     MessagePage {
         title: "You are signed out",
         text: "Your session has ended, here and in the apps that use it.".to_owned(),
-        hint: String::new(),
+        hint,
         link: Some(MessageLink {
             href: "/login".to_owned(),
             label: "Sign in again".to_owned(),
-        }),
-    }
-}
-
-/// The page for a wrong request. People can still sign out.
-pub(crate) fn refusal_page(reason: String) -> MessagePage {
-    MessagePage {
-        title: "This app cannot sign you out",
-        text: "The app that sent you here is not set up correctly. You can still sign out here."
-            .to_owned(),
-        hint: reason,
-        link: Some(MessageLink {
-            href: "/logout".to_owned(),
-            label: "Sign out".to_owned(),
         }),
     }
 }

@@ -3,7 +3,7 @@
 //!
 //! Browsers open `authorize`: it sends people to the sign-in page, asks them to allow the app, and
 //! returns to the app with a code. `client` has the endpoints that apps call themselves. `logout`
-//! signs people out for an app.
+//! signs people out for an app. `well_known` has further addresses that programs look for.
 //!
 //! If the app or its redirect URI is unknown, people see a page: nothing may redirect to an address
 //! that is not registered. The endpoints for apps ignore cookies, so that scripts of all origins
@@ -13,6 +13,7 @@ pub(crate) mod authorize;
 pub mod client;
 pub(crate) mod departure;
 pub(crate) mod logout;
+pub mod well_known;
 
 use hyper::Method;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
@@ -56,6 +57,16 @@ pub(super) fn routes() -> Vec<Route> {
         from_any_site(AUTHORIZE_PATH, handler!(authorize::forward_form)),
         from_any_site(LOGOUT_PATH, handler!(logout::submit_form, anyone)),
         get(CONFIGURATION_PATH, handler!(client::configuration)),
+        get(
+            "/.well-known/oauth-authorization-server",
+            handler!(well_known::authorization_server),
+        ),
+        get("/.well-known/webfinger", handler!(well_known::webfinger)),
+        Route::page(
+            Method::GET,
+            "/.well-known/change-password",
+            handler!(well_known::change_password),
+        ),
         get("/oauth/jwks", handler!(client::signing_keys)),
         post("/oauth/token", handler!(client::exchange_token)),
         get("/oauth/userinfo", handler!(client::userinfo)),
@@ -66,7 +77,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 pub(super) const TEMPLATES: &[(&str, &str)] =
-    templates_in!["oauth": "consent.html", "message.html"];
+    templates_in!["oauth": "consent.html", "form_post.html", "message.html"];
 
 /// The service at which people continue after they sign in, for the page that they see before:
 /// another host, or the app that sent an authorization request. `None` if they stay here.

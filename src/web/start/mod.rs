@@ -1,8 +1,8 @@
 //! Start: the page at `/`. Guests go to the sign-in page, and users see the services that they can
 //! open.
 //!
-//! The services are the hosts that the access rules name. Other hosts are unknown here, even if
-//! people may open them.
+//! The services are the hosts that the access rules name, and the apps that sign people in through
+//! OpenID Connect. Other hosts are unknown here, even if people may open them.
 
 use std::collections::HashMap;
 
@@ -105,12 +105,18 @@ pub async fn show_start(context: &WebContext, viewer: &Viewer<'_>) -> Result<Htt
         return response::redirect("/login");
     };
     let services = context.settings.services.iter();
-    let page = StartPage {
-        services: services
-            .filter_map(|service| open_service(context, service, user))
-            .collect(),
-    };
-    viewer.show(&page)
+    let mut services: Vec<ServiceLink> = services
+        .filter_map(|service| open_service(context, service, user))
+        .collect();
+    for origin in context.identity.list_app_origins(user) {
+        let (_, host) = origin.split_once("://").unwrap_or_default();
+        let href = format!("{origin}/");
+        let is_listed = |link: &ServiceLink| link.host == host || link.href.starts_with(&href);
+        if !services.iter().any(is_listed) {
+            services.push(ServiceLink::new(host, &href));
+        }
+    }
+    viewer.show(&StartPage { services })
 }
 
 /// The link to a service, if the user may open it.

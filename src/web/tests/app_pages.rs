@@ -140,19 +140,14 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
         ];
         bob.post("/oauth/token", &fields).await;
     }
+    let as_form = format!("{}&response_mode=form_post", request_of("shop"));
+    album.keep("form-post", &bob.get(&as_form).await);
     album.keep("apps", &bob.get("/account/apps").await);
     album.keep("logout-app", &bob.get("/oauth/logout?client_id=shop").await);
     let unknown = "?client_id=%22%27%3E%3Cimg%20src%3Dx%3E";
     album.keep(
         "app-refused",
         &bob.get(&format!("/oauth/authorize{unknown}")).await,
-    );
-    album.keep(
-        "logout-refused",
-        &bob.get(&format!(
-            "/oauth/logout{unknown}&post_logout_redirect_uri=x"
-        ))
-        .await,
     );
     // these two need a provider that answers
     let request = bob.request(Method::GET, "/", &[]);
@@ -169,4 +164,7 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
 
     let confirmed = [("client_id", "shop"), ("confirmed", "yes")];
     album.keep("signed-out", &bob.post("/oauth/logout", &confirmed).await);
+    let nowhere =
+        "/oauth/logout?client_id=shop&post_logout_redirect_uri=%22%27%3E%3Cimg%20src%3Dx%3E";
+    album.keep("logout-refused", &bob.get(nowhere).await);
 }

@@ -95,6 +95,22 @@ impl TestApp {
         }
     }
 
+    /// Adds an app with `sojourn app add` and these options.
+    pub async fn by_command(node: &TestNode, id: &str, options: &[&str]) -> Self {
+        let added = node
+            .done(&[&["app", "add", id, "--json"], options].concat())
+            .await;
+        let added: Value = serde_json::from_str(&added).expect("parse the app");
+        Self {
+            id: id.to_owned(),
+            secret: added["client_secret"]
+                .as_str()
+                .unwrap_or_default()
+                .to_owned(),
+            url: node.url.clone(),
+        }
+    }
+
     /// The same app, which talks to another node.
     pub fn at_url(&self, url: &str) -> Self {
         Self {

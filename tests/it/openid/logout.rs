@@ -224,18 +224,58 @@ async fn app_signs_its_user_out() {
             "/oauth/logout?id_token_hint={hint}&post_logout_redirect_uri={goodbye}&state=a%20state"
         )
     };
-    assert_eq!(
-        ada.get(&path("https://evil.example.com/")).await.status(),
-        StatusCode::BAD_REQUEST
-    );
-    assert!(
-        ada.is_signed_in().await,
-        "an invalid request signed her out"
-    );
     let response = ada.get(&path(GOODBYE)).await;
     assert_eq!(follow(&mut ada, response).await.answer["state"], "a state");
     assert!(!ada.is_signed_in().await);
     assert_signed_out(&other, &others, "signed out by another app").await;
+    endpoint.receive(&app, &tokens).await;
+}
+
+#[tokio::test]
+async fn unknown_return_address_still_signs_out() {
+    let node = node().await;
+    let app = TestApp::add(&node, "wiki").await;
+    let mut ada = node.visitor();
+    let tokens = app.sign_in(&mut ada).await;
+    let hint = tokens["id_token"].as_str().expect("read the ID token");
+    let back = "post_logout_redirect_uri=https://evil.example.com/";
+    let (_, question) = ada.page(&format!("/oauth/logout?{back}")).await;
+    assert!(question.contains("Sign out?") && ada.is_signed_in().await);
+    let response = ada
+        .get(&format!("/oauth/logout?{back}&id_token_hint={hint}"))
+        .await;
+    assert_eq!(response.status(), StatusCode::OK);
+    assert!(!response.headers().contains_key("refresh"));
+    let page = response.text().await.expect("read the page");
+    assert!(
+        page.contains("You are signed out") && page.contains("sojourn app set wiki"),
+        "{page}"
+    );
+    assert!(!page.contains("href=\"https:"), "{page}");
+    assert!(!ada.is_signed_in().await);
+    assert_signed_out(&app, &tokens, "signed out").await;
+}
+
+#[tokio::test]
+async fn second_sign_in_keeps_the_apps() {
+    let node = node().await;
+    let endpoint = LogoutEndpoint::start().await;
+    let app = endpoint.add_app(&node, "wiki").await;
+    let mut ada = node.visitor();
+    let tokens = app.sign_in(&mut ada).await;
+    let first = ada.sid().to_owned();
+    let form = [("email", ADA), ("password", PASSWORD), ("remember", "on")];
+    ada.form("/login", &form).await;
+    assert_ne!(ada.sid(), first);
+    // the first session would have ended by now, and with it the entry of the grant
+    node.pass(3 * 86_400);
+    assert_eq!(app.refresh(&tokens).await.status(), StatusCode::OK);
+    assert_eq!(endpoint.tokens.lock().len(), 0);
+
+    node.add_account("bob@example.com").await;
+    let form = [("email", "bob@example.com"), ("password", PASSWORD)];
+    ada.form("/login", &form).await;
+    assert_signed_out(&app, &tokens, "another person signed in").await;
     endpoint.receive(&app, &tokens).await;
 }
 

@@ -2,6 +2,8 @@
 //!
 //! - `basic_plan` covers the tests that the OpenID Foundation demands of a provider, `logout` the
 //!   end of sessions.
+//! - `known_apps` sends the requests of programs that nobody can change, and `app_settings` has what
+//!   operators set for them.
 //! - `app_attacks` and `provider_attacks` contain what attackers try between browser, app and
 //!   provider, and `old_sign_ins` what a person can do whose browser is signed in at a provider
 //!   since the morning.
@@ -11,8 +13,10 @@
 //! Elsewhere, `client` is the app, `provider` the external provider, and `server` their web server.
 
 mod app_attacks;
+mod app_settings;
 mod basic_plan;
 pub mod client;
+mod known_apps;
 mod logout;
 mod old_sign_ins;
 mod one_sign_out;

@@ -1,10 +1,10 @@
 //! Attributes: who changes them, and who learns them.
 
 use reqwest::StatusCode;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{ADA, admin, claims, node, proxy_headers};
-use crate::harness::{TestBrowser, TestNode, body};
+use crate::harness::{TestBrowser, TestNode, body, free_address};
 use crate::openid::client::TestApp;
 
 /// A browser of Ada, who has all attributes.
@@ -154,4 +154,17 @@ async fn attribute_without_its_table_reaches_no_service() {
         node.account(ADA).await["attributes"],
         json!({"employee_number": "007", "phone": "+49 30 12"})
     );
+}
+
+#[tokio::test]
+async fn doctor_forges_the_headers_of_attributes() {
+    let node = node().await;
+    // without a proxy in front of the stand-in, every header gets through
+    let upstream = free_address().to_string();
+    let url = format!("http://{upstream}");
+    let doctor = ["doctor", &url, "--upstream", &upstream, "--json"];
+    let output = node.run_with(&doctor, "").await;
+    let findings: Vec<Value> = serde_json::from_str(&output.out).expect("parse the findings");
+    let forged = findings.iter().find(|it| it["what"] == "remote-department");
+    assert_eq!(forged.expect("find the header")["outcome"], "got_through");
 }

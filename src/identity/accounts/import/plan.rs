@@ -173,7 +173,7 @@ impl Planner {
         };
         let plan = match (by_id, users.by_email(&row.email)?) {
             (Some(stored), _) if stored.user.email != row.email => Plan::keep(row.line, &stored)
-                .leaving("has the id of this row, but another address; --ignore leaves out a column with ids"),
+                .leaving(format!("has the id of this row, so {} was left out; --ignore leaves out a column with ids", row.email)),
             (_, Some(stored)) => self.plan_change(users, row, &stored)?,
             (_, None) => self.plan_addition(users, row)?,
         };

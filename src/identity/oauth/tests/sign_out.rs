@@ -186,7 +186,7 @@ async fn equal_requests_sign_nobody_out_of_apps() {
         for n in 0..3 {
             let never_begun = Key::session("sess:", &format!("{n}"));
             site.identity
-                .continue_grants(session, &never_begun)
+                .continue_grants(session, &never_begun, 0)
                 .await
                 .expect("continue the grants");
         }
@@ -197,7 +197,7 @@ async fn equal_requests_sign_nobody_out_of_apps() {
     for n in 0..20 {
         let never_begun = Key::session("sess:", &format!("late{n}"));
         site.identity
-            .continue_grants(&grant.session, &never_begun)
+            .continue_grants(&grant.session, &never_begun, 0)
             .await
             .expect("continue the grants");
     }
@@ -218,7 +218,7 @@ async fn equal_requests_sign_nobody_out_of_apps() {
 #[tokio::test]
 async fn refused_logout_token_is_sent_again() {
     let receiver = Receiver::start().await;
-    receiver.status.store(500, Ordering::SeqCst);
+    receiver.status.store(400, Ordering::SeqCst);
     let site = Site::new(receiver.registration()).await;
     let ada = site.sign_in(ADA).await;
     site.redeem(&site.code(&[], &ada).await)
@@ -264,21 +264,6 @@ async fn failing_session_holds_up_no_other() {
         .expect("end all sessions");
     site.start_tasks();
     site.wait_for_grants(&ada, 1).await;
-}
-
-#[tokio::test]
-async fn app_without_the_session_is_notified_once() {
-    let receiver = Receiver::start().await;
-    receiver.status.store(400, Ordering::SeqCst);
-    let site = Site::new(receiver.registration()).await;
-    let ada = site.sign_in(ADA).await;
-    site.redeem(&site.code(&[], &ada).await)
-        .await
-        .expect("redeem the code");
-    site.identity.sign_out(&ada).await.expect("sign out");
-    site.start_tasks();
-    site.wait_until_grants_end(&ada).await;
-    assert_eq!(receiver.server.take_requests().len(), 1);
 }
 
 #[tokio::test]
@@ -345,10 +330,10 @@ async fn logout_needs_confirmation_without_an_id_token() {
             .await
             .expect("check the request")
     };
-    let redirect = Some(format!("{SIGNED_OUT}?state=a%20b"));
+    let way_back = WayBack::Url(format!("{SIGNED_OUT}?state=a%20b"));
     assert_eq!(
         check(&[hint, back, ("state", "a b")], false).await,
-        LogoutStep::SignOut { redirect }
+        LogoutStep::SignOut(way_back)
     );
     let asked = check(&[("client_id", "wiki"), back], false).await;
     let fields = to_fields(&[("client_id", "wiki"), back]);
@@ -359,10 +344,10 @@ async fn logout_needs_confirmation_without_an_id_token() {
             fields: fields.clone()
         }
     );
-    let redirect = Some(SIGNED_OUT.to_owned());
+    let way_back = WayBack::Url(SIGNED_OUT.to_owned());
     assert_eq!(
         check(&[("client_id", "wiki"), back], true).await,
-        LogoutStep::SignOut { redirect }
+        LogoutStep::SignOut(way_back)
     );
     assert_eq!(
         check(&[], false).await,
@@ -374,9 +359,14 @@ async fn logout_needs_confirmation_without_an_id_token() {
     for refused in [
         &[back][..],
         &[hint, ("post_logout_redirect_uri", CALLBACK)],
-        &[hint, ("client_id", "blog")],
+        &[hint, back, ("client_id", "blog")],
     ] {
         let step = check(refused, true).await;
-        assert!(matches!(step, LogoutStep::Refused(_)), "{step:?}");
+        assert!(
+            matches!(step, LogoutStep::SignOut(WayBack::Refused(_))),
+            "{step:?}"
+        );
     }
+    let step = check(&[hint, ("client_id", "blog")], false).await;
+    assert!(matches!(step, LogoutStep::Confirm { .. }), "{step:?}");
 }

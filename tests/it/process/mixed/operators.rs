@@ -59,6 +59,7 @@ const COMMANDS: &[&str] = &[
     "app add NAME --prefix NAME:",
     "app add wiki-NAME --callback https://wiki.example.com/callback",
     "app set wiki-NAME --preferred-username username",
+    "app set wiki-NAME --callback https://wiki.example.org --groups always",
     "app list",
     "app rotate NAME",
     "app remove NAME",

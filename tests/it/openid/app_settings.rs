@@ -1,0 +1,130 @@
+//! App settings: what operators choose for an app, and change later without a new secret.
+
+use reqwest::StatusCode;
+use serde_json::{Value, json};
+
+use super::client::{CALLBACK, TestApp};
+use super::{ADA, PUBLIC_URL, node};
+use crate::harness::{TestNode, body};
+
+#[tokio::test]
+async fn urls_change_without_a_new_secret() {
+    const TYPO: &str = "https://wki.example.com/callback";
+    let node = node().await;
+    let app = TestApp::by_command(&node, "wiki", &["--callback", TYPO]).await;
+    assert!(node.done(&["app", "list"]).await.contains(TYPO));
+    let printed = node
+        .done(&["app", "set", "wiki", "--callback", CALLBACK])
+        .await;
+    let expected = format!(
+        "callback: {CALLBACK} (was {TYPO})\npost-logout-url: https://wiki.example.com/ (was https://wki.example.com/)\n"
+    );
+    assert_eq!(printed, expected);
+    let mut ada = node.visitor();
+    let tokens = app.sign_in(&mut ada).await;
+    let old = app.authorize(&mut ada, &[("redirect_uri", TYPO)]).await;
+    assert_eq!(old.status, StatusCode::BAD_REQUEST);
+
+    let own = [
+        "app",
+        "set",
+        "wiki",
+        "--post-logout-url",
+        "https://example.com",
+    ];
+    node.done(&own).await;
+    let printed = node.done(&["app", "set", "wiki", "--callback", TYPO]).await;
+    assert_eq!(printed, format!("callback: {TYPO} (was {CALLBACK})\n"));
+    assert_eq!(app.refresh(&tokens).await.status(), StatusCode::OK);
+    for wrong in ["", "javascript:x", "wiki.example.com"] {
+        node.refused(&["app", "set", "wiki", "--callback", wrong])
+            .await;
+    }
+    assert!(node.done(&["app", "list"]).await.contains(TYPO));
+}
+
+#[tokio::test]
+async fn groups_reach_an_app_that_cannot_ask() {
+    let node = node().await;
+    node.done(&["user", "groups", ADA, "staff"]).await;
+    let options = ["--callback", CALLBACK, "--groups", "always"];
+    let app = TestApp::by_command(&node, "wiki", &options).await;
+    let mut ada = node.visitor();
+    let tokens = app.sign_in(&mut ada).await;
+    // some libraries refuse a scope that they did not ask for
+    assert_eq!(tokens["scope"], "openid");
+    assert_eq!(
+        app.verify(&tokens["id_token"]).await.0["groups"],
+        json!(["staff"])
+    );
+    assert_eq!(
+        body(app.userinfo(&tokens).await).await["groups"],
+        json!(["staff"])
+    );
+    for page in ["/account/apps", &app.request_path(&[("prompt", "consent")])] {
+        let (_, page) = ada.page(page).await;
+        assert!(page.to_lowercase().contains("your groups"), "{page}");
+    }
+    node.done(&["app", "set", "wiki", "--groups", "asked"])
+        .await;
+    assert_eq!(
+        body(app.userinfo(&tokens).await).await["groups"],
+        Value::Null
+    );
+}
+
+#[tokio::test]
+async fn operator_chooses_the_secret() {
+    let node = node().await;
+    let add = [
+        "app",
+        "add",
+        "wiki",
+        "--callback",
+        CALLBACK,
+        "--secret-stdin",
+    ];
+    for unfit in [
+        "short",
+        "sixteen or more, with blanks",
+        "0123456789abcdef%20",
+    ] {
+        let output = node.run_with(&add, unfit).await;
+        assert!(output.status != 0 && !output.err.contains(unfit), "{unfit}");
+    }
+    let mut ada = node.visitor();
+    let rotate = ["app", "rotate", "wiki", "--secret-stdin"];
+    for (command, secret) in [
+        (&add[..], "UBntmLjC2yYC+/:=hwsyj73"),
+        (&rotate, "0123456789abcdef"),
+    ] {
+        let output = node.run_with(command, format!("{secret}\r\n")).await;
+        assert_eq!(output.status, 0, "{}", output.err);
+        let app = TestApp {
+            id: "wiki".into(),
+            secret: secret.into(),
+            url: node.url.clone(),
+        };
+        app.sign_in(&mut ada).await;
+    }
+}
+
+#[tokio::test]
+async fn start_page_lists_apps_that_are_open() {
+    let node = TestNode::with(&[("public_url", PUBLIC_URL), ("web.demo", "false")]).await;
+    let options = [
+        "--callback",
+        "http://localhost:4000/cb",
+        "--callback",
+        CALLBACK,
+    ];
+    TestApp::by_command(&node, "wiki", &options).await;
+    let native = ["--native", "--callback", "https://phone.example.com/cb"];
+    TestApp::by_command(&node, "phone", &native).await;
+    let (_, page) = node.approved(ADA).await.page("/").await;
+    assert!(page.contains("<span>wiki.example.com</span>"), "{page}");
+    assert!(
+        !page.contains("localhost:4000") && !page.contains("phone."),
+        "{page}"
+    );
+}
