@@ -1,6 +1,6 @@
-// Improves pages that also work without it: passkeys, buttons that copy or show a secret, times in the reader's zone, and
-// forms that are sent only once. It finds its work by attributes, which the macros in parts.html write. What needs a
-// script is hidden until now.
+// Improves pages that also work without it: passkeys, buttons that copy or show a secret, times in the reader's zone, links
+// that keep their fragment, and forms that are sent only once. It finds its work by attributes, which the macros in
+// parts.html write. What needs a script is hidden until now.
 
 const each = (selector, use) => document.querySelectorAll(selector).forEach(use);
 
@@ -21,29 +21,39 @@ function readOptions(form) {
   return publicKey;
 }
 
+/** What `read` returns, or nothing if it fails. Password managers answer with objects that lack parts. */
+function optional(read) {
+  try {
+    return read() ?? undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** The JSON form of a credential (WebAuthn 3, section 5.1.8), which not all browsers and password managers write. */
-function toJson(credential) {
+function toJson(credential, isNew) {
   const from = credential.response;
   const response = { clientDataJSON: encode(from.clientDataJSON) };
-  if (from.signature) {
+  if (isNew) {
+    response.attestationObject = encode(from.attestationObject);
+    // the server needs only that; during an upgrade, older nodes read these
+    response.authenticatorData = optional(() => encode(from.getAuthenticatorData()));
+    response.publicKey = optional(() => encode(from.getPublicKey()));
+    response.publicKeyAlgorithm = optional(() => from.getPublicKeyAlgorithm());
+    response.transports = optional(() => from.getTransports());
+  } else {
     response.authenticatorData = encode(from.authenticatorData);
     response.signature = encode(from.signature);
-    if (from.userHandle) response.userHandle = encode(from.userHandle);
-  } else {
-    response.attestationObject = encode(from.attestationObject);
-    response.authenticatorData = encode(from.getAuthenticatorData());
-    response.publicKey = encode(from.getPublicKey());
-    response.publicKeyAlgorithm = from.getPublicKeyAlgorithm();
-    response.transports = from.getTransports();
+    response.userHandle = optional(() => encode(from.userHandle)) || undefined;
   }
-  const { id, type } = credential;
-  return JSON.stringify({ id, rawId: id, type, clientExtensionResults: {}, response });
+  const id = optional(() => encode(credential.rawId)) || credential.id;
+  return JSON.stringify({ id, rawId: id, type: 'public-key', clientExtensionResults: {}, response });
 }
 
 /** Asks the browser for a passkey, and submits the form with it. */
 async function usePasskey(form, request) {
   const credential = await navigator.credentials[form.dataset.passkey]({ publicKey: readOptions(form), ...request });
-  form.elements.namedItem('response').value = toJson(credential);
+  form.elements.namedItem('response').value = toJson(credential, form.dataset.passkey === 'create');
   const included = form.dataset.include && document.querySelector(form.dataset.include);
   if (included?.checked) {
     const { name, value } = included;
@@ -116,6 +126,28 @@ each('time[datetime]', time => {
   if (time.textContent.endsWith('UTC')) time.textContent = local;
   else time.title = local;
 });
+
+// --- the sign-in page: <input name="next">, <a href="…?next=…"> ---
+
+// the server drops a longer link (limits::LINK_BYTES_MAX), and one with a backslash
+const LINK_BYTES_MAX = 8000;
+const fragment = location.hash.replaceAll('\\', '%5C');
+
+/** The page after the sign-in, with the fragment. The steps of a sign-in have none. */
+function withFragment(next) {
+  const isKept = !next.includes('#') && !/^\/o?auth\//.test(next) && (next + fragment).length <= LINK_BYTES_MAX;
+  return isKept ? next + fragment : next;
+}
+
+// browsers send the part after # to no server, but keep it over the redirect to this page
+if (location.pathname === '/login' && fragment && fragment !== '#content') {
+  each('input[name=next]', field => { field.value = withFragment(field.value); });
+  each('a[href*="?next="]', link => {
+    const url = new URL(link.href);
+    url.searchParams.set('next', withFragment(url.searchParams.get('next')));
+    link.href = url;
+  });
+}
 
 // --- forms: a double click sends a form once ---
 

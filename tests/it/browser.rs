@@ -455,3 +455,17 @@ async fn browser_enforces_content_security_policy() {
     );
     browser.close().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn fragment_survives_the_sign_in() {
+    let Some(chromium) = Chromium::start().await else {
+        return;
+    };
+    let node = TestNode::start().await;
+    node.person(ADA).await;
+    let ada = chromium.browser(&node, JavaScript::On).await;
+    ada.open("/account#/board?tab=2").await;
+    sign_in(&ada, PASSWORD).await;
+    assert_eq!(ada.path().await, "/account#/board?tab=2");
+    ada.close().await;
+}

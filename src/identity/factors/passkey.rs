@@ -5,9 +5,12 @@
 //! extensions, because any device will do.
 //!
 //! Nothing proves that a *new* key came from a device: without attestation, the user's own browser
-//! could invent it. It can only harm its own account with that. The public key is still compared
-//! with the one in the authenticator data, so that a browser extension that mixes them up cannot
-//! lock its user out.
+//! could invent it. It can only harm its own account with that.
+//!
+//! The key is read from the attestation object. Browsers also offer it ready to use, but password
+//! managers that answer in their place leave that out or get it wrong.
+
+mod cbor;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -21,6 +24,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::limits;
 use crate::state::User;
+use cbor::Item;
 
 // COSE numbers of signature algorithms (RFC 9053, RFC 8812)
 const ES256: i32 = -7;
@@ -78,8 +82,7 @@ struct ClientData {
     ceremony: String,
     challenge: String,
     origin: String,
-    #[serde(default)]
-    cross_origin: bool,
+    cross_origin: Option<bool>,
 }
 
 /// What the device signs (WebAuthn, section 6.1).
@@ -136,7 +139,10 @@ impl RelyingParty<'_> {
             "webauthn.create",
             challenge,
         )?;
-        let data = decode(&response["authenticatorData"])?;
+        let data = match read_attested_data(response) {
+            Some(data) => data,
+            None => decode(&response["authenticatorData"])?,
+        };
         let AuthenticatorData {
             flags,
             counter,
@@ -150,19 +156,9 @@ impl RelyingParty<'_> {
         if read_credential_id(credential)? != credential_id {
             return Err("the authenticator data contains another credential");
         }
-        let algorithm = response["publicKeyAlgorithm"]
-            .as_i64()
-            .and_then(|number| i32::try_from(number).ok());
-        let key = PublicKey {
-            algorithm: algorithm.ok_or("the algorithm is missing")?,
-            der: decode(&response["publicKey"])?,
-        };
-        if !cose_key.starts_with(&key.encode_cose()?) {
-            return Err("the authenticator data contains another public key");
-        }
         Ok(NewPasskey {
             credential_id: credential_id.to_vec(),
-            key,
+            key: PublicKey::from_cose(cose_key)?,
             counter,
         })
     }
@@ -176,9 +172,9 @@ impl RelyingParty<'_> {
         key: &PublicKey,
     ) -> Checked<u32> {
         let response = &credential["response"];
-        // security keys may leave it out
-        if !response["userHandle"].is_null() && decode(&response["userHandle"])? != user.as_bytes()
-        {
+        // security keys may leave it out, and some password managers leave it empty
+        let handle = &response["userHandle"];
+        if !handle.is_null() && handle != "" && decode(handle)? != user.as_bytes() {
             return Err("the passkey is for another user");
         }
         let client_data = decode(&response["clientDataJSON"])?;
@@ -203,7 +199,7 @@ impl RelyingParty<'_> {
         if data.challenge != encode(challenge) {
             return Err("the response is for another challenge");
         }
-        if data.origin != self.origin || data.cross_origin {
+        if data.origin != self.origin || data.cross_origin == Some(true) {
             return Err("the response comes from another site");
         }
         Ok(())
@@ -248,28 +244,46 @@ impl PublicKey {
         Ok((algorithm, key.ok_or("the public key is malformed")?))
     }
 
-    /// The key as authenticator data contains it (RFC 9052). All members are in CTAP2's canonical
-    /// order and form, so the same key always has the same bytes.
-    fn encode_cose(&self) -> Checked<Vec<u8>> {
-        let (_, key) = self.parse()?;
-        let parts: [&[u8]; 4] = match self.algorithm {
-            // an uncompressed point: 4, x, y
-            ES256 => [
-                b"\xa5\x01\x02\x03\x26\x20\x01\x21\x58\x20",
-                &key[1..33],
-                b"\x22\x58\x20",
-                &key[33..],
-            ],
-            EDDSA => [b"\xa4\x01\x01\x03\x27\x20\x06\x21\x58\x20", key, b"", b""],
-            // the lengths of the sequence and the modulus take nine bytes; the exponent is 65537
-            _ => [
-                b"\xa4\x01\x03\x03\x39\x01\x00\x20\x59\x01\x00",
-                &key[9..265],
-                b"\x21\x43",
-                &key[267..],
-            ],
+    /// Reads the key with which `cose` begins (RFC 9052, section 7).
+    fn from_cose(cose: &[u8]) -> Checked<Self> {
+        const MALFORMED: &str = "the public key is malformed";
+        let member = |label| cbor::find_member(cose, Item::Integer(label));
+        let bytes = |label| match member(label) {
+            Some(Item::Bytes(bytes)) => Ok(bytes),
+            _ => Err(MALFORMED),
         };
-        Ok(parts.concat())
+        let Some(Item::Integer(algorithm)) = member(3) else {
+            return Err(MALFORMED);
+        };
+        let algorithm = i32::try_from(algorithm).map_err(|_| MALFORMED)?;
+        // the label -1 names the curve, or the modulus
+        let der = match (algorithm, member(-1)) {
+            // an uncompressed point: 4, x, y
+            (ES256, Some(Item::Integer(1))) => [P256_HEAD, &[4], bytes(-2)?, bytes(-3)?].concat(),
+            (EDDSA, Some(Item::Integer(6))) => [ED25519_HEAD, bytes(-2)?].concat(),
+            (RS256, Some(Item::Bytes(modulus))) => [
+                RSA_2048_HEAD,
+                b"\x30\x82\x01\x0a\x02\x82\x01\x01\x00",
+                // Java writes a sign before it
+                modulus.strip_prefix(&[0]).unwrap_or(modulus),
+                b"\x02\x03",
+                bytes(-2)?,
+            ]
+            .concat(),
+            _ => return Err("the algorithm is not supported"),
+        };
+        let key = Self { algorithm, der };
+        key.parse()?;
+        Ok(key)
+    }
+}
+
+/// The authenticator data in the attestation object of a new passkey (WebAuthn, section 6.5).
+fn read_attested_data(response: &Value) -> Option<Vec<u8>> {
+    let object = decode(&response["attestationObject"]).ok()?;
+    match cbor::find_member(&object, Item::Text(b"authData"))? {
+        Item::Bytes(data) => Some(data.to_vec()),
+        _ => None,
     }
 }
 
@@ -381,13 +395,45 @@ mod tests {
                 SITE.check_answer(&answer, &CHALLENGE, "u1", &key),
                 Err("the signature is wrong")
             );
-            let cose = key.encode_cose().expect("encode the key");
-            let raw = &key.der[if algorithm == RS256 { 33..289 } else { 12..44 }];
-            assert!(
-                cose.windows(raw.len()).any(|window| window == raw),
-                "{algorithm}"
-            );
+            let cose: [&[u8]; 3] = if algorithm == RS256 {
+                [
+                    b"\xa4\x01\x03\x03\x39\x01\x00\x20\x59\x01\x00",
+                    &key.der[33..289],
+                    b"\x21\x43\x01\x00\x01",
+                ]
+            } else {
+                // not in the canonical order
+                [
+                    b"\xa4\x21\x58\x20",
+                    &key.der[12..],
+                    b"\x20\x06\x03\x27\x01\x01",
+                ]
+            };
+            assert_eq!(PublicKey::from_cose(&cose.concat()), Ok(key));
         }
+    }
+
+    #[test]
+    fn attestation_object_alone_is_enough() {
+        let (mut device, mut created) = create();
+        let data = decode(&created["response"]["authenticatorData"]).expect("decode the data");
+        let length = u8::try_from(data.len()).expect("fit the length into a byte");
+        let head = b"\xa3\x63fmt\x64none\x67attStmt\xa0\x68authData\x58";
+        created["response"] = json!({
+            "clientDataJSON": created["response"]["clientDataJSON"],
+            "attestationObject": encode(&[&head[..], &[length], &data].concat()),
+            "authenticatorData": "",
+            "publicKey": null,
+        });
+        let passkey = SITE
+            .check_new(&created, &CHALLENGE)
+            .expect("accept the passkey");
+        let mut answer = device.answer(&SITE.request_options(&CHALLENGE), SITE.origin);
+        answer["response"]["userHandle"] = json!("");
+        assert_eq!(
+            SITE.check_answer(&answer, &CHALLENGE, "u1", &passkey.key),
+            Ok(1)
+        );
     }
 
     #[test]
@@ -445,27 +491,23 @@ mod tests {
             SITE.check_new(credential, &CHALLENGE)
                 .expect_err("refuse the passkey")
         };
-        for (field, expected) in [
+        let mut changed = created.clone();
+        changed["response"]["authenticatorData"] = other["response"]["authenticatorData"].clone();
+        assert_eq!(
+            check(&changed),
+            "the authenticator data contains another credential"
+        );
+        for (cose, expected) in [
             (
-                "publicKey",
-                "the authenticator data contains another public key",
+                &b"\xa3\x03\x27\x20\x06\x21\x41\x00"[..],
+                "the public key is malformed",
             ),
             (
-                "authenticatorData",
-                "the authenticator data contains another credential",
+                b"\xa2\x03\x38\x22\x20\x02",
+                "the algorithm is not supported",
             ),
         ] {
-            let mut changed = created.clone();
-            changed["response"][field] = other["response"][field].clone();
-            assert_eq!(check(&changed), expected);
-        }
-        for (algorithm, expected) in [
-            (-8, "the public key is malformed"),
-            (-35, "the algorithm is not supported"),
-        ] {
-            let mut changed = created.clone();
-            changed["response"]["publicKeyAlgorithm"] = json!(algorithm);
-            assert_eq!(check(&changed), expected);
+            assert_eq!(PublicKey::from_cose(cose), Err(expected));
         }
         assert_eq!(
             SITE.check_new(&created, &[8; 32]).map(|_| ()),
@@ -489,12 +531,7 @@ mod tests {
                         .is_ok()
             };
             assert!(is_accepted(whole));
-            for field in [
-                "clientDataJSON",
-                "authenticatorData",
-                "publicKey",
-                "signature",
-            ] {
+            for field in ["clientDataJSON", "authenticatorData", "signature"] {
                 let text = whole["response"][field].as_str().unwrap_or_default();
                 for end in 0..text.len() {
                     let mut changed = whole.clone();
