@@ -23,9 +23,18 @@ pub const JOIN_TTL_MAX: Duration = Duration::from_secs(7 * 86_400);
 
 /// Most bytes of a request body. The largest legitimate one is a session patch.
 pub const BODY_BYTES_MAX: usize = 64 << 10;
-/// Most bytes of a request head. Enough for a browser's cookies on a shared domain; most servers
-/// use the same value.
-pub const HEADER_BYTES_MAX: usize = 16 << 10;
+/// Most bytes of a request head: as many as nginx passes on by default. All services of a domain
+/// may add to a browser's cookies.
+pub const HEADER_BYTES_MAX: usize = 32 << 10;
+/// Most bytes of cookies with a request for a page. With more, people are told to delete them,
+/// before the head becomes too long for any answer but a bare 431.
+pub const COOKIE_BYTES_MAX: usize = 24 << 10;
+/// Most bytes of a link to which people return after they sign in or out. nginx and Apache accept
+/// no longer ones by default. Encoded in the address of the sign-in page, it still fits into a head.
+pub const LINK_BYTES_MAX: usize = 8_000;
+/// The same where it travels in a cookie, or in the response to nginx's `auth_request`. Both have
+/// 4 KiB by default.
+pub const SHORT_LINK_BYTES_MAX: usize = 4_000;
 /// Most header lines of a request: hyper's own bound for HTTP/1. HTTP/2 can encode a line in one
 /// byte, which takes about a hundred bytes of memory here.
 pub const HEADER_LINES_MAX: usize = 100;
@@ -73,7 +82,7 @@ pub const PING_INTERVAL: Duration = Duration::from_secs(20);
 /// Time for a request body to arrive. Then the answer is 408.
 pub const BODY_TIMEOUT: Duration = Duration::from_secs(15);
 /// Most requests that wait for their body. One more ends the oldest with 503. With the largest
-/// heads and bodies they hold 80 MiB.
+/// heads and bodies they hold 96 MiB.
 pub const PENDING_BODIES_MAX: usize = 1_000;
 /// Most of them from one address (IPv6: /64). One more ends the oldest of that address.
 pub const PENDING_BODIES_PER_ADDRESS_MAX: usize = PENDING_BODIES_MAX / 4;

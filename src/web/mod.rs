@@ -244,6 +244,8 @@ pub struct WebSettings {
     pub cookie_domain: Option<String>,
     /// The `Content-Security-Policy` of every response.
     pub content_security_policy: HeaderValue,
+    /// The `Strict-Transport-Security` of every response, if `public_url` is https.
+    pub strict_transport_security: HeaderValue,
     /// Domains besides `public_url` to which `next` may redirect.
     pub redirect_domains: Vec<String>,
     /// Proxies whose `X-Forwarded-*` headers count.
@@ -315,6 +317,10 @@ impl WebSettings {
             content_security_policy: server::response::content_security_policy(
                 if is_https { "https" } else { "http" },
                 &config.web.redirect_domains,
+            ),
+            strict_transport_security: server::response::strict_transport_security(
+                &config.public_url.to_string(),
+                config.sessions.domain.as_deref(),
             ),
             redirect_domains: config.web.redirect_domains.clone(),
             trusted_proxies: config.web.trusted_proxies.clone(),

@@ -273,3 +273,36 @@ async fn pages_contain_no_inline_scripts_or_styles() {
         );
     }
 }
+
+#[tokio::test]
+async fn many_cookies_are_accepted_or_explained() {
+    let node = TestNode::start().await;
+    for (bytes, expected) in [(20_000, 200), (28_000, 431)] {
+        let request = node.visitor().request(Method::GET, "/login");
+        let request = request
+            .header("accept", "text/html")
+            .header("cookie", "a".repeat(bytes));
+        let response = request.send().await.expect("send the request");
+        assert_eq!(response.status(), expected);
+        let page = response.text().await.expect("read the page");
+        assert_eq!(page.contains("too many cookies"), expected == 431);
+    }
+}
+
+#[tokio::test]
+async fn extra_slash_leads_to_the_route() {
+    let node = TestNode::start().await;
+    for (line, expected) in [
+        ("GET //.well-known/openid-configuration", "HTTP/1.1 200 "),
+        ("POST /oauth//userinfo/", "HTTP/1.1 401 "),
+        // a proxy that closes a path must see its usual spelling
+        ("GET //admin/?q=a", "location: /admin?q=a\r\n"),
+        ("POST //login", "HTTP/1.1 404 "),
+        ("DELETE /api/v1/sessions/", "HTTP/1.1 404 "),
+        ("GET //evil.example/", "HTTP/1.1 404 "),
+    ] {
+        let request = format!("{line} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+        let response = node.raw(request.as_bytes()).await;
+        assert!(response.contains(expected), "{line}: {response}");
+    }
+}

@@ -150,6 +150,12 @@ fn default_texts(status: StatusCode) -> (&'static str, &'static str, &'static st
             "Please wait a while and try again.",
             START,
         ),
+        431 => (
+            "Too many cookies",
+            "Your browser sends too many cookies.",
+            "Delete the cookies of this site and of the other sites of its domain.",
+            START,
+        ),
         503 => (
             "Temporarily unavailable",
             "This could not be done right now. Nothing was changed.",

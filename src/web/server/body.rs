@@ -2,8 +2,8 @@
 //!
 //! Forms and query strings: browsers send well-formed fields, once each. Duplicate fields, bad
 //! encoding and text that is not UTF-8 are refused, because another program could read them
-//! differently. Deliberately unsupported: arrays (`a[]=`), `;` between fields, other character
-//! sets.
+//! differently. A form in ISO 8859-1 is converted when it arrives. Deliberately unsupported: arrays
+//! (`a[]=`), `;` between fields, other character sets.
 //!
 //! JSON: serde_json keeps the last of two equal keys; another program on the path may keep the
 //! first. Therefore an object with a duplicate key is refused at every depth, and the depth is
@@ -59,6 +59,9 @@ where
     };
     request.body = collected?;
     if accepts_media_type(accepted, request) {
+        if request.is_latin1() {
+            request.body = latin1_form_to_utf8(&request.body);
+        }
         return Ok(());
     }
     Err(ProblemDetails::new(
@@ -81,12 +84,32 @@ fn accepts_media_type(accepted: BodyType, request: &Request) -> bool {
         (BodyType::Form | BodyType::JsonOrForm, MediaType::Form) => true,
         (BodyType::Json | BodyType::JsonOrForm | BodyType::MergePatch, MediaType::Json) => true,
         (BodyType::MergePatch, MediaType::MergePatch) => true,
-        // some clients send an empty form without a content type
-        (BodyType::Form, MediaType::Other) => {
-            request.body.is_empty() && !request.headers.contains_key(header::CONTENT_TYPE)
-        }
+        // clients label a request without a body with any type, or with none
+        (BodyType::Form, _) => request.body.is_empty(),
         _ => false,
     }
+}
+
+/// The same form in UTF-8. Only bytes outside ASCII change, so it has the same fields.
+fn latin1_form_to_utf8(mut form: &[u8]) -> Bytes {
+    let mut converted = String::with_capacity(form.len());
+    while let Some((first, rest)) = form.split_first() {
+        let escape = form.get(..3).filter(|_| *first == b'%');
+        match escape
+            .and_then(|escape| percent_decode(escape, PlusSign::IsPlus))
+            .as_deref()
+        {
+            Some([byte]) if !byte.is_ascii() => {
+                converted.push(char::from(*byte));
+                form = &form[3..];
+            }
+            _ => {
+                converted.push(char::from(*first));
+                form = rest;
+            }
+        }
+    }
+    Bytes::from(converted)
 }
 
 fn expected_media_type(accepted: BodyType) -> &'static str {

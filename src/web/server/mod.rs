@@ -209,8 +209,7 @@ impl ConnectionContext {
         let mut is_cross_origin = false;
         let settings = &self.server.context.settings;
         let unmatched_metrics = &self.server.routes.unmatched_metrics;
-        let (metrics, mut response) = match self.server.routes.find(&request.method, &request.path)
-        {
+        let (metrics, mut response) = match self.find_route(&mut request) {
             _ if !has_one_valid_host(&request) => {
                 let detail = "The request must name its host, in one Host header.";
                 (
@@ -244,13 +243,7 @@ impl ConnectionContext {
                     .insert(header::ALLOW, path_routes.allow_header.clone());
                 (unmatched_metrics, response)
             }
-            RouteMatch::NotFound => {
-                let detail = "There is no page at this address.";
-                (
-                    unmatched_metrics,
-                    unrouted_response(settings, &request, StatusCode::NOT_FOUND, detail),
-                )
-            }
+            RouteMatch::NotFound => (unmatched_metrics, self.respond_to_unknown_path(&request)),
         };
         add_common_headers(&request, &mut response, settings);
         if is_cross_origin {
@@ -272,6 +265,45 @@ impl ConnectionContext {
         }
         metrics.record(response.status(), started_at.elapsed());
         response
+    }
+
+    /// Finds the route of a request, and removes extra slashes from the paths that apps call.
+    ///
+    /// Apps join the issuer and these paths with a slash too many, and follow no redirects. Other
+    /// paths are not served under a second spelling: a proxy may close `/admin` to the internet, and
+    /// would let `//admin` pass.
+    fn find_route(&self, request: &mut Request) -> RouteMatch<'_> {
+        let routes = &self.server.routes;
+        let found = routes.find(&request.method, &request.path);
+        if matches!(found, RouteMatch::NotFound)
+            && let Some(path) = route::without_extra_slashes(&request.path)
+            && (path.starts_with("/oauth/") || path.starts_with("/.well-known/"))
+        {
+            request.path = path;
+            return routes.find(&request.method, &request.path);
+        }
+        found
+    }
+
+    /// 404, or a redirect if the path only has a slash too many. Changes are not redirected:
+    /// `DELETE /things/` with an empty id must not reach `/things`.
+    fn respond_to_unknown_path(&self, request: &Request) -> HttpResponse {
+        if !request::is_unsafe(&request.method)
+            && let Some(path) = route::without_extra_slashes(&request.path)
+            && let RouteMatch::Endpoint(..) = self.server.routes.find(&request.method, &path)
+            && let Ok(redirect) = response::redirect(
+                &Request {
+                    path,
+                    ..request.clone()
+                }
+                .path_and_query(),
+            )
+        {
+            return redirect;
+        }
+        let settings = &self.server.context.settings;
+        let detail = "There is no page at this address.";
+        unrouted_response(settings, request, StatusCode::NOT_FOUND, detail)
     }
 
     /// The response to a request with too many header lines.
@@ -323,6 +355,11 @@ impl ConnectionContext {
     {
         let context = &self.server.context;
         let route = &endpoint.route;
+        if route.kind == RouteKind::Page
+            && let Err(problem) = check_cookie_size(request)
+        {
+            return render_problem(&context.settings, request, route.kind, &problem);
+        }
         let may_write = request::is_unsafe(&request.method) && route.kind != RouteKind::AuthCheck;
         if may_write {
             let received = match self.check_csrf(request, route) {
@@ -464,6 +501,18 @@ impl ConnectionContext {
         }
         Ok(())
     }
+}
+
+/// Refuses a page while there is still room to say why: hyper answers a longer head with a bare 431.
+fn check_cookie_size(request: &Request) -> Result<(), ProblemDetails> {
+    let lines = request.headers.get_all(header::COOKIE).iter();
+    if lines.map(HeaderValue::len).sum::<usize>() <= limits::COOKIE_BYTES_MAX {
+        return Ok(());
+    }
+    Err(ProblemDetails::new(
+        StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE,
+        "Your browser sends too many cookies.",
+    ))
 }
 
 /// Adds the headers that every response has.

@@ -179,21 +179,23 @@ impl Request {
         let Some(value) = self.header(header::CONTENT_TYPE) else {
             return MediaType::Other;
         };
-        let mut parts = value.split(';').map(str::trim);
-        let essence = parts.next().unwrap_or_default().to_ascii_lowercase();
-        // clients that matter send UTF-8; other character sets would have to be decoded
-        let utf8 = parts.all(|p| {
-            let p = p.to_ascii_lowercase();
-            p.strip_prefix("charset=")
-                .is_none_or(|set| matches!(set.trim_matches('"'), "utf-8" | "utf8"))
-        });
+        let essence = value.split(';').next().unwrap_or_default();
+        let essence = essence.trim().to_ascii_lowercase();
+        let is_utf8 = charsets(value).all(|set| matches!(set.as_str(), "utf-8" | "utf8"));
         match essence.as_str() {
-            _ if !utf8 => MediaType::Other,
-            "application/x-www-form-urlencoded" => MediaType::Form,
+            "application/x-www-form-urlencoded" if is_utf8 || self.is_latin1() => MediaType::Form,
+            _ if !is_utf8 => MediaType::Other,
             "application/json" => MediaType::Json,
             "application/merge-patch+json" => MediaType::MergePatch,
             _ => MediaType::Other,
         }
+    }
+
+    /// Whether the body was sent as ISO 8859-1 or ASCII, as libraries for Java label their forms.
+    pub(super) fn is_latin1(&self) -> bool {
+        let mut sets = charsets(self.header(header::CONTENT_TYPE).unwrap_or_default());
+        let is_latin1 = |set: String| matches!(set.as_str(), "iso-8859-1" | "latin1" | "us-ascii");
+        sets.next().is_some_and(is_latin1) && sets.next().is_none()
     }
 
     /// The fields of a form.
@@ -241,6 +243,15 @@ impl Request {
     pub fn parse_json_object(&self) -> Result<Map<String, Value>> {
         parse_json_object(&self.body)
     }
+}
+
+/// The character sets that a content type names, in lower case.
+fn charsets(content_type: &str) -> impl Iterator<Item = String> {
+    content_type.split(';').skip(1).filter_map(|parameter| {
+        let parameter = parameter.trim().to_ascii_lowercase();
+        let set = parameter.strip_prefix("charset=")?;
+        Some(set.trim_matches('"').to_owned())
+    })
 }
 
 /// The value of `name=value`, parsed like the npm package `cookie`: exact name, blanks around both
@@ -314,7 +325,12 @@ pub fn is_cross_site(request: &Request, settings: &WebSettings) -> bool {
         || request
             .header(header::ORIGIN)
             .is_some_and(|origin| is_same_origin(origin, request, settings));
-    !(is_same_origin_fetch && is_own_origin)
+    // Browsers hide the origin of our own forms if a referrer policy or an extension says so. They
+    // also send `null` from sandboxed frames, from `data:` pages and after a redirect through
+    // another site, but never with `same-origin`. So `null` stays refused without that word.
+    let is_hidden_own_origin = request.header(header::ORIGIN) == Some("null")
+        && request.header(FETCH_SITE) == Some("same-origin");
+    !(is_same_origin_fetch && (is_own_origin || is_hidden_own_origin))
 }
 
 /// Whether one of our own pages led to the request: by a link, by a form, or by redirects after

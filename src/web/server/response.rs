@@ -34,7 +34,6 @@ const HTML: HeaderValue = HeaderValue::from_static("text/html; charset=utf-8");
 const TEXT: HeaderValue = HeaderValue::from_static("text/plain; charset=utf-8");
 const PROBLEM: HeaderValue = HeaderValue::from_static("application/problem+json");
 
-const HSTS: HeaderValue = HeaderValue::from_static("max-age=31536000; includeSubDomains");
 const OPENER_POLICY: HeaderName = HeaderName::from_static("cross-origin-opener-policy");
 const RESOURCE_POLICY: HeaderName = HeaderName::from_static("cross-origin-resource-policy");
 const SAME_ORIGIN: HeaderValue = HeaderValue::from_static("same-origin");
@@ -400,6 +399,32 @@ pub(crate) fn content_security_policy(scheme: &str, redirect_domains: &[String])
     HeaderValue::from_str(&text).expect("write the policy as a header value")
 }
 
+/// Requires https for a year (ASVS 3.4.1). Includes the hosts below ours, unless ours is the domain
+/// of the operator's other hosts: browsers would refuse those that have only http.
+///
+/// Such a host still cannot read or replace our cookies, which are `Secure` and have a prefix.
+pub(crate) fn strict_transport_security(
+    public_url: &str,
+    cookie_domain: Option<&str>,
+) -> HeaderValue {
+    let authority = public_url.rsplit('/').next().unwrap_or_default();
+    let host = authority.split(':').next().unwrap_or_default();
+    let is_bare_domain = match host.split('.').collect::<Vec<_>>()[..] {
+        [] | [_] | [_, _] => true,
+        // example.co.uk, example.com.au
+        [_, second, country] => {
+            country.len() == 2
+                && matches!(second, "ac" | "co" | "com" | "edu" | "gov" | "net" | "org")
+        }
+        _ => false,
+    };
+    HeaderValue::from_static(if is_bare_domain || cookie_domain == Some(host) {
+        "max-age=31536000"
+    } else {
+        "max-age=31536000; includeSubDomains"
+    })
+}
+
 /// Lets scripts of all origins read the response.
 pub(crate) fn add_cors_headers(headers: &mut HeaderMap) {
     headers.extend(CORS_HEADERS);
@@ -420,7 +445,10 @@ pub fn add_security_headers(headers: &mut HeaderMap, settings: &WebSettings) {
     headers.insert(OPENER_POLICY, SAME_ORIGIN);
     headers.insert(RESOURCE_POLICY, SAME_ORIGIN);
     if settings.is_https {
-        headers.insert(header::STRICT_TRANSPORT_SECURITY, HSTS);
+        headers.insert(
+            header::STRICT_TRANSPORT_SECURITY,
+            settings.strict_transport_security.clone(),
+        );
     }
     headers
         .entry(header::CACHE_CONTROL)
@@ -518,6 +546,20 @@ mod tests {
         );
         assert_eq!(style[header::CACHE_CONTROL], "public, max-age=3600");
         assert!(style.contains_key(header::STRICT_TRANSPORT_SECURITY));
+    }
+
+    #[test]
+    fn https_is_not_required_below_a_bare_domain() {
+        for (url, cookie_domain, includes_subdomains) in [
+            ("https://id.example.com", Some("example.com"), true),
+            ("https://id.example.de", None, true),
+            ("https://example.com:8443", None, false),
+            ("https://example.co.uk", None, false),
+            ("https://home.example.com", Some("home.example.com"), false),
+        ] {
+            let value = strict_transport_security(url, cookie_domain);
+            assert_eq!(value != "max-age=31536000", includes_subdomains, "{url}");
+        }
     }
 
     #[test]

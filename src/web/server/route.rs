@@ -540,6 +540,13 @@ fn decode_path(path: &str) -> Option<String> {
     .then_some(decoded)
 }
 
+/// The path without empty segments; `None` if it has none.
+pub fn without_extra_slashes(path: &str) -> Option<String> {
+    let segments = path.strip_prefix('/')?.split('/');
+    let segments: Vec<&str> = segments.filter(|segment| !segment.is_empty()).collect();
+    Some(format!("/{}", segments.join("/"))).filter(|plain| plain != path)
+}
+
 /// One segment of a path, decoded once; `None` if it is no text.
 fn decode_segment(segment: &str) -> Option<String> {
     let decoded = String::from_utf8(percent_decode(segment.as_bytes(), PlusSign::IsPlus)?).ok()?;

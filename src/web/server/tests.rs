@@ -124,7 +124,7 @@ fn status(text: &str) -> u16 {
 
 #[tokio::test]
 async fn every_response_has_security_headers() {
-    let address = start_site("https://a.example").await;
+    let address = start_site("https://id.a.example").await;
     for head in [
         "GET /who",
         "GET /nowhere",
@@ -355,6 +355,16 @@ async fn routes_accept_only_their_content_types() {
         status(&send_body(address, "POST /none\ncontent-type: text/plain", b"").await),
         200
     );
+}
+
+#[tokio::test]
+async fn latin1_and_empty_forms_are_read() {
+    let address = start_site("http://here").await;
+    let head = "POST /both\ncontent-type: application/x-www-form-urlencoded; charset=ISO-8859-1";
+    let text = send_body(address, head, b"a=%E9%26%25E9&b=\xfc%").await;
+    assert!(text.ends_with("a=é%26%25E9&b=ü%"), "{text}");
+    let text = send_body(address, "POST /form\ncontent-type: application/json", b"").await;
+    assert_eq!(status(&text), 200);
 }
 
 #[tokio::test]

@@ -347,7 +347,13 @@ fn other_sites_and_origins_are_refused() {
         (FETCH_SITE, "same-origin"),
         (FETCH_SITE, "cross-site")
     ]));
-    let origins = "null https://evil.example https://login.example.com.evil.example \
+    let hidden = (header::ORIGIN, "null");
+    assert!(is_allowed(&[hidden.clone(), (FETCH_SITE, "same-origin")]));
+    assert!(!is_allowed(std::slice::from_ref(&hidden)));
+    for site in ["none", "same-site", "cross-site"] {
+        assert!(!is_allowed(&[hidden.clone(), (FETCH_SITE, site)]), "{site}");
+    }
+    let origins = "https://evil.example https://login.example.com.evil.example \
         https://login.example.com:8443 http://login.example.com https://127.0.0.1:3000 http://127.0.0.1 http://";
     for origin in origins.split(' ').chain([""]) {
         assert!(!is_allowed(&[(header::ORIGIN, origin)]), "{origin}");
