@@ -71,6 +71,7 @@ configs:
       }
       server {
           listen 8080;
+          large_client_header_buffers 4 32k;
           location / {
               proxy_pass http://sojourn;
               proxy_http_version 1.1;
@@ -82,6 +83,8 @@ configs:
               proxy_next_upstream_tries 3;
               proxy_connect_timeout 300ms;
               proxy_read_timeout 35s;
+              proxy_buffer_size 32k;
+              proxy_buffers 8 32k;
           }
       }
 
