@@ -14,7 +14,7 @@ use super::origin::{self, HostPattern};
 use super::problem::{SettingsProblem, hide_unusual_names};
 use super::schema;
 
-const RULE_KEYS: [&str; 5] = ["host", "path", "methods", "groups", "public"];
+const RULE_KEYS: [&str; 6] = ["host", "path", "methods", "groups", "public", "send_groups"];
 const GROUP_NAME_MAX: usize = 64;
 
 /// One rule: which users may send which requests.
@@ -29,6 +29,9 @@ pub struct AccessRule {
     pub groups: Vec<String>,
     /// Whether requests pass without sign-in.
     pub is_public: bool,
+    /// The groups that the service on this host learns of, on all paths; `None`: all. A star at the
+    /// end of a name stands for any rest.
+    pub send_groups: Option<Vec<String>>,
 }
 
 impl fmt::Display for AccessRule {
@@ -111,9 +114,15 @@ pub(super) fn parse_rules(value: &Value, source: &str) -> (Vec<AccessRule>, Vec<
 /// the first one for the same host, path and method, because there can be thousands. Paths are
 /// compared without case, because some services ignore it.
 fn find_contradictions(rules: &[AccessRule]) -> Vec<SettingsProblem> {
-    let granted: Vec<(bool, BTreeSet<&String>)> = rules
+    let granted: Vec<(bool, BTreeSet<&String>, _)> = rules
         .iter()
-        .map(|rule| (rule.is_public, rule.groups.iter().collect()))
+        .map(|rule| {
+            (
+                rule.is_public,
+                rule.groups.iter().collect(),
+                &rule.send_groups,
+            )
+        })
         .collect();
     let mut problems = Vec::new();
     let mut by_path: HashMap<(String, String), HashMap<Option<&String>, usize>> = HashMap::new();
@@ -163,6 +172,7 @@ fn parse_rule(row: &Value) -> Result<AccessRule, Vec<RuleDefect>> {
         methods: Vec::new(),
         groups: Vec::new(),
         is_public: false,
+        send_groups: None,
     };
     collect(read_text(dict, "host").and_then(|host| {
         let host = host.ok_or_else(|| {
@@ -188,14 +198,10 @@ fn parse_rule(row: &Value) -> Result<AccessRule, Vec<RuleDefect>> {
             .collect::<Result<_, _>>()?;
         Ok(())
     }));
-    collect(read_text_list(dict, "groups").and_then(|groups| {
-        let check = |group: &str| match group_name_error(group) {
-            Some(hint) => Err((format!("\"{group}\" is not a valid group"), hint)),
-            None => Ok(group.to_owned()),
-        };
-        rule.groups = groups.into_iter().map(check).collect::<Result<_, _>>()?;
-        Ok(())
-    }));
+    collect(read_groups(dict, "groups").map(|groups| rule.groups = groups));
+    if dict.contains_key("send_groups") {
+        collect(read_groups(dict, "send_groups").map(|groups| rule.send_groups = Some(groups)));
+    }
     collect(match dict.get("public") {
         None => Ok(()),
         Some(value) => value
@@ -213,6 +219,12 @@ fn parse_rule(row: &Value) -> Result<AccessRule, Vec<RuleDefect>> {
         defects.push((
             "public and groups contradict each other".into(),
             hint.into(),
+        ));
+    }
+    if rule.send_groups.is_some() && !(rule.path.is_empty() && rule.methods.is_empty()) {
+        defects.push((
+            "send_groups applies to a whole host".into(),
+            "move it to a rule without path and methods".into(),
         ));
     }
     if defects.is_empty() {
@@ -259,6 +271,14 @@ fn read_text_list<'a>(dict: &'a Dict, key: &str) -> Result<Vec<&'a str>, RuleDef
         .iter()
         .map(|item| item.as_str().ok_or_else(defect))
         .collect()
+}
+
+fn read_groups(dict: &Dict, key: &str) -> Result<Vec<String>, RuleDefect> {
+    let check = |group: &str| match group_name_error(group) {
+        Some(hint) => Err((format!("\"{group}\" is not a valid group"), hint)),
+        None => Ok(group.to_owned()),
+    };
+    read_text_list(dict, key)?.into_iter().map(check).collect()
 }
 
 /// Parses a host pattern or an IPv6 address in brackets.

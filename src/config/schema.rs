@@ -44,8 +44,8 @@ pub static SETTINGS: &[Setting] = &[
         key: "access",
         default: "[]",
         kind: SettingKind::AccessRules,
-        meaning: "access rules for forward-auth: [[access]] with host, path, methods, groups, public; the most \
-                  specific rule applies; if a rule names a host, requests that match no rule are denied; on other \
+        meaning: "access rules for forward-auth: [[access]] with host, path, methods, groups, public, send_groups; \
+                  the most specific rule applies; if a rule names a host, requests that match no rule are denied; on other \
                   hosts, every approved user may pass",
     },
     Setting {

@@ -96,10 +96,15 @@ fn describe_rule(rule: &AccessRule) -> String {
         methods,
         groups,
         is_public,
+        send_groups,
     } = rule;
     let methods = sorted(methods.clone());
     let groups = sorted(groups.clone());
-    format!("{host} {path:?} {methods:?} {groups:?} {is_public}")
+    // empty without the key, so that nodes of versions that lack it have the same digest
+    let sent = send_groups
+        .clone()
+        .map_or_else(String::new, |names| format!(" {:?}", sorted(names)));
+    format!("{host} {path:?} {methods:?} {groups:?} {is_public}{sent}")
 }
 
 fn describe_provider(provider: &ProviderConfig) -> String {

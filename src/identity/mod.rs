@@ -322,6 +322,11 @@ impl Identity {
         access::decide_access(&self.access_rules, target, user)
     }
 
+    /// The groups of a user that were chosen for the service at `host`; `None` if it gets all.
+    pub fn choose_groups(&self, host: &str, user: &User) -> Option<Vec<String>> {
+        self.access_rules.choose_groups(host, user)
+    }
+
     /// Limits security log lines that clients can cause at will. `Some` if a line of this kind may
     /// be written now, with the number of lines dropped since the last one.
     pub fn allow_log(&self, kind: &'static str) -> Option<u64> {

@@ -200,7 +200,7 @@ pub fn forwarded(data: &[u8]) {
         let Ok(original) = OriginalRequest::from_headers(&headers, dialect, OWN_HOST) else {
             continue;
         };
-        let other = format!("{}/other", original.target.path());
+        let other = format!("{}/other", original.target.path().unwrap_or_default());
         for (name, value) in [
             ("x-original-uri", other.clone()),
             ("x-forwarded-uri", other.clone()),
@@ -234,6 +234,7 @@ static RULES: LazyLock<AccessRules> = LazyLock::new(|| {
         methods: methods.iter().map(|method| (*method).to_owned()).collect(),
         groups: groups.iter().map(|group| (*group).to_owned()).collect(),
         is_public: public,
+        send_groups: None,
     };
     AccessRules::new(&[
         rule("", false, &[], &["staff"]),
@@ -297,7 +298,16 @@ pub fn access(data: &[u8]) {
     let Ok(target) = AccessTarget::parse(host, raw, method) else {
         return;
     };
-    let path = target.path();
+    let Some(path) = target.path() else {
+        let decision = decide_access(&RULES, &target, None);
+        let has_rules = target.host() == "app.example.com";
+        assert_eq!(
+            matches!(decision, AccessDecision::Ambiguous(_)),
+            has_rules,
+            "{raw}"
+        );
+        return;
+    };
     assert!(
         path.starts_with('/') && !path.contains("//") && !path.contains('\\'),
         "{path}"

@@ -1,8 +1,10 @@
 //! Forward-auth: proxies ask a node whether a request may reach a service, each in its own dialect.
 //!
 //! `bypass` tries to get past the access rules with requests that a service could read differently.
+//! `way_back` follows people to the sign-in page and back.
 
 mod bypass;
+mod way_back;
 
 use reqwest::header::{ACCEPT, HOST, LOCATION, SET_COOKIE, STRICT_TRANSPORT_SECURITY};
 use reqwest::{Method, Response, StatusCode};
@@ -38,6 +40,13 @@ host = "app.example.com"
 path = "/drafts"
 methods = ["PUT"]
 groups = ["admins"]
+[[access]]
+host = "*.example.net"
+send_groups = ["staff", "wiki-*"]
+[[access]]
+host = "api.example.net"
+methods = ["OPTIONS"]
+public = true
 "#;
 
 const IDENTITY: [&str; 4] = [
@@ -288,6 +297,51 @@ async fn rules_decide_by_path_method_and_group() {
 }
 
 #[tokio::test]
+async fn service_gets_the_groups_chosen_for_it() {
+    let node = node().await;
+    let ada = person(
+        &node,
+        "ada@example.com",
+        &["brewers", "staff", "wiki-admins"],
+    )
+    .await;
+    for (host, expected) in [
+        ("api.example.net", "staff,wiki-admins"),
+        ("app.example.com", "brewers,staff,wiki-admins"),
+    ] {
+        let request = ada.request(Method::GET, "/oauth2/auth").header(HOST, host);
+        let request = request
+            .header("X-Original-URI", "/x")
+            .header("X-Original-Method", "GET");
+        let response = request.send().await.expect("send the request");
+        assert_eq!(response.headers()["remote-groups"], expected);
+        assert_eq!(response.headers()["x-auth-request-groups"], expected);
+        let user = body(ask(&ada, "/oauth2/userinfo", &[("Host", host)]).await).await;
+        assert_eq!(user["email"], "ada@example.com");
+        assert_eq!(
+            user["groups"],
+            serde_json::json!(expected.split(',').collect::<Vec<_>>())
+        );
+    }
+    let anonymous = ask(&node.visitor(), "/oauth2/userinfo", &[]).await;
+    assert_eq!(anonymous.status(), StatusCode::UNAUTHORIZED);
+}
+
+#[tokio::test]
+async fn rule_for_preflights_opens_no_other_method() {
+    let node = node().await;
+    for (method, uri, expected) in [
+        ("OPTIONS", "/x", 200),
+        ("GET", "/x", 401),
+        ("OPTIONS", "/x?_method=GET", 401),
+    ] {
+        let headers = caddy(method, "api.example.net", uri);
+        let response = ask(&node.visitor(), "/api/authz/forward-auth", &headers).await;
+        assert_eq!(response.status().as_u16(), expected, "{method} {uri}");
+    }
+}
+
+#[tokio::test]
 async fn check_accepts_every_method() {
     let node = node().await;
     let ada = person(&node, "ada@example.com", &["staff"]).await;
@@ -424,16 +478,6 @@ async fn next_leads_only_to_allowed_hosts() {
             "{host}: {page}"
         );
     }
-    let long = format!("/{}", "a".repeat(4_000));
-    let headers = [
-        &caddy("GET", "app.example.com", &long)[..],
-        &[("Accept", "text/html")],
-    ]
-    .concat();
-    assert_eq!(
-        location(&ask(&anonymous, "/api/authz/forward-auth", &headers).await),
-        "https://login.example.com/login"
-    );
     // the sign-in page accepts both names of the parameter
     let mut ada = person(&node, "ada@example.com", &[]).await;
     for name in ["next", "rd"] {

@@ -103,7 +103,7 @@ async fn cross_site_changes_are_rejected() {
         vec![(SITE, "cross-site"), (ORIGIN.as_str(), node.url.as_str())],
         vec![(ORIGIN.as_str(), "https://evil.example")],
         vec![(ORIGIN.as_str(), "null")],
-        vec![(SITE, "same-origin"), (ORIGIN.as_str(), "null")],
+        vec![(SITE, "same-site"), (ORIGIN.as_str(), "null")],
     ];
     let lookalikes = [
         format!("http://localhost:{port}.evil.example"),
@@ -144,8 +144,9 @@ async fn own_pages_and_programs_may_change_state() {
     let node = TestNode::start().await;
     let port = node.url.rsplit(':').next().expect("find the port");
     let public = format!("http://localhost:{port}");
-    let allowed: [&[(&str, &str)]; 5] = [
+    let allowed: [&[(&str, &str)]; 6] = [
         &[],
+        &[(SITE, "same-origin"), ("origin", "null")],
         &[(SITE, "same-origin"), ("origin", &node.url)],
         &[(SITE, "same-origin"), ("origin", &public)],
         &[("origin", &node.url)],
@@ -325,7 +326,7 @@ async fn next_redirects_only_to_allowed_addresses() {
         );
     }
     assert_eq!(
-        sign_in(&format!("/{}", "x".repeat(5_000))).await,
+        sign_in(&format!("/{}", "x".repeat(sojourn::limits::LINK_BYTES_MAX))).await,
         (303, Some("/".to_owned()))
     );
 }

@@ -51,14 +51,14 @@ const IDENTITY_HEADERS: [&str; 4] = [
     "Remote-Groups",
 ];
 
-/// Paths that two programs can understand differently.
+/// Paths with dot segments, which the sign-in check refuses whatever the access rules say.
 const AMBIGUOUS_PATHS: [&str; 6] = [
     "/sojourn-doctor/../x",
     "/sojourn-doctor/%2e%2e/x",
-    "/sojourn-doctor%2fx",
-    "/sojourn-doctor%5cx",
+    "/sojourn-doctor%2f..%2fx",
+    "/sojourn-doctor%5c..%5cx",
     "/sojourn-doctor/..;/x",
-    "//sojourn-doctor/x",
+    "//sojourn-doctor/../x",
 ];
 
 impl Probe {

@@ -33,7 +33,7 @@ fn invalid_access_rules_are_reported_with_hints() {
     let error = |toml: &str| settings_fixture(toml).load_error();
     insta::assert_snapshot!(error("[[access]]\nhots = \"a.example\"\npath = \"admin\"\nmethods = [\"get\"]"), @r#"
     access rule 1 (from sojourn.toml): unknown key hots
-      hint: did you mean host? the keys of a rule are host, path, methods, groups, public
+      hint: did you mean host? the keys of a rule are host, path, methods, groups, public, send_groups
     access rule 1 (from sojourn.toml): host is missing
       hint: host = "app.example.com"
     access rule 1 (from sojourn.toml): path = "admin" is not a valid path
@@ -55,6 +55,10 @@ fn invalid_access_rules_are_reported_with_hints() {
         ("host = \"https://a.example\"", "write only the host"),
         ("host = \"a.example:443\"", "remove the port"),
         ("host = \"*\"", "all hosts below it"),
+        (
+            "host = \"a.example\"\npath = \"/a\"\nsend_groups = []",
+            "a rule without path",
+        ),
         ("host = \"a.example\"\npath = \"/a*\"", "a path is a prefix"),
         (
             "host = \"a.example\"\npath = \"/a%20b\"",

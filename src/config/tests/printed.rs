@@ -11,7 +11,7 @@ fn every_setting_is_printed_with_meaning_and_default() {
     secret = ""
     # URL at which browsers reach the cluster; if it is not set, it follows web.listen (default: "http://localhost:3000")
     # public_url = "http://localhost:3000"
-    # access rules for forward-auth: [[access]] with host, path, methods, groups, public; the most specific rule applies; if a rule names a host, requests that match no rule are denied; on other hosts, every approved user may pass (default: [])
+    # access rules for forward-auth: [[access]] with host, path, methods, groups, public, send_groups; the most specific rule applies; if a rule names a host, requests that match no rule are denied; on other hosts, every approved user may pass (default: [])
     # access = []
     # accounts elsewhere with which people can sign in: [providers.NAME] with kind (google, microsoft, gitlab, keycloak, github or oidc), issuer, client_id, client_secret, scopes, label, allowed_domains, groups_claim, trust_email, keep_tokens (default: {})
     # providers = {}

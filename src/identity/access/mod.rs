@@ -2,10 +2,11 @@
 //!
 //! A request is an [`AccessTarget`]: host, path and method. Services decode, resolve and cut paths
 //! in different ways. A path that we read as `/public` and the service as `/admin` would bypass the
-//! rules. So a path is decoded once, and refused if it is ambiguous: encoded slashes and
-//! backslashes, dot segments, empty segments, control characters, invalid UTF-8, double encoding.
-//! Encoded `;`, `#` and `?`, and dots and spaces at the end of a segment, are common in honest
-//! paths. They are refused only if another rule would decide for a reader that ignores them.
+//! rules. So a path is decoded once, and is ambiguous if it has encoded slashes or backslashes,
+//! empty segments or double encoding. It then passes only where no rule depends on the path. Dot
+//! segments, control characters and invalid UTF-8 are refused everywhere. Encoded `;`, `#` and `?`,
+//! and dots and spaces at the end of a segment, are common in honest paths. They are refused only
+//! if another rule would decide for a reader that ignores them.
 //!
 //! The most specific rule decides (see `config::access`). If a rule names a host, requests that
 //! match no rule are denied. On other hosts every approved user passes. Many frameworks also run
@@ -33,11 +34,12 @@ use crate::logging::LogLimit;
 /// How often a user with a similar group is logged.
 const SIMILAR_GROUP_LOG_INTERVAL: Duration = Duration::from_secs(600);
 
-/// An unambiguous request to a service behind a proxy.
+/// A request to a service behind a proxy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AccessTarget<'a> {
     host: Cow<'a, str>,
-    path: Cow<'a, str>,
+    /// Decoded once; `None` if services may read it in different ways.
+    path: Option<Cow<'a, str>>,
     method: Option<Cow<'a, str>>,
 }
 
@@ -72,6 +74,8 @@ pub struct AccessRules {
     by_host: HashMap<String, Vec<PathRule>>,
     /// By `.domain`.
     by_domain: HashMap<String, Vec<PathRule>>,
+    /// Whether any rule has `send_groups`. Otherwise a check does not look for one.
+    chooses_groups: bool,
 }
 
 /// A rule, prepared for comparison with paths.
@@ -102,10 +106,10 @@ impl<'a> AccessTarget<'a> {
     /// if it is known.
     ///
     /// # Errors
-    /// The part that is ambiguous.
+    /// The part that is refused whatever the rules say.
     pub fn parse(host: &'a str, path: &'a str, method: Option<&'a str>) -> Result<Self, Ambiguity> {
         let host = parse_host(host).ok_or(Ambiguity::Host)?;
-        let path = parse_path(path).ok_or(Ambiguity::Path)?;
+        let path = parse_path(path)?;
         let method = method.map(parse_method).transpose()?.map(Cow::Borrowed);
         Ok(Self { host, path, method })
     }
@@ -126,9 +130,9 @@ impl<'a> AccessTarget<'a> {
     /// Another path, as sent, with this host and method.
     ///
     /// # Errors
-    /// `Path` if the path is ambiguous.
+    /// `Path` if the path is refused whatever the rules say.
     pub fn with_path(&self, path: &'a str) -> Result<Self, Ambiguity> {
-        let path = parse_path(path).ok_or(Ambiguity::Path)?;
+        let path = parse_path(path)?;
         Ok(Self {
             host: self.host.clone(),
             path,
@@ -141,9 +145,9 @@ impl<'a> AccessTarget<'a> {
         &self.host
     }
 
-    /// The path, decoded once.
-    pub fn path(&self) -> &str {
-        &self.path
+    /// The path, decoded once; `None` if it is ambiguous.
+    pub fn path(&self) -> Option<&str> {
+        self.path.as_deref()
     }
 }
 
@@ -201,31 +205,63 @@ pub fn is_same_host(a: &str, b: &str) -> bool {
 }
 
 /// The path, decoded once; `None` if it is ambiguous.
-fn parse_path(raw: &str) -> Option<Cow<'_, str>> {
+///
+/// # Errors
+/// `Path` if it is malformed, or may lead out of the service.
+fn parse_path(raw: &str) -> Result<Option<Cow<'_, str>>, Ambiguity> {
     if !raw.starts_with('/')
         || raw
             .bytes()
             .any(|b| !b.is_ascii_graphic() || matches!(b, b'\\' | b'#' | b'?'))
     {
-        return None;
+        return Err(Ambiguity::Path);
     }
     let path = if raw.contains('%') {
-        Cow::Owned(decode_path(raw)?)
+        decode_path(raw).map(Cow::Owned)
     } else {
-        Cow::Borrowed(raw)
+        Some(Cow::Borrowed(raw))
     };
-    if !path.is_ascii()
-        && path.nfkd().take(limits::UNICODE_PATH_MAX + 1).count() > limits::UNICODE_PATH_MAX
-    {
-        return None;
+    match path.filter(|path| is_within_limit(path) && is_normalized(path)) {
+        Some(path) => Ok(Some(path)),
+        None if has_complete_escapes(raw) && stays_in_service(raw) => Ok(None),
+        None => Err(Ambiguity::Path),
     }
-    is_normalized(&path).then_some(path)
+}
+
+fn is_within_limit(path: &str) -> bool {
+    path.is_ascii()
+        || path.nfkd().take(limits::UNICODE_PATH_MAX + 1).count() <= limits::UNICODE_PATH_MAX
+}
+
+/// Whether no reader finds a dot segment or a control character in the path, however often it
+/// decodes.
+///
+/// This holds on hosts without rules for paths, too. A proxy may serve a host from a folder of a
+/// service that has others, and `..` would lead from an open host into the folder of a closed one.
+fn stays_in_service(path: &str) -> bool {
+    const DECODINGS_MAX: usize = 4;
+    let mut path = path.to_owned();
+    for _ in 0..DECODINGS_MAX {
+        let Ok(decoded) = percent_decode_str(&path).decode_utf8() else {
+            return false;
+        };
+        if decoded == path {
+            return is_within_limit(&path)
+                && !path.contains(char::is_control)
+                && !path_variants::may_have_dot_segment(&path);
+        }
+        path = decoded.into_owned();
+    }
+    false
+}
+
+fn has_complete_escapes(raw: &str) -> bool {
+    raw.match_indices('%')
+        .all(|(at, _)| is_escape(raw.as_bytes(), at))
 }
 
 fn decode_path(raw: &str) -> Option<String> {
-    let is_complete = raw
-        .match_indices('%')
-        .all(|(at, _)| is_escape(raw.as_bytes(), at));
+    let is_complete = has_complete_escapes(raw);
     let path = percent_decode_str(raw).decode_utf8().ok()?;
     let count_slashes = |text: &str| text.bytes().filter(|b| *b == b'/').count();
     let is_encoded_again = path
@@ -260,7 +296,10 @@ impl AccessRules {
             // paths that differ only in letter case need a stable order, too
             (length, rule.methods.is_empty(), rule.path.clone())
         });
-        let mut prepared = Self::default();
+        let mut prepared = Self {
+            chooses_groups: rules.iter().any(|rule| rule.send_groups.is_some()),
+            ..Self::default()
+        };
         for rule in sorted {
             let host = rule.host.clone();
             let rule = PathRule {
@@ -277,14 +316,56 @@ impl AccessRules {
         prepared
     }
 
-    /// The rules for a path. Last comes the rule that covers the path, or that there is none.
-    /// Before it come more specific rules for paths that a framework may confuse with this one.
-    fn match_path(&self, host: &str, path: &str, method: Option<&str>) -> RuleMatches<'_> {
-        // the longest domain first
+    /// The rules for each pattern that covers a host: its name, and then the longest domain first.
+    fn lists_for(&self, host: &str) -> impl Iterator<Item = &Vec<PathRule>> {
         let domains = host
             .match_indices('.')
             .filter_map(|(at, _)| self.by_domain.get(&host[at..]));
-        let lists = self.by_host.get(host).into_iter().chain(domains);
+        self.by_host.get(host).into_iter().chain(domains)
+    }
+
+    /// The groups of a user that were chosen for the service at `host`, which is as in a `Host`
+    /// header. `None` if the service gets all groups.
+    pub fn choose_groups(&self, host: &str, user: &User) -> Option<Vec<String>> {
+        if !self.chooses_groups {
+            return None;
+        }
+        let host = parse_host(host)?;
+        let mut rules = self.lists_for(&host).flatten();
+        let chosen = rules.find_map(|path_rule| path_rule.rule.send_groups.as_ref())?;
+        let is_chosen = |group: &&String| {
+            chosen.iter().any(|name| match name.strip_suffix('*') {
+                Some(beginning) => group.starts_with(beginning),
+                None => name == *group,
+            })
+        };
+        Some(user.groups.iter().filter(is_chosen).cloned().collect())
+    }
+
+    /// The rule for a path that may be read as any other.
+    ///
+    /// Rules with a path come before those without. So if the first rule for this method has none,
+    /// it decides about every path of the host, and no reading can reach what another rule closes.
+    fn match_any_path(
+        &self,
+        host: &str,
+        method: Option<&str>,
+    ) -> Result<RuleMatches<'_>, Ambiguity> {
+        let may_apply = |rule: &&AccessRule| {
+            rule.methods.is_empty()
+                || method.is_none_or(|method| rule.methods.iter().any(|named| named == method))
+        };
+        let mut rules = self.lists_for(host).flatten().map(|it| &it.rule);
+        match rules.find(may_apply) {
+            Some(rule) if !rule.path.is_empty() => Err(Ambiguity::Path),
+            _ => Ok(self.match_path(host, "/", method)),
+        }
+    }
+
+    /// The rules for a path. Last comes the rule that covers the path, or that there is none.
+    /// Before it come more specific rules for paths that a framework may confuse with this one.
+    fn match_path(&self, host: &str, path: &str, method: Option<&str>) -> RuleMatches<'_> {
+        let lists = self.lists_for(host);
         let mut matches = RuleMatches::new();
         let mut is_named = false;
         let folded = path_variants::fold_unicode(path);
@@ -374,11 +455,18 @@ impl AccessRules {
     /// The rules for a target, if all common readings of its path lead to the same ones.
     fn match_target(&self, target: &AccessTarget<'_>) -> Result<RuleMatches<'_>, Ambiguity> {
         let method = target.method.as_deref();
-        let matches = self.match_framework_paths(&target.host, &target.path, method);
-        let Some(lenient_path) = path_variants::lenient_path(&target.path) else {
-            return Ok(matches);
+        let Some(path) = target.path() else {
+            return self.match_any_path(&target.host, method);
         };
-        let lenient_path = lenient_path.ok_or(Ambiguity::Path)?;
+        let matches = self.match_framework_paths(&target.host, path, method);
+        let lenient_path = match path_variants::lenient_path(path) {
+            None => return Ok(matches),
+            Some(Some(lenient_path)) => lenient_path,
+            Some(None) if stays_in_service(path) => {
+                return self.match_any_path(&target.host, method);
+            }
+            Some(None) => return Err(Ambiguity::Path),
+        };
         let is_same = matches == self.match_framework_paths(&target.host, &lenient_path, method);
         if is_same {
             Ok(matches)
@@ -464,9 +552,10 @@ fn decide_by_match(
     user: Option<&User>,
 ) -> AccessDecision {
     let approved = user.is_some_and(|user| user.approved && !user.disabled);
+    let path = target.path().unwrap_or_default();
     let rule = match found {
         // a case-sensitive service sees another path here, which no rule opened
-        RuleMatch::Rule(rule) if rule.is_public && !target.path.starts_with(&rule.path) => {
+        RuleMatch::Rule(rule) if rule.is_public && !path.starts_with(&rule.path) => {
             return AccessDecision::Ambiguous(Ambiguity::Path);
         }
         RuleMatch::Rule(rule) if rule.is_public => {

@@ -34,6 +34,15 @@ pub fn lenient_path(path: &str) -> Option<Option<String>> {
     )
 }
 
+/// Whether some reader takes a part of this decoded path for `.` or `..`.
+pub fn may_have_dot_segment(path: &str) -> bool {
+    let has_one = |path: &str| {
+        path.split(['/', '\\', '#', '?'])
+            .any(|segment| trim_segment(segment).is_none())
+    };
+    has_one(path) || has_one(&fold_unicode(path))
+}
+
 /// Whether some readers drop this character at the end of a segment. Many treat a non-breaking
 /// space as a space.
 fn is_trimmed(end: char) -> bool {

@@ -27,6 +27,7 @@ fn rule(host: &str, path: &str, methods: &[&str], groups: &[&str]) -> AccessRule
         methods: texts(methods),
         groups,
         is_public: public,
+        send_groups: None,
     }
 }
 
@@ -226,7 +227,10 @@ fn path_is_decoded_once() {
         ("/.well-known/x", "/.well-known/x"),
         ("/a...b/...", "/a...b/..."),
     ] {
-        assert_eq!(AccessTarget::parse("a", raw, None).expect(raw).path(), path);
+        assert_eq!(
+            AccessTarget::parse("a", raw, None).expect(raw).path(),
+            Some(path)
+        );
     }
 }
 
@@ -267,6 +271,49 @@ fn ambiguous_paths_are_refused() {
         assert_eq!(
             get("app.example.com", path, &["staff"]),
             AccessDecision::Pass,
+            "{path}"
+        );
+    }
+}
+
+#[test]
+fn ambiguous_path_passes_unless_a_rule_names_paths() {
+    use AccessDecision::{Ambiguous, Forbidden, Pass, SignInRequired};
+    let rules = [
+        rule("*.example.com", "/health", &[], &["public"]),
+        rule("*.example.com", "/", &[], &["staff"]),
+        rule("queue.example.com", "/", &[], &["staff"]),
+        rule("queue.example.com", "/api", &["DELETE"], &["admins"]),
+        rule("read.example.com", "/", &["GET"], &["staff"]),
+    ];
+    let staff = user(&["staff"]);
+    let refused = Ambiguous(Ambiguity::Path);
+    for path in "/api/queues/%2F/a /@a%2fb /web//a //a /a%5Cb /a%252Fb /;a/b".split(' ') {
+        for (method, host, user, expected) in [
+            ("GET", "unnamed.example", Some(&staff), Pass),
+            ("GET", "unnamed.example", None, SignInRequired),
+            ("GET", "queue.example.com", Some(&staff), Pass),
+            ("GET", "queue.example.com", Some(&user(&[])), Forbidden),
+            ("DELETE", "queue.example.com", Some(&staff), refused),
+            ("GET", "wiki.example.com", Some(&staff), refused),
+            ("GET", "read.example.com", Some(&staff), Pass),
+            ("POST", "read.example.com", Some(&staff), refused),
+        ] {
+            let decision = decide(&rules, (method, host, path), user);
+            assert_eq!(decision, expected, "{method} {host}{path}");
+        }
+    }
+}
+
+#[test]
+fn dot_segments_are_refused_on_every_host() {
+    let paths = "/../a //../a /a%2f..%2fb /a%5c..%5cb /a%2f%252e%252e /%2f..;/a /%2f..%20/a /%2f..%3f \
+        /%2f%ef%bc%8e%ef%bc%8e/a /a%ef%bc%8f../b /%2f%c0%ae%c0%ae/a /%2f%u002e /%2f%250d /%252525252e /..;/a";
+    for path in paths.split(' ') {
+        let decision = decide(&[], ("GET", "a", path), Some(&user(&[])));
+        assert_eq!(
+            decision,
+            AccessDecision::Ambiguous(Ambiguity::Path),
             "{path}"
         );
     }
@@ -400,7 +447,7 @@ proptest! {
     #[test]
     fn lenient_readers_see_the_same_path(path in "(/|%2f|%2e|\\.|;|%5c|\\\\|a|%25|%61|%|#|\\?|%23){1,8}") {
         let path = format!("/{path}");
-        if let Ok(target) = AccessTarget::parse("a", &path, Some("GET")) {
+        if let Ok(target) = AccessTarget::parse("a", &path, Some("GET")) && let Some(decoded) = target.path() {
             // worst case: decodes repeatedly, treats backslashes as slashes and resolves dots
             let mut lenient = path.replace('\\', "/");
             for _ in 0..3 {
@@ -410,7 +457,7 @@ proptest! {
             for part in lenient.split('/').skip(1) {
                 match part { "." => {} ".." => { stack.pop(); } part => stack.push(part) }
             }
-            prop_assert_eq!(format!("/{}", stack.join("/")), target.path());
+            prop_assert_eq!(format!("/{}", stack.join("/")), decoded);
         }
     }
 }

@@ -165,6 +165,7 @@ mod tests {
             methods: Vec::new(),
             groups: groups.clone(),
             is_public: false,
+            send_groups: None,
         };
         identity.access_rules = AccessRules::new(&[rule]);
         let staff = User {

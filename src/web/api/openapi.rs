@@ -72,6 +72,7 @@ use crate::web::{HttpResponse, Request, WebContext, authz};
         authz::forward_auth,
         authz::verify,
         authz::oauth2_auth,
+        authz::oauth2_proxy::userinfo,
         health::healthz,
         health::readyz,
         document,

@@ -36,7 +36,7 @@ pub struct AccessDeniedPage {
     explanation: String,
     advice: &'static str,
     /// Path and label of the link to this server.
-    link: (&'static str, &'static str),
+    link: (String, &'static str),
 }
 
 /// For users whose account waits for approval.
@@ -48,7 +48,7 @@ pub fn waiting_for_approval(email: Option<&str>) -> AccessDeniedPage {
             describe_user(email)
         ),
         advice: "Please wait for the approval, then load this page again.",
-        link: ("/account", "Your account"),
+        link: ("/account".to_owned(), "Your account"),
     }
 }
 
@@ -61,7 +61,7 @@ pub fn forbidden(email: Option<&str>) -> AccessDeniedPage {
             describe_user(email)
         ),
         advice: "If you need access, ask the operator of this site. To use another account, sign out first.",
-        link: ("/home", "Go to the sign-in server"),
+        link: ("/home".to_owned(), "Go to the sign-in server"),
     }
 }
 
@@ -71,7 +71,28 @@ pub fn ambiguous_request(reason: &str) -> AccessDeniedPage {
         title: "Ambiguous request",
         explanation: reason.to_owned(),
         advice: "Check the address, or start from the home page of this site.",
-        link: ("/home", "Go to the sign-in server"),
+        link: ("/home".to_owned(), "Go to the sign-in server"),
+    }
+}
+
+/// For people who are not signed in. `sign_in_path` must be safe in an attribute.
+pub fn sign_in_required(sign_in_path: String) -> AccessDeniedPage {
+    AccessDeniedPage {
+        title: "Please sign in",
+        explanation: "This page is for people who are signed in.".to_owned(),
+        advice: "You return here afterwards.",
+        link: (sign_in_path, "Sign in"),
+    }
+}
+
+/// For people who sent a form after their session ended. A redirect would hide that nothing was
+/// saved, and the service's `form-action` may forbid it.
+pub fn form_not_sent(sign_in_path: String) -> AccessDeniedPage {
+    AccessDeniedPage {
+        explanation: "You are not signed in, so what you entered was not saved.".to_owned(),
+        advice: "To keep what you entered, open the link in a new tab and sign in. Then go back in this tab, and \
+                 send the form again.",
+        ..sign_in_required(sign_in_path)
     }
 }
 
@@ -91,9 +112,18 @@ struct AccessDeniedTemplate<'a> {
 
 /// The page as a 403 response.
 pub fn denied_response(settings: &WebSettings, page: &AccessDeniedPage) -> HttpResponse {
+    page_response(settings, StatusCode::FORBIDDEN, page)
+}
+
+/// The page with any status.
+pub fn page_response(
+    settings: &WebSettings,
+    status: StatusCode,
+    page: &AccessDeniedPage,
+) -> HttpResponse {
     match render_denied_page(settings, page) {
         Ok(html) => {
-            let mut response = response::html(StatusCode::FORBIDDEN, html);
+            let mut response = response::html(status, html);
             response
                 .headers_mut()
                 .insert(header::CONTENT_SECURITY_POLICY, INLINE_STYLE_POLICY.clone());

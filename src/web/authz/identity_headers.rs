@@ -72,22 +72,31 @@ impl IdentityHeaders {
             headers.insert(name, take_line(&mut values));
         }
         // people choose their names freely, so a name could be another person's user name
-        if dialect == ProxyDialect::OAuth2 && self.remote_user == RemoteUser::Username {
+        if dialect == ProxyDialect::OAuth2 && self.uses_usernames() {
             headers.insert(OAUTH2_USERNAME, headers["remote-user"].clone());
+        }
+    }
+
+    /// Whether services know people by their user names.
+    pub fn uses_usernames(&self) -> bool {
+        self.remote_user == RemoteUser::Username
+    }
+
+    /// What services know a user by.
+    pub fn remote_user<'u>(&self, user: &'u User) -> &'u str {
+        if self.uses_usernames() && !user.username.is_empty() {
+            &user.username
+        } else {
+            &user.id
         }
     }
 
     /// All header values, one per line.
     fn encode(&self, user: &User) -> Bytes {
-        let has_username = self.remote_user == RemoteUser::Username && !user.username.is_empty();
         let name = user.profile.full_name();
         let groups = user.groups.join(",");
         let mut values: Vec<&str> = vec![
-            if has_username {
-                &user.username
-            } else {
-                &user.id
-            },
+            self.remote_user(user),
             if user.verified { &user.email } else { "" },
             &name,
             &groups,
@@ -98,6 +107,17 @@ impl IdentityHeaders {
         let encode = |value| utf8_percent_encode(value, ENCODED).to_string();
         let lines: Vec<String> = values.into_iter().map(encode).collect();
         Bytes::from(lines.join("\n"))
+    }
+}
+
+/// Replaces the groups in the identity headers by those that were chosen for a service.
+pub fn replace_groups(headers: &mut HeaderMap, groups: &[String]) {
+    let encoded = utf8_percent_encode(&groups.join(","), ENCODED).to_string();
+    let value = take_line(&mut Bytes::from(encoded));
+    for [.., name] in [HEADER_NAMES, OAUTH2_HEADER_NAMES] {
+        if let Some(all_groups) = headers.get_mut(name) {
+            *all_groups = value.clone();
+        }
     }
 }
 

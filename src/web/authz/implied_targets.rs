@@ -124,7 +124,8 @@ fn read_destination_path<'r>(
     let Some(destination) = read_single_header(headers, &DESTINATION)? else {
         return Ok(None);
     };
-    if destination.starts_with('/') {
+    // two slashes begin a host
+    if destination.starts_with('/') && !destination.starts_with("//") {
         return Ok(Some(destination));
     }
     let url = split_url(destination).filter(|url| is_same_host(url.host, host));

@@ -13,22 +13,24 @@ pub mod denied_page;
 mod doctor_log;
 pub mod identity_headers;
 mod implied_targets;
+pub mod oauth2_proxy;
 pub mod original_request;
 
 use std::sync::Arc;
 
-use hyper::StatusCode;
 use hyper::header::{self, HeaderName, HeaderValue};
+use hyper::{Method, StatusCode};
 
 use super::layout::templates_in;
 use super::server::request::is_trusted_proxy;
 use super::server::route::handler;
 use super::server::{authenticate, response};
-use super::signin::{external_sign_in_url, sign_in_url};
-use super::{HttpResponse, ProblemDetails, Request, Route, WebContext};
+use super::signin::{external_sign_in_url, sign_in_path, sign_in_url};
+use super::{BodyType, HttpResponse, ProblemDetails, Request, Route, WebContext};
 use crate::error::{Error, Result};
 use crate::identity::access::AccessDecision;
 use crate::identity::{SECURITY, Scopes, User};
+use crate::limits;
 pub use doctor_log::DoctorLog;
 use original_request::{AmbiguousRequest, OriginalRequest};
 
@@ -39,10 +41,33 @@ pub fn routes() -> Vec<Route> {
         Route::auth_check("/api/authz/forward-auth", handler!(forward_auth)),
         Route::auth_check("/api/verify", handler!(verify)),
         Route::auth_check("/oauth2/auth", handler!(oauth2_auth)),
+        Route::page(
+            Method::GET,
+            "/oauth2/start",
+            handler!(oauth2_proxy::sign_in),
+        ),
+        Route::page(
+            Method::GET,
+            "/oauth2/sign_in",
+            handler!(oauth2_proxy::sign_in),
+        ),
+        Route::page(
+            Method::GET,
+            "/oauth2/sign_out",
+            handler!(oauth2_proxy::sign_out),
+        ),
+        Route::json(
+            Method::GET,
+            "/oauth2/userinfo",
+            BodyType::Empty,
+            handler!(oauth2_proxy::userinfo),
+        ),
     ]
 }
 
 pub(super) const TEMPLATES: &[(&str, &str)] = templates_in!["authz": "refused.html"];
+
+const WAITS_FOR_APPROVAL: &str = "The account is waiting for approval by an administrator.";
 
 /// How a proxy calls, and which responses it understands.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -80,7 +105,7 @@ pub async fn auth_request(context: &WebContext, request: &Request) -> Result<Htt
 ), responses(
     (status = 200, description = "access is allowed; the response has Remote-User, Remote-Email, Remote-Name, Remote-Groups"),
     (status = 302, description = "not signed in, and the client is a browser: redirects to the sign-in page"),
-    (status = 401, description = "not signed in"),
+    (status = 401, description = "not signed in; a browser that sent a form gets a page that leads to the sign-in page"),
     (status = 403, description = "access is denied, the account waits for approval, or the request is ambiguous"),
     (status = 503, description = "this node cannot decide at the moment"),
 ))]
@@ -170,8 +195,8 @@ async fn check_access(
             .decide_access(&original.target, user.map(|user| &**user)),
         Ord::max,
     ) {
-        AccessDecision::Pass => Ok(allow_access(context, user, dialect)),
-        AccessDecision::PassAnonymous => Ok(allow_access(context, None, dialect)),
+        AccessDecision::Pass => Ok(allow_access(context, &original, user, dialect)),
+        AccessDecision::PassAnonymous => Ok(allow_access(context, &original, None, dialect)),
         AccessDecision::SignInRequired => request_sign_in(context, request, &original, dialect),
         AccessDecision::Ambiguous(ambiguous) => {
             context.doctor_log.record_refused(request);
@@ -192,6 +217,7 @@ async fn check_access(
 
 fn allow_access(
     context: &WebContext,
+    original: &OriginalRequest<'_>,
     user: Option<&Arc<User>>,
     dialect: ProxyDialect,
 ) -> HttpResponse {
@@ -202,6 +228,11 @@ fn allow_access(
     });
     let headers = &context.settings.identity_headers;
     headers.insert(response.headers_mut(), user, dialect);
+    if let Some(user) = user
+        && let Some(groups) = context.identity.choose_groups(original.target.host(), user)
+    {
+        identity_headers::replace_groups(response.headers_mut(), &groups);
+    }
     response
 }
 
@@ -228,31 +259,41 @@ fn request_sign_in(
     original: &OriginalRequest<'_>,
     dialect: ProxyDialect,
 ) -> Result<HttpResponse> {
-    let url = original.url(&context.settings);
-    let (page, redirects) = match dialect {
+    let settings = &context.settings;
+    let url = original.return_url(request.header(header::REFERER), settings);
+    let unauthorized = || ProblemDetails::new(StatusCode::UNAUTHORIZED, "Not signed in.").to_json();
+    let (mut response, location) = match dialect {
         ProxyDialect::AuthRequest | ProxyDialect::OAuth2 => {
-            (Some(sign_in_url(&context.settings, &url)), false)
+            let page = sign_in_url(settings, &url, limits::SHORT_LINK_BYTES_MAX);
+            (unauthorized(), Some(page))
         }
-        ProxyDialect::ForwardAuth => (Some(sign_in_url(&context.settings, &url)), true),
-        ProxyDialect::Verify => (requested_sign_in_page(context, request, &url), true),
+        _ if !is_browser(request) => (unauthorized(), None),
+        _ if !original.is_link() => {
+            let page =
+                denied_page::form_not_sent(sign_in_path(settings, &url, limits::LINK_BYTES_MAX));
+            (
+                denied_page::page_response(settings, StatusCode::UNAUTHORIZED, &page),
+                None,
+            )
+        }
+        ProxyDialect::ForwardAuth => {
+            let page = sign_in_url(settings, &url, limits::LINK_BYTES_MAX);
+            (response::empty(StatusCode::FOUND), Some(page))
+        }
+        ProxyDialect::Verify => match requested_sign_in_page(context, request, &url) {
+            Some(page) => (response::empty(StatusCode::FOUND), Some(page)),
+            None => (unauthorized(), None),
+        },
     };
-    let location = page.map(|page| {
-        HeaderValue::from_str(&page).map_err(|e| {
+    if let Some(page) = location {
+        let location = HeaderValue::from_str(&page).map_err(|e| {
             Error::internal(
                 "cannot write the address of the sign-in page as a header",
                 e,
             )
-        })
-    });
-    let location = location
-        .transpose()?
-        .filter(|_| !redirects || is_browser(request, original));
-    let mut response = if redirects && location.is_some() {
-        response::empty(StatusCode::FOUND)
-    } else {
-        ProblemDetails::new(StatusCode::UNAUTHORIZED, "Not signed in.").to_json()
-    };
-    location.map(|location| response.headers_mut().insert(header::LOCATION, location));
+        })?;
+        response.headers_mut().insert(header::LOCATION, location);
+    }
     if authenticate::has_sojourn_token(request) {
         response.headers_mut().insert(
             header::WWW_AUTHENTICATE,
@@ -271,11 +312,12 @@ fn requested_sign_in_page(context: &WebContext, request: &Request, url: &str) ->
 
 const REQUESTED_WITH: HeaderName = HeaderName::from_static("x-requested-with");
 
-/// Whether the client is a browser that can be redirected to another page.
-fn is_browser(request: &Request, original: &OriginalRequest<'_>) -> bool {
-    matches!(original.method, None | Some("GET" | "HEAD"))
-        && request.wants_html()
-        && !request.headers.contains_key(REQUESTED_WITH)
+/// Whether a person will see the response. Apps for Android send their name in `X-Requested-With`
+/// with every page that they show, so only the value of script libraries counts.
+fn is_browser(request: &Request) -> bool {
+    let mut senders = request.headers.get_all(REQUESTED_WITH).iter();
+    let is_script = senders.any(|name| name.as_bytes().eq_ignore_ascii_case(b"XMLHttpRequest"));
+    request.wants_html() && !is_script
 }
 
 fn refuse_ambiguous(
@@ -313,7 +355,7 @@ fn deny_access(
         return denied_page::denied_response(&context.settings, &page);
     }
     let detail = match verdict {
-        AccessDecision::Waits => "The account is waiting for approval by an administrator.",
+        AccessDecision::Waits => WAITS_FOR_APPROVAL,
         _ => "The account has no access to this page.",
     };
     ProblemDetails::new(StatusCode::FORBIDDEN, detail).to_json()

@@ -3,7 +3,8 @@
 //! Proxies use different headers for this, and also pass on headers that the client sent. Therefore
 //! each of these headers may occur only once, and all that describe the same thing must agree,
 //! whichever of them the proxy sets. A forged header can then only cause its own client to be
-//! refused. Nothing is guessed: without a host or a path the request is refused.
+//! refused. Nothing is guessed: without a host or a path the request is refused. Only the schemes
+//! may differ, because TLS may end in front of the proxy.
 //!
 //! This file and `implied_targets` import each other: implied targets are part of the original
 //! request, and are read from its headers by the same strict rules.
@@ -20,8 +21,8 @@ use crate::web::WebSettings;
 const ORIGINAL_URL: HeaderName = HeaderName::from_static("x-original-url");
 const ORIGINAL_URI: HeaderName = HeaderName::from_static("x-original-uri");
 const ORIGINAL_METHOD: HeaderName = HeaderName::from_static("x-original-method");
-const FORWARDED_URI: HeaderName = HeaderName::from_static("x-forwarded-uri");
-const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
+pub(super) const FORWARDED_URI: HeaderName = HeaderName::from_static("x-forwarded-uri");
+pub(super) const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
 const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 const FORWARDED_METHOD: HeaderName = HeaderName::from_static("x-forwarded-method");
 
@@ -32,7 +33,8 @@ pub struct OriginalRequest<'r> {
     /// Further targets that the request names. The user needs access to all of them.
     pub implied_targets: Vec<AccessTarget<'r>>,
     pub method: Option<&'r str>,
-    scheme: Option<&'static str>,
+    /// Whether any header says so.
+    is_https: bool,
     /// With the port, if it has one.
     host: &'r str,
     /// Path and query.
@@ -134,20 +136,8 @@ impl<'r> OriginalRequest<'r> {
         let is_from_proxy =
             |_: &&str| original_method.is_some() || !(has_nginx_headers || passed_host.is_some());
         let method = require_agreement("the method", methods, |a, b| a == b)?.filter(is_from_proxy);
-        let forwarded_scheme =
-            read_single_value(headers, &FORWARDED_PROTO)?.map(|forwarded_scheme| {
-                normalize_scheme(forwarded_scheme)
-                    .ok_or_else(|| AmbiguousRequest::unreadable_header(&FORWARDED_PROTO))
-            });
-        let scheme = require_agreement(
-            "the scheme",
-            [
-                url.map(|url| url.scheme),
-                forwarded_scheme.transpose()?,
-                None,
-            ],
-            |a, b| a == b,
-        )?;
+        let is_https =
+            is_forwarded_as_https(headers)? || url.is_some_and(|url| url.scheme == "https");
         let (Some(uri), Some(host)) = (uri, host) else {
             return Err(AmbiguousRequest::new(MISSING_REQUEST_HEADERS));
         };
@@ -158,18 +148,46 @@ impl<'r> OriginalRequest<'r> {
             target,
             implied_targets,
             method,
-            scheme,
+            is_https,
             host,
             uri,
         })
     }
 
-    /// The original URL. If the proxy names no scheme, that of our own address is used.
+    /// The original URL.
     pub fn url(&self, settings: &WebSettings) -> String {
-        let scheme = self
-            .scheme
-            .unwrap_or(if settings.is_https { "https" } else { "http" });
-        format!("{scheme}://{}{}", self.host, self.uri)
+        self.url_of(self.uri, settings)
+    }
+
+    /// Whether a browser can repeat the request by following a link.
+    pub fn is_link(&self) -> bool {
+        matches!(self.method, None | Some("GET" | "HEAD"))
+    }
+
+    /// The page to return to after a sign-in. The target of a form is none, so this is then the page
+    /// that has the form, or else the start page of the service.
+    pub fn return_url(&self, referer: Option<&str>, settings: &WebSettings) -> String {
+        if self.is_link() {
+            return self.url(settings);
+        }
+        let form_page = referer
+            .and_then(split_url)
+            .filter(|page| is_same_host(page.host, self.host));
+        self.url_of(form_page.map_or("/", |page| page.uri), settings)
+    }
+
+    /// The URL of a path and query on this host.
+    ///
+    /// If `public_url` is https, browsers send the session cookie only by https, whatever the proxy
+    /// sees. The scheme opens nothing: no rule depends on it, it is never lowered to http, and the
+    /// host must still be in `web.redirect_domains`.
+    fn url_of(&self, uri: &str, settings: &WebSettings) -> String {
+        if settings.is_https || self.is_https {
+            let host = self.host.strip_suffix(":80").unwrap_or(self.host);
+            format!("https://{host}{uri}")
+        } else {
+            format!("http://{}{uri}", self.host)
+        }
     }
 
     /// Whether `sojourn doctor` sent the request.
@@ -194,6 +212,18 @@ pub(super) fn split_url(url: &str) -> Option<SplitUrl<'_>> {
         host,
         uri: if uri.is_empty() { "/" } else { uri },
     })
+}
+
+/// Whether `X-Forwarded-Proto` names https. Each proxy on the way may have added its own scheme.
+fn is_forwarded_as_https(headers: &HeaderMap) -> Result<bool, AmbiguousRequest> {
+    let unreadable = || AmbiguousRequest::unreadable_header(&FORWARDED_PROTO);
+    let mut is_https = false;
+    for line in headers.get_all(FORWARDED_PROTO) {
+        for scheme in line.to_str().map_err(|_| unreadable())?.split(',') {
+            is_https |= normalize_scheme(scheme.trim_ascii()).ok_or_else(unreadable)? == "https";
+        }
+    }
+    Ok(is_https)
 }
 
 /// The scheme; Traefik reports `ws` and `wss` for WebSockets.
@@ -310,7 +340,7 @@ mod tests {
         );
         assert_eq!(
             read(&[("x-original-url", "http://a:80")]),
-            Ok("- http://a:80/".to_owned())
+            Ok("- https://a/".to_owned())
         );
         assert_eq!(
             read(&[uri, CADDY[2]]),
@@ -318,7 +348,7 @@ mod tests {
         );
         assert_eq!(
             read(&[uri, CADDY[2], ("x-forwarded-proto", "ws")]),
-            Ok("- http://app.example.com/a?b=//c".to_owned())
+            Ok("- https://app.example.com/a?b=//c".to_owned())
         );
         assert_eq!(
             read_as(ProxyDialect::OAuth2, &[uri, ("host", "a.example")]),
@@ -396,6 +426,25 @@ mod tests {
     }
 
     #[test]
+    fn tls_may_end_in_front_of_the_proxy() {
+        let url = ("x-original-url", "http://app.example.com/a");
+        for (public_url, forwarded, expected) in [
+            ("https://id.example.com", "http", "https"),
+            ("https://id.example.com", "https, http", "https"),
+            ("http://id.example.com", "https", "https"),
+            ("http://id.example.com", "http", "http"),
+        ] {
+            let headers = headers(&[url, ("x-forwarded-proto", forwarded)]);
+            let original = OriginalRequest::from_headers(&headers, ProxyDialect::AuthRequest, "")
+                .expect("read the request");
+            assert_eq!(
+                original.url(&WebSettings::with_public_url(public_url)),
+                format!("{expected}://app.example.com/a")
+            );
+        }
+    }
+
+    #[test]
     fn agreeing_headers_are_accepted() {
         let mut lines = CADDY.to_vec();
         lines.extend([
@@ -413,7 +462,6 @@ mod tests {
         for more in [
             ("x-original-url", "https://app.example.com/public"),
             ("x-original-url", "https://other.example.com/a?b=//c"),
-            ("x-original-url", "http://app.example.com/a?b=//c"),
             ("x-original-url", "ftp://app.example.com/a?b=//c"),
             ("x-original-url", "/a?b=//c"),
             ("x-original-uri", "/a"),
@@ -421,7 +469,6 @@ mod tests {
             ("x-original-method", "GET"),
             ("x-forwarded-method", "POST"),
             ("x-forwarded-host", "app.example.com"),
-            ("x-forwarded-proto", "https"),
             ("x-forwarded-uri", "/a?b=//c"),
         ] {
             let mut lines = CADDY.to_vec();
@@ -430,7 +477,6 @@ mod tests {
         }
         for (at, value) in [
             (0, "GET, POST"),
-            (1, "https,http"),
             (2, "app.example.com, other"),
             (1, "gopher"),
             (2, "a@b"),

@@ -37,11 +37,11 @@ use crate::limits;
 use providers::{LINK_PATH, read_next_cookie, read_provider_cookie};
 pub use redirect::{
     external_sign_in_url, next_query, other_service, redirect_to_sign_in, requested_redirect,
-    sign_in_url, target_or_home, validate_redirect,
+    sign_in_path, sign_in_url, target_or_home, validate_redirect,
 };
 
 /// The notices that the query asks for. Other words show nothing.
-const NOTICES: [(&str, &str); 4] = [
+const NOTICES: [(&str, &str); 5] = [
     ("done", "Your password is set. Sign in with it."),
     (
         "second",
@@ -49,6 +49,10 @@ const NOTICES: [(&str, &str); 4] = [
     ),
     ("made", "Your account is created. You can sign in now."),
     ("expired", "The sign-in took too long. Please start again."),
+    (
+        "shortened",
+        "Your link is too long to be kept. Open it again after you have signed in.",
+    ),
 ];
 
 /// The routes for signing up, in and out.

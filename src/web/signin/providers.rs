@@ -133,6 +133,7 @@ pub(crate) fn set_provider_cookies(
     token: &str,
     next: &str,
 ) -> Result<HttpResponse> {
+    let next = super::redirect::fit_link(next, limits::SHORT_LINK_BYTES_MAX);
     // a validated page contains neither `<` nor `>`, and a cookie neither `;` nor `,`
     let next = next.replace(';', "<").replace(',', ">");
     // the token has a deadline of its own

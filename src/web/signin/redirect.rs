@@ -15,12 +15,9 @@ use crate::web::server::body::Form;
 use crate::web::server::response;
 use crate::web::{HttpResponse, WebSettings};
 
-/// Maximum length of `next`, bytes. The longest targets are the requests of apps.
-const NEXT_MAX: usize = limits::AUTHORIZATION_BYTES_MAX;
-
 /// The value for a `Location` header, or `None` if `next` is not allowed.
 pub fn validate_redirect(next: &str, settings: &WebSettings) -> Option<String> {
-    if next.is_empty() || next.len() > NEXT_MAX || !has_safe_characters(next) {
+    if next.is_empty() || next.len() > limits::LINK_BYTES_MAX || !has_safe_characters(next) {
         return None;
     }
     let is_allowed = if next.starts_with('/') {
@@ -73,10 +70,31 @@ pub fn redirect_to_sign_in(path: &str) -> Result<HttpResponse> {
     response::redirect(&format!("/login{}", next_query(path)))
 }
 
-/// The address of our sign-in page, which returns to `url` afterwards if that is allowed.
-pub fn sign_in_url(settings: &WebSettings, url: &str) -> String {
-    let next = validate_redirect(url, settings).unwrap_or_default();
-    format!("{}/login{}", settings.public_url, next_query(&next))
+/// The address of our sign-in page; see [`sign_in_path`].
+pub fn sign_in_url(settings: &WebSettings, url: &str, link_bytes_max: usize) -> String {
+    let path = sign_in_path(settings, url, link_bytes_max);
+    format!("{}{path}", settings.public_url)
+}
+
+/// Path and query of our sign-in page, which returns to `url` afterwards if that is allowed. If
+/// `url` is too long, the page says so, and returns to the start page of the same service.
+pub fn sign_in_path(settings: &WebSettings, url: &str, link_bytes_max: usize) -> String {
+    let kept = fit_link(url, link_bytes_max);
+    let Some(next) = validate_redirect(kept, settings) else {
+        return "/login".to_owned();
+    };
+    let notice = if kept == url { "" } else { "&shortened" };
+    format!("/login{}{notice}", next_query(&next))
+}
+
+/// The link, or only its scheme and host if it is too long. Of a path, nothing remains then.
+pub fn fit_link(link: &str, bytes_max: usize) -> &str {
+    if link.len() <= bytes_max {
+        return link;
+    }
+    split_origin(link).map_or("", |(scheme, authority)| {
+        &link[..scheme.len() + "://".len() + authority.len()]
+    })
 }
 
 /// The address of a sign-in page that a proxy names, if it is another server's on an allowed
@@ -84,8 +102,9 @@ pub fn sign_in_url(settings: &WebSettings, url: &str) -> String {
 pub fn external_sign_in_url(settings: &WebSettings, page: &str, url: &str) -> String {
     let allowed_page = validate_redirect(page, settings).filter(|page| page.contains("://"));
     let external_page = allowed_page.filter(|page| !is_same_origin(page, &settings.public_url));
-    match (external_page, validate_redirect(url, settings)) {
-        (None, _) => sign_in_url(settings, url),
+    let kept = fit_link(url, limits::SHORT_LINK_BYTES_MAX);
+    match (external_page, validate_redirect(kept, settings)) {
+        (None, _) => sign_in_url(settings, url, limits::SHORT_LINK_BYTES_MAX),
         (Some(page), None) => page,
         (Some(page), Some(next)) => {
             let separator = if page.contains('?') { '&' } else { '?' };
@@ -284,7 +303,10 @@ mod tests {
         {
             assert_eq!(validate(next), None, "{next:?}");
         }
-        assert_eq!(validate(&format!("/{}", "a".repeat(NEXT_MAX))), None);
+        assert_eq!(
+            validate(&format!("/{}", "a".repeat(limits::LINK_BYTES_MAX))),
+            None
+        );
     }
 
     #[test]

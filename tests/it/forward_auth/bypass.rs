@@ -126,6 +126,18 @@ async fn webdav_copy_needs_access_to_destination() {
 }
 
 #[tokio::test]
+async fn destination_stays_on_a_host_without_rules() {
+    let node = node().await;
+    let ada = person(&node, "ada@example.com", &[]).await;
+    for (destination, expected) in [("/a%2Fb", 200), ("//app.example.com/admin", 403)] {
+        let copy = caddy("COPY", "files.example.org", "/a//b");
+        let headers = [&copy[..], &[("Destination", destination)]].concat();
+        let response = ask(&ada, "/api/authz/forward-auth", &headers).await;
+        assert_eq!(response.status(), expected, "{destination}");
+    }
+}
+
+#[tokio::test]
 async fn ambiguous_request_is_refused_in_every_dialect() {
     let node = node().await;
     let ada = person(&node, "ada@example.com", &["staff", "admins"]).await;
@@ -193,7 +205,7 @@ async fn ambiguous_request_is_refused_in_every_dialect() {
         ("X-Original-URL", "https://app.example.com/open"),
         ("X-Original-URI", "/open"),
         ("X-Original-Method", "POST"),
-        ("X-Forwarded-Proto", "http"),
+        ("X-Forwarded-Proto", "gopher"),
     ] {
         let headers = [&caddy("GET", "app.example.com", "/x")[..], &[more]].concat();
         for endpoint in ENDPOINTS {

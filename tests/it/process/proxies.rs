@@ -353,6 +353,47 @@ async fn proxies_enforce_the_access_rules() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn examples_pass_websockets_ports_and_large_headers() {
+    if !is_requested() {
+        return;
+    }
+    let (setup, program) = node();
+    let groups: Vec<String> = (1..64).map(|number| format!("{number:064}")).collect();
+    let groups = groups.join(",") + ",staff";
+    setup.done(&["user", "groups", "ada@example.com", &groups]);
+    let ada = signed_in(&program).await;
+    let service = HeaderEchoService::echo();
+    for proxy in [
+        RunningProxy::nginx(&program, &service.address),
+        RunningProxy::caddy(&program, &service.address),
+    ] {
+        let name = proxy.name;
+        let upgrade = |protocol| {
+            let request = ada.at_url(&proxy.url).request(Method::GET, "/live");
+            let request = request.header(HOST, "app.example.com:8081");
+            request
+                .header("Connection", "Upgrade")
+                .header("Upgrade", protocol)
+        };
+        let (status, _, body) = send(upgrade("websocket")).await;
+        assert_eq!(status, 200, "{name}");
+        for expected in ["websocket", "app.example.com:8081", &groups] {
+            assert!(body.contains(expected), "{name}: {body}");
+        }
+        // after this upgrade, further requests would reach the service unchecked
+        let (_, _, body) = send(upgrade("h2c")).await;
+        assert!(!body.contains("h2c"), "{name}: {body}");
+        let long = "a".repeat(7_000);
+        let request = request_through(&program.visitor(), &proxy, &format!("/{long}"));
+        let (status, location, _) = send(request.header(ACCEPT, "text/html")).await;
+        assert!(
+            status == 302 && location.ends_with(&long),
+            "{name}: {status}"
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn requests_through_untrusted_proxies_are_denied() {
     if !is_requested() {
         return;
@@ -447,7 +488,7 @@ async fn doctor_reports_headers_that_a_proxy_forwards() {
         ("X-Original-URI", "stopped"),
         ("X-Original-URL", "stopped"),
         ("X-Forwarded-For", "stopped"),
-        ("//sojourn-doctor/x", "stopped"),
+        ("//sojourn-doctor/../x", "stopped"),
         ("Host", "stopped"),
         ("Host with a complete URL", "got_through"),
     ] {
