@@ -433,7 +433,7 @@ pub const IMPORT_CHUNK_BYTES_MAX: usize = 128 << 10;
 pub const IMPORT_PIPE_BYTES_MAX: u64 = 1 << 30;
 /// Number of waiting mails from which an import waits before it invites more people.
 pub const IMPORT_MAILS_WAITING_MAX: usize = 1_000;
-/// Time after which it gives up if no mail leaves. The mail server has 15 seconds for each.
+/// Time after which it gives up if no mail leaves: a working mail server needs seconds for each.
 pub const IMPORT_MAILS_TIMEOUT: Duration = Duration::from_secs(60);
 /// Most rows in one request of an import, and so in one log entry.
 pub const IMPORT_OP_USERS_MAX: usize = 200;

@@ -1,16 +1,23 @@
 //! Mail: the server and the sender of mails to users.
+//!
+//! All about the server is in one URL, so that each node can have its own, from one secret file.
 
 use std::fmt;
 use std::net::IpAddr;
 
 use hyper::Uri;
+use percent_encoding::percent_decode_str;
 
 use super::origin;
+use super::providers::parse_server_url;
 use crate::limits;
+
+/// The scope of tokens for Microsoft 365.
+const MICROSOFT_SCOPE: &str = "https://outlook.office365.com/.default";
 
 #[derive(Clone)]
 pub struct MailConfig {
-    /// `smtps://user:password@host`, or `smtp://…`, perhaps with `?tls=required`.
+    /// `smtps://user:password@host`, or `smtp://…`, perhaps with [`SmtpOptions`].
     pub smtp: String,
     /// `Example <id@example.com>`, or the address alone.
     pub from: String,
@@ -30,8 +37,82 @@ impl MailConfig {
         let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
         let is_local =
             host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback());
-        let requires_tls = uri.scheme_str() == Some("smtps") || uri.query() == Some("tls=required");
+        let starttls = SmtpOptions::parse(&uri)
+            .ok()
+            .and_then(|options| options.starttls);
+        let requires_tls =
+            uri.scheme_str() == Some("smtps") || starttls == Some(StartTls::Required);
         !is_local && !requires_tls
+    }
+}
+
+/// The query in the URL of an SMTP server.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SmtpOptions {
+    pub starttls: Option<StartTls>,
+    /// With it, the password in the URL is a client secret, and the server gets a token (XOAUTH2).
+    pub oauth: Option<SmtpOauth>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum StartTls {
+    Required,
+    Opportunistic,
+}
+
+/// Where a node gets tokens for the mail server, by client credentials.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SmtpOauth {
+    pub token_url: String,
+    pub client_id: String,
+    pub scope: String,
+}
+
+impl SmtpOptions {
+    /// # Errors
+    /// What to write instead. It repeats nothing of the URL.
+    pub fn parse(uri: &Uri) -> Result<Self, String> {
+        let mut starttls = None;
+        let mut token_url = None;
+        let mut client_id = None;
+        let mut scope = None;
+        for field in uri.query().into_iter().flat_map(|query| query.split('&')) {
+            let (name, value) = field.split_once('=').unwrap_or_default();
+            let value = percent_decode_str(value).decode_utf8_lossy().into_owned();
+            match name {
+                "tls" if value == "required" => starttls = Some(StartTls::Required),
+                "tls" if value == "opportunistic" => starttls = Some(StartTls::Opportunistic),
+                "token_url" => token_url = Some(value),
+                "client_id" => client_id = Some(value),
+                "scope" => scope = Some(value),
+                _ => {
+                    return Err("after ?, only tls=required or tls=opportunistic is allowed, and for OAuth \
+                                client_id, token_url and scope"
+                        .into());
+                }
+            }
+        }
+        let has_secret = uri.authority().is_some_and(|authority| {
+            let login = authority.as_str().rsplit_once('@');
+            login.is_some_and(|(login, _)| login.contains(':'))
+        });
+        let oauth = match (token_url, client_id, scope) {
+            (None, None, None) => None,
+            (Some(token_url), Some(client_id), scope) if has_secret => {
+                parse_server_url(&token_url).map_err(|hint| format!("token_url: {hint}"))?;
+                Some(SmtpOauth {
+                    token_url,
+                    client_id,
+                    scope: scope.unwrap_or_else(|| MICROSOFT_SCOPE.to_owned()),
+                })
+            }
+            _ => {
+                return Err("OAuth needs client_id and token_url after ?, the mailbox as the user, and the client \
+                            secret as the password"
+                    .into());
+            }
+        };
+        Ok(Self { starttls, oauth })
     }
 }
 
@@ -45,10 +126,7 @@ pub(super) fn parse_smtp_url(text: &str) -> Result<String, String> {
     if uri.host().unwrap_or_default().is_empty() {
         return Err(hint.to_owned());
     }
-    match uri.query() {
-        None | Some("tls=required" | "tls=opportunistic") => Ok(text.to_owned()),
-        Some(_) => Err("after ?, only tls=required or tls=opportunistic is allowed".into()),
-    }
+    SmtpOptions::parse(&uri).map(|_| text.to_owned())
 }
 
 /// Checks the sender of mails: an address, perhaps with a name before it.
@@ -120,6 +198,15 @@ mod tests {
             ("https://mail.example.com", "begin it with smtps://"),
             ("smtps://", ""),
             ("smtp://mail.example.com?tls=yes", "only tls=required"),
+            ("smtp://a:b@mail.example.com?client_id=c", "OAuth needs"),
+            (
+                "smtp://mail.example.com?client_id=c&token_url=https://a.example",
+                "OAuth needs",
+            ),
+            (
+                "smtp://a:b@mail.example.com?client_id=c&token_url=http://a.example",
+                "use https",
+            ),
             ("smtps://user:p ss@mail.example.com", "in % form"),
         ] {
             let error = parse_smtp_url(invalid).expect_err(invalid);
@@ -169,6 +256,7 @@ mod tests {
         for encrypted in [
             "smtps://a.example",
             "smtp://a.example?tls=required",
+            "smtp://a:b@a.example?client_id=c&token_url=https://b.example/token&tls=required",
             "smtp://localhost",
             "smtp://[::1]:25",
         ] {

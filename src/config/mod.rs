@@ -70,7 +70,7 @@ pub use branding::{BrandingConfig, Logo};
 pub use certificate::read_validity;
 pub use color::{AccentShades, Color, Theme};
 pub use layers::SettingsSources;
-pub use mail::MailConfig;
+pub use mail::{MailConfig, SmtpOauth, SmtpOptions, StartTls};
 pub use origin::{HostPattern, Origin};
 pub use pem::{read_certificates, read_private_key};
 pub use print::PrintedSetting;

@@ -135,7 +135,9 @@ pub use oauth::{
     AuthorizationStep, ClientRequest, ConnectedApp, ConsentAnswer, ConsentPrompt,
     DeniedAuthorization, Fields, FormAnswer, LogoutStep, OauthError, TokenResponse, WayBack,
 };
-pub use outbox::{FailedMail, MailFailure, MailKind, OutboxSummary, RenderableMail};
+pub use outbox::{
+    FailedMail, MailFailure, MailKind, MailServerToken, OutboxSummary, RenderableMail,
+};
 pub use providers::{
     ProviderAccountView, ProviderButton, ProviderCallback, ProviderLink, ProviderOutcome,
     ProviderRedirect, ProviderToken,

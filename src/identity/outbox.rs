@@ -10,8 +10,12 @@
 //! and admins see why.
 //!
 //! `of_admins` has the mails that admins send, and shows them those that failed.
+//! `server_token` gets the token for mail servers that accept no password.
 
 mod of_admins;
+mod server_token;
+
+pub use server_token::MailServerToken;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

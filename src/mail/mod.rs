@@ -4,7 +4,7 @@
 //!
 //! 1. `identity::outbox` decides what to write, and makes the link.
 //! 2. `message` renders the text from `templates/mail`.
-//! 3. `smtp` delivers it.
+//! 3. `smtp` delivers it, and signs in as `login` says.
 //! 4. `identity` records the result in the log: the mail is removed, or tried again later.
 //!
 //! # Decisions
@@ -16,6 +16,7 @@
 //! - **The outbox is polled.** This needs no channel from the log to this module, and costs one
 //!   look at an empty list twice a second.
 
+mod login;
 mod message;
 mod smtp;
 #[cfg(test)]
@@ -24,6 +25,8 @@ mod test_server;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
+
+use tokio::time::Instant;
 
 use crate::config::Config;
 use crate::error::{Error, Result};
@@ -36,6 +39,9 @@ use smtp::{SmtpError, SmtpServer};
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Pause after the mail server could not be reached.
 const SERVER_PAUSE: Duration = Duration::from_secs(15);
+/// Age up to which prepared mails are sent. Later, their links have lost time, and another node may
+/// lead and have sent them.
+const BATCH_AGE_MAX: Duration = Duration::from_secs(10);
 /// How often an unreachable server is logged.
 const SERVER_LOG_INTERVAL: Duration = Duration::from_secs(300);
 
@@ -54,7 +60,11 @@ impl MailSettings {
         let Some(mail) = &config.mail else {
             return Ok(None);
         };
-        let server = SmtpServer::new(&mail.smtp, config.outbound_ca.as_deref())?;
+        let server = SmtpServer::new(
+            &mail.smtp,
+            config.public_url.host(),
+            config.outbound_ca.as_deref(),
+        )?;
         Ok(Some(Self {
             server,
             sender: Sender::new(mail, &config.branding)?,
@@ -102,7 +112,12 @@ impl Mailer {
     /// Returns `false` if the mail server cannot be reached. The other mails wait then.
     async fn send_due_mails(&mut self) -> bool {
         self.report_results().await;
-        for mail in self.identity.due_mails().await {
+        let mails = self.identity.due_mails().await;
+        let prepared_at = Instant::now();
+        for mail in mails {
+            if prepared_at.elapsed() > BATCH_AGE_MAX {
+                break;
+            }
             if self.unreported.contains_key(&mail.id) {
                 continue;
             }
@@ -140,7 +155,7 @@ impl Mailer {
             .map_err(build_failure)?;
         let id = &mail.id;
         let kind = mail.kind;
-        match self.settings.server.send(&message).await {
+        match self.settings.server.send(&message, &self.identity).await {
             Ok(()) => {
                 tracing::info!(id, ?kind, "a mail was sent");
                 Ok(())
@@ -148,7 +163,7 @@ impl Mailer {
             Err(SmtpError::Server(reason)) => {
                 if let Some(left_out) = self.server_log_limit.allow() {
                     tracing::warn!(
-                        reason,
+                        reason = reason.replace(&mail.to, "the recipient"),
                         left_out,
                         "the mail server cannot be used; mails wait"
                     );

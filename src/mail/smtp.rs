@@ -1,18 +1,14 @@
 //! SMTP: delivers one mail to the operator's mail server.
 //!
-//! Each step has a time limit. The password of the server never crosses a network without TLS,
-//! whatever the settings say.
+//! Each step has a time limit. The password or the token for the server never crosses a network
+//! without TLS, whatever the settings say.
 
-use std::fmt::Display;
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::time::Duration;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
 use hyper::Uri;
 use lettre::Message;
-use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
 use lettre::transport::smtp::client::{
     AsyncSmtpConnection, Certificate, TlsParameters, TlsParametersBuilder,
 };
@@ -21,16 +17,25 @@ use lettre::transport::smtp::{SMTP_PORT, SUBMISSION_PORT, SUBMISSIONS_PORT};
 use percent_encoding::percent_decode_str;
 use tokio::time::timeout;
 
-use crate::config::{hide_secrets, read_certificates};
+use super::login::{Authentication, Login};
+use crate::config::{Secret, SmtpOptions, StartTls, read_certificates};
 use crate::error::{Error, Result};
-use crate::identity::MailFailure;
+use crate::identity::{Identity, MailFailure};
 
-/// Time to find the server, connect, encrypt and sign in.
+/// Time to connect to one address of the server.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(15);
-/// Time for the server to accept a mail. Many check the content first.
-const SEND_TIMEOUT: Duration = Duration::from_secs(60);
+/// Time to find the server, connect, encrypt and sign in. Some servers look the client up, or let it
+/// wait on purpose, before they greet.
+const GREETING_TIMEOUT: Duration = Duration::from_secs(60);
+/// Time for the server to accept a mail (RFC 5321, section 4.5.3.2.6). Many check the content first,
+/// and deliver it also if the client has left: then the next attempt makes a copy.
+const SEND_TIMEOUT: Duration = Duration::from_secs(600);
 /// Time to end the connection.
 const QUIT_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Permanent refusals that are about this client, not about one mail: of the name in its greeting,
+/// and of a missing sign-in. The mail waits until the operator has corrected that.
+const CLIENT_REFUSALS: [u16; 2] = [504, 530];
 
 /// Why a mail was not delivered.
 #[derive(Debug)]
@@ -58,28 +63,30 @@ pub(super) struct SmtpServer {
     host: String,
     port: u16,
     encryption: Encryption,
-    credentials: Option<Credentials>,
-    /// The password as the commands of SMTP contain it.
-    secrets: Vec<String>,
+    login: Option<Login>,
+    /// The name with which this node greets.
+    client_name: ClientId,
     tls: TlsParameters,
 }
 
 impl SmtpServer {
-    /// Reads a URL that `config` has checked. `ca_file` contains further certificate authorities.
+    /// Reads a URL that `config` has checked. `public_host` is that of `public_url`. `ca_file`
+    /// contains further certificate authorities.
     ///
     /// # Errors
     /// `Internal` if the URL is invalid, or TLS cannot be prepared.
-    pub fn new(url: &str, ca_file: Option<&Path>) -> Result<Self> {
+    pub fn new(url: &str, public_host: &str, ca_file: Option<&Path>) -> Result<Self> {
         let uri: Uri = url
             .parse()
             .map_err(|e| Error::internal("cannot read mail.smtp", e))?;
         let authority = uri
             .authority()
             .ok_or_else(|| Error::Internal("mail.smtp names no host".into()))?;
-        let encryption = match (uri.scheme_str(), uri.query()) {
+        let options = SmtpOptions::parse(&uri).map_err(Error::Internal)?;
+        let encryption = match (uri.scheme_str(), options.starttls) {
             (Some("smtps"), _) => Encryption::Immediate,
-            (_, Some("tls=required")) => Encryption::Required,
-            (_, Some(_)) => Encryption::Opportunistic,
+            (_, Some(StartTls::Required)) => Encryption::Required,
+            (_, Some(StartTls::Opportunistic)) => Encryption::Opportunistic,
             (_, None) => Encryption::Off,
         };
         let port = authority.port_u16().unwrap_or(match encryption {
@@ -90,14 +97,9 @@ impl SmtpServer {
         let host = authority.host().trim_matches(['[', ']']).to_owned();
         let login = authority.as_str().rsplit_once('@').map(|(user, _)| {
             let (user, password) = user.split_once(':').unwrap_or((user, ""));
-            [user, password].map(|text| percent_decode_str(text).decode_utf8_lossy().into_owned())
+            let decode = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
+            Login::new(decode(user), Secret::new(decode(password)), options.oauth)
         });
-        let secrets = login.iter().flat_map(|[user, password]| {
-            let plain = BASE64.encode(format!("\0{user}\0{password}"));
-            [password.clone(), BASE64.encode(password), plain]
-        });
-        let secrets = secrets.collect();
-        let credentials = login.map(|[user, password]| Credentials::new(user, password));
         let tls = TlsParameters::builder(host.clone());
         // `config` warns of a file that cannot be used
         let authorities = ca_file
@@ -114,22 +116,29 @@ impl SmtpServer {
             host,
             port,
             encryption,
-            credentials,
-            secrets,
+            login,
+            client_name: choose_client_name(&ClientId::default().to_string(), public_host),
             tls,
         })
     }
 
-    /// Delivers a mail over a new connection.
-    pub async fn send(&self, message: &Message) -> Result<(), SmtpError> {
-        let mut connection = match timeout(CONNECT_TIMEOUT, self.connect()).await {
-            Ok(connected) => connected.map_err(|e| SmtpError::Server(self.describe(&e)))?,
-            Err(_) => {
-                return Err(SmtpError::Server(
-                    "the server does not answer in time".into(),
-                ));
-            }
+    /// Delivers a mail over a new connection. `identity` gets the token, if the server needs one.
+    pub async fn send(&self, message: &Message, identity: &Identity) -> Result<(), SmtpError> {
+        let authentication = match &self.login {
+            Some(login) => Some(login.prepare(identity).await.map_err(SmtpError::Server)?),
+            None => None,
         };
+        let describe = |error: String| match &authentication {
+            Some(authentication) => authentication.hide_in(&error),
+            None => error,
+        };
+        let mut connection =
+            match timeout(GREETING_TIMEOUT, self.connect(authentication.as_ref())).await {
+                Ok(connected) => {
+                    connected.map_err(|e| self.server_failure(&describe(e.to_string())))?
+                }
+                Err(_) => return Err(self.server_failure("the server does not answer in time")),
+            };
         let content = message.formatted();
         match timeout(SEND_TIMEOUT, connection.send(message.envelope(), &content)).await {
             Ok(Ok(_)) => {
@@ -137,8 +146,14 @@ impl SmtpServer {
                 let _ = timeout(QUIT_TIMEOUT, connection.quit()).await;
                 Ok(())
             }
+            Ok(Err(e))
+                if e.status()
+                    .is_some_and(|code| CLIENT_REFUSALS.contains(&code.into())) =>
+            {
+                Err(self.server_failure(&describe(e.to_string())))
+            }
             Ok(Err(e)) => Err(SmtpError::Mail(MailFailure {
-                reason: self.describe(&e),
+                reason: describe(e.to_string()),
                 is_permanent: e.is_permanent(),
             })),
             Err(_) => {
@@ -151,45 +166,92 @@ impl SmtpServer {
         }
     }
 
-    /// An error without the password: some servers repeat the command that they refuse.
-    fn describe(&self, error: &impl Display) -> String {
-        let secrets: Vec<&str> = self.secrets.iter().map(String::as_str).collect();
-        hide_secrets(&error.to_string(), &secrets)
+    /// The error if the server cannot be used, with its address and the usual cause.
+    fn server_failure(&self, why: &str) -> SmtpError {
+        if let Some(login) = &self.login {
+            login.forget_token();
+        }
+        let hint = match &self.login {
+            Some(_) if self.port == SMTP_PORT => {
+                "; hint: many networks block this port; with ?tls=required, mail.smtp uses port 587"
+            }
+            Some(login) if login.uses_password() && self.host.ends_with(".office365.com") => {
+                "; hint: Microsoft 365 turns off passwords; add client_id and token_url to mail.smtp"
+            }
+            _ => "",
+        };
+        SmtpError::Server(format!("{}, port {}: {why}{hint}", self.host, self.port))
     }
 
     async fn connect(
         &self,
+        authentication: Option<&Authentication>,
     ) -> Result<AsyncSmtpConnection, Box<dyn std::error::Error + Send + Sync>> {
         let addresses: Vec<SocketAddr> = tokio::net::lookup_host((self.host.as_str(), self.port))
             .await?
             .collect();
         let is_local = addresses.iter().all(|address| address.ip().is_loopback());
-        let name = ClientId::default();
+        let name = &self.client_name;
         let tls = (self.encryption == Encryption::Immediate).then(|| self.tls.clone());
         let limit = Some(CONNECT_TIMEOUT);
         let mut connection =
-            AsyncSmtpConnection::connect_tokio1(&addresses[..], limit, &name, tls, None).await?;
+            AsyncSmtpConnection::connect_tokio1(&addresses[..], limit, name, tls, None).await?;
         let must_encrypt = match self.encryption {
             Encryption::Immediate => false,
             Encryption::Required => true,
             Encryption::Opportunistic if connection.can_starttls() => true,
-            Encryption::Opportunistic | Encryption::Off => self.credentials.is_some() && !is_local,
+            Encryption::Opportunistic | Encryption::Off => authentication.is_some() && !is_local,
         };
         if must_encrypt {
             // fails if the server does not offer it
-            connection.starttls(self.tls.clone(), &name).await?;
+            connection.starttls(self.tls.clone(), name).await?;
         }
-        if let Some(credentials) = &self.credentials {
-            connection.auth(DEFAULT_MECHANISMS, credentials).await?;
+        if let Some(authentication) = authentication {
+            connection
+                .auth(authentication.mechanisms, &authentication.credentials)
+                .await?;
         }
         Ok(connection)
     }
 }
 
+/// The name for `EHLO`: a full host name, or else an address (RFC 5321, section 4.1.4). Many servers
+/// refuse a short name, such as that of a container.
+fn choose_client_name(machine: &str, public_host: &str) -> ClientId {
+    let is_full_name = |name: &&str| {
+        let is_allowed = |b: u8| b.is_ascii_alphanumeric() || b == b'-' || b == b'.';
+        let has_top_level = name.rsplit_once('.').is_some_and(|(_, last)| {
+            last.starts_with(|c: char| c.is_ascii_alphabetic())
+                && !["local", "localdomain", "localhost"].contains(&last)
+        });
+        has_top_level && name.bytes().all(is_allowed)
+    };
+    if let Some(name) = [machine, public_host].into_iter().find(is_full_name) {
+        return ClientId::Domain(name.to_owned());
+    }
+    match public_host.trim_matches(['[', ']']).parse() {
+        Ok(IpAddr::V4(address)) => ClientId::Ipv4(address),
+        Ok(IpAddr::V6(address)) => ClientId::Ipv6(address),
+        Err(_) => ClientId::Ipv4(Ipv4Addr::LOCALHOST),
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use super::super::test_server::TestServer;
+    use base64::Engine as _;
+    use base64::engine::general_purpose::STANDARD as BASE64;
+
+    use super::super::test_server::{TestServer, start_token_endpoint};
     use super::*;
+
+    fn server_at(url: &str) -> SmtpServer {
+        SmtpServer::new(url, "id.example.com", None).expect(url)
+    }
+
+    async fn send(server: &SmtpServer, to: &str) -> Result<(), SmtpError> {
+        let (identity, _) = Identity::with_in_memory_log();
+        server.send(&message(to), &identity).await
+    }
 
     fn message(to: &str) -> Message {
         let from = "id@example.com".parse().expect("parse the sender");
@@ -224,53 +286,105 @@ mod tests {
             ),
             ("smtp://[::1]", "::1", 25, Encryption::Off),
         ] {
-            let server = SmtpServer::new(url, None).expect(url);
+            let server = server_at(url);
             assert_eq!(
                 (server.host.as_str(), server.port, server.encryption),
                 (host, port, encryption),
                 "{url}"
             );
-            assert!(server.credentials.is_none());
+            assert!(server.login.is_none());
         }
-        let server = SmtpServer::new("smtps://id%40example.com:p%2Fw@mail.example.com", None)
-            .expect("read the URL");
-        assert!(
-            server.credentials == Some(Credentials::new("id@example.com".into(), "p/w".into()))
-        );
     }
 
     #[test]
-    fn errors_of_the_server_hide_the_password() {
-        let server = SmtpServer::new("smtps://ada:open%20sesame@mail.example.com", None)
-            .expect("read the URL");
+    fn greeting_has_a_full_name_or_an_address() {
+        for (machine, public_host, expected) in [
+            ("web1.example.net", "id.example.com", "web1.example.net"),
+            ("3f2a9c1d", "id.example.com", "id.example.com"),
+            ("localhost.localdomain", "id.example.com", "id.example.com"),
+            ("web1", "192.0.2.7", "[192.0.2.7]"),
+            ("web1", "[2001:db8::7]", "[IPv6:2001:db8::7]"),
+            ("web1", "localhost", "[127.0.0.1]"),
+        ] {
+            assert_eq!(
+                choose_client_name(machine, public_host).to_string(),
+                expected
+            );
+        }
+    }
+
+    #[tokio::test]
+    async fn token_is_kept_until_the_server_fails() {
+        let mut server = TestServer::start(&["AUTH PLAIN XOAUTH2"]).await;
+        let token_url = start_token_endpoint().await;
+        let with_secret = |secret: &str| {
+            let address = server.address;
+            server_at(&format!(
+                "smtp://id%40example.com:{secret}@{address}?client_id=app&token_url={token_url}"
+            ))
+        };
+        let refused = send(&with_secret("outdated"), "bob@example.com").await;
+        assert!(
+            matches!(&refused, Err(SmtpError::Server(why)) if why.contains("invalid_client")),
+            "{refused:?}"
+        );
+        let smtp = with_secret("s3cret");
+        for (to, token) in [("bob", 1), ("closed", 1), ("bob", 2)] {
+            let sent = send(&smtp, &format!("{to}@example.com")).await;
+            assert_eq!(sent.is_ok(), to == "bob", "{sent:?}");
+            let expected = BASE64.encode(format!(
+                "user=id@example.com\x01auth=Bearer token-{token}\x01\x01"
+            ));
+            let conversation = server.next_conversation().await;
+            assert!(
+                conversation.contains(&format!("AUTH XOAUTH2 {expected}\n")),
+                "{conversation}"
+            );
+        }
+    }
+
+    #[tokio::test]
+    async fn slow_server_has_minutes_to_accept() {
+        let server = TestServer::start(&[]).await;
+        let smtp = server_at(&format!("smtp://{}", server.address));
+        send(&smtp, "slow@example.com").await.expect("send a mail");
+    }
+
+    #[tokio::test]
+    async fn errors_of_the_server_hide_the_password() {
+        let (identity, _) = Identity::with_in_memory_log();
+        let login = server_at("smtps://ada:open%20sesame@mail.example.com").login;
+        let authentication = login.expect("find the login").prepare(&identity).await;
+        let authentication = authentication.expect("prepare the login");
         // `\0ada\0open sesame` and `open sesame`
         for repeated in [
             "AGFkYQBvcGVuIHNlc2FtZQ==",
             "b3BlbiBzZXNhbWU=",
             "open sesame",
         ] {
-            let shown = server.describe(&format!("unknown command: AUTH PLAIN {repeated}"));
+            let shown = authentication.hide_in(&format!("unknown command: AUTH PLAIN {repeated}"));
             assert_eq!(shown, "unknown command: AUTH PLAIN (hidden)");
         }
-        assert_eq!(server.describe(&"535 wrong password"), "535 wrong password");
+        assert_eq!(
+            authentication.hide_in("535 wrong password"),
+            "535 wrong password"
+        );
     }
 
     #[tokio::test]
     async fn password_is_sent_to_loopback_only() {
         let mut server = TestServer::start(&["AUTH PLAIN"]).await;
         let local = format!("smtp://ada:secret@{}", server.address);
-        let smtp = SmtpServer::new(&local, None).expect("read the URL");
-        smtp.send(&message("bob@example.com"))
-            .await
-            .expect("send a mail");
+        let smtp = server_at(&local);
+        send(&smtp, "bob@example.com").await.expect("send a mail");
         let conversation = server.next_conversation().await;
         assert!(
             conversation.contains("AUTH PLAIN") && conversation.contains("\nHello.\n..\n"),
             "{conversation}"
         );
 
-        let smtp = SmtpServer::new(&format!("{local}?tls=required"), None).expect("read the URL");
-        let refused = smtp.send(&message("bob@example.com")).await;
+        let smtp = server_at(&format!("{local}?tls=required"));
+        let refused = send(&smtp, "bob@example.com").await;
         assert!(matches!(refused, Err(SmtpError::Server(_))), "{refused:?}");
         let conversation = server.next_conversation().await;
         assert!(
@@ -282,9 +396,8 @@ mod tests {
     #[tokio::test]
     async fn refused_recipient_is_a_permanent_failure() {
         let server = TestServer::start(&[]).await;
-        let smtp =
-            SmtpServer::new(&format!("smtp://{}", server.address), None).expect("read the URL");
-        match smtp.send(&message("unknown@example.com")).await {
+        let smtp = server_at(&format!("smtp://{}", server.address));
+        match send(&smtp, "unknown@example.com").await {
             Err(SmtpError::Mail(failure)) => {
                 assert!(
                     failure.is_permanent && failure.reason.contains("no such user"),
@@ -293,10 +406,10 @@ mod tests {
             }
             other => panic!("unexpected result: {other:?}"),
         }
-        let unreachable = SmtpServer::new("smtp://127.0.0.1:1", None).expect("read the URL");
+        let unreachable = server_at("smtp://127.0.0.1:1");
         assert!(matches!(
-            unreachable.send(&message("bob@example.com")).await,
-            Err(SmtpError::Server(_))
+            send(&unreachable, "bob@example.com").await,
+            Err(SmtpError::Server(why)) if why.starts_with("127.0.0.1, port 1: ")
         ));
     }
 }

@@ -20,8 +20,8 @@ use crate::identity::{AdminAction, Identity, SignUp, User};
 use crate::limits;
 use crate::state::{Attributes, NewUser, UserChange, UserEdit, UserRow, codec, format};
 
-/// How often, and in which intervals, an operator's command looks whether a mail was sent. The mail
-/// server has 15 seconds to answer.
+/// How often, and in which intervals, an operator's command looks whether a mail was sent. A node
+/// tries for 15 seconds to reach the mail server.
 const MAIL_CHECKS_MAX: usize = 80;
 const MAIL_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
