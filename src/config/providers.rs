@@ -71,7 +71,8 @@ pub struct ProviderConfig {
     pub allowed_domains: Vec<String>,
     /// The claim that contains the user's groups; empty: none.
     pub groups_claim: String,
-    /// Whether accounts are linked by their verified address, without a sign-in.
+    /// Whether the issuer is the company's own. Then a verified address links accounts without a
+    /// sign-in, and an unverified one is enough for a new account.
     pub trust_email: bool,
     /// Whether the provider's access token is kept for services.
     pub keep_tokens: bool,
@@ -442,7 +443,7 @@ impl ProviderTable<'_> {
                 "name the company's tenant: issuer = \"https://login.microsoftonline.com/TENANT/v2.0\""
             }
             ProviderKind::Gitlab | ProviderKind::Github
-                if Some(issuer) == provider.kind.public_issuer() =>
+                if Some(issuer.trim_end_matches('/')) == provider.kind.public_issuer() =>
             {
                 "remove it: people then sign in here once to connect their account"
             }

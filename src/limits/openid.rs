@@ -25,10 +25,15 @@ pub const OUTGOING_REQUESTS_MAX: usize = 64;
 pub const PROVIDER_URL_BYTES_MAX: usize = 512;
 /// Most bytes of a provider's id of an account (OpenID Connect Core, section 2).
 pub const PROVIDER_SUBJECT_BYTES_MAX: usize = 255;
-/// Time that people have to sign in at a provider.
-pub const PROVIDER_SIGN_IN_LIFETIME: Duration = Duration::from_secs(600);
-/// Most bytes of the page to which a sign-in with a provider returns: it is sealed into a cookie.
-pub const PROVIDER_NEXT_BYTES_MAX: usize = 1_200;
+/// Time that people have to sign in at a provider: they may have to set up a second factor there, or
+/// wait for a mail.
+pub const PROVIDER_SIGN_IN_LIFETIME: Duration = Duration::from_secs(3_600);
+/// Most bytes of the page to which a sign-in with a provider returns: it waits in a cookie, which
+/// has 4 KiB with its name.
+pub const PROVIDER_NEXT_BYTES_MAX: usize = 4_000;
+/// Most bytes of the cookies for the sign-ins that a browser has begun at providers. One more ends
+/// the oldest. nginx accepts 8 KiB for all cookies.
+pub const PROVIDER_COOKIES_BYTES_MAX: usize = 5 << 10;
 /// Time to sign in, or to sign up by a mailed link, before an account at a provider is connected.
 pub const PROVIDER_LINK_LIFETIME: Duration = Duration::from_secs(3_600);
 /// Age after which a provider's configuration and keys are fetched again. A key that it has

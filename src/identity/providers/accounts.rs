@@ -1,8 +1,7 @@
 //! Accounts: finds the user who has an account at a provider, or creates one, and signs them in.
 
-use std::collections::BTreeSet;
-
-use super::profile::ProviderProfile;
+use super::groups::{ClaimedGroups, groups_from};
+use super::profile::{AddressProof, ProviderProfile};
 use super::sign_in::{ProviderOutcome, VerifiedAnswer};
 use crate::clock::{Millis, start_of_day};
 use crate::config::SignupPolicy;
@@ -83,7 +82,10 @@ impl Identity {
                 token,
             }
         };
-        if !profile.is_email_proved {
+        if profile.address_proof != AddressProof::Proved {
+            self.log_unproved_address(answer.provider);
+        }
+        if profile.address_proof == AddressProof::Missing {
             return Ok(Err(ask_for_sign_in()));
         }
         let holder = self
@@ -91,6 +93,8 @@ impl Identity {
             .await?
             .map(|row| row.user.clone());
         match holder {
+            // anyone at the provider may have entered this address
+            Some(_) if profile.address_proof == AddressProof::Named => Ok(Err(ask_for_sign_in())),
             Some(user) if !is_replaceable(&user) => {
                 // a stranger may have signed up with an address that was never verified
                 let is_safe = user.verified && !user.admin && !user.disabled;
@@ -133,12 +137,13 @@ impl Identity {
             .await
     }
 
-    /// Creates a user with the proved address. A user whom the owner of the address may replace is
-    /// deleted.
+    /// Creates a user with the address of the answer. If it is proved, a user whom the owner of the
+    /// address may replace is deleted.
     async fn create_linked_user(&self, answer: &VerifiedAnswer<'_>) -> Result<String> {
         let profile = &answer.profile;
         let client = answer.browser.client;
         self.consume_sign_up_attempt(client).await?;
+        let is_proved = profile.address_proof == AddressProof::Proved;
         let user = NewUser {
             id: self.new_uuid(),
             email: profile.email.clone(),
@@ -147,7 +152,7 @@ impl Identity {
             created_at: self.now(),
             admin: false,
             approved: self.settings.users.auto_approve,
-            verified: true,
+            verified: is_proved,
         };
         let id = user.id.clone();
         let account = Framed(new_provider_account(answer, id.clone(), self.now()));
@@ -157,7 +162,7 @@ impl Identity {
         };
         let mut end = None;
         // an admin may have approved the user meanwhile, who then stays
-        if let Some(old) = self.find_replaceable_holder(&profile.email).await? {
+        if is_proved && let Some(old) = self.find_replaceable_holder(&profile.email).await? {
             change = replace_user(&old, change);
             end = Some(EndUserSessions {
                 user: old.id.clone(),
@@ -169,7 +174,8 @@ impl Identity {
         Ok(id)
     }
 
-    /// Records the day of the sign-in, and takes over the groups. Most sign-ins change nothing.
+    /// Records the day of the sign-in, and takes over the groups and a late proof of the address.
+    /// Most sign-ins change nothing.
     async fn update_linked_user(
         &self,
         account: &ProviderAccount,
@@ -183,7 +189,12 @@ impl Identity {
             changes.extend(rename_provider(account, provider));
         }
         let today = start_of_day(self.now());
-        if account.last_used != Some(today) || account.email != profile.account {
+        // groups lapse some time after the recorded day. If a sign-in that does not name them
+        // counted, a user could keep them forever by joining too many.
+        let has_unconfirmed_groups = matches!(profile.groups, ClaimedGroups::Unknown(_))
+            && !groups_from(provider, &user).is_empty();
+        let is_outdated = account.last_used != Some(today) || account.email != profile.account;
+        if is_outdated && !has_unconfirmed_groups {
             changes.push(UserChange::TouchProvider {
                 issuer: profile.issuer.clone(),
                 subject: profile.subject.clone(),
@@ -191,19 +202,14 @@ impl Identity {
                 email: profile.account.clone(),
             });
         }
-        let prefix = format!("{provider}:");
-        let current: BTreeSet<&str> = user
-            .groups
-            .iter()
-            .filter_map(|group| group.strip_prefix(&prefix))
-            .collect();
-        let new: BTreeSet<&str> = profile.groups.iter().map(String::as_str).collect();
-        if current != new {
-            changes.push(UserChange::SetProviderGroups {
+        changes.extend(self.take_over_groups(provider, &user, &profile.groups));
+        let proves_address = answer.provider.config.trust_email
+            && profile.address_proof == AddressProof::Proved
+            && profile.email == user.email;
+        if proves_address && !user.verified && !user.disabled {
+            changes.push(UserChange::SetEmail {
                 user: user.id.clone(),
-                provider: provider.clone(),
-                groups: profile.groups.clone(),
-                max: u32::try_from(limits::GROUPS_MAX).unwrap_or(u32::MAX),
+                email: profile.email.clone(),
             });
         }
         if changes.is_empty() {

@@ -65,6 +65,14 @@ impl<'a> SignedToken<'a> {
         text_claim(&self.claims, name)
     }
 
+    /// Whether the token is for this client, and perhaps for others.
+    pub fn has_audience(&self, client_id: &str) -> bool {
+        match self.claims.get("aud") {
+            Some(Value::Array(audiences)) => audiences.iter().any(|audience| audience == client_id),
+            audience => audience.is_some_and(|audience| audience == client_id),
+        }
+    }
+
     /// Checks the claims of a token whose signature was verified.
     ///
     /// # Errors
@@ -73,13 +81,12 @@ impl<'a> SignedToken<'a> {
         if !expected.metadata.is_issuer(self.text("iss")) {
             return Err("the ID token is from another issuer");
         }
-        let client_id = Value::from(expected.client_id);
-        let (is_for_client, has_others) = match self.claims.get("aud") {
-            Some(Value::Array(audiences)) => (audiences.contains(&client_id), audiences.len() > 1),
-            audience => (audience == Some(&client_id), false),
-        };
+        let client_id = expected.client_id;
+        let is_for_client = self.has_audience(client_id);
+        let audiences = self.claims.get("aud").and_then(Value::as_array);
+        let has_others = audiences.is_some_and(|audiences| audiences.len() > 1);
         let party = self.claims.get("azp");
-        if !is_for_client || party.map_or(has_others, |party| *party != client_id) {
+        if !is_for_client || party.map_or(has_others, |party| party != client_id) {
             return Err("the ID token is for another client");
         }
         if expected.nonce.is_empty() || self.text("nonce") != expected.nonce {

@@ -32,6 +32,9 @@ use crate::{limits, random};
 const ID_PREFIX: &str = "token:";
 /// Remaining lifetime below which a token is refreshed.
 const REFRESH_BEFORE_MS: i64 = 60_000;
+/// Lifetime of a token that can be refreshed, if the provider names none. A token that cannot be
+/// refreshed is then kept as long as its session: those of GitHub never expire.
+const ASSUMED_LIFETIME_SECS: i64 = 600;
 /// Time that a node has for a refresh: a request for the provider's metadata, one for the tokens,
 /// and a commit.
 const LEASE_MS: i64 = 25_000;
@@ -52,7 +55,7 @@ pub struct ProviderToken {
     pub provider: String,
     pub access_token: String,
     pub token_type: &'static str,
-    /// Remaining lifetime in seconds, if the provider has named one.
+    /// Remaining lifetime in seconds, if the provider has named one or can refresh the token.
     pub expires_in: Option<i64>,
     pub scope: String,
 }
@@ -94,15 +97,18 @@ impl TokenSet {
     /// The tokens of an answer. A provider that sends no new refresh token accepts the old one
     /// again.
     fn new(provider: &str, answer: TokenAnswer, old_refresh_token: String, now: Millis) -> Self {
-        let expires_at = answer
-            .lifetime_secs()
+        let scope = answer.scope();
+        let lifetime_secs = answer.lifetime_secs();
+        let refresh_token = answer.refresh_token.unwrap_or(old_refresh_token);
+        let expires_at = lifetime_secs
+            .or((!refresh_token.is_empty()).then_some(ASSUMED_LIFETIME_SECS))
             .map(|secs| now.saturating_add(secs.saturating_mul(1_000)));
         Self {
             provider: provider.to_owned(),
             access_token: answer.access_token.unwrap_or_default(),
-            refresh_token: answer.refresh_token.unwrap_or(old_refresh_token),
+            refresh_token,
             expires_at,
-            scope: answer.scope.unwrap_or_default(),
+            scope,
         }
     }
 

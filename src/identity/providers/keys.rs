@@ -1,21 +1,64 @@
 //! Keys: verifies the signature of an ID token with the published keys of its provider (RFC 7517,
 //! RFC 7518).
 //!
-//! The algorithms are RS256, ES256 and EdDSA. The kind of a key determines its algorithm, so that a
-//! token cannot choose another one, such as `none`.
+//! A token chooses only among the algorithms for the kind of the published key. So it can choose
+//! neither `none` nor HS256, whose key would be the client secret: then whoever knows the settings
+//! could sign.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::signature::{
-    ECDSA_P256_SHA256_FIXED, ED25519, RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents,
-    UnparsedPublicKey,
+    self, ECDSA_P256_SHA256_FIXED, ECDSA_P384_SHA384_FIXED, ED25519, RsaParameters,
+    RsaPublicKeyComponents, UnparsedPublicKey,
 };
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::id_token::SignedToken;
 use super::metadata::matches_issuer;
+use super::shorten_for_log;
 use crate::identity::http_client::HttpClient;
+
+/// A way to sign, with what its keys must be.
+enum Algorithm {
+    Rsa(&'static RsaParameters),
+    /// With the name of the curve.
+    Ecdsa(&'static str, &'static signature::EcdsaVerificationAlgorithm),
+    Ed25519,
+}
+
+impl Algorithm {
+    /// The algorithm with this name (RFC 7518, RFC 8037). None is weaker than RS256.
+    fn find(name: &str) -> Option<Self> {
+        Some(match name {
+            "RS256" => Self::Rsa(&signature::RSA_PKCS1_2048_8192_SHA256),
+            "RS384" => Self::Rsa(&signature::RSA_PKCS1_2048_8192_SHA384),
+            "RS512" => Self::Rsa(&signature::RSA_PKCS1_2048_8192_SHA512),
+            "PS256" => Self::Rsa(&signature::RSA_PSS_2048_8192_SHA256),
+            "PS384" => Self::Rsa(&signature::RSA_PSS_2048_8192_SHA384),
+            "PS512" => Self::Rsa(&signature::RSA_PSS_2048_8192_SHA512),
+            "ES256" => Self::Ecdsa("P-256", &ECDSA_P256_SHA256_FIXED),
+            "ES384" => Self::Ecdsa("P-384", &ECDSA_P384_SHA384_FIXED),
+            "EdDSA" | "Ed25519" => Self::Ed25519,
+            _ => return None,
+        })
+    }
+}
+
+/// Checks that signatures of this algorithm can be verified.
+///
+/// # Errors
+/// Its name and what to do, for the log.
+pub(super) fn check_algorithm(name: &str) -> Result<(), String> {
+    match Algorithm::find(name) {
+        Some(_) => Ok(()),
+        None => Err(format!(
+            "the token is signed with {}, which is not supported; hint: choose RS256 or ES256 at the provider; in \
+             authentik, choose a signing key",
+            shorten_for_log(name)
+        )),
+    }
+}
 
 /// The keys of a provider.
 #[derive(Deserialize)]
@@ -95,25 +138,25 @@ impl JsonWebKey {
         let message = token.signed.as_bytes();
         let signature = token.signature.as_slice();
         let verified = match (
-            token.header.alg.as_str(),
+            Algorithm::find(&token.header.alg)?,
             self.kty.as_str(),
             self.crv.as_deref(),
         ) {
-            ("RS256", "RSA", _) => {
+            (Algorithm::Rsa(parameters), "RSA", _) => {
                 let n = decode(&self.n)?;
                 let e = decode(&self.e)?;
                 let key = RsaPublicKeyComponents {
                     n: without_leading_zeros(&n),
                     e: without_leading_zeros(&e),
                 };
-                key.verify(&RSA_PKCS1_2048_8192_SHA256, message, signature)
+                key.verify(parameters, message, signature)
             }
-            ("ES256", "EC", Some("P-256")) => {
+            (Algorithm::Ecdsa(expected, algorithm), "EC", Some(curve)) if curve == expected => {
                 // an uncompressed point
                 let point = [&[4_u8][..], &decode(&self.x)?, &decode(&self.y)?].concat();
-                UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, point).verify(message, signature)
+                UnparsedPublicKey::new(algorithm, point).verify(message, signature)
             }
-            ("EdDSA", "OKP", Some("Ed25519")) => {
+            (Algorithm::Ed25519, "OKP", Some("Ed25519")) => {
                 UnparsedPublicKey::new(&ED25519, decode(&self.x)?).verify(message, signature)
             }
             _ => return None,
@@ -188,6 +231,13 @@ mod tests {
         assert!(!verify(&key(ec_key()), &rsa) && !verify(&key(rsa_key()), &ec));
         let changed = rsa.replace(".cC4h", ".dC4h");
         assert!(!verify(&key(rsa_key()), &changed));
+    }
+
+    #[test]
+    fn unknown_algorithm_is_named() {
+        for name in ["HS256", "none", "ES512"] {
+            assert!(check_algorithm(name).is_err_and(|why| why.contains(name)));
+        }
     }
 
     #[test]

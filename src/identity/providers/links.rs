@@ -12,6 +12,7 @@
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
+use super::profile::AddressProof;
 use super::sign_in::VerifiedAnswer;
 use crate::clock::Millis;
 use crate::decide::Condition;
@@ -63,6 +64,8 @@ pub struct ProviderLink {
     pub provider: String,
     /// The address or the user name there.
     pub account: String,
+    /// Whether the provider does not prove that the address is the user's.
+    pub is_address_unproved: bool,
 }
 
 /// The content of the token for [`ProviderLink`]. It is sealed as a frame: add new fields at the
@@ -75,6 +78,7 @@ struct LinkOffer {
     account: String,
     /// The user who may connect the account; empty: the one who signs in next.
     user: String,
+    is_address_unproved: bool,
 }
 
 impl Identity {
@@ -88,6 +92,7 @@ impl Identity {
             subject: profile.subject.clone(),
             account: profile.account.clone(),
             user: user.to_owned(),
+            is_address_unproved: profile.address_proof != AddressProof::Proved,
         };
         self.seal(
             Purpose::ProviderLink,
@@ -107,6 +112,7 @@ impl Identity {
         Ok(ProviderLink {
             provider: self.provider_label(&offer.provider),
             account: offer.account,
+            is_address_unproved: offer.is_address_unproved,
         })
     }
 

@@ -5,6 +5,7 @@
 //! configured issuer, and may name only https URLs, or this machine if the issuer is there, too.
 
 use serde::Deserialize;
+use serde_json::{Map, Value};
 
 use crate::config::{ProviderConfig, ProviderKind, is_local_url, parse_server_url};
 use crate::identity::http_client::HttpClient;
@@ -52,18 +53,29 @@ impl Metadata {
             .get(&url, None)
             .await
             .map_err(|why| format!("{url}: {why}"))?;
-        let metadata: Self = answer.parse().map_err(|why| format!("{url}: {why}"))?;
+        let metadata = answer.parse().and_then(Self::read);
+        let metadata = metadata.map_err(|why| format!("{url}: {why}"))?;
         metadata
             .check(&config)
             .map_err(|why| format!("{url}: {why}"))?;
         Ok(metadata)
     }
 
+    /// Reads a discovery document. Some providers write `null` for what they do not have.
+    fn read(mut document: Map<String, Value>) -> Result<Self, String> {
+        document.retain(|_, value| !value.is_null());
+        serde_json::from_value(Value::Object(document))
+            .map_err(|e| format!("the answer cannot be read: {e}"))
+    }
+
     fn of_github(issuer: &str) -> Self {
         let issuer = issuer.trim_end_matches('/');
-        let api = match issuer {
-            "https://github.com" => "https://api.github.com".to_owned(),
-            own => format!("{own}/api/v3"),
+        let api = match issuer.strip_prefix("https://") {
+            // companies with data residency are below ghe.com
+            Some(host) if host == "github.com" || host.ends_with(".ghe.com") => {
+                format!("https://api.{host}")
+            }
+            _ => format!("{issuer}/api/v3"),
         };
         Self {
             issuer: issuer.to_owned(),
@@ -266,6 +278,10 @@ mod tests {
         assert_eq!(
             Metadata::of_github("https://github.com").userinfo_endpoint,
             "https://api.github.com/user"
+        );
+        assert_eq!(
+            Metadata::of_github("https://example.ghe.com").userinfo_endpoint,
+            "https://api.example.ghe.com/user"
         );
         let own = Metadata::of_github("https://git.example.com/");
         assert_eq!(own.userinfo_endpoint, "https://git.example.com/api/v3/user");

@@ -5,10 +5,10 @@
 //! 1. `sign_in` makes the URL of the provider. The browser keeps state, nonce and code verifier in
 //!    a sealed cookie, so that any node can continue, and nothing is stored for strangers.
 //! 2. The browser comes back with a code. `provider` exchanges it (`token_endpoint`), verifies the
-//!    ID token (`id_token`, `keys`), and reads who the user is there (`profile`, `github`).
-//!    `metadata` names the endpoints.
-//! 3. `accounts` finds the user, or creates one. Then the sign-in continues like one with a
-//!    password: an account with a second factor also asks for it.
+//!    ID token (`id_token`, `keys`), and reads who the user is there (`profile`, `user_info`,
+//!    `github`). `metadata` names the endpoints.
+//! 3. `accounts` finds the user, or creates one, and `groups` takes over their groups. Then the
+//!    sign-in continues like one with a password: an account with a second factor also asks for it.
 //!
 //! `links` connects further accounts and removes them. `kept_tokens` keeps the provider's access
 //! token for services. `lapsed_groups` ends the groups of people who no longer sign in there.
@@ -16,10 +16,11 @@
 //! # Decisions
 //!
 //! - **Users are found by issuer and subject, never by address.** If a provider changes its issuer,
-//!   its users connect their accounts again.
+//!   its users connect their accounts again. At Microsoft, the subject is the `object_id`.
 //! - **An address counts only if its provider proves it.** Then it creates an account, or shows
 //!   that the user has one, who must sign in there once. Otherwise, it is not even looked up: a
-//!   forged address would tell who has an account.
+//!   forged address would tell who has an account. The company's own issuer (`trust_email`) is the
+//!   exception: an address that it only names is enough for a new, unverified account.
 //! - **Only the settings and the issuer's discovery document name servers** to which this node
 //!   sends requests.
 //! - **Providers are asked rarely.** Their documents are cached, answers with codes count as
@@ -28,12 +29,14 @@
 mod accounts;
 mod cached_document;
 mod github;
+mod groups;
 mod id_token;
 mod kept_tokens;
 mod keys;
 mod lapsed_groups;
 mod links;
 mod metadata;
+mod object_id;
 mod profile;
 mod provider;
 mod sign_in;
@@ -41,6 +44,7 @@ mod sign_in;
 pub(super) mod test_provider;
 mod token_answer;
 mod token_endpoint;
+mod user_info;
 
 pub use kept_tokens::ProviderToken;
 pub use links::{ProviderAccountView, ProviderLink};
@@ -48,7 +52,7 @@ pub use sign_in::{ProviderButton, ProviderCallback, ProviderOutcome, ProviderRed
 
 use super::http_client::HttpClient;
 use super::{Identity, SECURITY};
-use crate::config::ProviderConfig;
+use crate::config::{ProviderConfig, ProviderKind};
 use crate::error::{Error, Result};
 use crate::identity::metrics::Refusal;
 use provider::Provider;
@@ -80,6 +84,22 @@ enum ProviderFailure {
     Refused(&'static str),
     /// The settings do not admit the account.
     NotAllowed,
+    /// The settings admit only some domains, and the provider does not prove the address.
+    AddressNotProved,
+    /// The ID token is signed or encrypted in a way that this program does not know. An operator
+    /// reads which.
+    UnknownAlgorithm(String),
+}
+
+/// Most characters of a provider's text that are logged.
+const FOREIGN_TEXT_CHARS_MAX: usize = 60;
+
+/// A text that a provider or a browser has chosen, made fit for the log.
+fn shorten_for_log(text: &str) -> String {
+    text.chars()
+        .filter(char::is_ascii_graphic)
+        .take(FOREIGN_TEXT_CHARS_MAX)
+        .collect()
 }
 
 impl Identity {
@@ -108,11 +128,7 @@ impl Identity {
                 Error::Unavailable(format!("{label} does not answer as expected"))
             }
             ProviderFailure::Refused(reason) => {
-                Refusal::Provider.count();
-                if let Some(left_out) = self.allow_log("answer of a provider") {
-                    let provider = name;
-                    tracing::warn!(target: SECURITY, provider, reason, left_out, "a provider's answer was refused");
-                }
+                self.log_refused_answer(provider, reason);
                 Error::Forbidden(format!(
                     "The answer of {label} could not be verified. Please try again."
                 ))
@@ -123,6 +139,55 @@ impl Identity {
                     "Only {label} accounts of {domains} may sign in here."
                 ))
             }
+            ProviderFailure::AddressNotProved => {
+                self.log_unproved_address(provider);
+                let domains = allowed_domains.join(" or ");
+                Error::Forbidden(format!(
+                    "{label} does not confirm your e-mail address, and only addresses of {domains} may sign in \
+                     here. Verify it at {label}, or ask an administrator."
+                ))
+            }
+            ProviderFailure::UnknownAlgorithm(reason) => {
+                self.log_refused_answer(provider, &reason);
+                Error::Forbidden(format!(
+                    "{label} signs its answers in a way that this site cannot check. Please tell an administrator."
+                ))
+            }
+        }
+    }
+
+    fn log_refused_answer(&self, provider: &Provider, reason: &str) {
+        Refusal::Provider.count();
+        if let Some(left_out) = self.allow_log("answer of a provider") {
+            let provider = &provider.config.name;
+            tracing::warn!(target: SECURITY, provider, reason, left_out, "a provider's answer was refused");
+        }
+    }
+
+    /// Tells the operator which claim is missing, and what to do.
+    fn log_unproved_address(&self, provider: &Provider) {
+        let config = &provider.config;
+        let hint = match config.kind {
+            ProviderKind::Google => "Google proves only addresses of Gmail and of Google Workspace",
+            ProviderKind::Github => {
+                "the user must verify the address there, and a GitHub App needs the permission to read addresses"
+            }
+            ProviderKind::Microsoft => {
+                "add the claims email and xms_edov to the ID token; for the company's own tenant, email and \
+                 trust_email are enough"
+            }
+            ProviderKind::Oidc | ProviderKind::Keycloak | ProviderKind::Gitlab => {
+                "let it send email and email_verified: true; for the company's own issuer, email and trust_email \
+                 are enough"
+            }
+        };
+        if let Some(left_out) = self.allow_log("address at a provider") {
+            let provider = &config.name;
+            tracing::warn!(
+                provider,
+                left_out,
+                "a provider does not prove a user's address; hint: {hint}"
+            );
         }
     }
 }

@@ -1,23 +1,30 @@
 //! Profile: who a user is at a provider, and whether the provider proves their address.
 //!
 //! Some providers let everyone enter any address. An address counts only if its provider has proved
-//! it: see [`is_email_proved`].
-
-use std::time::Duration;
+//! it: see [`judge_address`].
 
 use serde_json::Value;
 
 use super::ProviderFailure;
+use super::groups::{ClaimedGroups, read_groups};
 use super::id_token::{Claims, is_true, text_claim};
-use crate::config::{ProviderConfig, ProviderKind, group_name_error};
+use super::object_id::read_object_id;
+use crate::config::{ProviderConfig, ProviderKind};
 use crate::identity::email_address::normalize_email;
 use crate::identity::person_name;
 use crate::limits;
-use crate::logging::LogLimit;
 use crate::state::Profile;
 
-/// Limits the log lines about groups whose names cannot be used.
-static GROUP_LOG_LIMIT: LogLimit = LogLimit::new(Duration::from_secs(600));
+/// How far the address of an account at a provider counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum AddressProof {
+    /// It is the user's.
+    Proved,
+    /// The company's own issuer names it, but says that it is not verified.
+    Named,
+    /// There is none, or anyone could have entered it.
+    Missing,
+}
 
 /// An account at a provider, as its verified claims describe it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -25,15 +32,16 @@ pub(super) struct ProviderProfile {
     pub issuer: String,
     /// The provider's id of the account.
     pub subject: String,
+    /// A subject that does not depend on the client id, if the provider has another one.
+    pub object_id: Option<String>,
     /// Normalized; empty without a valid address.
     pub email: String,
-    pub is_email_proved: bool,
+    pub address_proof: AddressProof,
     /// The name by which the user knows the account: its address or user name.
     pub account: String,
     /// What the provider says about the user.
     pub person: Profile,
-    /// The provider's names of the user's groups.
-    pub groups: Vec<String>,
+    pub groups: ClaimedGroups,
     /// When the user signed in at the provider, in seconds of its clock, if it tells.
     pub authenticated_at_secs: Option<i64>,
 }
@@ -55,10 +63,8 @@ impl ProviderProfile {
             return Err(ProviderFailure::Refused("the issuer is too long"));
         }
         let email = normalize_email(text_claim(claims, "email")).unwrap_or_default();
-        let is_email_proved = !email.is_empty() && is_email_proved(config, claims, &email);
-        if !is_allowed(config, claims, if is_email_proved { &email } else { "" }) {
-            return Err(ProviderFailure::NotAllowed);
-        }
+        let address_proof = judge_address(config, claims, &email);
+        check_domain(config, claims, &email, address_proof)?;
         // what is no valid name is left out
         let name = |claim: &str| {
             person_name::normalize("name", text_claim(claims, claim)).unwrap_or_default()
@@ -72,7 +78,8 @@ impl ProviderProfile {
         Ok(Self {
             issuer: issuer.to_owned(),
             subject: subject.to_owned(),
-            is_email_proved,
+            object_id: read_object_id(config, claims),
+            address_proof,
             account: names
                 .into_iter()
                 .find(|name| !name.is_empty())
@@ -94,7 +101,10 @@ impl ProviderProfile {
 }
 
 /// Whether the provider proves that the address is the user's.
-fn is_email_proved(config: &ProviderConfig, claims: &Claims, email: &str) -> bool {
+fn judge_address(config: &ProviderConfig, claims: &Claims, email: &str) -> AddressProof {
+    if email.is_empty() {
+        return AddressProof::Missing;
+    }
     let is_verified = is_true(claims, "email_verified");
     let is_proved = match config.kind {
         // others may have changed hands since the user registered with them ("Google ID token",
@@ -108,64 +118,52 @@ fn is_email_proved(config: &ProviderConfig, claims: &Claims, email: &str) -> boo
         _ => is_verified,
     };
     // many issuers of companies leave the claim out
-    is_proved || config.trust_email && (is_verified || !claims.contains_key("email_verified"))
+    let is_denied = !is_verified && claims.contains_key("email_verified");
+    if is_proved || config.trust_email && !is_denied {
+        AddressProof::Proved
+    } else if config.trust_email {
+        // authentik and Keycloak say so of people whom an admin created. But people may change
+        // their own address there. So whoever has an account there can pass `allowed_domains`, learn
+        // whether an address has an account here, and take a free one. That account is unverified:
+        // apps do not get the address, and its owner takes the account over by a recovery.
+        AddressProof::Named
+    } else {
+        AddressProof::Missing
+    }
 }
 
-/// Whether the settings admit the account. `email` is its proved address, or empty.
-fn is_allowed(config: &ProviderConfig, claims: &Claims, email: &str) -> bool {
+/// Checks that `allowed_domains` admits the account.
+fn check_domain(
+    config: &ProviderConfig,
+    claims: &Claims,
+    email: &str,
+    proof: AddressProof,
+) -> Result<(), ProviderFailure> {
+    if config.allowed_domains.is_empty() {
+        return Ok(());
+    }
     let domain = match config.kind {
         // an address proves only that its owner once received mail there; `hd` ends with the
         // account at the company
         ProviderKind::Google => text_claim(claims, "hd"),
-        _ => email.rsplit('@').next().unwrap_or_default(),
+        _ if proof == AddressProof::Missing => return Err(ProviderFailure::AddressNotProved),
+        _ => domain_of(email),
     };
-    let domains = &config.allowed_domains;
-    domains.is_empty()
-        || domains
-            .iter()
-            .any(|allowed| domain.eq_ignore_ascii_case(allowed))
+    if is_allowed_domain(config, domain) {
+        Ok(())
+    } else {
+        Err(ProviderFailure::NotAllowed)
+    }
 }
 
-/// The value of the claim that contains groups. `realm_access.roles` also stands for a member of
-/// another claim.
-pub(super) fn find_groups<'a>(claims: &'a Claims, name: &str) -> Option<&'a Value> {
-    claims.get(name).or_else(|| {
-        let (outer, path) = name.split_once('.')?;
-        claims
-            .get(outer)?
-            .pointer(&format!("/{}", path.replace('.', "/")))
-    })
+/// Whether `allowed_domains` names this domain.
+pub(super) fn is_allowed_domain(config: &ProviderConfig, domain: &str) -> bool {
+    let mut domains = config.allowed_domains.iter();
+    domains.any(|allowed| domain.eq_ignore_ascii_case(allowed))
 }
 
-/// The names of the user's groups. Those that cannot be the names of groups here are left out,
-/// which the log says: with a comma in it, for example, one name would become two in the header
-/// that services receive.
-fn read_groups(config: &ProviderConfig, claims: &Claims) -> Vec<String> {
-    let value = Some(&config.groups_claim)
-        .filter(|name| !name.is_empty())
-        .and_then(|name| find_groups(claims, name));
-    let names = match value {
-        Some(Value::Array(names)) => names.as_slice(),
-        Some(name) => std::slice::from_ref(name),
-        None => &[],
-    };
-    let is_valid = |name: &&str| match group_name_error(&format!("{}:{name}", config.name)) {
-        Some(why) => {
-            if let Some(left_out) = GROUP_LOG_LIMIT.allow() {
-                let provider = &config.name;
-                tracing::warn!(provider, group = ?name, left_out, "a group of a provider is left out; hint: {why}");
-            }
-            false
-        }
-        None => !name.is_empty(),
-    };
-    names
-        .iter()
-        .filter_map(Value::as_str)
-        .filter(is_valid)
-        .take(limits::GROUPS_MAX)
-        .map(str::to_owned)
-        .collect()
+pub(super) fn domain_of(email: &str) -> &str {
+    email.rsplit('@').next().unwrap_or_default()
 }
 
 fn is_printable(text: &str) -> bool {
@@ -193,7 +191,8 @@ mod tests {
     fn is_proved(config: &ProviderConfig, claims: Value) -> bool {
         read(config, claims)
             .expect("read the profile")
-            .is_email_proved
+            .address_proof
+            == AddressProof::Proved
     }
 
     #[test]
@@ -296,40 +295,6 @@ mod tests {
             let profile = read(&with_domains(kind), claims.clone());
             assert_eq!(profile.is_ok(), expected, "{kind:?} {claims}");
         }
-    }
-
-    #[test]
-    fn groups_are_valid_names() {
-        let groups = |claim: &str, claims: Value| {
-            let config = ProviderConfig {
-                groups_claim: claim.into(),
-                ..config(ProviderKind::Oidc)
-            };
-            read(&config, claims).expect("read the profile").groups
-        };
-        let names = json!({"groups": ["staff", "", "a,b", 7, "x\r\ny", "/ops", "y".repeat(60)]});
-        assert_eq!(groups("groups", names.clone()), ["staff", "/ops"]);
-        assert_eq!(groups("", names), [""; 0]);
-        assert_eq!(groups("groups", json!({"groups": "staff"})), ["staff"]);
-        assert_eq!(
-            groups(
-                "realm_access.roles",
-                json!({"realm_access": {"roles": ["staff"]}})
-            ),
-            ["staff"]
-        );
-        assert_eq!(
-            groups(
-                "https://a.b/groups",
-                json!({"https://a.b/groups": ["staff"]})
-            ),
-            ["staff"]
-        );
-        let many: Vec<String> = (0..1_000).map(|n| n.to_string()).collect();
-        assert_eq!(
-            groups("groups", json!({ "groups": many })).len(),
-            limits::GROUPS_MAX
-        );
     }
 
     #[test]

@@ -11,16 +11,19 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use super::cached_document::CachedDocument;
-use super::id_token::{Claims, ExpectedToken, SignedToken, text_claim};
-use super::keys::KeySet;
+use super::id_token::{Claims, ExpectedToken, SignedToken};
+use super::keys::{KeySet, check_algorithm};
 use super::metadata::Metadata;
-use super::profile::{ProviderProfile, find_groups};
+use super::profile::ProviderProfile;
 use super::token_answer::TokenAnswer;
 use super::{ProviderFailure, github};
 use crate::clock::Millis;
 use crate::config::{ProviderConfig, ProviderKind};
 use crate::identity::http_client::{HttpClient, encode_fields};
 use crate::{limits, random};
+
+/// Parts of an encrypted token (RFC 7516, section 7.1); a signed one has three.
+const ENCRYPTED_TOKEN_PARTS: usize = 5;
 
 /// A provider from the settings, with what it has published.
 pub(super) struct Provider {
@@ -233,9 +236,10 @@ impl Provider {
         ];
         let tokens = self.request_tokens(&metadata, &grant).await?;
         let access_token = tokens.access_token.as_deref().unwrap_or_default();
-        let claims = match self.config.kind {
+        let profile = match self.config.kind {
             ProviderKind::Github => {
-                github::fetch_claims(&self.http, &metadata, access_token).await?
+                let claims = github::fetch_claims(self, &metadata, access_token).await?;
+                ProviderProfile::read(&self.config, &claims)?
             }
             _ => {
                 let expected = ExpectedToken {
@@ -247,11 +251,10 @@ impl Provider {
                 let claims = self
                     .verify(tokens.id_token.as_deref().unwrap_or_default(), &expected)
                     .await?;
-                self.complete_claims(claims, &metadata, access_token)
+                self.complete_profile(claims, &metadata, access_token)
                     .await?
             }
         };
-        let profile = ProviderProfile::read(&self.config, &claims)?;
         if profile.authenticated_at_secs.is_some() {
             self.has_told_time.store(true, Ordering::Relaxed);
         }
@@ -276,23 +279,39 @@ impl Provider {
         token: &str,
         expected: &ExpectedToken<'_>,
     ) -> Result<Claims, ProviderFailure> {
+        if token.split('.').count() == ENCRYPTED_TOKEN_PARTS {
+            return Err(ProviderFailure::UnknownAlgorithm(
+                "the ID token is encrypted; hint: remove the encryption key of this app at the provider".into(),
+            ));
+        }
         let token = SignedToken::parse(token)
             .ok_or(ProviderFailure::Refused("the ID token is malformed"))?;
+        self.check_signature(&token, expected.metadata).await?;
+        token.check(expected).map_err(ProviderFailure::Refused)?;
+        Ok(token.claims)
+    }
+
+    /// Checks that one of the provider's published keys has signed the token.
+    pub async fn check_signature(
+        &self,
+        token: &SignedToken<'_>,
+        metadata: &Metadata,
+    ) -> Result<(), ProviderFailure> {
+        check_algorithm(&token.header.alg).map_err(ProviderFailure::UnknownAlgorithm)?;
         let mut is_signed = false;
         // the provider may have a new key
         for age_max in [
             limits::PROVIDER_DOCUMENT_LIFETIME,
             limits::PROVIDER_KEYS_AGE_MIN,
         ] {
-            is_signed = is_signed || self.keys(expected.metadata, age_max).await?.verify(&token);
+            is_signed = is_signed || self.keys(metadata, age_max).await?.verify(token);
         }
         if !is_signed {
             return Err(ProviderFailure::Refused(
                 "the signature of the ID token is wrong",
             ));
         }
-        token.check(expected).map_err(ProviderFailure::Refused)?;
-        Ok(token.claims)
+        Ok(())
     }
 
     async fn keys(
@@ -305,35 +324,5 @@ impl Provider {
             .get(age_max, fetch)
             .await
             .map_err(ProviderFailure::Unavailable)
-    }
-
-    /// Adds what the ID token leaves out: many providers name address and groups only at another
-    /// endpoint.
-    async fn complete_claims(
-        &self,
-        claims: Claims,
-        metadata: &Metadata,
-        access_token: &str,
-    ) -> Result<Claims, ProviderFailure> {
-        let groups_claim = &self.config.groups_claim;
-        let has_groups = groups_claim.is_empty() || find_groups(&claims, groups_claim).is_some();
-        let url = &metadata.userinfo_endpoint;
-        if claims.contains_key("email") && has_groups || url.is_empty() {
-            return Ok(claims);
-        }
-        let answer = self
-            .http
-            .get(url, Some(&format!("Bearer {access_token}")))
-            .await;
-        let more: Result<Claims, String> = answer.and_then(|answer| answer.parse());
-        let mut more = more.map_err(|why| ProviderFailure::Unavailable(format!("{url}: {why}")))?;
-        if text_claim(&more, "sub") != text_claim(&claims, "sub") {
-            return Err(ProviderFailure::Refused(
-                "the ID token and the user info are about different users",
-            ));
-        }
-        // the signed ones take precedence
-        more.extend(claims);
-        Ok(more)
     }
 }

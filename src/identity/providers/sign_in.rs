@@ -20,6 +20,7 @@ use subtle::ConstantTimeEq as _;
 
 use super::profile::ProviderProfile;
 use super::provider::{Provider, ReceivedCode, SignInRequest, SignInSecrets};
+use super::shorten_for_log;
 use super::token_answer::TokenAnswer;
 use crate::clock::Millis;
 use crate::decide::{Condition, RefundAttempts};
@@ -46,6 +47,9 @@ pub struct ProviderRedirect {
     pub url: String,
     /// The value of a cookie for this host alone, which the callback needs.
     pub state_cookie: String,
+    /// The `state` that comes back with the answer, and so can tell the cookies of several tabs
+    /// apart. `None` while older nodes may receive the answer, which know only one cookie.
+    pub state: Option<String>,
 }
 
 /// Prints nothing, because the texts belong together and to one browser.
@@ -102,6 +106,8 @@ struct PendingAnswer {
     intent: Intent,
     /// The signed-in user; empty for a sign-in.
     user: String,
+    /// When the browser left for the provider; 0 if unknown.
+    left_at: Millis,
 }
 
 /// What the browser shall do at a provider.
@@ -136,7 +142,7 @@ impl Identity {
     }
 
     /// Begins a sign-in with a provider, or connects an account there with that of `linking`.
-    /// Writes nothing. `next` comes back with the outcome, unless it is too long for the cookie.
+    /// Writes nothing. `next` is sealed, so it must be short, and comes back with the outcome.
     ///
     /// # Errors
     /// `NotFound` for an unknown provider; `Unavailable` if it does not answer; with `linking` as
@@ -250,24 +256,25 @@ impl Identity {
             may_keep_tokens: intent != Intent::Proof,
         };
         let url = provider.authorization_url(&metadata, &request);
-        let next = if next.len() <= limits::PROVIDER_NEXT_BYTES_MAX {
-            next
-        } else {
-            ""
-        };
+        let state = (self.log.format() >= format::USERNAMES).then(|| secrets.state.clone());
         let pending = PendingAnswer {
             provider: name.to_owned(),
             secrets,
             next: next.to_owned(),
             intent,
             user,
+            left_at: self.now(),
         };
         let state_cookie = self.seal(
             Purpose::ProviderSignIn,
             limits::PROVIDER_SIGN_IN_LIFETIME,
             &pending,
         );
-        Ok(ProviderRedirect { url, state_cookie })
+        Ok(ProviderRedirect {
+            url,
+            state_cookie,
+            state,
+        })
     }
 
     fn redirect_uri(&self, provider: &Provider) -> String {
@@ -292,15 +299,16 @@ impl Identity {
         let provider = self.find_provider(name)?;
         let pending = self.open_pending_answer(provider, &callback)?;
         if callback.code.is_empty() {
-            return Err(refused_sign_in(provider, callback.error));
+            return Err(self.report_missing_code(provider, callback.error));
         }
         let consumed = self.consume_provider_attempt(browser.client).await?;
         let unused = pending.unused(self.now());
         let finish = async {
-            let (profile, tokens) = self
+            let (mut profile, tokens) = self
                 .identify_user(provider, &pending.content.secrets, &callback)
                 .await?;
-            let proved_at = self.time_of_sign_in(&profile, &pending);
+            self.switch_to_object_id(&mut profile).await?;
+            let proved_at = self.time_of_sign_in(&profile, pending.content.left_at);
             let refund = consumed.refund_on_success();
             let answer = VerifiedAnswer {
                 provider,
@@ -319,6 +327,26 @@ impl Identity {
             finished => finished,
         };
         self.refund_if_overloaded(finished, consumed.keys()).await
+    }
+
+    /// The error if a provider sends no code. Its own text is only logged, because it could come
+    /// from anyone.
+    fn report_missing_code(&self, provider: &Provider, error: &str) -> Error {
+        let label = &provider.config.label;
+        if error == "access_denied" {
+            return Error::Forbidden(format!("The sign-in with {label} was cancelled."));
+        }
+        if let Some(left_out) = self.allow_log("error of a provider") {
+            let provider = &provider.config.name;
+            let error = shorten_for_log(error);
+            tracing::warn!(
+                provider,
+                error,
+                left_out,
+                "a provider has not signed a user in"
+            );
+        }
+        Error::Forbidden(format!("{label} could not sign you in. Please try again."))
     }
 
     fn open_pending_answer(
@@ -362,11 +390,7 @@ impl Identity {
 
     /// When the user signed in at the provider, in cluster time; 0 if it does not tell. It is now
     /// if they did so after the browser had left for the provider.
-    fn time_of_sign_in(
-        &self,
-        profile: &ProviderProfile,
-        pending: &Unsealed<PendingAnswer>,
-    ) -> Millis {
+    fn time_of_sign_in(&self, profile: &ProviderProfile, left_at: Millis) -> Millis {
         let Some(at_secs) = profile.authenticated_at_secs else {
             return 0;
         };
@@ -375,9 +399,12 @@ impl Identity {
             .log
             .wall_clock()
             .saturating_sub(at_secs.saturating_mul(1_000));
-        let lifetime_ms =
-            i64::try_from(limits::PROVIDER_SIGN_IN_LIFETIME.as_millis()).unwrap_or(i64::MAX);
-        let trip_ms = now.saturating_sub(pending.expires_at.saturating_sub(lifetime_ms));
+        // people may stay at the provider for long, but that must not make an old proof new
+        let trip_ms_max = i64::try_from(limits::PROOF_LIFETIME.as_millis()).unwrap_or(i64::MAX);
+        let trip_ms = match left_at {
+            0 => 0,
+            _ => now.saturating_sub(left_at).min(trip_ms_max),
+        };
         if age_ms < -CLOCK_SKEW_MS {
             // the provider does not count in seconds, or its clock is wrong
             return 0;
@@ -502,14 +529,4 @@ fn expired_sign_in() -> Error {
     let why =
         "This sign-in has expired, or it began in another browser or window. Please start again.";
     Error::BadRequest(why.into())
-}
-
-/// The error if a provider sends no code. Its own text is not shown, because it could come from
-/// anyone.
-fn refused_sign_in(provider: &Provider, error: &str) -> Error {
-    let label = &provider.config.label;
-    Error::Forbidden(match error {
-        "access_denied" => format!("The sign-in with {label} was cancelled."),
-        _ => format!("{label} could not sign you in. Please try again."),
-    })
 }

@@ -32,8 +32,10 @@ struct ProviderState {
     codes: HashMap<String, IssuedCode>,
     /// The valid refresh token: each works once.
     refresh_token: String,
-    /// The lifetime of access tokens.
-    expires_in: i64,
+    /// Replaces members of the answer with tokens.
+    token_answer: Value,
+    /// Whether the user info is a signed token.
+    signs_userinfo: bool,
     /// The claims that only the endpoint for user info contains.
     userinfo: Value,
     /// The claims that the discovery document lists.
@@ -59,8 +61,9 @@ impl TestProvider {
             now_secs: now / 1_000,
             codes: HashMap::new(),
             refresh_token: String::new(),
-            expires_in: 3_600,
-            userinfo: json!({}),
+            token_answer: json!({}),
+            signs_userinfo: false,
+            userinfo: json!({"error": "invalid_token"}),
             claims_supported: Vec::new(),
         }));
         let shared = state.clone();
@@ -68,7 +71,9 @@ impl TestProvider {
             let answer = shared.lock().answer(request);
             (
                 if answer["error"].is_null() { 200 } else { 400 },
-                answer.to_string(),
+                answer
+                    .as_str()
+                    .map_or_else(|| answer.to_string(), str::to_owned),
             )
         });
         Self {
@@ -121,7 +126,15 @@ impl TestProvider {
     }
 
     pub fn set_token_lifetime(&self, secs: i64) {
-        self.state.lock().expires_in = secs;
+        self.set_in_token_answer("expires_in", json!(secs));
+    }
+
+    pub fn set_in_token_answer(&self, name: &str, value: Value) {
+        self.state.lock().token_answer[name] = value;
+    }
+
+    pub fn sign_userinfo(&self) {
+        self.state.lock().signs_userinfo = true;
     }
 
     /// Invalidates the refresh token.
@@ -164,6 +177,7 @@ impl ProviderState {
                 "jwks_uri": format!("{issuer}/keys"),
                 "scopes_supported": ["openid", "email", "offline_access"],
                 "claims_supported": self.claims_supported,
+                "token_endpoint_auth_methods_supported": null,
             }),
             "/keys" => {
                 let x = URL_SAFE_NO_PAD.encode(self.key.public_key());
@@ -172,6 +186,7 @@ impl ProviderState {
             "/token" => self
                 .exchange(request)
                 .unwrap_or_else(|| json!({"error": "invalid_grant"})),
+            "/userinfo" if self.signs_userinfo => json!(self.sign(&self.userinfo)),
             "/userinfo" => self.userinfo.clone(),
             _ => json!({"error": "not_found"}),
         }
@@ -187,8 +202,7 @@ impl ProviderState {
             return Some(json!({"error": "invalid_client"}));
         }
         let fields = read_fields(&request.body);
-        let mut answer =
-            json!({"token_type": "Bearer", "expires_in": self.expires_in, "scope": "openid"});
+        let mut answer = json!({"token_type": "Bearer", "expires_in": 3_600, "scope": "openid"});
         if fields["grant_type"] == "refresh_token" {
             (fields["refresh_token"] == self.refresh_token).then_some(())?;
         } else {
@@ -200,6 +214,9 @@ impl ProviderState {
         self.refresh_token = random::token::<8>();
         answer["refresh_token"] = json!(self.refresh_token);
         answer["access_token"] = json!(format!("access-{}", self.refresh_token));
+        answer
+            .as_object_mut()?
+            .extend(self.token_answer.as_object()?.clone());
         Some(answer)
     }
 

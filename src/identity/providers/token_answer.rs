@@ -13,7 +13,7 @@ pub(super) struct TokenAnswer {
     pub refresh_token: Option<String>,
     pub id_token: Option<String>,
     expires_in: Option<Value>,
-    pub scope: Option<String>,
+    scope: Option<Value>,
     pub error: Option<String>,
 }
 
@@ -22,6 +22,18 @@ impl TokenAnswer {
     pub fn lifetime_secs(&self) -> Option<i64> {
         let value = self.expires_in.as_ref()?;
         value.as_i64().or_else(|| value.as_str()?.parse().ok())
+    }
+
+    /// The granted scopes, separated by spaces. Twitch writes them as a list.
+    pub fn scope(&self) -> String {
+        match &self.scope {
+            Some(Value::String(text)) => text.clone(),
+            Some(Value::Array(scopes)) => {
+                let scopes: Vec<&str> = scopes.iter().filter_map(Value::as_str).collect();
+                scopes.join(" ")
+            }
+            _ => String::new(),
+        }
     }
 }
 

@@ -3,22 +3,24 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-use super::ProviderFailure;
 use super::metadata::Metadata;
 use super::provider::Provider;
 use super::token_answer::TokenAnswer;
+use super::{ProviderFailure, shorten_for_log};
 use crate::config::hide_secrets;
 use crate::identity::http_client::encode_text;
 
 /// Errors that are about the code or the refresh token. All others are about the settings of this
 /// site or the provider.
-const INVALID_GRANT: [&str; 3] = [
+const INVALID_GRANT: [&str; 6] = [
     "invalid_grant",
     "bad_verification_code",
     "bad_refresh_token",
+    // the user must sign in there again, for example with a second factor
+    "interaction_required",
+    "login_required",
+    "consent_required",
 ];
-/// Most characters of an error that are logged: the provider chooses the text.
-const ERROR_CHARS_MAX: usize = 60;
 
 impl Provider {
     /// Sends a grant, and returns the tokens for it.
@@ -61,11 +63,7 @@ impl Provider {
                 ))
             }
             Some(error) => {
-                let error: String = hide_secrets(error, &[secret])
-                    .chars()
-                    .filter(char::is_ascii_graphic)
-                    .take(ERROR_CHARS_MAX)
-                    .collect();
+                let error = shorten_for_log(&hide_secrets(error, &[secret]));
                 let why = format!(
                     "{url} refuses this site: {error}; check client_id, client_secret and redirect URL"
                 );

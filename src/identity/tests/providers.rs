@@ -1,5 +1,7 @@
 //! Accounts at providers: sign-in, connecting, and the answers that attackers send.
 
+mod addresses;
+mod answers;
 mod groups;
 mod intruders;
 mod kept_tokens;

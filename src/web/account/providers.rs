@@ -13,9 +13,8 @@ use crate::web::layout::RejectedForm;
 use crate::web::layout::time_format::DisplayTime;
 use crate::web::oauth::departure::redirect_to_origin;
 use crate::web::server::response;
-use crate::web::signin::providers::{
-    clear_provider_cookies, read_next_cookie, read_provider_cookie, set_provider_cookies,
-};
+use crate::web::signin::provider_cookies::{ProviderCookies, begin_trip};
+use crate::web::signin::providers::{read_next_cookie, read_provider_cookie};
 use crate::web::signin::validate_redirect;
 use crate::web::{HttpResponse, Owner, Page, WebContext};
 
@@ -26,7 +25,7 @@ pub async fn begin_link(context: &WebContext, owner: &Owner<'_>) -> Result<HttpR
         .begin_provider_sign_in(owner.request.param("name"), "", Some(owner))
         .await?;
     let response = redirect_to_origin(owner, &provider.url)?;
-    set_provider_cookies(response, &context.settings, &provider.state_cookie, "")
+    begin_trip(response, &context.settings, owner.request, &provider, "")
 }
 
 /// `POST /account/confirm/{name}`: people without a password prove with a connected account who
@@ -39,7 +38,7 @@ pub async fn begin_proof(context: &WebContext, owner: &Owner<'_>) -> Result<Http
         .begin_provider_proof(owner.request.param("name"), "", owner)
         .await?;
     let response = redirect_to_origin(owner, &provider.url)?;
-    set_provider_cookies(response, &context.settings, &provider.state_cookie, &next)
+    begin_trip(response, &context.settings, owner.request, &provider, &next)
 }
 
 /// `GET /auth/link`: names the provider's account before it is connected.
@@ -75,7 +74,7 @@ pub async fn confirm_link(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
         Err(error @ (Error::ProofRequired | Error::NotSignedIn)) => return Err(error),
         Err(error) => show_refusal(context, owner, RejectedForm::from_refusal(error)?).await?,
     };
-    clear_provider_cookies(response, &context.settings)
+    ProviderCookies::of_link(&context.settings).clear(response)
 }
 
 /// The person is signed in, so they can continue to a service. The account can be connected later.
@@ -163,7 +162,9 @@ pub struct LinkPage {
 
 impl LinkPage {
     pub fn new(link: ProviderLink, token: &str, next: String) -> Self {
-        let ProviderLink { provider, account } = link;
+        let ProviderLink {
+            provider, account, ..
+        } = link;
         let back = if next.is_empty() {
             SECURITY_PATH.to_owned()
         } else {

@@ -14,6 +14,7 @@ pub(crate) mod mail_request;
 pub(crate) mod new_account;
 pub(crate) mod new_password;
 pub(crate) mod one_time_link;
+pub(crate) mod provider_cookies;
 pub(crate) mod providers;
 mod redirect;
 pub(crate) mod second_factor;
@@ -245,6 +246,8 @@ pub struct SignInPage {
     pub providers: Vec<ProviderButton>,
     /// The account at a provider that is connected after this sign-in.
     pub new_provider_account: Option<String>,
+    /// That provider, if it does not prove the address of the account.
+    pub unproving_provider: Option<String>,
     pub passkey: Option<PasskeyChallenge>,
     /// Whether a mail can replace a forgotten password.
     pub has_recovery: bool,
@@ -288,6 +291,10 @@ impl SignInPage {
                 .map(|link| link.account.clone())
                 .filter(|name| name.contains('@'))
                 .unwrap_or_default(),
+            unproving_provider: link
+                .as_ref()
+                .filter(|link| link.is_address_unproved)
+                .map(|link| link.provider.clone()),
             new_provider_account: link
                 .map(|link| format!("{} account {}", link.provider, link.account)),
             has_recovery: identity.is_mail_enabled(),

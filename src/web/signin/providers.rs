@@ -1,8 +1,7 @@
 //! Providers: signing in with an account elsewhere, such as Google.
 //!
 //! `/auth/{name}` sends people to the provider, which sends them back to the callback. Meanwhile,
-//! two host-only cookies keep the sealed state of the sign-in and the page to continue at. That
-//! page has a cookie of its own, because the request of an app is too long for a sealed token.
+//! `provider_cookies` keep the sealed state of the sign-in and the page to continue at.
 //!
 //! Only our own pages send people there, or people who enter the address. A provider at which the
 //! browser is signed in asks nothing, so that any other site could sign the browser in with another
@@ -11,18 +10,16 @@
 //! If the provider's account is new here, and may belong to an account that exists, people sign in
 //! to that account once more and then connect both (`account::providers`).
 
-use std::time::Duration;
-
 use hyper::StatusCode;
 
+use super::provider_cookies::{ProviderCookies, begin_trip};
 use super::signup::SignUpClosedPage;
 use super::{
     SignInPage, next_query, redirect_to_sign_in, requested_redirect, signed_in_response,
-    target_or_home, validate_redirect,
+    target_or_home,
 };
 use crate::error::Result;
 use crate::identity::{ProviderCallback, ProviderOutcome, SignInStep};
-use crate::limits;
 use crate::web::account::security::show_refusal;
 use crate::web::layout::RejectedForm;
 use crate::web::server::request::is_cross_site;
@@ -43,12 +40,8 @@ pub async fn begin_sign_in(context: &WebContext, request: &Request) -> Result<Ht
         .identity
         .begin_provider_sign_in_for(&next, request.param("name"))
         .await?;
-    set_provider_cookies(
-        response::redirect(&provider.url)?,
-        &context.settings,
-        &provider.state_cookie,
-        &next,
-    )
+    let response = response::redirect(&provider.url)?;
+    begin_trip(response, &context.settings, request, &provider, &next)
 }
 
 /// `GET /auth/{name}/callback`
@@ -56,8 +49,9 @@ pub async fn finish_sign_in(context: &WebContext, request: &Request) -> Result<H
     let queries = request.parse_query()?;
     // a user who must add a second factor may have proved here first who they are
     let viewer = context.anyone(request).await?.for_adding_factor();
-    let next = read_next_cookie(request, &context.settings);
-    let state_cookie = read_provider_cookie(request, &context.settings);
+    let trip = ProviderCookies::of_answer(&context.settings, request, queries.raw("state"));
+    let next = trip.next(request);
+    let state_cookie = trip.token(request);
     if state_cookie.is_empty() && viewer.is_owner() {
         // the address was opened again after the sign-in
         return response::redirect(target_or_home(&next, &context.settings));
@@ -77,7 +71,7 @@ pub async fn finish_sign_in(context: &WebContext, request: &Request) -> Result<H
         Ok(outcome) => Ok(remember_write(
             context,
             request,
-            take_outcome(context, &viewer, outcome)?,
+            take_outcome(context, &viewer, &trip, outcome)?,
         )),
         Err(error) => {
             let refusal = RejectedForm::from_refusal(error)?;
@@ -101,10 +95,15 @@ pub async fn finish_sign_in(context: &WebContext, request: &Request) -> Result<H
 fn take_outcome(
     context: &WebContext,
     viewer: &Viewer<'_>,
+    trip: &ProviderCookies<'_>,
     outcome: ProviderOutcome,
 ) -> Result<HttpResponse> {
     let settings = &context.settings;
-    let next = read_next_cookie(viewer.request, settings);
+    let next = trip.next(viewer.request);
+    let keep_link = |response: HttpResponse, token: &str| {
+        // in this order, because both may be the same pair
+        ProviderCookies::of_link(settings).set(trip.clear(response)?, token, &next)
+    };
     let response = match outcome {
         ProviderOutcome::SignedIn(SignInStep::SignedIn(_, granted), _) => {
             signed_in_response(context, viewer, &next, &granted)?
@@ -114,69 +113,26 @@ fn take_outcome(
             response::set_pending_cookie(response, settings, &pending.token)?
         }
         ProviderOutcome::ConfirmLink { token, .. } => {
-            return set_provider_cookies(response::redirect(LINK_PATH)?, settings, &token, &next);
+            return keep_link(response::redirect(LINK_PATH)?, &token);
         }
         ProviderOutcome::LinkNeedsSignIn { token, .. } => {
-            return set_provider_cookies(redirect_to_sign_in(LINK_PATH)?, settings, &token, &next);
+            return keep_link(redirect_to_sign_in(LINK_PATH)?, &token);
         }
         ProviderOutcome::SignUpClosed => {
             viewer.show_as(StatusCode::FORBIDDEN, &SignUpClosedPage)?
         }
     };
-    clear_provider_cookies(response, settings)
+    trip.clear(response)
 }
 
-/// Keeps a sealed token and the page to continue at until the next step.
-pub(crate) fn set_provider_cookies(
-    response: HttpResponse,
-    settings: &WebSettings,
-    token: &str,
-    next: &str,
-) -> Result<HttpResponse> {
-    let next = super::redirect::fit_link(next, limits::SHORT_LINK_BYTES_MAX);
-    // a validated page contains neither `<` nor `>`, and a cookie neither `;` nor `,`
-    let next = next.replace(';', "<").replace(',', ">");
-    // the token has a deadline of its own
-    let lifetime = |value: &str| {
-        if value.is_empty() {
-            Duration::ZERO
-        } else {
-            limits::PROVIDER_LINK_LIFETIME
-        }
-    };
-    let response = response::set_step_cookie(
-        response,
-        settings,
-        settings.provider_cookie,
-        token,
-        lifetime(token),
-    )?;
-    response::set_step_cookie(
-        response,
-        settings,
-        settings.next_cookie,
-        &next,
-        lifetime(&next),
-    )
-}
-
-/// Removes both cookies.
-pub(crate) fn clear_provider_cookies(
-    response: HttpResponse,
-    settings: &WebSettings,
-) -> Result<HttpResponse> {
-    set_provider_cookies(response, settings, "", "")
-}
-
-/// The sealed token of the previous step; empty if there is none.
+/// The sealed account that waits to be connected; empty if there is none.
 pub(crate) fn read_provider_cookie<'a>(request: &'a Request, settings: &WebSettings) -> &'a str {
-    request.cookie(settings.provider_cookie).unwrap_or_default()
+    ProviderCookies::of_link(settings).token(request)
 }
 
-/// The page to continue at; empty for the default page.
+/// The page to continue at after that account is connected; empty for the default page.
 pub(crate) fn read_next_cookie(request: &Request, settings: &WebSettings) -> String {
-    let kept = request.cookie(settings.next_cookie).unwrap_or_default();
-    validate_redirect(&kept.replace('<', ";").replace('>', ","), settings).unwrap_or_default()
+    ProviderCookies::of_link(settings).next(request)
 }
 
 #[cfg(test)]
@@ -195,7 +151,8 @@ mod tests {
             "/oauth/authorize?a=b%2C;c,d&state=%3C%3E",
             "/x?q=%22",
         ] {
-            let response = set_provider_cookies(response::no_content(), &settings, "token", next)
+            let response = ProviderCookies::of_link(&settings)
+                .set(response::no_content(), "token", next)
                 .expect("set cookies");
             let cookies = response.headers().get_all(header::SET_COOKIE).iter();
             let cookies = cookies.map(|cookie| {

@@ -156,6 +156,7 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
     let link = ProviderLink {
         provider: text.to_owned(),
         account: text.to_owned(),
+        is_address_unproved: false,
     };
     let connect = viewer.show(&LinkPage::new(link, text, String::new()));
     album.keep("connect", &connect.expect("show the page"));

@@ -23,6 +23,7 @@ mod one_sign_out;
 mod pages;
 pub mod provider;
 pub mod provider_attacks;
+mod provider_tabs;
 mod real_apps;
 mod real_provider;
 pub mod server;

@@ -199,6 +199,11 @@ async fn forged_address_opens_no_account() {
             "{claims}: {response:?}"
         );
         assert_eq!(signed_in_id(&mut browser).await, None, "{claims}");
+        let (_, page) = browser.page(target(&response)).await;
+        assert_eq!(
+            page.contains("does not confirm your e-mail address"),
+            claims["xms_edov"].is_null()
+        );
     }
     assert_eq!(
         node.visitor().sign_in(BOB, PASSWORD).await.status(),

@@ -100,6 +100,58 @@ async fn groups_follow_new_name_of_provider() {
     );
 }
 
+#[tokio::test]
+async fn unknown_groups_stay_until_they_lapse() {
+    // the user info fails; or it works, and there are too many groups
+    for has_too_many in [false, true] {
+        let site = site(|_| {}).await;
+        site.visit(claims_of_bob(&site)).await;
+        site.log.advance(30 * DAY_MS);
+        let mut claims = claims_of_bob(&site);
+        claims
+            .as_object_mut()
+            .expect("get the claims")
+            .remove("groups");
+        if has_too_many {
+            claims["_claim_names"] = json!({"groups": "src1"});
+            site.provider.set_userinfo(json!({"sub": "7"}));
+        }
+        site.visit(claims).await;
+        assert_eq!(groups_of_bob(&site).await, ["corp:staff"]);
+        site.log.advance(DAY_MS + 1);
+        site.identity
+            .end_lapsed_groups()
+            .await
+            .expect("look for lapsed groups");
+        assert_eq!(groups_of_bob(&site).await, [""; 0]);
+    }
+}
+
+#[tokio::test]
+async fn surplus_groups_displace_no_earlier_one() {
+    let site = site(|_| {}).await;
+    let mut claims = claims_of_bob(&site);
+    claims["groups"] = json!([
+        "staff",
+        "",
+        "a,b",
+        7,
+        "x\r\ny",
+        "/ops",
+        "Büro",
+        "y".repeat(60)
+    ]);
+    site.visit(claims.clone()).await;
+    assert_eq!(groups_of_bob(&site).await, ["corp:/ops", "corp:staff"]);
+    let mut many: Vec<String> = (0..200).map(|n| n.to_string()).collect();
+    many.push("staff".into());
+    claims["groups"] = json!(many);
+    site.visit(claims).await;
+    let groups = groups_of_bob(&site).await;
+    assert_eq!(groups.len(), limits::GROUPS_MAX);
+    assert!(groups.contains(&"corp:staff".to_owned()));
+}
+
 impl Identity {
     async fn provider_accounts(&self, user: &str) -> Vec<ProviderAccount> {
         let user = user.to_owned();

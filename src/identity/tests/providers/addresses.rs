@@ -1,0 +1,104 @@
+//! Addresses that a provider does not prove, or that are not the first one there.
+
+use super::*;
+
+const BOB: &str = "bob@example.com";
+
+fn unverified(subject: &str, email: &str) -> Value {
+    let mut claims = claims(subject, email);
+    claims["email_verified"] = json!(false);
+    claims
+}
+
+#[tokio::test]
+async fn unverified_address_opens_only_a_new_account() {
+    let site = site(|config| {
+        config.trust_email = true;
+        config.allowed_domains = vec!["example.com".into()];
+    })
+    .await;
+    // neither an account that the owner of the address could replace, nor a verified one
+    site.offered_link(unverified("8", ADA)).await;
+    site.identity
+        .change_account(ADA, AdminAction::ApproveAndVerify)
+        .await
+        .expect("verify the address");
+    let token = site.offered_link(unverified("8", ADA)).await;
+    let link = site
+        .identity
+        .read_provider_link(&token)
+        .expect("read the link");
+    assert!(link.is_address_unproved);
+
+    let bob = site.visit(unverified("7", BOB)).await;
+    assert!(!user_of(&bob).verified);
+    let bob = site.visit(claims("7", "bobby@example.com")).await;
+    assert!(!user_of(&bob).verified, "another address was proved");
+    let bob = site.visit(claims("7", BOB)).await;
+    assert!(user_of(&bob).verified);
+}
+
+#[tokio::test]
+async fn refusal_names_the_missing_proof() {
+    let site = site(|config| config.allowed_domains = vec!["example.com".into()]).await;
+    let refused = site.sign_in(unverified("7", BOB)).await;
+    assert!(
+        matches!(&refused, Err(Error::Forbidden(why)) if why.contains("does not confirm your e-mail address")),
+        "{refused:?}"
+    );
+}
+
+#[tokio::test]
+async fn user_info_proves_only_its_own_address() {
+    let site = site(|_| {}).await;
+    site.provider.set_userinfo(claims("7", BOB));
+    let token_for = |email: &str| json!({"sub": "7", "email": email, "groups": []});
+    site.offered_link(token_for("eve@example.com")).await;
+    assert!(user_of(&site.visit(token_for(BOB)).await).verified);
+}
+
+#[tokio::test]
+async fn failed_user_info_connects_no_account() {
+    let site = site(|config| config.trust_email = true).await;
+    site.identity
+        .change_account(ADA, AdminAction::ApproveAndVerify)
+        .await
+        .expect("verify the address");
+    site.offered_link(json!({"sub": "7", "email": ADA})).await;
+}
+
+/// Signs in at a GitHub that answers so to the request for addresses.
+async fn sign_in_at_github(status: u16, addresses: Value) -> Result<ProviderOutcome> {
+    let server = TestServer::start(move |request| match request.target.as_str() {
+        "/api/v3/user" => (200, json!({"id": 42, "login": "bob"}).to_string()),
+        "/api/v3/user/emails" => (status, addresses.to_string()),
+        _ => (200, json!({"access_token": "t"}).to_string()),
+    })
+    .await;
+    let site = site(|config| {
+        config.kind = ProviderKind::Github;
+        config.issuer.clone_from(&server.url);
+        config.allowed_domains = vec!["example.com".into()];
+    })
+    .await;
+    site.sign_in(json!({})).await
+}
+
+#[tokio::test]
+async fn second_address_at_github_counts_if_verified() {
+    let addresses = |is_verified: bool| {
+        json!([
+            {"email": "bob@example.org", "primary": true, "verified": true},
+            {"email": BOB, "primary": false, "verified": is_verified},
+        ])
+    };
+    let outcome = sign_in_at_github(200, addresses(true)).await;
+    assert!(
+        matches!(&outcome, Ok(ProviderOutcome::SignedIn(SignInStep::SignedIn(bob, _), _)) if bob.email == BOB),
+        "{outcome:?}"
+    );
+    for (status, answer) in [(200, addresses(false)), (403, json!({}))] {
+        let refused = sign_in_at_github(status, answer).await;
+        assert!(matches!(refused, Err(Error::Forbidden(_))), "{refused:?}");
+    }
+}

@@ -1,0 +1,158 @@
+//! Provider cookies: what a browser keeps between the steps of a sign-in with a provider.
+//!
+//! Two host-only cookies keep a sealed token and the page to continue at. That page has a cookie of
+//! its own, because the request of an app is too long for a sealed token.
+//!
+//! Several tabs can be at providers at once. So each trip has its own pair, whose names end with the
+//! beginning of its `state`. The name only finds the token, which still must contain the whole
+//! `state`. The pair without such an end keeps an account that waits to be connected.
+
+use std::time::Duration;
+
+use super::validate_redirect;
+use crate::error::Result;
+use crate::identity::ProviderRedirect;
+use crate::limits;
+use crate::web::server::response;
+use crate::web::{HttpResponse, Request, WebSettings};
+
+/// Characters of `state` that name a trip: 48 random bits.
+const TRIP_ID_CHARS: usize = 8;
+
+/// One pair of cookies.
+pub(crate) struct ProviderCookies<'a> {
+    settings: &'a WebSettings,
+    token_name: String,
+    next_name: String,
+}
+
+impl<'a> ProviderCookies<'a> {
+    /// The pair for an account that waits to be connected. Older nodes also use it for trips.
+    pub fn of_link(settings: &'a WebSettings) -> Self {
+        Self {
+            settings,
+            token_name: settings.provider_cookie.to_owned(),
+            next_name: settings.next_cookie.to_owned(),
+        }
+    }
+
+    /// The pair for the answer with this `state`.
+    pub fn of_answer(settings: &'a WebSettings, request: &Request, state: &str) -> Self {
+        Self::of_trip(settings, state)
+            .filter(|pair| request.has_cookie(&pair.token_name))
+            .unwrap_or_else(|| Self::of_link(settings))
+    }
+
+    /// `None` if this site has not made the `state`.
+    fn of_trip(settings: &'a WebSettings, state: &str) -> Option<Self> {
+        let id = state.get(..TRIP_ID_CHARS)?;
+        let is_base64url = |b: u8| b.is_ascii_alphanumeric() || b == b'-' || b == b'_';
+        id.bytes().all(is_base64url).then(|| Self {
+            settings,
+            token_name: format!("{}-{id}", settings.provider_cookie),
+            next_name: format!("{}-{id}", settings.next_cookie),
+        })
+    }
+
+    /// The sealed token of the previous step; empty if there is none.
+    pub fn token<'r>(&self, request: &'r Request) -> &'r str {
+        request.cookie(&self.token_name).unwrap_or_default()
+    }
+
+    /// The page to continue at; empty for the default page.
+    pub fn next(&self, request: &Request) -> String {
+        let kept = request.cookie(&self.next_name).unwrap_or_default();
+        validate_redirect(&kept.replace('<', ";").replace('>', ","), self.settings)
+            .unwrap_or_default()
+    }
+
+    /// Keeps a sealed token and the page to continue at until the next step.
+    pub fn set(&self, mut response: HttpResponse, token: &str, next: &str) -> Result<HttpResponse> {
+        // a validated page contains neither `<` nor `>`, and a cookie neither `;` nor `,`
+        let next = next.replace(';', "<").replace(',', ">");
+        for (name, value) in [(&self.token_name, token), (&self.next_name, &next)] {
+            // the token has a deadline of its own
+            let lifetime = if value.is_empty() {
+                Duration::ZERO
+            } else {
+                limits::PROVIDER_LINK_LIFETIME.max(limits::PROVIDER_SIGN_IN_LIFETIME)
+            };
+            response = response::set_step_cookie(response, self.settings, name, value, lifetime)?;
+        }
+        Ok(response)
+    }
+
+    pub fn clear(&self, response: HttpResponse) -> Result<HttpResponse> {
+        self.set(response, "", "")
+    }
+
+    /// The bytes of this pair in a request, if it has these values.
+    fn count_bytes(&self, token: &str, next: &str) -> usize {
+        self.token_name.len() + token.len() + self.next_name.len() + next.len()
+    }
+}
+
+/// Adds the cookies for a trip to a provider, and removes the oldest trips if there is no room:
+/// servers refuse all requests of a browser with too many cookies.
+pub(crate) fn begin_trip(
+    mut response: HttpResponse,
+    settings: &WebSettings,
+    request: &Request,
+    redirect: &ProviderRedirect,
+    next: &str,
+) -> Result<HttpResponse> {
+    let next = fit_into_cookie(next);
+    let state = redirect.state.as_deref().unwrap_or_default();
+    let new = ProviderCookies::of_trip(settings, state)
+        .unwrap_or_else(|| ProviderCookies::of_link(settings));
+    let mut bytes = new.count_bytes(&redirect.state_cookie, next);
+    for earlier in list_trips(settings, request).iter().rev() {
+        let kept_next = request.cookie(&earlier.next_name).unwrap_or_default();
+        bytes += earlier.count_bytes(earlier.token(request), kept_next);
+        if bytes > limits::PROVIDER_COOKIES_BYTES_MAX {
+            response = earlier.clear(response)?;
+        }
+    }
+    new.set(response, &redirect.state_cookie, next)
+}
+
+/// The trips that the browser has begun, the oldest first (RFC 6265, section 5.4).
+fn list_trips<'a>(settings: &'a WebSettings, request: &Request) -> Vec<ProviderCookies<'a>> {
+    let read_trip = |pair: &[u8]| {
+        let (name, _) = std::str::from_utf8(pair).ok()?.split_once('=')?;
+        let id = name
+            .strip_prefix(settings.provider_cookie)?
+            .strip_prefix('-')?;
+        ProviderCookies::of_trip(settings, id)
+    };
+    request.cookie_pairs().filter_map(read_trip).collect()
+}
+
+/// The page, or its path if the whole is too long: a browser would drop the cookie.
+fn fit_into_cookie(next: &str) -> &str {
+    let fits = |page: &&str| page.len() <= limits::PROVIDER_NEXT_BYTES_MAX;
+    if fits(&next) {
+        return next;
+    }
+    tracing::info!(
+        bytes = next.len(),
+        "the page after a sign-in at a provider is too long for a cookie; its query is left out"
+    );
+    next.split(['?', '#'])
+        .next()
+        .filter(fits)
+        .unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_page_loses_only_its_query() {
+        let long = "x".repeat(limits::PROVIDER_NEXT_BYTES_MAX);
+        assert_eq!(fit_into_cookie(&format!("/report?{long}")), "/report");
+        assert_eq!(fit_into_cookie(&format!("/{long}")), "");
+        assert_eq!(fit_into_cookie("/report?a"), "/report?a");
+    }
+}
