@@ -1,0 +1,37 @@
+"""Takes settings from cluster/examples/programs.md, so that the checks run what operators paste."""
+
+import re
+import shlex
+from pathlib import Path
+
+from checks import expect
+
+MANUAL = Path(__file__).resolve().parents[2] / "cluster/examples/programs.md"
+
+
+def block(heading, language):
+    """The code block in this language under this heading."""
+    section = MANUAL.read_text(encoding="utf-8").partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    found = re.search(rf"(?s)```{language}\n(.*?)```", section)
+    expect(found, f"{MANUAL.name} has no block of {language} under '{heading}'")
+    return found[1]
+
+
+def arguments(heading, program, replacements):
+    """The arguments of the command under this heading that runs this program."""
+    lines = block(heading, "sh").replace("\\\n", " ").splitlines()
+    commands = [line for line in lines if line.startswith(f"{program} ")]
+    expect(len(commands) == 1, f"{MANUAL.name} has {len(commands)} commands for {program} under '{heading}'")
+    return shlex.split(substitute(commands[0], replacements))[1:]
+
+
+def substitute(text, replacements):
+    """Replaces addresses and placeholders, in one pass.
+
+    Each must occur outside comments. Otherwise a changed example would keep an address that belongs to someone else.
+    """
+    text = re.sub(r"(?m)^[ \t]*#.*\n", "", text)
+    for old in replacements:
+        expect(old in text, f"the settings do not contain {old}; hint: adapt tests/real_programs to the example")
+    longest_first = sorted(replacements, key=len, reverse=True)
+    return re.sub("|".join(map(re.escape, longest_first)), lambda old: str(replacements[old[0]]), text)
