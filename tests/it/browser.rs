@@ -12,7 +12,7 @@ use crate::harness::{PASSWORD, TestNode};
 use chromium::{BrowserWindow, Chromium, JavaScript};
 
 const ADA: &str = "ada@example.com";
-const SUBMIT: &str = "main form button[type=submit]";
+pub const SUBMIT: &str = "main form button[type=submit]";
 /// The codes of these keys (WebDriver, section 17.4.2).
 const TAB: char = '\u{e004}';
 const ENTER: char = '\u{e007}';

@@ -60,6 +60,15 @@ impl Identity {
         }
     }
 
+    /// Whether the rules cannot judge the path of a redirect URI, so that nobody could enter.
+    pub(super) fn is_ambiguous_callback(&self, redirect_uri: &str) -> bool {
+        split_web_uri(redirect_uri).is_some_and(|(host, path)| {
+            let target = AccessTarget::parse(host, path, Some("GET"));
+            let decision = target.map(|target| self.decide_access(&target, None));
+            matches!(decision, Err(_) | Ok(AccessDecision::Ambiguous(_)))
+        })
+    }
+
     fn decide_access_to(&self, user: &User, redirect_uri: &str) -> AccessDecision {
         match split_web_uri(redirect_uri) {
             Some((host, path)) => match AccessTarget::parse(host, path, Some("GET")) {

@@ -165,6 +165,12 @@ impl Identity {
                 app.name
             )));
         };
+        if self.is_ambiguous_callback(uri) {
+            return Err(invalid(format!(
+                "Access rules name paths of this host, and cannot judge one with // or %2F. Choose another callback URL \
+                 than {uri}"
+            )));
+        }
         let is_web = web_origin(uri).is_some();
         Ok(RedirectTarget {
             uri: uri.to_owned(),

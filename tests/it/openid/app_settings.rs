@@ -128,3 +128,20 @@ async fn start_page_lists_apps_that_are_open() {
         "{page}"
     );
 }
+
+#[tokio::test]
+async fn odd_callback_works_or_says_why() {
+    let rules = "[[access]]\nhost = 'ruled.example.com'\npath = '/admin'\ngroups = ['staff']\n";
+    let node = TestNode::with_file(rules, &[("public_url", PUBLIC_URL)]).await;
+    let mut ada = node.approved(ADA).await;
+    let plain = "https://wiki.example.com//a%2Fb";
+    let ruled = "https://ruled.example.com//a%2Fb";
+    let app = TestApp::by_command(&node, "wiki", &["--callback", plain, "--callback", ruled]).await;
+    let arrival = app.authorize(&mut ada, &[("redirect_uri", plain)]).await;
+    assert!(!arrival.code().is_empty());
+    let (status, page) = ada
+        .page(&app.request_path(&[("redirect_uri", ruled)]))
+        .await;
+    assert_eq!(status, StatusCode::BAD_REQUEST);
+    assert!(page.contains("Choose another callback URL"), "{page}");
+}

@@ -1,13 +1,19 @@
 //! Known apps: the requests of programs whose operators cannot change them, and the well-known
 //! addresses that programs look for.
 
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 use reqwest::header::{CONTENT_SECURITY_POLICY, CONTENT_TYPE, LOCATION};
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 
 use super::client::{CALLBACK, CHALLENGE, TestApp, VERIFIER, follow, hidden_fields};
+use super::server::{Fields, start_server};
 use super::{ADA, PUBLIC_URL, node};
-use crate::harness::{PASSWORD, TestBrowser, body};
+use crate::browser::SUBMIT;
+use crate::browser::chromium::{Chromium, JavaScript};
+use crate::harness::{PASSWORD, TestBrowser, TestNode, body, eventually};
 
 /// Sends a form to the token endpoint, and returns the tokens.
 async fn redeem(app: &TestApp, has_header: bool, fields: &[(&str, &str)]) -> Value {
@@ -118,6 +124,46 @@ async fn asp_net_core_gets_a_form() {
         ("code_verifier", VERIFIER),
     ];
     redeem(&app, false, &fields).await;
+}
+
+#[tokio::test]
+async fn browser_posts_the_form_to_the_app() {
+    let Some(chromium) = Chromium::start().await else {
+        return;
+    };
+    let node = TestNode::start().await;
+    node.add_account(ADA).await;
+    let posted = Arc::<Mutex<Vec<Fields>>>::default();
+    let received = posted.clone();
+    let server = start_server(move |request| {
+        if request.path == "/signin-oidc" {
+            received.lock().push(request.fields);
+        }
+        (200, Value::Null)
+    });
+    let back = format!("{}/signin-oidc", server.await);
+    let app = TestApp::by_command(&node, "dns", &["--callback", &back]).await;
+    let request = app.request_path(&[("redirect_uri", &back), ("response_mode", "form_post")]);
+    for scripts in [JavaScript::On, JavaScript::Off] {
+        let needs_click = matches!(scripts, JavaScript::Off);
+        let browser = chromium.browser(&node, scripts).await;
+        browser.open(&request).await;
+        browser.fill("#signin-email", ADA).await;
+        browser.fill("#signin-password", PASSWORD).await;
+        browser.press(SUBMIT).await;
+        if needs_click {
+            browser.press("#continue").await;
+        }
+        eventually("the app gets the form", async || !posted.lock().is_empty()).await;
+        let answer = posted.lock().remove(0);
+        redeem(
+            &app,
+            true,
+            &[("code", &answer["code"]), ("redirect_uri", &back)],
+        )
+        .await;
+        browser.close().await;
+    }
 }
 
 #[tokio::test]
