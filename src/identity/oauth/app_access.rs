@@ -156,7 +156,7 @@ mod tests {
                 "{uri}"
             );
         }
-        let ambiguous = "https://wiki.example.com/a//b";
+        let ambiguous = "https://wiki.example.com/a/%2e%2e/b";
         assert_eq!(
             identity.decide_app_access(&ada, &app(&[ambiguous]), ambiguous),
             AppAccess::Forbidden

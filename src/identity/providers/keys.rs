@@ -234,6 +234,22 @@ mod tests {
     }
 
     #[test]
+    fn tokens_of_another_library_are_verified() {
+        let file = include_str!("test_signatures.json");
+        let keys: KeySet = serde_json::from_str(file).expect("read the keys");
+        let file: Value = serde_json::from_str(file).expect("read the file");
+        for name in ["RS384", "RS512", "PS256", "PS384", "PS512", "ES384"] {
+            let signed = file["tokens"][name].as_str().expect("find the token");
+            assert!(verify(&keys, signed), "{name}");
+            let (_, signature) = signed.rsplit_once('.').expect("find the signature");
+            assert!(
+                !verify(&keys, &token(json!({"alg": name}), signature)),
+                "{name}"
+            );
+        }
+    }
+
+    #[test]
     fn unknown_algorithm_is_named() {
         for name in ["HS256", "none", "ES512"] {
             assert!(check_algorithm(name).is_err_and(|why| why.contains(name)));
