@@ -185,7 +185,7 @@ impl<'a> Plan<'a> {
                 quote_all(unknown.iter().copied())
             ),
             format!(
-                "to leave out: {}; to import: {}, where FIELD is one of {}, or an attribute that you define as [attributes.NAME] in the settings",
+                "to leave out: {}; to import: {}, where FIELD is one of {}, or an attribute that you define as [attributes.NAME] in the settings, before a restart of the node",
                 ignore.join(" "),
                 flag("--column", &format!("{example}=FIELD")),
                 field_names(self.options),

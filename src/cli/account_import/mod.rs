@@ -169,8 +169,10 @@ impl FileImport<'_> {
     /// Sends all records. Returns the notes on how the file was read.
     fn send_file(&self, sender: &mut ChunkSender<'_>) -> Result<Vec<String>, Failure> {
         let mut sent = Ok(());
+        let mut unseen: Vec<&String> = self.renamed_groups.iter().map(|(old, _)| old).collect();
         let notes = read_file(self.file, &self.read, &mut |mut record| {
             if let FileRecord::Account(row) = &mut record {
+                unseen.retain(|old| !row.groups.iter().flatten().any(|group| group == *old));
                 self.rename_groups(row);
             }
             sent = sender.add(record);
@@ -183,7 +185,10 @@ impl FileImport<'_> {
         sent?;
         // also the rows before a fault in the file, so that the summary is about all of them
         sender.send()?;
-        notes
+        let mut notes = notes?;
+        let unused = |old| format!("--rename-group had no effect: no row has the group {old}");
+        notes.extend(unseen.into_iter().map(unused));
+        Ok(notes)
     }
 
     fn rename_groups(&self, row: &mut ImportRow) {

@@ -43,9 +43,12 @@ pub(super) struct Summary {
     refused: Vec<RejectedRow>,
     #[serde(skip)]
     pub rejected: u64,
-    /// Accounts that are printed unless there are too many.
+    /// Accounts whose changes are printed unless there are too many.
     #[serde(skip)]
-    noted: u64,
+    noted_changed: u64,
+    /// The same for notes without a change. They count separately, so that they hide no change.
+    #[serde(skip)]
+    noted_unchanged: u64,
     #[serde(skip)]
     mailed: u64,
     /// People who cannot sign in yet.
@@ -138,8 +141,13 @@ impl<'a> ReportPrinter<'a> {
     fn print_account(&mut self, it: &ImportedAccount) -> io::Result<()> {
         let email = replace_control_chars(&it.account.email);
         let notes = [&it.changes[..], &it.left_alone].concat().join("; ");
-        self.summary.noted += u64::from(!notes.is_empty());
-        if !notes.is_empty() && self.summary.noted <= SHOWN_MAX {
+        let noted = if it.changes.is_empty() {
+            &mut self.summary.noted_unchanged
+        } else {
+            &mut self.summary.noted_changed
+        };
+        *noted += u64::from(!notes.is_empty());
+        if !notes.is_empty() && *noted <= SHOWN_MAX {
             writeln!(
                 self.out,
                 "line {}, {email}: {}",
@@ -189,8 +197,9 @@ impl<'a> ReportPrinter<'a> {
     fn finish_text(&mut self, notes: &[String]) -> io::Result<()> {
         let summary = &self.summary;
         if !self.options.is_dry_run {
-            if summary.noted > SHOWN_MAX {
-                let more = summary.noted - SHOWN_MAX;
+            let more = summary.noted_changed.saturating_sub(SHOWN_MAX)
+                + summary.noted_unchanged.saturating_sub(SHOWN_MAX);
+            if more > 0 {
                 writeln!(
                     self.out,
                     "… and {more} more accounts; --dry-run lists all before they change"

@@ -312,3 +312,28 @@ async fn long_file_reaches_all_nodes_like_its_dry_run() {
         );
     }
 }
+
+#[tokio::test]
+async fn report_hides_no_change_and_no_typo() {
+    let node = node().await;
+    let people: String = (0..30)
+        .map(|n| format!("p{n}@example.com,sales\n"))
+        .collect();
+    node.import(format!("email,groups\n{people}"), &["--email-verified"])
+        .await;
+    let rows = (0..30).map(|n| format!("p{n}@example.com,sales,{n}\n"));
+    let file =
+        format!("email,groups,id\n{}", rows.collect::<String>()).replace("sales,29", "office,29");
+    let import = [
+        "user",
+        "import",
+        "-",
+        "--email-verified",
+        "--rename-group",
+        "slaes=shop",
+    ];
+    let printed = node.run_with(&import, file).await.out;
+    assert!(printed.contains("line 31, p29@example.com"), "{printed}");
+    assert!(printed.contains("… and 9 more accounts"), "{printed}");
+    assert!(printed.contains("no row has the group slaes"), "{printed}");
+}
