@@ -535,6 +535,10 @@ impl Prometheus {
         let Ok(response) = request.send().await else {
             return Vec::new();
         };
+        // it listens before it has opened its database
+        if response.status() == reqwest::StatusCode::SERVICE_UNAVAILABLE {
+            return Vec::new();
+        }
         let answer: Value = response.json().await.expect("parse the answer");
         assert_ne!(answer["status"], "error", "{query}: {answer}");
         answer["data"]["result"]

@@ -129,7 +129,8 @@ impl TrackedUser {
         Ok(1)
     }
 
-    /// Signs in with a new browser, or with the browser of session `instead_of`, which ends.
+    /// Signs in with a new browser, or with the browser of session `instead_of`, which ends and
+    /// passes its counter on.
     async fn sign_in(&mut self, instead_of: Option<usize>) -> Result<u64, NodeGone> {
         let mut visitor = match instead_of {
             None => self.browser.clone(),
@@ -144,11 +145,12 @@ impl TrackedUser {
         if let Some(at) = instead_of {
             self.sessions[at].fate = SessionFate::Dead;
         }
+        let count = instead_of.map_or(0, |at| self.sessions[at].count);
         self.sessions.push(TrackedSession {
             visitor,
             fate: SessionFate::Live,
-            count: 0,
-            tried: 0,
+            count,
+            tried: count,
         });
         self.forget_old();
         Ok(1)
