@@ -149,7 +149,7 @@ fn continued_session(begin: &BeginSession, view: &Overlay<'_>) -> Option<(Entry,
 }
 
 /// The browser's previous session, if its data belongs to the user who signs in: it is theirs, or a
-/// visitor's. A session that names anybody else, in any way that apps do, is another person's.
+/// visitor's. A session that names another user, in any way that apps do, is not.
 fn own_previous_session(begin: &BeginSession, view: &Overlay<'_>) -> Option<Entry> {
     let user = &begin.signed_in.as_ref()?.user;
     let (entry, meta) = view.session_or_foreign(begin.replaces.as_ref()?)?;

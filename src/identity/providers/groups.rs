@@ -1,7 +1,7 @@
 //! Groups: takes over the groups that a provider names at a sign-in.
 //!
 //! Services receive all groups in one header, so a name is ASCII without a comma, and their number
-//! is limited. The log names each group that is left out, because somebody will miss it.
+//! is limited. The log names each group that is left out, because a service may need it.
 
 use std::collections::BTreeSet;
 
@@ -109,7 +109,7 @@ impl Identity {
         let current = groups_from(provider, user);
         let room = limits::GROUPS_MAX.saturating_sub(user.groups.len() - current.len());
         if names.len() > room {
-            // a new group at the provider must not displace one that somebody needs
+            // a new group at the provider must not displace one that the user needs
             names.sort_by_cached_key(|name| {
                 let is_in_rule = self.is_group_of_access_rule(&format!("{provider}:{name}"));
                 (!is_in_rule, !current.contains(name))

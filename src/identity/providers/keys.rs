@@ -2,7 +2,7 @@
 //! RFC 7518).
 //!
 //! A token chooses only among the algorithms for the kind of the published key. So it can choose
-//! neither `none` nor HS256, whose key would be the client secret: then whoever knows the settings
+//! neither `none` nor HS256, whose key would be the client secret: then a reader of the settings
 //! could sign.
 
 use base64::Engine as _;

@@ -123,7 +123,7 @@ fn judge_address(config: &ProviderConfig, claims: &Claims, email: &str) -> Addre
         AddressProof::Proved
     } else if config.trust_email {
         // authentik and Keycloak say so of people whom an admin created. But people may change
-        // their own address there. So whoever has an account there can pass `allowed_domains`, learn
+        // their own address there. So every user of the issuer can pass `allowed_domains`, learn
         // whether an address has an account here, and take a free one. That account is unverified:
         // apps do not get the address, and its owner takes the account over by a recovery.
         AddressProof::Named

@@ -3,6 +3,8 @@
 //! A browser restores two tabs, each with the sign-in page of another app. The second sign-in
 //! replaces the session of the first. So the first app's grant names the new session before it
 //! begins. If the leader then refuses the sign-in, that session never exists, and nothing is gained.
+//!
+//! Tokens of a provider are not kept: people sign in there again in order to get new ones.
 
 use crate::error::Result;
 use crate::identity::sessions::NewSession;
@@ -32,7 +34,6 @@ impl Identity {
             if let Err(error) = self.continue_grants(session, &next, ends_at).await {
                 tracing::warn!(%error, "a user who signs in again may be signed out of apps");
             }
-            self.continue_tokens(session, &next).await;
             new_session.sid = Some(sid);
         }
         self.begin_session(new_session, browser).await

@@ -45,3 +45,21 @@ async fn tokens_are_there_when_session_continues() {
         1
     );
 }
+
+#[tokio::test]
+async fn second_sign_in_brings_new_tokens() {
+    let site = site(|config| config.keep_tokens = true).await;
+    let read_token = async |visitor: &Visitor| {
+        let token = site.identity.provider_token(&app(true), visitor).await;
+        token.expect("read the token").access_token
+    };
+    let bob = site.visit(claims("7", "bob@example.com")).await;
+    let first = read_token(&bob).await;
+    let redirect = site.begin().await;
+    let again = site.finish(&redirect, claims("7", "bob@example.com"), &bob);
+    let Ok(ProviderOutcome::SignedIn(SignInStep::SignedIn(_, grant), _)) = again.await else {
+        panic!("not signed in again");
+    };
+    let bob = visitor_of(&site.identity, &grant).await;
+    assert_ne!(read_token(&bob).await, first);
+}
