@@ -328,6 +328,17 @@ fn pages_have_one_main_and_one_heading() {
 }
 
 #[test]
+fn stylesheet_names_no_left_or_right() {
+    let side = Regex::new(r"[\s{;-](left|right)(-[a-z]+)*\s*[:;]|(margin|padding):( [^\s;]+){4};")
+        .expect("compile the pattern");
+    for stylesheet in [assets::STYLESHEET, super::demo::STYLESHEET] {
+        let mut rules = stylesheet.lines();
+        let found = rules.find(|rule| side.is_match(rule));
+        assert_eq!(found, None, "use inline-start and inline-end");
+    }
+}
+
+#[test]
 fn links_and_forms_have_a_route() {
     let routes = super::routes();
     let has_route = |method: &Method, target: &str| {

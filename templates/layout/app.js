@@ -1,6 +1,6 @@
 // Improves pages that also work without it: passkeys, buttons that copy or show a secret, times in the reader's zone, links
-// that keep their fragment, and forms that are sent only once. It finds its work by attributes, which the macros in
-// parts.html write. What needs a script is hidden until now.
+// that keep their fragment, a menu that closes, and forms that are sent only once. It finds its work by attributes, which
+// the macros in parts.html write. What needs a script is hidden until now.
 
 const each = (selector, use) => document.querySelectorAll(selector).forEach(use);
 
@@ -110,12 +110,28 @@ each('[data-show]', button => {
   const field = document.querySelector(button.dataset.show);
   const show = isVisible => {
     field.type = isVisible ? 'text' : 'password';
-    button.textContent = isVisible ? 'Hide' : 'Show';
+    button.setAttribute('aria-pressed', isVisible);
   };
   button.hidden = false;
   button.addEventListener('click', () => show(field.type === 'password'));
+  // the field keeps the focus, and a phone keeps its keyboard
+  button.addEventListener('mousedown', event => event.preventDefault());
   // browsers remember what is typed into a text field
   field.form?.addEventListener('submit', () => show(false));
+});
+
+// --- the menu of the person: <details class="person"> ---
+
+each('details.person', menu => {
+  const closeIfOutside = event => { if (!menu.contains(event.target)) menu.open = false; };
+  document.addEventListener('pointerdown', closeIfOutside);
+  document.addEventListener('focusin', closeIfOutside);
+  document.addEventListener('keydown', event => {
+    if (event.key !== 'Escape' || !menu.open) return;
+    menu.open = false;
+    menu.querySelector('summary').focus();
+  });
+  addEventListener('pagehide', () => { menu.open = false; });
 });
 
 // --- times: <time datetime="…"> ---
@@ -149,20 +165,34 @@ if (location.pathname === '/login' && fragment && fragment !== '#content') {
   });
 }
 
-// --- forms: a double click sends a form once ---
+// --- forms: a form is sent once, and its button shows that it works ---
 
-// the first answer may replace the cookies: a second request with the old ones would sign the person out. The server
-// answers within this time
+// the server answers within this time. A page that is still there was stopped, or got a file
 const SENDING_MS = 30000;
-let sentAt = -Infinity;
+let sendingTimer = null;
+
+/** Marks the button as busy, and holds back all forms. A disabled button would lose the focus and its value. */
+function beginSending(button) {
+  button?.setAttribute('aria-busy', 'true');
+  clearTimeout(sendingTimer);
+  sendingTimer = setTimeout(endSending, SENDING_MS);
+}
+
+function endSending() {
+  each('[aria-busy]', button => button.removeAttribute('aria-busy'));
+  clearTimeout(sendingTimer);
+  sendingTimer = null;
+}
+
+// the first answer may replace the cookies: a second request with the old ones would sign the person out
 document.addEventListener('submit', event => {
   // the forms of passkeys are sent later, by the script above
   if (event.defaultPrevented) return;
-  if (event.timeStamp - sentAt < SENDING_MS) event.preventDefault();
-  else sentAt = event.timeStamp;
+  if (sendingTimer) event.preventDefault();
+  else beginSending(event.submitter);
 });
-// the browser shows the page from its memory
-addEventListener('pageshow', event => { if (event.persisted) sentAt = -Infinity; });
+// after "back", the browser shows the page from its memory
+addEventListener('pageshow', event => { if (event.persisted) endSending(); });
 
 // an answer for an app needs no click: <form data-send>
 each('form[data-send]', form => form.querySelector('button').click());

@@ -256,12 +256,39 @@ async fn double_click_sends_a_form_once() {
         const button = document.querySelector('#pour');
         button.click();
         button.click();
-        return sent;",
+        const busy = button.ariaBusy;
+        dispatchEvent(new PageTransitionEvent('pageshow', {persisted: true}));
+        const afterBack = button.ariaBusy;
+        const sentBeforeBack = sent;
+        button.click();
+        return {sentBeforeBack, busy, afterBack, sent};",
     );
-    assert_eq!(sent.await, 1);
+    let expected = json!({"sentBeforeBack": 1, "busy": "true", "afterBack": null, "sent": 2});
+    assert_eq!(sent.await, expected);
     ada.open("/").await;
     ada.press("#pour").await;
     assert_eq!(ada.text("#beers").await, "1");
+    ada.close().await;
+}
+
+#[tokio::test]
+async fn eye_shows_password_and_menu_closes() {
+    let Some(chromium) = Chromium::start().await else {
+        return;
+    };
+    let node = TestNode::start().await;
+    let ada = chromium.browser(&node, JavaScript::On).await;
+    ada.open("/login").await;
+    for shown in [1, 0] {
+        ada.tick(".peek").await;
+        assert_eq!(ada.count("#signin-password[type=text]").await, shown);
+        assert_eq!(ada.count(".peek[aria-pressed=true]").await, shown);
+    }
+    sign_up(&ada, "Ada").await;
+    ada.tick("#person").await;
+    assert_eq!(ada.text("#sign-out").await, "Sign out");
+    ada.tick(".maker").await;
+    assert_eq!(ada.count(".person[open]").await, 0);
     ada.close().await;
 }
 

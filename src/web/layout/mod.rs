@@ -55,7 +55,7 @@ macro_rules! templates_in {
 pub(crate) use templates_in;
 
 pub(super) const TEMPLATES: &[(&str, &str)] =
-    templates_in!["layout": "base.html", "parts.html", "error.html"];
+    templates_in!["layout": "base.html", "parts.html", "icons.html", "error.html"];
 
 /// The hint beside the field for a new password.
 pub(crate) fn password_hint(settings: &WebSettings) -> String {

@@ -258,9 +258,14 @@ impl BrowserWindow {
             .expect("click the checkbox");
     }
 
-    /// Clicks a button or link, and waits for the next page.
+    /// Clicks a button or link, and waits for the next page. If it is in the menu of the person,
+    /// opens that first.
     pub async fn press(&self, css: &str) {
         let button = self.find(css).await;
+        let closed_menu = "ancestor::details[@class='person' and not(@open)]/summary";
+        if let Ok(menu) = button.find(Locator::XPath(closed_menu)).await {
+            menu.click().await.expect("open the menu");
+        }
         self.wait_for_next_page(css, async || button.click().await)
             .await;
     }
