@@ -20,3 +20,4 @@ pub mod random;
 pub mod replicated_log;
 pub mod resp;
 pub mod state;
+pub mod text;

@@ -7,16 +7,19 @@
 
 use std::fmt::Display;
 
+use crate::text::Text;
+
 /// The result of an operation.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// Why an operation failed. Messages are lower-case fragments, except those of `Invalid` and
-/// `BadRequest`: these are whole sentences, which the sender of the input reads.
+/// `BadRequest`: these are whole sentences, which the sender of the input reads. A message that a
+/// page shows is a named [`Text`], and also a whole sentence.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The input cannot be parsed: wrong format, wrong type, or missing. HTTP 400.
     #[error("{0}")]
-    BadRequest(String),
+    BadRequest(Text),
     /// The caller is not signed in. HTTP 401.
     #[error("not signed in")]
     NotSignedIn,
@@ -28,7 +31,7 @@ pub enum Error {
     InvalidToken,
     /// The caller is signed in but lacks the permission. HTTP 403.
     #[error("{0}")]
-    Forbidden(String),
+    Forbidden(Text),
     /// The user must first prove again who they are: the last proof is too old. HTTP 403.
     #[error("a recent proof of who you are is required")]
     ProofRequired,
@@ -37,13 +40,10 @@ pub enum Error {
     NotFound(&'static str),
     /// The current state does not allow it, for example because an address is taken. HTTP 409.
     #[error("{0}")]
-    Conflict(String),
+    Conflict(Text),
     /// The input breaks a rule; `field` names what to change. HTTP 422.
     #[error("{message}")]
-    Invalid {
-        field: &'static str,
-        message: String,
-    },
+    Invalid { field: &'static str, message: Text },
     /// Too many attempts. HTTP 429.
     #[error("too many attempts, try again in {retry_after_secs} s")]
     RateLimited { retry_after_secs: u64 },

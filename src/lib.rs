@@ -29,8 +29,9 @@
 //! state is fresh.
 //!
 //! # Modules
-//! This crate is [`cli`], [`account_files`], [`node`], [`web`] and [`mail`]. All others are the crate
-//! `sojourn-core`, which a change in a page does not compile again; they have the same paths here.
+//! This crate is [`cli`], [`account_files`], [`node`], [`web`], [`mail`] and [`languages`]. All others
+//! are the crate `sojourn-core`, which a change in a page does not compile again; they have the same
+//! paths here.
 //!
 //! `tests/architecture.rs` defines which module may use which module and crate, and fails on a
 //! violation.
@@ -42,6 +43,7 @@
 //! | protocols | [`web`]: HTTP; [`resp`]: the Redis protocol; [`control`]: the Unix socket that commands use |
 //! | services | [`identity`]: accounts, sessions, access rules; [`keyspace`]: Redis commands across the cluster |
 //! | delivery | [`mail`] sends by SMTP what `identity` has queued |
+//! | words | [`languages`] has the words for each [`text`] that people read |
 //! | consensus | [`replicated_log`]: the interface; [`raft`]: the implementation |
 //! | state machine | [`decide`]: what only the leader runs; [`state`]: what every node applies |
 //! | base | [`config`] [`limits`] [`listen`] [`clock`] [`random`] [`error`] [`logging`] [`hex`] [`fault_injection`] |
@@ -71,6 +73,7 @@
 
 pub mod account_files;
 pub mod cli;
+pub mod languages;
 pub mod mail;
 pub mod node;
 pub mod web;

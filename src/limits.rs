@@ -38,6 +38,8 @@ pub const SHORT_LINK_BYTES_MAX: usize = 4_000;
 /// Most header lines of a request: hyper's own bound for HTTP/1. HTTP/2 can encode a line in one
 /// byte, which takes about a hundred bytes of memory here.
 pub const HEADER_LINES_MAX: usize = 100;
+/// Entries of `Accept-Language` that are read. Browsers send a handful.
+pub const ACCEPTED_LANGUAGES_MAX: usize = 32;
 /// Most method overrides of one request (`X-HTTP-Method-Override`, `_method=`). Legitimate requests
 /// have one, and each is compared with all access rules.
 pub const METHOD_OVERRIDES_MAX: usize = 2;

@@ -17,6 +17,7 @@ const LAYERS: &[(&str, &[&str])] = &[
         "cli",
         &[
             "account_files",
+            "languages",
             "node",
             "config",
             "control",
@@ -33,6 +34,7 @@ const LAYERS: &[(&str, &[&str])] = &[
         &[
             "web",
             "mail",
+            "languages",
             "resp",
             "keyspace",
             "listen",
@@ -55,6 +57,8 @@ const LAYERS: &[(&str, &[&str])] = &[
             // the admin page shows the report of `sojourn status`
             "control",
             "identity",
+            "languages",
+            "text",
             "listen",
             "config",
             "clock",
@@ -65,7 +69,18 @@ const LAYERS: &[(&str, &[&str])] = &[
             "fault_injection",
         ],
     ),
-    ("mail", &["identity", "config", "error", "logging"]),
+    (
+        "mail",
+        &[
+            "identity",
+            "languages",
+            "text",
+            "config",
+            "error",
+            "logging",
+        ],
+    ),
+    ("languages", &["text", "limits", "error"]),
     (
         "resp",
         &[
@@ -91,6 +106,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     (
         "identity",
         &[
+            "text",
             "decide",
             "state",
             "replicated_log",
@@ -147,7 +163,8 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("musl", &[]),
     ("random", &[]),
     ("hex", &[]),
-    ("error", &[]),
+    ("error", &["text"]),
+    ("text", &[]),
     ("clock", &[]),
     ("fault_injection", &[]),
 ];
@@ -193,7 +210,8 @@ const CRATES: [&str; 2] = ["lib", "core"];
 /// Crates that only these modules may use.
 const OWNED: &[(&str, &[&str])] = &[
     ("warp", &["web"]),
-    ("minijinja", &["web", "mail"]),
+    ("minijinja", &["web", "mail", "languages"]),
+    ("fluent_bundle", &["languages"]),
     ("lettre", &["mail"]),
     (
         "hyper_util",

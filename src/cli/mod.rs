@@ -257,6 +257,7 @@ Example:
 /// # Errors
 /// The reason why the command failed.
 pub fn run(args: impl IntoIterator<Item = OsString>) -> Result<(), Failure> {
+    crate::languages::install();
     // standard output is not locked, because threads of a node may print too
     Cli::try_parse_from(args)
         .unwrap_or_else(|e| wrong_use::hide_values(e).exit())

@@ -47,7 +47,7 @@ pub fn normalize_email(text: &str) -> Result<String> {
     Ok(address)
 }
 
-fn refuse_email(message: &str) -> Result<String> {
+fn refuse_email(message: &'static str) -> Result<String> {
     Err(Error::Invalid {
         field: "email",
         message: message.into(),
@@ -161,7 +161,7 @@ mod tests {
         }
         let error = normalize_email("nobody").expect_err("no @");
         assert!(
-            matches!(&error, Error::Invalid { field: "email", message } if message.contains('@')),
+            matches!(&error, Error::Invalid { field: "email", message } if message.to_string().contains('@')),
             "{error:?}"
         );
         assert!(normalize_email(&format!("{}@example.com", "a".repeat(65))).is_err());

@@ -19,7 +19,8 @@ pub fn normalize(field: &'static str, text: &str) -> Result<String> {
             message: format!(
                 "A name may have at most {} characters.",
                 limits::NAME_CHARS_MAX
-            ),
+            )
+            .into(),
         });
     }
     if !is_one_line(name) {

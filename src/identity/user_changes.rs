@@ -149,7 +149,7 @@ pub(super) fn address_taken_error() -> Error {
 pub(super) fn too_many_groups_error() -> Error {
     Error::Invalid {
         field: "groups",
-        message: format!("a user can be in at most {} groups", limits::GROUPS_MAX),
+        message: format!("a user can be in at most {} groups", limits::GROUPS_MAX).into(),
     }
 }
 

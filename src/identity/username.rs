@@ -123,7 +123,7 @@ fn check_length(name: &str, max: usize) -> Result<()> {
 fn invalid(message: impl Into<String>) -> Error {
     Error::Invalid {
         field: "username",
-        message: message.into(),
+        message: message.into().into(),
     }
 }
 

@@ -65,7 +65,7 @@ pub async fn check_not_expected(
              mount the disk of this node; if its data is lost, remove the node with `sojourn cluster remove` on another \
              one, and start this one with --join TOKEN",
             config.data.display()
-        ))),
+        ).into())),
     }
 }
 

@@ -222,6 +222,7 @@ pub async fn start_and_report(
     progress: NodeProgress,
 ) -> Result<RunningNode> {
     let started = Instant::now();
+    crate::languages::install();
     let (tls, redis_tls) = load_tls(&config)?;
     let mail = MailSettings::new(&config)?;
     let directory = DataDir::open(&config.data)?;

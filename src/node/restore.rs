@@ -35,10 +35,13 @@ pub fn restore(
     let unreadable =
         |why: String| invalid_backup(&format!("cannot read {}: {why}", file.display()));
     let backup = fs::metadata(file).map_err(|e| {
-        Error::BadRequest(format!(
-            "cannot read {}: {e}\nhint: check the path, and who may read the file",
-            file.display()
-        ))
+        Error::BadRequest(
+            format!(
+                "cannot read {}: {e}\nhint: check the path, and who may read the file",
+                file.display()
+            )
+            .into(),
+        )
     })?;
     if !backup.is_file() {
         return Err(unreadable("it is not a file".into()));
@@ -67,9 +70,11 @@ pub fn restore_stream(
     // if it stays, the next start removes it
     let _ = fs::remove_file(&copy);
     restored.map_err(|e| match e {
-        Error::BadRequest(why) => {
-            Error::BadRequest(why.replace(&copy.display().to_string(), &name))
-        }
+        Error::BadRequest(why) => Error::BadRequest(
+            why.to_string()
+                .replace(&copy.display().to_string(), &name)
+                .into(),
+        ),
         e => e,
     })
 }
@@ -79,10 +84,13 @@ fn open_empty(data: &Path) -> Result<DataDir> {
     if directory.is_new() {
         return Ok(directory);
     }
-    Err(Error::Conflict(format!(
-        "{} is not empty\nhint: restore into a new directory",
-        data.display()
-    )))
+    Err(Error::Conflict(
+        format!(
+            "{} is not empty\nhint: restore into a new directory",
+            data.display()
+        )
+        .into(),
+    ))
 }
 
 fn restore_into(
@@ -93,7 +101,7 @@ fn restore_into(
 ) -> Result<BackupContents> {
     snapshot::verify(file).map_err(|e| match e.kind() {
         // a newer version wrote the file, which is not damaged
-        ErrorKind::Unsupported => Error::BadRequest(e.to_string()),
+        ErrorKind::Unsupported => Error::BadRequest(e.to_string().into()),
         _ => invalid_backup(&e.to_string()),
     })?;
     directory.begin_restore()?;
@@ -136,7 +144,7 @@ fn copy_stream(
 }
 
 fn invalid_backup(why: &str) -> Error {
-    Error::BadRequest(format!(
-        "{why}\nhint: name a complete, unchanged file that `sojourn backup` wrote"
-    ))
+    Error::BadRequest(
+        format!("{why}\nhint: name a complete, unchanged file that `sojourn backup` wrote").into(),
+    )
 }

@@ -96,7 +96,7 @@ pub fn read_format(dir: &Path, newest: u32) -> Result<ClusterFormat> {
     };
     let (number, version) = parse_format(text.trim());
     let readable = check_readable(number, version, newest);
-    readable.map_err(|reason| Error::Conflict(format!("{}: {reason}", path.display())))?;
+    readable.map_err(|reason| Error::Conflict(format!("{}: {reason}", path.display()).into()))?;
     Ok(ClusterFormat {
         number,
         version: version.to_owned(),
@@ -118,7 +118,7 @@ pub async fn follow_format(context: &RaftContext, dir: &Path) -> Result<()> {
     let text = format!("{}\n", format_text(&format));
     run_blocking(move || files::write_private_file(&path, text.as_bytes())).await?;
     check_readable(format.number, &format.version, context.formats.newest)
-        .map_err(|e| Error::Conflict(e.to_string()))?;
+        .map_err(|e| Error::Conflict(e.to_string().into()))?;
     context.formats.set_written(format);
     Ok(())
 }
@@ -225,9 +225,9 @@ impl MembershipController {
         }) = blocks.first()
             && !fault_injection::is_injected(Fault::EarlyUpgrade)
         {
-            return Err(Error::Conflict(format!(
-                "the upgrade waits for node {id} at {address}: {reason}"
-            )));
+            return Err(Error::Conflict(
+                format!("the upgrade waits for node {id} at {address}: {reason}").into(),
+            ));
         }
         let is_new_cluster = context.state.applied() == 0;
         let key = Key::setting("format");

@@ -271,6 +271,7 @@ pub struct WebSettings {
 impl WebSettings {
     /// Derives the settings from the configuration.
     pub fn new(config: &Config) -> Self {
+        crate::languages::install();
         let is_https = config.public_url.is_https();
         let is_local = config.public_url.is_local();
         Self {

@@ -10,6 +10,7 @@ use super::authz::denied_page;
 use super::layout::{RejectedForm, assets};
 use super::server::request::tests::{plain, with};
 use crate::error::Error;
+use crate::languages::english;
 use crate::web::{Request, WebContext, WebSettings};
 use album::pages;
 
@@ -262,7 +263,11 @@ fn password_hint_names_the_minimum_length() {
         password_chars_min: 15,
         ..WebSettings::with_public_url("http://localhost:3000")
     };
-    assert!(super::layout::password_hint(&settings).starts_with("At least 15 characters."));
+    assert!(
+        super::layout::password_hint(&settings)
+            .to_string()
+            .starts_with("At least 15 characters.")
+    );
 }
 
 #[test]
@@ -390,26 +395,25 @@ fn links_and_forms_have_a_route() {
 
 #[test]
 fn rejected_form_always_shows_its_message() {
-    let taken =
-        RejectedForm::from_error(Error::Conflict("taken".to_owned()), &["email", "password"])
-            .expect("map the error to the form");
+    let taken = RejectedForm::from_error(Error::Conflict("taken".into()), &["email", "password"])
+        .expect("map the error to the form");
     assert_eq!(
         (taken.status, taken.error.field),
         (StatusCode::CONFLICT, "email")
     );
     let unknown = Error::Invalid {
         field: "nickname",
-        message: "Too short.".to_owned(),
+        message: "Too short.".into(),
     };
     let unknown = RejectedForm::from_error(unknown, &["email"]).expect("map the error to the form");
     assert_eq!(
-        (unknown.error.field, unknown.error.message.as_str()),
+        (unknown.error.field, &*english(&unknown.error.message)),
         ("", "Too short.")
     );
     let wrong = RejectedForm::from_error(Error::InvalidCredentials, &["email"])
         .expect("map the error to the form");
     assert_eq!(
-        (wrong.status, wrong.error.message.as_str()),
+        (wrong.status, &*english(&wrong.error.message)),
         (StatusCode::UNAUTHORIZED, "Invalid credentials.")
     );
     assert!(
@@ -428,7 +432,7 @@ fn waiting_time_is_in_message_and_header() {
     )
     .expect("map the error to the form");
     assert_eq!(
-        refusal.error.message,
+        english(&refusal.error.message),
         "Too many attempts. Please wait 61 seconds."
     );
     let response = refusal.to_response(String::new());

@@ -159,7 +159,7 @@ impl Identity {
         };
         Err(Error::Invalid {
             field: "attributes",
-            message,
+            message: message.into(),
         })
     }
 

@@ -195,9 +195,9 @@ impl Identity {
         check_is_enabled(&row.user)?;
         if !self.is_mail_enabled() {
             let hint = "set mail.smtp and restart the node, or print the link and hand it over";
-            return Err(Error::Conflict(format!(
-                "no mail server is configured\nhint: {hint}"
-            )));
+            return Err(Error::Conflict(
+                format!("no mail server is configured\nhint: {hint}").into(),
+            ));
         }
         let since = self.now();
         self.queue_mail(MailKind::Recover, &row.user.email, Some(&row.user.id))
@@ -294,7 +294,7 @@ pub(super) fn normalize_groups(mut groups: Vec<String>) -> Result<Vec<String>> {
     {
         return Err(Error::Invalid {
             field: "groups",
-            message: why,
+            message: why.into(),
         });
     }
     groups.sort();

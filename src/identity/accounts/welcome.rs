@@ -118,7 +118,7 @@ impl Identity {
                 return Err(Error::Conflict(format!(
                     "{waiting} mails wait, and none leaves\nhint: /admin shows the answer of the mail server; correct \
                      mail.smtp"
-                )));
+                ).into()));
             }
             sleep(OUTBOX_CHECK_INTERVAL).await;
         }

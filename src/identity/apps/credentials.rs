@@ -185,7 +185,7 @@ impl Identity {
             _ => {
                 return Err(Error::Conflict(format!(
                     "the app {name} has no second secret\nhint: `sojourn app rotate {name}` creates one"
-                )));
+                ).into()));
             }
         };
         let record = AppRecord {
@@ -245,7 +245,8 @@ pub(super) fn check_chosen_secret(secret: &str) -> Result<()> {
         field: "secret",
         message: format!(
             "a client secret has {min} to {max} ASCII characters, without blanks and %"
-        ),
+        )
+        .into(),
     })
 }
 
@@ -264,5 +265,5 @@ fn unfinished_rotation_error(name: &str) -> Error {
     Error::Conflict(format!(
         "the app {name} has two valid secrets already\nhint: once it uses the new one, run `sojourn app rotate {name} \
          --finish`; if the new one is lost, run `sojourn app rotate {name} --undo`"
-    ))
+    ).into())
 }

@@ -231,7 +231,7 @@ impl Identity {
                  one that does not overlap",
                 other.name,
                 String::from_utf8_lossy(&other.prefix)
-            ))),
+            ).into())),
             None => Ok(()),
         }
     }
@@ -282,7 +282,12 @@ fn is_overlapping(a: &[u8], b: &[u8]) -> bool {
 }
 
 fn check_name_and_share(new: &AppRegistration) -> Result<()> {
-    let refuse = |field, message: String| Err(Error::Invalid { field, message });
+    let refuse = |field, message: String| {
+        Err(Error::Invalid {
+            field,
+            message: message.into(),
+        })
+    };
     let is_valid = |c: u8| c.is_ascii_alphanumeric() || b"._-".contains(&c);
     let AppRegistration { name, share, .. } = new;
     if name.is_empty() || name.len() > limits::APP_NAME_BYTES_MAX || !name.bytes().all(is_valid) {
@@ -328,7 +333,7 @@ fn check_prefix(prefix: &str) -> Result<()> {
         let message = format!("a prefix has 1 to {max} printable ASCII characters");
         return Err(Error::Invalid {
             field: "prefix",
-            message,
+            message: message.into(),
         });
     }
     Ok(())

@@ -203,7 +203,7 @@ impl OauthDetails {
         let refuse = |field, message: &str| {
             Err(Error::Invalid {
                 field,
-                message: message.to_owned(),
+                message: message.to_owned().into(),
             })
         };
         if self.may_read_tokens && (self.public || self.native) {
@@ -235,7 +235,7 @@ impl OauthDetails {
         let refuse = |field, url: &str, why: &str| {
             Err(Error::Invalid {
                 field,
-                message: format!("{url}: {why}"),
+                message: format!("{url}: {why}").into(),
             })
         };
         if self.callbacks.is_empty() {
@@ -252,7 +252,10 @@ impl OauthDetails {
                     "an app has at most {} URLs of each kind",
                     limits::APP_URLS_MAX
                 );
-                return Err(Error::Invalid { field, message });
+                return Err(Error::Invalid {
+                    field,
+                    message: message.into(),
+                });
             }
             for url in urls {
                 let checked = if !has_own_scheme(url) {
@@ -279,7 +282,7 @@ impl OauthDetails {
 fn no_callback_error() -> Error {
     Error::Invalid {
         field: "redirect_uris",
-        message: "an app that signs people in needs a callback URL".to_owned(),
+        message: "an app that signs people in needs a callback URL".into(),
     }
 }
 

@@ -133,9 +133,9 @@ impl Identity {
             UserOutcome::NotFound => return Err(Error::NotFound("user")),
             UserOutcome::TooManyTokens => {
                 let max = limits::TOKENS_PER_USER_MAX;
-                return Err(Error::Conflict(format!(
-                    "An account can have at most {max} tokens. End one first."
-                )));
+                return Err(Error::Conflict(
+                    format!("An account can have at most {max} tokens. End one first.").into(),
+                ));
             }
             other => {
                 return Err(Error::Internal(format!(
@@ -384,7 +384,10 @@ fn token_expiry(now: Millis, lifetime_ms: i64) -> Result<Millis> {
 }
 
 fn invalid_field(field: &'static str, message: String) -> Error {
-    Error::Invalid { field, message }
+    Error::Invalid {
+        field,
+        message: message.into(),
+    }
 }
 
 #[cfg(test)]

@@ -343,9 +343,9 @@ fn known_passkey() -> Error {
 
 fn too_many_factors() -> Error {
     let max = limits::FACTORS_PER_USER_MAX;
-    Error::Conflict(format!(
-        "An account can have at most {max} passkeys and apps. Remove one first."
-    ))
+    Error::Conflict(
+        format!("An account can have at most {max} passkeys and apps. Remove one first.").into(),
+    )
 }
 
 /// Whether the factor signs its user in without a password.

@@ -199,7 +199,7 @@ impl Identity {
             let message = format!("This passkey cannot be used: {reason}.");
             Error::Invalid {
                 field: "response",
-                message,
+                message: message.into(),
             }
         })?;
         if owner

@@ -225,7 +225,7 @@ fn too_long_error() -> Error {
     );
     Error::Invalid {
         field: "password",
-        message,
+        message: message.into(),
     }
 }
 

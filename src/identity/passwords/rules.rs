@@ -80,7 +80,7 @@ pub fn check_password(password: &str, context: &PasswordContext<'_>) -> Result<(
 fn reject(message: String) -> Result<()> {
     Err(Error::Invalid {
         field: "password",
-        message,
+        message: message.into(),
     })
 }
 
@@ -198,7 +198,7 @@ mod tests {
             Err(Error::Invalid {
                 field: "password",
                 message,
-            }) => message,
+            }) => message.to_string(),
             other => panic!("{password:?}: {other:?}"),
         }
     }
@@ -319,7 +319,7 @@ mod tests {
         for known in ["Malthaus2024!", "MyMalthaus#77", "beers-malthaus"] {
             let refused = check_password(known, &context);
             assert!(
-                matches!(&refused, Err(Error::Invalid { message, .. }) if message.contains("name of this site"))
+                matches!(&refused, Err(Error::Invalid { message, .. }) if message.to_string().contains("name of this site"))
             );
             assert!(check_password(known, &CONTEXT).is_ok(), "{known}");
         }

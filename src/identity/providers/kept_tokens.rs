@@ -369,10 +369,9 @@ impl Identity {
     async fn seal_tokens(&self, tokens: &TokenSet, user: &str) -> Result<Vec<u8>> {
         let frame = codec::encode(tokens);
         if frame.len() > limits::PROVIDER_TOKENS_BYTES_MAX {
-            return Err(Error::Conflict(format!(
-                "the tokens have {} bytes, which is too much",
-                frame.len()
-            )));
+            return Err(Error::Conflict(
+                format!("the tokens have {} bytes, which is too much", frame.len()).into(),
+            ));
         }
         Ok(encrypt(
             &self.log.data_key().await?,

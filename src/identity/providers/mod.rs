@@ -129,15 +129,16 @@ impl Identity {
             }
             ProviderFailure::Refused(reason) => {
                 self.log_refused_answer(provider, reason);
-                Error::Forbidden(format!(
-                    "The answer of {label} could not be verified. Please try again."
-                ))
+                Error::Forbidden(
+                    format!("The answer of {label} could not be verified. Please try again.")
+                        .into(),
+                )
             }
             ProviderFailure::NotAllowed => {
                 let domains = allowed_domains.join(" or ");
-                Error::Forbidden(format!(
-                    "Only {label} accounts of {domains} may sign in here."
-                ))
+                Error::Forbidden(
+                    format!("Only {label} accounts of {domains} may sign in here.").into(),
+                )
             }
             ProviderFailure::AddressNotProved => {
                 self.log_unproved_address(provider);
@@ -145,13 +146,13 @@ impl Identity {
                 Error::Forbidden(format!(
                     "{label} does not confirm your e-mail address, and only addresses of {domains} may sign in \
                      here. Verify it at {label}, or ask an administrator."
-                ))
+                ).into())
             }
             ProviderFailure::UnknownAlgorithm(reason) => {
                 self.log_refused_answer(provider, &reason);
                 Error::Forbidden(format!(
                     "{label} signs its answers in a way that this site cannot check. Please tell an administrator."
-                ))
+                ).into())
             }
         }
     }

@@ -334,7 +334,7 @@ impl Identity {
     fn report_missing_code(&self, provider: &Provider, error: &str) -> Error {
         let label = &provider.config.label;
         if error == "access_denied" {
-            return Error::Forbidden(format!("The sign-in with {label} was cancelled."));
+            return Error::Forbidden(format!("The sign-in with {label} was cancelled.").into());
         }
         if let Some(left_out) = self.allow_log("error of a provider") {
             let provider = &provider.config.name;
@@ -346,7 +346,7 @@ impl Identity {
                 "a provider has not signed a user in"
             );
         }
-        Error::Forbidden(format!("{label} could not sign you in. Please try again."))
+        Error::Forbidden(format!("{label} could not sign you in. Please try again.").into())
     }
 
     fn open_pending_answer(
@@ -456,18 +456,20 @@ impl Identity {
         let label = &provider.config.label;
         let linked = self.find_linked_account(&profile).await?;
         if linked.is_none_or(|account| account.user != user.id) {
-            return Err(Error::Forbidden(format!(
-                "This {label} account is not connected with your account here."
-            )));
+            return Err(Error::Forbidden(
+                format!("This {label} account is not connected with your account here.").into(),
+            ));
         }
         // the browser could leave out the request to sign in again
         if proved_at == 0 && !self.accepts_untold_time(provider).await? {
-            return Err(Error::Forbidden(self.untold_time_message(label, user)));
+            return Err(Error::Forbidden(
+                self.untold_time_message(label, user).into(),
+            ));
         }
         if proved_at > 0 && self.now().saturating_sub(proved_at) >= CLOCK_SKEW_MS {
-            return Err(Error::Forbidden(format!(
-                "{label} did not ask you to sign in again. Please sign out there."
-            )));
+            return Err(Error::Forbidden(
+                format!("{label} did not ask you to sign in again. Please sign out there.").into(),
+            ));
         }
         let proof = CheckedProof {
             methods: AuthMethods::PROVIDER,

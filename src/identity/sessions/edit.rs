@@ -100,7 +100,7 @@ impl Identity {
         let why = format!(
             "An app has access to sessions if its prefix covers their keys, which begin with `{prefix}`."
         );
-        Err(Error::Forbidden(why))
+        Err(Error::Forbidden(why.into()))
     }
 
     /// Adds one beer: stores its name in `beer` and increments `beers`. Begins an anonymous session
@@ -225,7 +225,7 @@ fn random_beer() -> &'static str {
 fn invalid_data(message: String) -> Error {
     Error::Invalid {
         field: "data",
-        message,
+        message: message.into(),
     }
 }
 

@@ -42,7 +42,7 @@ pub async fn execute(log: &RaftLog, request: ClusterRequest) -> Result<ControlRe
                 let hours_max = limits::JOIN_TTL_MAX.as_secs() / 3_600;
                 return Err(Error::BadRequest(format!(
                     "a join token admits 1 to {uses_max} nodes and is valid for at most {hours_max} hours"
-                )));
+                ).into()));
             }
             Ok(ControlResponse::Token(Password(
                 log.create_join_token(uses, ttl).await?.encode(),

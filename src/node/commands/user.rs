@@ -105,9 +105,9 @@ async fn withdraw_invitation(identity: &Identity, name: &str) -> Result<ControlR
         .withdraw_invitations(name)
         .await
         .map_err(|error| match error {
-            Error::Conflict(why) => Error::Conflict(format!(
-                "{why}\nhint: `sojourn user disable EMAIL` closes the account"
-            )),
+            Error::Conflict(why) => Error::Conflict(
+                format!("{why}\nhint: `sojourn user disable EMAIL` closes the account").into(),
+            ),
             other => other,
         });
     withdrawn.map(|()| ControlResponse::Done)
@@ -163,12 +163,15 @@ async fn add_account(identity: &Identity, new: UserAddRequest) -> Result<Control
         })
         .await;
     let user = added.map_err(|error| match error {
-        Error::Conflict(why) if new.admin => Error::Conflict(format!(
-            "{why}\nhint: `sojourn user admin {email}` makes this account an admin"
-        )),
-        Error::Conflict(why) => Error::Conflict(format!(
-            "{why}\nhint: `sojourn user link {email}` prints a link that sets the password"
-        )),
+        Error::Conflict(why) if new.admin => Error::Conflict(
+            format!("{why}\nhint: `sojourn user admin {email}` makes this account an admin").into(),
+        ),
+        Error::Conflict(why) => Error::Conflict(
+            format!(
+                "{why}\nhint: `sojourn user link {email}` prints a link that sets the password"
+            )
+            .into(),
+        ),
         other => other,
     })?;
     let link = if has_password {

@@ -191,7 +191,7 @@ async fn call_token_node<Q: Serialize, A: DeserializeOwned>(
     match timeout(RESPONSE_TIMEOUT, connection.call(route, request)).await {
         Ok(Ok(response)) => Ok(response),
         Ok(Err(CallError::Refused(reason))) => {
-            Err(Error::Forbidden(format!("the cluster refused: {reason}")))
+            Err(Error::Forbidden(format!("the cluster refused: {reason}").into()))
         }
         Ok(Err(CallError::Unavailable(reason))) => Err(Error::Unavailable(reason)),
         Ok(Err(CallError::NotSent(reason))) if reason.ends_with(NOT_A_CLUSTER_NODE) => {
@@ -199,7 +199,7 @@ async fn call_token_node<Q: Serialize, A: DeserializeOwned>(
                 "{} belongs to another cluster than the token, or the cluster's secret was rotated after the token was \
              made\nhint: `sojourn cluster token` prints a new one",
                 token.address
-            )))
+            ).into()))
         }
         Ok(Err(e)) => Err(Error::Unavailable(format!(
             "this node cannot join the cluster: {e}\nhint: {hint}"

@@ -38,9 +38,7 @@ impl fmt::Display for Removal {
 
 impl From<Removal> for Error {
     fn from(removal: Removal) -> Self {
-        Self::Conflict(format!(
-            "{removal}\nhint: start with an empty data directory"
-        ))
+        Self::Conflict(format!("{removal}\nhint: start with an empty data directory").into())
     }
 }
 

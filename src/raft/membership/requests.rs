@@ -141,7 +141,7 @@ impl MembershipController {
         .await
         {
             Ok(Ok(())) => Ok(()),
-            Ok(Err(CallError::Refused(reason))) => Err(Error::Conflict(reason)),
+            Ok(Err(CallError::Refused(reason))) => Err(Error::Conflict(reason.into())),
             Ok(Err(CallError::NotSent(reason) | CallError::Unavailable(reason))) => {
                 Err(Error::Unavailable(reason))
             }
@@ -204,9 +204,9 @@ impl MembershipController {
         let members = &self.context.members;
         if let Some(known) = members.get(id) {
             if known.public_key != member.public_key {
-                return Err(Error::Conflict(format!(
-                    "node {id} is already a member, with another key"
-                )));
+                return Err(Error::Conflict(
+                    format!("node {id} is already a member, with another key").into(),
+                ));
             }
             // a voter has a log and reports a new address by itself; a learner without one may have
             // moved
@@ -244,9 +244,9 @@ impl MembershipController {
             .nodes()
             .find(|(other, known)| **other != id && known.public_key == member.public_key);
         match duplicate {
-            Some((other, _)) => Err(Error::Conflict(format!(
-                "node {other} already has this public key"
-            ))),
+            Some((other, _)) => Err(Error::Conflict(
+                format!("node {other} already has this public key").into(),
+            )),
             None => Ok(()),
         }
     }
@@ -325,9 +325,12 @@ impl MembershipController {
 
     async fn transfer_leadership(&self, id: NodeId) -> Result<()> {
         if !self.context.members.voters().contains(&id) {
-            return Err(Error::Conflict(format!(
-                "node {id} is not a voter\nhint: `sojourn cluster status` lists the voters"
-            )));
+            return Err(Error::Conflict(
+                format!(
+                    "node {id} is not a voter\nhint: `sojourn cluster status` lists the voters"
+                )
+                .into(),
+            ));
         }
         if id == self.context.id {
             return Ok(());
@@ -342,9 +345,10 @@ impl MembershipController {
         changed
             .map(|_| ())
             .map_err(|_| match self.context.current_leader() {
-                Some(other) if other != self.context.id => Error::Conflict(format!(
-                    "node {id} did not take over leadership; node {other} leads now"
-                )),
+                Some(other) if other != self.context.id => Error::Conflict(
+                    format!("node {id} did not take over leadership; node {other} leads now")
+                        .into(),
+                ),
                 _ => Error::Unavailable(format!("node {id} did not take over leadership")),
             })
     }
@@ -504,9 +508,9 @@ impl MembershipController {
                 "another change of the membership is in progress".into(),
             )),
             Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(e))) => {
-                Err(Error::Conflict(format!(
-                    "{e}\nhint: try again when the change in progress is finished"
-                )))
+                Err(Error::Conflict(
+                    format!("{e}\nhint: try again when the change in progress is finished").into(),
+                ))
             }
             Err(e) => {
                 tracing::warn!(

@@ -537,7 +537,7 @@ fn encode_change_result(result: Result<()>) -> RpcResult {
     result.map(|()| encode(&())).map_err(|e| match e {
         Error::Conflict(why) => RpcRefusal {
             status: StatusCode::CONFLICT,
-            reason: why,
+            reason: why.to_string(),
         },
         Error::NotFound(what) => RpcRefusal {
             status: StatusCode::NOT_FOUND,

@@ -61,7 +61,7 @@ impl BackupContents {
 /// # Errors
 /// `BadRequest`, if the file is not a complete backup; `Internal`, if the disk fails.
 pub fn restore(file: &Path, dir: &Path, sessions: RestoredSessions) -> Result<BackupContents> {
-    let unreadable = |e: std::io::Error| Error::BadRequest(e.to_string());
+    let unreadable = |e: std::io::Error| Error::BadRequest(e.to_string().into());
     let state = State::open(dir).map_err(io_error)?;
     let records = snapshot::read_records(file).map_err(unreadable)?;
     let head = state.install(file).map_err(unreadable)?;

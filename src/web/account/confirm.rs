@@ -122,7 +122,7 @@ pub async fn submit_proof(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
             if is_wrong {
                 refusal.error = FormError {
                     field,
-                    message: wrong_proof_message(field).to_owned(),
+                    message: wrong_proof_message(field).into(),
                 };
             }
             owner
@@ -265,7 +265,7 @@ impl NextStep {
         let RouteMatch::Endpoint(endpoint, params) = FORMS.find(&Method::POST, &self.action) else {
             let problem =
                 ProblemDetails::new(StatusCode::BAD_REQUEST, "This form cannot be continued.");
-            return Ok(problem.to_page(&context.settings));
+            return Ok(problem.to_page(&context.settings, request.language()));
         };
         let request = Request {
             path: self.action.clone(),
@@ -278,10 +278,8 @@ impl NextStep {
         match (endpoint.route.handler)(context, &request).await {
             Ok(response) => Ok(response),
             Err(Error::NotSignedIn) => endpoint.route.redirect_to_sign_in(&request),
-            Err(error) => {
-                Ok(ProblemDetails::from_error(error, endpoint.route.path)
-                    .to_page(&context.settings))
-            }
+            Err(error) => Ok(ProblemDetails::from_error(error, endpoint.route.path)
+                .to_page(&context.settings, request.language())),
         }
     }
 }

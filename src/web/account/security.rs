@@ -14,6 +14,7 @@ use crate::error::{Error, Result};
 use crate::identity::{
     FactorType, FactorView, PasswordChange, ProviderButton, SignIn, SignInStep, Visitor,
 };
+use crate::text::Text;
 use crate::web::layout::time_format::DisplayTime;
 use crate::web::layout::{FormError, RejectedForm, password_hint};
 use crate::web::server::body::Form;
@@ -193,7 +194,7 @@ fn reject_password_form(error: Error) -> Result<RejectedForm> {
             status: StatusCode::FORBIDDEN,
             error: FormError {
                 field: "current",
-                message: "This is not your current password.".to_owned(),
+                message: "This is not your current password.".into(),
             },
             retry_after_secs: None,
         }),
@@ -283,7 +284,7 @@ pub struct SecurityPage {
     /// The error in a form that changes factors or accounts at providers.
     pub factor_error: Option<FormError>,
     pub has_password: bool,
-    pub password_hint: String,
+    pub password_hint: Text,
     pub password_error: Option<FormError>,
     /// Where the person must first prove who they are, to change the password; `None` if that was
     /// done just now, or is not necessary.

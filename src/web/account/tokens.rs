@@ -75,19 +75,19 @@ fn parse_token_form(form: &Form) -> Result<AccessTokenRequest> {
         .filter(|(name, _)| form.is_checked(name))
         .map(|(_, scope)| (*scope).to_owned())
         .collect();
-    let days =
-        match form.text("expires")? {
-            "" | "never" => None,
-            days => {
-                let known = LIFETIMES
-                    .iter()
-                    .find(|(name, _)| *name == days)
-                    .map(|(_, days)| *days);
-                Some(known.ok_or_else(|| {
-                    Error::BadRequest("Choose one of the times offered.".to_owned())
-                })?)
-            }
-        };
+    let days = match form.text("expires")? {
+        "" | "never" => None,
+        days => {
+            let known = LIFETIMES
+                .iter()
+                .find(|(name, _)| *name == days)
+                .map(|(_, days)| *days);
+            Some(
+                known
+                    .ok_or_else(|| Error::BadRequest("Choose one of the times offered.".into()))?,
+            )
+        }
+    };
     Ok(AccessTokenRequest {
         name: form.text("name")?.to_owned(),
         scopes,

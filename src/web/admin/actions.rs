@@ -10,7 +10,6 @@ use crate::error::{Error, Result};
 use crate::identity::{Admin, AdminAction, Identity, OneTimeLink, Profile, UserEdit};
 use crate::web::layout::RejectedForm;
 use crate::web::layout::attribute_fields::{AttributeField, read_attributes};
-use crate::web::layout::error_page::to_sentence;
 use crate::web::server::body::Form;
 use crate::web::server::response;
 use crate::web::{HttpResponse, Owner, WebContext};
@@ -239,7 +238,7 @@ async fn show_rejected_groups(
     error: Error,
 ) -> Result<HttpResponse> {
     let mut refusal = RejectedForm::from_error(error, &["groups"])?;
-    refusal.error.message = to_sentence(&refusal.error.message);
+    refusal.error.message = refusal.error.message.into_sentence();
     admin
         .refuse_with(refusal, async |groups_error| {
             let mut page = AccountPage::load(context, admin, form.text("id")?).await?;

@@ -119,7 +119,7 @@ pub async fn add(context: &WebContext, request: &Request) -> Result<HttpResponse
 fn unknown_kind() -> Error {
     Error::Invalid {
         field: "kind",
-        message: "The kind must be `totp` or `passkey`.".to_owned(),
+        message: "The kind must be `totp` or `passkey`.".into(),
     }
 }
 

@@ -170,7 +170,7 @@ pub async fn end(context: &WebContext, request: &Request) -> Result<HttpResponse
 pub async fn end_others(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     if request.parse_query()?.text("others")? != "true" {
         return Err(Error::BadRequest(
-            "Add `?others=true`, or name a session by its handle.".to_owned(),
+            "Add `?others=true`, or name a session by its handle.".into(),
         ));
     }
     if let Some(user) = authenticate::verify_token(context, request, Scopes::SESSIONS).await? {

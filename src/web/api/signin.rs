@@ -43,9 +43,7 @@ pub async fn signup(context: &WebContext, request: &Request) -> Result<HttpRespo
     let client = request.client(&context.settings);
     if context.identity.is_mail_enabled() {
         if email.trim().is_empty() {
-            return Err(Error::BadRequest(
-                "Please fill in all the fields.".to_owned(),
-            ));
+            return Err(Error::BadRequest("Please fill in all the fields.".into()));
         }
         context.identity.request_sign_up(&email, &client).await?;
         let message = "To continue, open the link that we have sent to this address.";

@@ -178,7 +178,7 @@ async fn check_access(
             return Ok(refuse_ambiguous(
                 context,
                 request,
-                AmbiguousRequest::new(why),
+                AmbiguousRequest::new(why.to_string()),
             ));
         }
         user => user?,
@@ -336,7 +336,7 @@ fn refuse_ambiguous(
             &denied_page::ambiguous_request(&ambiguous.reason),
         );
     }
-    ProblemDetails::new(StatusCode::FORBIDDEN, ambiguous.reason).to_json()
+    ProblemDetails::new(StatusCode::FORBIDDEN, ambiguous.reason.to_string()).to_json()
 }
 
 fn deny_access(

@@ -70,7 +70,7 @@ pub async fn userinfo(context: &WebContext, request: &Request) -> Result<HttpRes
     let user = identify_user(context, request).await?;
     let user = user.ok_or(Error::NotSignedIn)?;
     if !user.approved {
-        return Err(Error::Forbidden(super::WAITS_FOR_APPROVAL.to_owned()));
+        return Err(Error::Forbidden(super::WAITS_FOR_APPROVAL.into()));
     }
     let headers = &context.settings.identity_headers;
     let chosen = context

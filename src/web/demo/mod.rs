@@ -16,6 +16,7 @@ use super::{HttpResponse, Page, Request, Route, Viewer, WebContext};
 use crate::clock::Millis;
 use crate::error::{Error, Result};
 use crate::identity::Session;
+use crate::text::Text;
 
 pub static STYLESHEET: &str = include_str!("../../../templates/demo/demo.css");
 
@@ -92,7 +93,7 @@ pub struct SessionPanel {
     /// The time that a full progress bar stands for, seconds.
     idle_secs: i64,
     /// `expires_in` in words.
-    left: String,
+    left: Text,
     /// Whether the session ends then even if it is used, as after "Stay signed in".
     has_fixed_end: bool,
 }

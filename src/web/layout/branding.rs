@@ -139,6 +139,7 @@ fn color_icon(accent: Color) -> String {
 mod tests {
     use super::*;
     use crate::config::{Config, SettingsFile, SettingsSources};
+    use crate::languages::Language;
     use crate::web::WebSettings;
     use crate::web::layout::error_page::ErrorPage;
     use crate::web::layout::render_page;
@@ -219,9 +220,14 @@ mod tests {
             branding,
             ..WebSettings::with_public_url("https://id.example.com")
         };
-        let page = render_page(&ErrorPage::invalid_link(), &settings, None)
-            .expect("render the page")
-            .replace("&#x2f;", "/");
+        let page = render_page(
+            &ErrorPage::invalid_link(),
+            &settings,
+            None,
+            Language::english(),
+        )
+        .expect("render the page")
+        .replace("&#x2f;", "/");
         for part in [
             "src=\"/assets/logo?v=",
             "alt=\"A &amp; B\"",

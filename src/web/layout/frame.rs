@@ -9,12 +9,17 @@ use super::assets;
 use super::branding::PageBrand;
 use crate::config::SignupPolicy;
 use crate::identity::User;
+use crate::languages::Language;
 use crate::web::WebSettings;
 
 /// What the base template reads as `frame`.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct PageFrame {
     brand: Arc<PageBrand>,
+    /// The tag of the reader's language.
+    lang: &'static str,
+    /// The direction in which it is written.
+    dir: &'static str,
     /// The versioned address of the script.
     script: &'static str,
     /// Whether `/` shows the demo, and `/home` is the page after signing in.
@@ -38,9 +43,11 @@ struct PageUser {
 
 impl PageFrame {
     /// The frame for this user, or for a guest.
-    pub(super) fn new(settings: &WebSettings, user: Option<&User>) -> Self {
+    pub(super) fn new(settings: &WebSettings, user: Option<&User>, language: &Language) -> Self {
         Self {
             brand: settings.branding.page.clone(),
+            lang: language.tag,
+            dir: language.direction,
             script: assets::script_href(),
             has_demo_at_start: settings.has_demo_at_start,
             user: user.map(PageUser::of),

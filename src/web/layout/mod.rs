@@ -4,6 +4,7 @@
 //! Every value is escaped. Each page is a plain struct, a [`Page`], which its template reads as
 //! `page`. The template also has the title. `frame` adds what surrounds all pages, and `viewer`
 //! answers requests with them. `parts.html` lists the macros for forms, messages and lists.
+//! Neither templates nor handlers contain words: they name texts, see [`crate::languages`].
 //!
 //! Every page works without scripts. One small script of our own improves them, and finds its work
 //! by attributes. Pages contain no inline scripts and styles, so that the content security policy
@@ -30,6 +31,8 @@ use super::server::route::pages;
 use super::{HttpResponse, Route, WebSettings};
 use crate::error::{Error, Result};
 use crate::identity::User;
+use crate::languages::{Language, template_functions};
+use crate::text::{Text, text};
 use frame::PageFrame;
 
 /// The routes of the files that pages load.
@@ -58,11 +61,8 @@ pub(super) const TEMPLATES: &[(&str, &str)] =
     templates_in!["layout": "base.html", "parts.html", "icons.html", "error.html"];
 
 /// The hint beside the field for a new password.
-pub(crate) fn password_hint(settings: &WebSettings) -> String {
-    let chars_min = settings.password_chars_min;
-    format!(
-        "At least {chars_min} characters. Length matters most: use a few words that only you would combine."
-    )
+pub(crate) fn password_hint(settings: &WebSettings) -> Text {
+    text!("common-password-hint", count = settings.password_chars_min)
 }
 
 /// An error in a form: the name of the field, or "" for the whole form, and a message for the
@@ -70,11 +70,11 @@ pub(crate) fn password_hint(settings: &WebSettings) -> String {
 #[derive(Debug, Clone, Serialize)]
 pub struct FormError {
     pub field: &'static str,
-    pub message: String,
+    pub message: Text,
 }
 
 impl FormError {
-    pub(crate) fn whole_form(message: impl Into<String>) -> Self {
+    pub(crate) fn whole_form(message: impl Into<Text>) -> Self {
         Self {
             field: "",
             message: message.into(),
@@ -99,14 +99,14 @@ impl RejectedForm {
         let (status, form_error) = match error {
             Error::InvalidCredentials => (
                 StatusCode::UNAUTHORIZED,
-                FormError::whole_form("Invalid credentials."),
+                FormError::whole_form(text!("error-invalid-credentials")),
             ),
             Error::BadRequest(message) => (StatusCode::BAD_REQUEST, FormError::whole_form(message)),
             Error::Conflict(message) => (
                 StatusCode::CONFLICT,
                 FormError {
                     field: "email",
-                    message: error_page::to_sentence(&message),
+                    message: message.into_sentence(),
                 },
             ),
             Error::Invalid { field, message } => (
@@ -139,7 +139,7 @@ impl RejectedForm {
     pub(crate) fn from_refusal(error: Error) -> Result<Self> {
         match error {
             Error::Forbidden(message) => {
-                let error = FormError::whole_form(error_page::to_sentence(&message));
+                let error = FormError::whole_form(message.into_sentence());
                 Ok(Self {
                     status: StatusCode::FORBIDDEN,
                     error,
@@ -151,9 +151,9 @@ impl RejectedForm {
     }
 
     fn rate_limited(retry_after_secs: u64) -> Self {
-        let message = format!(
-            "Too many attempts. Please wait {}.",
-            time_format::format_wait(retry_after_secs)
+        let message = text!(
+            "error-wait",
+            duration = time_format::format_wait(retry_after_secs)
         );
         let status = StatusCode::TOO_MANY_REQUESTS;
         Self {
@@ -179,6 +179,7 @@ pub(crate) static TEMPLATE_ENVIRONMENT: LazyLock<Environment<'static>> = LazyLoc
     let mut environment = Environment::new();
     environment.set_undefined_behavior(UndefinedBehavior::Strict);
     environment.add_filter("json", to_json);
+    template_functions::add_to(&mut environment);
     for (name, source) in super::templates() {
         environment
             .add_template(name, source)
@@ -212,13 +213,15 @@ pub(crate) fn render_page<P: Page>(
     page: &P,
     settings: &WebSettings,
     user: Option<&User>,
+    language: &'static Language,
 ) -> Result<String> {
-    let frame = PageFrame::new(settings, user);
-    let view = context! { frame => Value::from(Serde(&frame)), page => Value::from(Serde(page)) };
+    let frame = PageFrame::new(settings, user, language);
     let template = TEMPLATE_ENVIRONMENT
         .get_template(P::TEMPLATE)
         .map_err(|e| Error::internal("cannot find a page template", e))?;
-    template
-        .render(view)
+    let view =
+        || context! { frame => Value::from(Serde(&frame)), page => Value::from(Serde(page)) };
+    language
+        .speak(|| template.render(view()))
         .map_err(|e| Error::internal("cannot render a page", e))
 }

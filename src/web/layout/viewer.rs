@@ -132,7 +132,7 @@ impl Viewer<'_> {
     /// # Errors
     /// Those of [`render_page`].
     pub fn show_as(&self, status: StatusCode, page: &impl Page) -> Result<HttpResponse> {
-        let html = render_page(page, self.settings, self.user.as_deref())?;
+        let html = self.render(page)?;
         Ok(response::html(status, html))
     }
 
@@ -161,7 +161,15 @@ impl Viewer<'_> {
         load: impl AsyncFnOnce(Option<FormError>) -> Result<P>,
     ) -> Result<HttpResponse> {
         let page = load(Some(refusal.error.clone())).await?;
-        let html = render_page(&page, self.settings, self.user.as_deref())?;
-        Ok(refusal.to_response(html))
+        Ok(refusal.to_response(self.render(&page)?))
+    }
+
+    fn render(&self, page: &impl Page) -> Result<String> {
+        render_page(
+            page,
+            self.settings,
+            self.user.as_deref(),
+            self.request.language(),
+        )
     }
 }

@@ -186,7 +186,7 @@ fn error_response(error: OauthError, route: &str) -> HttpResponse {
             } else {
                 "temporarily_unavailable"
             };
-            (code, problem.detail.clone().into_owned(), problem.to_json())
+            (code, problem.detail.to_string(), problem.to_json())
         }
     };
     let body = OauthErrorBody {

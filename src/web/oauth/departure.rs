@@ -30,7 +30,7 @@ pub(crate) fn redirect_to_origin(viewer: &Viewer<'_>, url: &str) -> Result<HttpR
         return response::redirect(url);
     }
     let refresh = HeaderValue::from_str(&format!("0;url={url}"))
-        .map_err(|_| Error::BadRequest("The address to continue at is invalid.".to_owned()))?;
+        .map_err(|_| Error::BadRequest("The address to continue at is invalid.".into()))?;
     let mut response = viewer.show(&departure_page(url))?;
     response.headers_mut().insert(header::REFRESH, refresh);
     Ok(response)

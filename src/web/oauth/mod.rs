@@ -104,7 +104,7 @@ fn redirect_with_fields(path: &str, fields: &[(String, String)]) -> Result<HttpR
     // leaves space for cookies in the next request
     if query.len() > limits::HEADER_BYTES_MAX / 2 {
         return Err(Error::BadRequest(
-            "The request of the app is too long.".to_owned(),
+            "The request of the app is too long.".into(),
         ));
     }
     response::redirect(&format!("{path}?{query}"))

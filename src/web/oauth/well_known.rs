@@ -29,7 +29,7 @@ pub async fn webfinger(context: &WebContext, request: &Request) -> Result<HttpRe
     let resource = query.raw("resource");
     if resource.is_empty() {
         return Err(Error::BadRequest(
-            "The parameter resource is missing.".to_owned(),
+            "The parameter resource is missing.".into(),
         ));
     }
     let mut response = response::json(StatusCode::OK, &context.identity.webfinger(resource))?;

@@ -192,9 +192,9 @@ pub async fn verify_token(
         return Ok(Some(user));
     }
     let required = scope.names().collect::<Vec<_>>().join(" ");
-    Err(Error::Forbidden(format!(
-        "This requires a token with the scope {required}."
-    )))
+    Err(Error::Forbidden(
+        format!("This requires a token with the scope {required}.").into(),
+    ))
 }
 
 /// The credentials of an `Authorization: Bearer` header. Schemes ignore case (RFC 9110, section

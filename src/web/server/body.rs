@@ -29,6 +29,7 @@ use crate::error::{Error, Result};
 use crate::limits;
 use crate::listen::connection_limit::client_network;
 use crate::listen::slots::SlotPool;
+use crate::text::Text;
 use crate::web::{ProblemDetails, Request};
 
 /// Reads the body into `request`. Fails if the route does not accept its content type.
@@ -202,10 +203,13 @@ impl Form {
                 return Err(bad_request("A field name contains a NUL character."));
             }
             if fields.iter().any(|(n, _)| *n == name) {
-                return Err(Error::BadRequest(format!(
-                    "The field `{}` is sent more than once.",
-                    truncate_name(&name)
-                )));
+                return Err(Error::BadRequest(
+                    format!(
+                        "The field `{}` is sent more than once.",
+                        truncate_name(&name)
+                    )
+                    .into(),
+                ));
             }
             if fields.len() == FIELDS_MAX {
                 return Err(bad_request("The form has too many fields."));
@@ -258,10 +262,13 @@ pub(crate) fn is_checked_value(value: &str) -> bool {
 
 /// The error for NUL in a text field.
 pub(crate) fn nul_error(name: &str) -> Error {
-    Error::BadRequest(format!(
-        "The field `{}` contains a NUL character.",
-        truncate_name(name)
-    ))
+    Error::BadRequest(
+        format!(
+            "The field `{}` contains a NUL character.",
+            truncate_name(name)
+        )
+        .into(),
+    )
 }
 
 /// A field name from a client, shortened for an error message.
@@ -269,8 +276,8 @@ pub(crate) fn truncate_name(name: &str) -> String {
     name.chars().filter(|c| !c.is_control()).take(40).collect()
 }
 
-fn bad_request(message: &str) -> Error {
-    Error::BadRequest(message.to_owned())
+fn bad_request(message: impl Into<Text>) -> Error {
+    Error::BadRequest(message.into())
 }
 
 fn decode_field(part: &[u8]) -> Result<String> {
@@ -320,14 +327,13 @@ pub fn parse_json_object(bytes: &[u8]) -> Result<Map<String, Value>> {
         .and_then(|value| reader.end().map(|()| value));
     match value {
         Ok(Value::Object(map)) => Ok(map),
-        Ok(_) => Err(Error::BadRequest(
-            "The body is not a JSON object.".to_owned(),
+        Ok(_) => Err(Error::BadRequest("The body is not a JSON object.".into())),
+        Err(error) if error.is_data() => {
+            Err(Error::BadRequest(message_without_position(&error).into()))
+        }
+        Err(error) => Err(Error::BadRequest(
+            format!("The body is not JSON: {}.", error_position(&error)).into(),
         )),
-        Err(error) if error.is_data() => Err(Error::BadRequest(message_without_position(&error))),
-        Err(error) => Err(Error::BadRequest(format!(
-            "The body is not JSON: {}.",
-            error_position(&error)
-        ))),
     }
 }
 

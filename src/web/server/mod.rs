@@ -584,7 +584,7 @@ fn render_problem(
 ) -> HttpResponse {
     let may_be_page = kind == RouteKind::Page || request.media_type() == MediaType::Form;
     if may_be_page && request.wants_html() {
-        problem.to_page(settings)
+        problem.to_page(settings, request.language())
     } else {
         problem.to_json()
     }

@@ -4,8 +4,6 @@
 //! a page for people. Internal errors are logged here, once, with an id that the response also
 //! contains. Their cause stays in the log.
 
-use std::borrow::Cow;
-
 use hyper::StatusCode;
 use hyper::header::{self, HeaderValue};
 use serde::Serialize;
@@ -13,8 +11,10 @@ use utoipa::ToSchema;
 
 use super::{authenticate, response};
 use crate::error::Error;
+use crate::languages::Language;
 use crate::random;
-use crate::web::layout::error_page::{render_error, to_sentence};
+use crate::text::{Text, text};
+use crate::web::layout::error_page::render_error;
 use crate::web::{HttpResponse, WebSettings};
 
 /// The code of a sign-in that needs a second factor next.
@@ -27,7 +27,7 @@ pub const PROOF_REQUIRED: &str = "proof_required";
 pub struct ProblemDetails {
     pub status: StatusCode,
     /// A sentence for people.
-    pub detail: Cow<'static, str>,
+    pub detail: Text,
     /// What the client must do first, for programs: see [`SECOND_FACTOR_REQUIRED`] and
     /// [`PROOF_REQUIRED`].
     pub code: Option<&'static str>,
@@ -66,7 +66,7 @@ pub struct ProblemBody<'a> {
 
 impl ProblemDetails {
     /// A problem described by one sentence.
-    pub fn new(status: StatusCode, detail: impl Into<Cow<'static, str>>) -> Self {
+    pub fn new(status: StatusCode, detail: impl Into<Text>) -> Self {
         let detail = detail.into();
         Self {
             status,
@@ -82,59 +82,48 @@ impl ProblemDetails {
     /// How clients see an error of `route`. Logs internal errors.
     pub fn from_error(error: Error, route: &str) -> Self {
         match error {
-            Error::BadRequest(detail) => Self::new(StatusCode::BAD_REQUEST, to_sentence(&detail)),
-            Error::NotSignedIn => Self::new(StatusCode::UNAUTHORIZED, "Not signed in."),
+            Error::BadRequest(detail) => Self::new(StatusCode::BAD_REQUEST, detail.into_sentence()),
+            Error::NotSignedIn => Self::new(StatusCode::UNAUTHORIZED, text!("error-not-signed-in")),
             Error::InvalidCredentials => {
-                Self::new(StatusCode::UNAUTHORIZED, "Invalid credentials.")
+                Self::new(StatusCode::UNAUTHORIZED, text!("error-invalid-credentials"))
             }
             Error::InvalidToken => Self {
                 challenge: Some(&authenticate::INVALID_TOKEN_CHALLENGE),
-                ..Self::new(
-                    StatusCode::UNAUTHORIZED,
-                    "The token is invalid or has expired.",
-                )
+                ..Self::new(StatusCode::UNAUTHORIZED, text!("error-invalid-token"))
             },
-            Error::Forbidden(detail) => Self::new(StatusCode::FORBIDDEN, to_sentence(&detail)),
+            Error::Forbidden(detail) => Self::new(StatusCode::FORBIDDEN, detail.into_sentence()),
             Error::ProofRequired => Self {
                 code: Some(PROOF_REQUIRED),
-                ..Self::new(
-                    StatusCode::FORBIDDEN,
-                    "Confirm who you are, then try again.",
-                )
+                ..Self::new(StatusCode::FORBIDDEN, text!("error-proof-required"))
             },
             Error::NotFound(what) => Self::new(
                 StatusCode::NOT_FOUND,
-                to_sentence(&format!("{what} not found")),
+                Text::from(format!("{what} not found")).into_sentence(),
             ),
-            Error::Conflict(detail) => Self::new(StatusCode::CONFLICT, to_sentence(&detail)),
+            Error::Conflict(detail) => Self::new(StatusCode::CONFLICT, detail.into_sentence()),
             Error::Invalid { field, message } => Self {
                 field: Some(field),
-                ..Self::new(StatusCode::UNPROCESSABLE_ENTITY, to_sentence(&message))
+                ..Self::new(StatusCode::UNPROCESSABLE_ENTITY, message.into_sentence())
             },
             Error::RateLimited { retry_after_secs } => {
-                let detail = format!("Too many attempts. Try again in {retry_after_secs} s.");
+                let detail = text!("error-rate-limited", seconds = retry_after_secs);
                 let problem = Self::new(StatusCode::TOO_MANY_REQUESTS, detail);
                 Self {
                     retry_after_secs: Some(retry_after_secs),
                     ..problem
                 }
             }
-            Error::Full => Self::unavailable("The session store is full. Nothing was changed."),
+            Error::Full => Self::unavailable(text!("error-store-full")),
             Error::ClientQuotaExceeded => Self {
                 retry_after_secs: Some(60),
-                ..Self::new(
-                    StatusCode::TOO_MANY_REQUESTS,
-                    "Your sessions use as much memory as one address or account may. Nothing was changed. Store less, \
-                     or sign out where you no longer need to be signed in.",
-                )
+                ..Self::new(StatusCode::TOO_MANY_REQUESTS, text!("error-quota"))
             },
             Error::Unavailable(detail) => {
-                Self::unavailable(to_sentence(&format!("not done: {detail}")))
+                Self::unavailable(Text::from(format!("Not done: {detail}")).into_sentence())
             }
-            Error::OutcomeUnknown => Self::new(
-                StatusCode::GATEWAY_TIMEOUT,
-                "It is unknown whether this was done. Check before you try again.",
-            ),
+            Error::OutcomeUnknown => {
+                Self::new(StatusCode::GATEWAY_TIMEOUT, text!("error-outcome-unknown"))
+            }
             Error::Internal(cause) => Self::internal_error(&cause, route),
         }
     }
@@ -143,7 +132,7 @@ impl ProblemDetails {
     pub fn internal_error(cause: &str, route: &str) -> Self {
         let id = random::token::<9>();
         tracing::error!(route, request_id = %id, error = cause, "request failed");
-        let detail = format!("Internal error. Please report {id} to the operator of this server.");
+        let detail = text!("error-internal", id = &id);
         Self {
             request_id: Some(id),
             ..Self::new(StatusCode::INTERNAL_SERVER_ERROR, detail)
@@ -151,7 +140,7 @@ impl ProblemDetails {
     }
 
     /// A temporary failure; the client may retry in a second.
-    pub fn unavailable(detail: impl Into<Cow<'static, str>>) -> Self {
+    pub fn unavailable(detail: impl Into<Text>) -> Self {
         Self {
             retry_after_secs: Some(1),
             ..Self::new(StatusCode::SERVICE_UNAVAILABLE, detail)
@@ -164,7 +153,7 @@ impl ProblemDetails {
             kind: "about:blank",
             title: self.status.canonical_reason().unwrap_or_default(),
             status: self.status.as_u16(),
-            detail: &self.detail,
+            detail: &self.detail.to_string(),
             code: self.code,
             field: self.field,
             request_id: self.request_id.as_deref(),
@@ -173,8 +162,8 @@ impl ProblemDetails {
     }
 
     /// The problem as a page, or as JSON if the page cannot be rendered.
-    pub fn to_page(&self, settings: &WebSettings) -> HttpResponse {
-        match render_error(settings, self.status, &self.detail, self.retry_after_secs) {
+    pub fn to_page(&self, settings: &WebSettings, language: &'static Language) -> HttpResponse {
+        match render_error(settings, language, self) {
             Ok(page) => self.with_headers(response::html(self.status, page)),
             Err(error) => {
                 tracing::error!(%error, "cannot render the error page; sending JSON");
@@ -203,6 +192,7 @@ mod tests {
     use super::*;
 
     fn json(error: Error) -> (u16, serde_json::Value, HttpResponse) {
+        crate::languages::install();
         let response = ProblemDetails::from_error(error, "/x").to_json();
         assert_eq!(
             response.headers()[header::CONTENT_TYPE],

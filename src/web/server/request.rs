@@ -25,6 +25,7 @@ use serde_json::{Map, Value};
 use super::body::{Form, is_checked_value, nul_error, parse_json_object, truncate_name};
 use crate::error::{Error, Result};
 use crate::identity::{Client, Cookies, DeviceCookie};
+use crate::languages::Language;
 use crate::web::WebSettings;
 
 /// `User-Agent` is cut to this many characters.
@@ -90,6 +91,11 @@ impl Request {
             user_agent: agent,
             device_cookie: DeviceCookie(device),
         }
+    }
+
+    /// The language in which the client reads pages.
+    pub fn language(&self) -> &'static Language {
+        Language::negotiate(self.header(header::ACCEPT_LANGUAGE).unwrap_or_default())
     }
 
     /// The value of the route's `{name}` segment; empty if it has none.
@@ -298,8 +304,10 @@ fn deserialize_fields<T: DeserializeOwned>(fields: Map<String, Value>) -> Result
                     .then_some(name)
             });
             Err(Error::BadRequest(match names.next() {
-                Some(name) => format!("The field `{}` has the wrong type.", truncate_name(&name)),
-                None => "The body has the wrong shape.".to_owned(),
+                Some(name) => {
+                    format!("The field `{}` has the wrong type.", truncate_name(&name)).into()
+                }
+                None => "The body has the wrong shape.".into(),
             }))
         }
     }

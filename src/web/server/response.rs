@@ -157,7 +157,7 @@ pub(crate) fn problem_json(status: StatusCode, value: &impl Serialize) -> HttpRe
 /// `BadRequest` if `location` cannot be written in a header.
 pub fn redirect(location: &str) -> Result<HttpResponse> {
     let location = HeaderValue::from_str(location)
-        .map_err(|_| Error::BadRequest("The address to continue at is invalid.".to_owned()))?;
+        .map_err(|_| Error::BadRequest("The address to continue at is invalid.".into()))?;
     let mut response = empty(StatusCode::SEE_OTHER);
     response.headers_mut().insert(header::LOCATION, location);
     Ok(response)

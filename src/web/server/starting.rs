@@ -16,6 +16,8 @@ use hyper::{Method, Request, Response, StatusCode, Version};
 
 use super::accept::{self, HttpListener};
 use super::{problem, response};
+use crate::languages::Language;
+use crate::text::text;
 use crate::web::{HttpResponse, WebSettings};
 
 /// Answers on `port` until `stop` is ready. `reason` says why the node is not ready.
@@ -58,15 +60,19 @@ fn respond<B>(request: &Request<B>, settings: &WebSettings, reason: &str) -> Htt
     {
         return response::text(StatusCode::OK, "ok");
     }
-    let problem =
-        problem::ProblemDetails::unavailable(format!("This server is starting: {reason}."));
-    let accepted = request
-        .headers()
-        .get(header::ACCEPT)
-        .and_then(|accepted| accepted.to_str().ok());
+    let problem = problem::ProblemDetails::unavailable(text!("error-starting", reason = reason));
+    let header = |name| {
+        let value = request.headers().get(name);
+        value
+            .and_then(|value| value.to_str().ok())
+            .unwrap_or_default()
+    };
     let is_probe = request.uri().path() == "/readyz";
-    if accepted.is_some_and(|accepted| accepted.contains("text/html")) && !is_probe {
-        problem.to_page(settings)
+    if header(header::ACCEPT).contains("text/html") && !is_probe {
+        problem.to_page(
+            settings,
+            Language::negotiate(header(header::ACCEPT_LANGUAGE)),
+        )
     } else {
         problem.to_json()
     }

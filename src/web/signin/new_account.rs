@@ -10,6 +10,7 @@ use super::signed_in_response;
 use crate::config::UsernamePolicy;
 use crate::error::{Error, Result};
 use crate::identity::{MailLink, MailLinkPurpose, Profile, SessionGrant, SignUp};
+use crate::text::Text;
 use crate::web::layout::{FormError, password_hint};
 use crate::web::server::response;
 use crate::web::{HttpResponse, Page, Viewer, WebContext, WebSettings};
@@ -80,9 +81,7 @@ async fn create_account(
     has_passkey: bool,
 ) -> Result<Option<SessionGrant>> {
     if sign_up.profile.first_name.trim().is_empty() {
-        return Err(Error::BadRequest(
-            "Please fill in all the fields.".to_owned(),
-        ));
+        return Err(Error::BadRequest("Please fill in all the fields.".into()));
     }
     let token = viewer.request.param("token");
     if has_passkey {
@@ -107,7 +106,7 @@ pub struct NewAccountPage {
     pub profile: Profile,
     pub username: String,
     pub username_policy: UsernamePolicy,
-    pub password_hint: String,
+    pub password_hint: Text,
     pub form_error: Option<FormError>,
 }
 

@@ -9,6 +9,7 @@ use super::second_factor::{PresentedFactor, reject_factor};
 use super::{parse_passkey_answer, signed_in_response};
 use crate::error::Result;
 use crate::identity::{FactorProof, MailLink, MailLinkPurpose, PasskeyChallenge};
+use crate::text::Text;
 use crate::web::layout::{FormError, password_hint};
 use crate::web::server::response;
 use crate::web::{HttpResponse, Page, Request, Viewer, WebContext, WebSettings};
@@ -84,7 +85,7 @@ pub(super) async fn submit_form(
 pub struct NewPasswordPage {
     pub path: String,
     pub email: String,
-    pub password_hint: String,
+    pub password_hint: Text,
     /// Whether the account has never had a password.
     pub is_first: bool,
     pub needs_second_factor: bool,

@@ -7,8 +7,9 @@ use super::signed_in_response;
 use super::signup::form_fields;
 use crate::error::{Error, Result};
 use crate::identity::{LinkPurpose, Profile, SessionGrant, SignUp};
+use crate::text::Text;
 use crate::web::layout::error_page::ErrorPage;
-use crate::web::layout::{FormError, RejectedForm, error_page, password_hint};
+use crate::web::layout::{FormError, RejectedForm, password_hint};
 use crate::web::server::body::Form;
 use crate::web::server::response;
 use crate::web::{HttpResponse, Page, Viewer, WebContext};
@@ -111,14 +112,14 @@ fn reject_link_form(error: Error, page: &LinkForm) -> Result<RejectedForm> {
     match error {
         Error::Conflict(message) => Ok(RejectedForm {
             status: StatusCode::CONFLICT,
-            error: FormError::whole_form(error_page::to_sentence(&message)),
+            error: FormError::whole_form(message.into_sentence()),
             retry_after_secs: None,
         }),
         Error::InvalidCredentials => Ok(RejectedForm {
             status: StatusCode::UNAUTHORIZED,
             error: FormError {
                 field: "password",
-                message: "This address already has an account with another password.".to_owned(),
+                message: "This address already has an account with another password.".into(),
             },
             retry_after_secs: None,
         }),
@@ -139,12 +140,12 @@ pub struct LinkForm {
     pub email: String,
     #[serde(flatten)]
     pub profile: Profile,
-    pub password_hint: String,
+    pub password_hint: Text,
     pub form_error: Option<FormError>,
 }
 
 impl LinkForm {
-    pub fn of(purpose: LinkPurpose, password_hint: String) -> Self {
+    pub fn of(purpose: LinkPurpose, password_hint: Text) -> Self {
         let blank = Self {
             password_hint,
             ..Self::default()

@@ -169,7 +169,7 @@ pub(super) fn reject_factor(error: Error, presented: PresentedFactor) -> Result<
     Ok(RejectedForm {
         error: FormError {
             field,
-            message: message.to_owned(),
+            message: message.into(),
         },
         ..refusal
     })

@@ -13,6 +13,7 @@ use super::{
 use crate::config::{SignupPolicy, UsernamePolicy};
 use crate::error::{Error, Result};
 use crate::identity::{AuthMethod, Profile, ProviderButton, SessionGrant, SignUp};
+use crate::text::Text;
 use crate::web::layout::{FormError, password_hint};
 use crate::web::server::body::Form;
 use crate::web::server::response;
@@ -99,9 +100,7 @@ async fn create_account_and_session(
     // the page requires a first name, and only that, because some people have no other; programs
     // may omit the field
     if form.has_field("first_name") && sign_up.profile.first_name.trim().is_empty() {
-        return Err(Error::BadRequest(
-            "Please fill in all the fields.".to_owned(),
-        ));
+        return Err(Error::BadRequest("Please fill in all the fields.".into()));
     }
     let user = context.identity.sign_up(sign_up, &viewer.client).await?;
     context
@@ -118,7 +117,7 @@ pub struct SignUpForm {
     pub profile: Profile,
     pub username: String,
     pub username_policy: UsernamePolicy,
-    pub password_hint: String,
+    pub password_hint: Text,
     /// The validated page after sign-up; empty for the default page.
     pub next: String,
     pub next_query: String,
@@ -127,7 +126,7 @@ pub struct SignUpForm {
 }
 
 impl SignUpForm {
-    pub fn new(next: String, password_hint: String) -> Self {
+    pub fn new(next: String, password_hint: Text) -> Self {
         Self {
             next_query: next_query(&next),
             next,

@@ -11,9 +11,10 @@ use parking_lot::Mutex;
 use regex_lite::Regex;
 
 use super::{account_pages, admin_pages, app_pages, detail_pages, guest_pages};
+use crate::languages::Language;
 use crate::web::layout::error_page;
 use crate::web::signin::tests::{ORIGIN, text};
-use crate::web::{HttpResponse, WebContext, WebSettings};
+use crate::web::{HttpResponse, ProblemDetails, WebContext, WebSettings};
 
 /// Pages, each with the name under which tests find it.
 type NamedPages = Vec<(String, String)>;
@@ -43,8 +44,11 @@ fn open_all(entered: &str) -> NamedPages {
     for status in [400, 401, 403, 404, 405, 413, 415, 422, 429, 500, 503, 504] {
         let code = StatusCode::from_u16(status).expect("parse the status");
         let detail = if status == 400 { entered } else { "" };
-        let wait = matches!(status, 429 | 503).then_some(90);
-        let page = error_page::render_error(&settings, code, detail, wait);
+        let problem = ProblemDetails {
+            retry_after_secs: matches!(status, 429 | 503).then_some(90),
+            ..ProblemDetails::new(code, detail.to_owned())
+        };
+        let page = error_page::render_error(&settings, Language::english(), &problem);
         let page = page.expect("render the error page");
         album.pages.push((format!("error-{status}"), page));
     }

@@ -4,7 +4,7 @@ use super::*;
 
 fn form_error(bytes: &[u8]) -> String {
     match Form::parse(bytes) {
-        Err(Error::BadRequest(sentence)) => sentence,
+        Err(Error::BadRequest(sentence)) => crate::languages::english(&sentence),
         Err(other) => panic!("{other}"),
         Ok(_) => panic!("accepted {:?}", String::from_utf8_lossy(bytes)),
     }
@@ -69,7 +69,7 @@ fn checkbox_is_checked_unless_value_means_no() {
 
 fn json_error(text: &[u8]) -> String {
     match parse_json_object(text) {
-        Err(Error::BadRequest(sentence)) => sentence,
+        Err(Error::BadRequest(sentence)) => crate::languages::english(&sentence),
         other => panic!("{other:?}"),
     }
 }

@@ -46,7 +46,7 @@ struct Body {
 
 fn parse_error(request: &Request) -> String {
     match request.parse_body::<Body>() {
-        Err(Error::BadRequest(message)) => message,
+        Err(Error::BadRequest(message)) => crate::languages::english(&message),
         other => panic!("{other:?}"),
     }
 }
