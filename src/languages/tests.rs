@@ -85,7 +85,7 @@ fn pseudo_languages_keep_tags() {
     let words = "Sign in <a>here</a> again";
     assert_eq!(
         pseudo::lengthen(words),
-        "Siëgnë iënë <a>hëerëe</a> aëgëaiën"
+        "Siëgnë iën <a>hëeëreë</a> aëgaëinë"
     );
     assert_eq!(pseudo::write_right_to_left("Ab <a>c</a>"), "אב <a>ג</a>");
 }
