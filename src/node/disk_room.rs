@@ -26,6 +26,15 @@ pub fn is_full_disk(message: &str) -> bool {
     of_system.iter().any(|text| message.contains(text.as_str())) || message.contains("disk is full")
 }
 
+/// The reason why the log failed, with the full disk if it does not name it. The first to report a
+/// failure may be a reader of a file that a failed write has closed, or a task that has ended.
+pub fn name_full_disk(why: String, data: &Path) -> String {
+    if is_full_disk(&why) || has_room(data) {
+        return why;
+    }
+    format!("the disk is full, and {why}")
+}
+
 /// Returns when the data directory has room for a start.
 pub async fn wait_for_room(data: &Path, progress: &NodeProgress) {
     if has_room(data) {

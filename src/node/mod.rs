@@ -149,6 +149,7 @@ impl RunningNode {
     async fn wait_for_failure_or_removal(&self) -> Result<()> {
         tokio::select! {
             why = self.log.wait_for_failure() => {
+                let why = disk_room::name_full_disk(why, &self.data);
                 let hint = format!("\nhint: check the disk under {}", self.data.display());
                 let hint = if why.contains("\nhint: ") { "" } else { &hint };
                 Err(Error::Internal(format!("the log failed: {why}{hint}")))

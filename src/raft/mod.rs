@@ -174,6 +174,8 @@ impl RaftLog {
             }
         };
         tokio::select! {
+            // causes before their effects: the tasks end after Raft, and Raft after the store
+            biased;
             reason = store_failure => reason,
             reason = self.wait_for_raft_failure() => reason,
             reason = self.op_queues.wait_for_failure() => reason,

@@ -361,6 +361,13 @@ impl NodeProcess {
 
 impl Drop for NodeProcess {
     fn drop(&mut self) {
+        const SHOWN_LINES: usize = 25;
+        if std::thread::panicking() {
+            let status = self.child.try_wait();
+            let lines = self.lines.lock();
+            let last = lines[lines.len().saturating_sub(SHOWN_LINES)..].join("\n");
+            eprintln!("node {} ({status:?}) wrote last:\n{last}", self.url);
+        }
         // fails if the process has ended already
         let _ = self.child.kill();
         let _ = self.child.wait();
