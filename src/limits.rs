@@ -166,6 +166,21 @@ pub const USED_CODE_MEMORY: Duration = Duration::from_secs(600);
 /// Life of a link that was mailed to confirm an address or a factor: people read mail at least once
 /// a day.
 pub const MAIL_LINK_LIFETIME: Duration = Duration::from_secs(86_400);
+/// Most bytes of the page to which a mail leads back. Mail programs break longer links.
+pub const MAIL_NEXT_BYTES_MAX: usize = 500;
+/// Digits of the code in a mail. Ten guesses a day succeed once in 270 years.
+pub const MAIL_CODE_DIGITS: u32 = 6;
+/// The same for a new password, where a guess needs nothing else: once in 27,000 years.
+pub const RECOVERY_MAIL_CODE_DIGITS: u32 = 8;
+/// Life of the code in a mail (NIST SP 800-63B-4, 3.1.3.2).
+pub const MAIL_CODE_LIFETIME: Duration = Duration::from_secs(600);
+/// Time for which a browser knows which mail it asked for, and where it wanted to go. Apps forget
+/// their own requests by then.
+pub const MAIL_TICKET_LIFETIME: Duration = Duration::from_secs(3_600);
+/// Time for which the mail about an approval can lead to where a new user wanted to go.
+pub const APPROVAL_NEXT_LIFETIME: Duration = Duration::from_secs(30 * 86_400);
+/// Time after a sign-in in which a missing session cookie means that the browser has refused it.
+pub const COOKIE_CHECK_LIFETIME: Duration = Duration::from_secs(15);
 /// Life of an invitation: enough for a long weekend.
 pub const INVITATION_LIFETIME: Duration = Duration::from_secs(7 * 86_400);
 /// Most open invitations. They are stored among the grants, and leave half of the room for apps.
@@ -524,6 +539,21 @@ pub const RECOVERY_CODE_SETS: ThrottlePolicy = ThrottlePolicy {
     first_wait_secs: 60,
     wait_max_secs: 3_600,
     remembered_secs: 3_600,
+};
+/// Tries at one mailed code. Even a single one is remembered until the code has expired.
+pub const MAIL_CODE_ATTEMPTS: ThrottlePolicy = ThrottlePolicy {
+    free_attempts: 5,
+    first_wait_secs: 600,
+    wait_max_secs: 600,
+    remembered_secs: 5 * 600,
+};
+/// Wrong codes from all mails to one address. Even a single one is remembered for a day. Strangers
+/// who use them up lock nobody out, because links still work.
+pub const ADDRESS_MAIL_CODE_ATTEMPTS: ThrottlePolicy = ThrottlePolicy {
+    free_attempts: 10,
+    first_wait_secs: 86_400,
+    wait_max_secs: 86_400,
+    remembered_secs: 10 * 86_400,
 };
 /// Anonymous sessions that an address starts.
 pub const ANONYMOUS_SESSION_ATTEMPTS: ThrottlePolicy = ThrottlePolicy {

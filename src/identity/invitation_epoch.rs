@@ -24,6 +24,7 @@ impl LinkContent {
             epoch,
             makes_admin,
             inviter: Framed(inviter),
+            ..Self::default()
         }
     }
 }

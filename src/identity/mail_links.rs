@@ -9,6 +9,7 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
 
 use super::admin_role::AdminRole;
 use super::user_changes::check_user_outcome;
@@ -17,11 +18,12 @@ use crate::error::{Error, Result};
 use crate::identity::Identity;
 use crate::identity::sealed::Purpose;
 use crate::limits;
-use crate::state::UserChange;
 use crate::state::codec::Framed;
+use crate::state::{Key, UserChange};
 
 /// What a mailed link is for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
 pub enum MailLinkPurpose {
     /// Creates an account.
     SignUp,
@@ -52,6 +54,26 @@ pub(crate) struct LinkContent {
     pub makes_admin: bool,
     /// The admin who invites.
     pub inviter: Framed<AdminRole>,
+    /// Where the person continues; empty for the default page.
+    pub next: String,
+    /// The request for its mail, if that has a code. The links of one request share one use.
+    pub request: Option<RequestId>,
+}
+
+/// Identifies one request of a browser for a mail.
+pub(crate) type RequestId = [u8; 16];
+
+/// The key that records the use of any link of this request.
+pub(super) fn shared_use_key(request: RequestId) -> Key {
+    Key::used(&Sha256::digest(request).into())
+}
+
+/// What still counts of a link that no longer works.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct OldMailLink {
+    pub purpose: MailLinkPurpose,
+    /// Where the person wanted to continue. The caller validates it.
+    pub next: String,
 }
 
 /// A valid link that is about to be used.
@@ -117,14 +139,29 @@ impl Identity {
         lifetime: Duration,
         content: &LinkContent,
     ) -> String {
-        let token = self.seal(purpose.sealed_purpose(), lifetime, content);
+        let token = self.seal_link_token(purpose, lifetime, content);
         format!("{}/verify/{token}", self.settings.public_url)
     }
 
-    /// The purpose of a link that may be used or outdated; `None` if it is malformed or has
-    /// expired.
-    pub fn find_mail_link_purpose(&self, token: &str) -> Option<MailLinkPurpose> {
-        self.unseal_mail_link(token).map(|link| link.purpose)
+    pub(super) fn seal_link_token(
+        &self,
+        purpose: MailLinkPurpose,
+        lifetime: Duration,
+        content: &LinkContent,
+    ) -> String {
+        self.seal(purpose.sealed_purpose(), lifetime, content)
+    }
+
+    /// Reads a link that may be used, outdated or expired; `None` if it is malformed. It proves
+    /// nothing.
+    pub fn read_old_mail_link(&self, token: &str) -> Option<OldMailLink> {
+        MailLinkPurpose::ALL.into_iter().find_map(|purpose| {
+            let content: LinkContent = self.read_expired(purpose.sealed_purpose(), token)?;
+            Some(OldMailLink {
+                purpose,
+                next: content.next,
+            })
+        })
     }
 
     pub(super) async fn open_mail_link(&self, token: &str) -> Result<OpenedLink> {
@@ -147,9 +184,20 @@ impl Identity {
             let unsealed = self
                 .unseal::<LinkContent>(purpose.sealed_purpose(), token)
                 .ok()?;
+            let unused = match unsealed.content.request {
+                // the other link may have been sealed later
+                Some(request) => Condition::Unused {
+                    key: shared_use_key(request),
+                    ttl_ms: i64::try_from(
+                        (purpose.lifetime() + limits::MAIL_CODE_LIFETIME).as_millis(),
+                    )
+                    .unwrap_or(i64::MAX),
+                },
+                None => unsealed.unused(self.now()),
+            };
             Some(OpenedLink {
                 purpose,
-                unused: unsealed.unused(self.now()),
+                unused,
                 content: unsealed.content,
             })
         })

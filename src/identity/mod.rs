@@ -128,7 +128,7 @@ pub use apps::token_format::PREFIX as TOKEN_PREFIX;
 pub use apps::tokens::{AccessTokenRequest, IssuedToken, TokenDetails};
 pub use apps::{AppDetails, AppRegistration};
 pub use factors::{AddedFactor, FactorProof, FactorType, FactorView, PasskeyChallenge, TotpSetup};
-pub use mail_links::MailLinkPurpose;
+pub use mail_links::{MailLinkPurpose, OldMailLink};
 pub use metrics::describe_sign_ins;
 pub use oauth::introspection::{AppTokenInfo, IntrospectionResult};
 pub use oauth::{
@@ -136,7 +136,8 @@ pub use oauth::{
     DeniedAuthorization, Fields, FormAnswer, LogoutStep, OauthError, TokenResponse, WayBack,
 };
 pub use outbox::{
-    FailedMail, MailFailure, MailKind, MailServerToken, OutboxSummary, RenderableMail,
+    AskedMail, CodeRefusal, FailedMail, MailAsker, MailFailure, MailKind, MailServerToken,
+    MailTicket, OutboxSummary, RenderableMail,
 };
 pub use providers::{
     ProviderAccountView, ProviderButton, ProviderCallback, ProviderLink, ProviderOutcome,

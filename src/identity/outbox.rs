@@ -9,24 +9,30 @@
 //! sent at least once, each time with the same id. If that fails, the leader tries again for a day,
 //! and admins see why.
 //!
-//! `of_admins` has the mails that admins send, and shows them those that failed.
+//! `codes` lets the browser that asked for a mail go on without its link. `approval` keeps the way
+//! back for new users who wait. `of_admins` has the mails that admins send, and shows them
+//! those that failed.
 //! `server_token` gets the token for mail servers that accept no password.
 
+mod approval;
+mod codes;
 mod of_admins;
 mod server_token;
 
+pub use codes::{AskedMail, CodeRefusal, MailAsker, MailTicket};
 pub use server_token::MailServerToken;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 
 use super::admin::Admin;
 use super::admin_role::AdminRole;
 use super::email_address::normalize_email;
-use super::mail_links::{LinkContent, MailLinkPurpose};
+use super::mail_links::{LinkContent, MailLinkPurpose, RequestId};
 use super::rate_limit::{address_budgets, budget};
 use super::replaceable_user::is_replaceable;
 use super::{Client, Identity, User};
@@ -107,6 +113,36 @@ pub struct OutgoingMail {
     pub is_about_token: bool,
     /// The admin who invites. Older leaders leave such mails to newer ones.
     pub inviter: Framed<AdminRole>,
+    /// Identifies the form with which a browser asked for it; see `codes`.
+    pub form: Option<[u8; 32]>,
+    /// Where the person continues afterwards; empty for the default page.
+    pub next: String,
+}
+
+/// What the leader finds out when it sends a mail.
+struct ResolvedMail {
+    kind: MailKind,
+    to: String,
+    next: String,
+    /// The account that it is about, and its epoch.
+    account: Option<(Arc<User>, u64)>,
+}
+
+impl ResolvedMail {
+    /// The content of its link. That of an invitation has more.
+    fn link_content(&self, request: Option<RequestId>) -> LinkContent {
+        let mut content = LinkContent {
+            email: self.to.clone(),
+            next: self.next.clone(),
+            request,
+            ..LinkContent::default()
+        };
+        if let Some((user, epoch)) = &self.account {
+            content.user.clone_from(&user.id);
+            content.epoch = *epoch;
+        }
+        content
+    }
 }
 
 /// Who causes a mail.
@@ -131,6 +167,8 @@ pub struct RenderableMail {
     pub link: String,
     /// How long the one-time link is valid; `None` for a page.
     pub lifetime: Option<Duration>,
+    /// What the person can enter instead of opening the link, in the browser that asked.
+    pub code: Option<String>,
 }
 
 /// The mails that the cluster has to send.
@@ -241,6 +279,8 @@ impl OutgoingMail {
             makes_admin: false,
             is_about_token,
             inviter: Framed::default(),
+            form: None,
+            next: String::new(),
         }
     }
 
@@ -289,12 +329,7 @@ impl Identity {
         if !self.is_mail_enabled() {
             return Ok(());
         }
-        // the second budget counts mails to many addresses
-        let budgets = [Some(to), user]
-            .into_iter()
-            .flatten()
-            .map(|id| mail_budget(kind, id))
-            .collect();
+        let budgets = mail_budgets(kind, to, user);
         match self
             .submit_mail(
                 OutgoingMail::new(kind, to, user),
@@ -309,6 +344,24 @@ impl Identity {
             }
             queued => queued,
         }
+    }
+
+    /// Queues a mail with a link that a signed-in user asks for.
+    ///
+    /// # Errors
+    /// `Forbidden` if mail is off; `RateLimited`, `Full`, `Unavailable`, `OutcomeUnknown`.
+    pub(super) async fn queue_own_mail(
+        &self,
+        kind: MailKind,
+        to: &str,
+        user: &str,
+        asker: Option<MailAsker<'_>>,
+    ) -> Result<Option<MailTicket>> {
+        self.check_mail_is_enabled()?;
+        let mail = OutgoingMail::new(kind, to, Some(user));
+        let budgets = mail_budgets(kind, to, Some(user));
+        self.submit_asked_mail(mail, budgets, MailRequester::Identity, asker)
+            .await
     }
 
     /// Queues a mail to a user, unless `budget` is used up.
@@ -336,7 +389,8 @@ impl Identity {
         kind: MailKind,
         email: &str,
         client: &Client,
-    ) -> Result<()> {
+        asker: Option<MailAsker<'_>>,
+    ) -> Result<Option<MailTicket>> {
         self.check_mail_is_enabled()?;
         let to = normalize_email(email)?;
         if self.state.generation().entries.mail_count() >= limits::REQUESTED_MAILS_MAX {
@@ -345,12 +399,9 @@ impl Identity {
         // these mails take the place of sign-ups, and count as such
         let mut budgets = address_budgets(limits::SIGN_UP_ATTEMPTS, "signup", client);
         budgets.push(mail_budget(kind, &to));
-        self.submit_mail(
-            OutgoingMail::new(kind, &to, None),
-            budgets,
-            MailRequester::Client(client),
-        )
-        .await
+        let mail = OutgoingMail::new(kind, &to, None);
+        self.submit_asked_mail(mail, budgets, MailRequester::Client(client), asker)
+            .await
     }
 
     async fn submit_mail(
@@ -360,6 +411,7 @@ impl Identity {
         requester: MailRequester<'_>,
     ) -> Result<()> {
         self.log.needs(format::ACCOUNTS)?;
+        let form = mail.form;
         let mail = codec::encode(&OutgoingMail {
             queued_at: self.now(),
             ..mail
@@ -371,6 +423,13 @@ impl Identity {
             budgets,
         };
         let mut op = Op::QueueMail(Box::new(Framed(queued)));
+        if let Some(form) = &form {
+            op = Op::When {
+                conditions: vec![codes::first_sending(form)],
+                op: Box::new(op),
+                change: None,
+            };
+        }
         if let MailRequester::Admin(admin) = requester {
             op = self.guard_op(admin, op).await?;
         }
@@ -383,6 +442,8 @@ impl Identity {
                 },
             }),
             Outcome::Full => Err(Error::Full),
+            // the form has sent its mail before, perhaps through another node
+            Outcome::Gone if form.is_some() => self.log.refresh().await,
             // the admin's session has ended, or the right
             Outcome::Gone => Err(Error::NotSignedIn),
             other => Err(Error::Internal(format!(
@@ -422,7 +483,7 @@ impl Identity {
         due.truncate(BATCH_MAX);
         let mut mails = Vec::with_capacity(due.len());
         for (id, mail) in due {
-            let resolved = match self.resolve_mail(&id, mail).await {
+            let resolved = match self.prepare_mail(&id, &mail).await {
                 // it has become pointless
                 Ok(None) => self.update_mail(&id, None).await,
                 Ok(Some(mail)) => {
@@ -494,7 +555,7 @@ impl Identity {
     }
 
     /// Decides what to send; `None` if the mail has become pointless.
-    async fn resolve_mail(&self, id: &str, mail: OutgoingMail) -> Result<Option<RenderableMail>> {
+    async fn resolve_mail(&self, mail: &OutgoingMail) -> Result<Option<ResolvedMail>> {
         let holder = self.find_holder(&mail.to).await?;
         let user = match &mail.user {
             Some(user) => match self.find_user_and_older_epoch(user).await? {
@@ -505,11 +566,8 @@ impl Identity {
         };
         let account =
             |found: &Option<(Arc<User>, u64)>| found.as_ref().map(|(user, _)| user.clone());
-        let Some(kind) = resolve_kind(
-            &mail,
-            account(&user).as_deref(),
-            account(&holder).as_deref(),
-        ) else {
+        let Some(kind) = resolve_kind(mail, account(&user).as_deref(), account(&holder).as_deref())
+        else {
             return Ok(None);
         };
         if let (MailKind::ConfirmFactor, Some((user, _))) = (kind, &user)
@@ -517,42 +575,57 @@ impl Identity {
         {
             return Ok(None);
         }
-        let (link, lifetime) = match kind.link_purpose() {
-            None => (format!("{}{}", self.settings.public_url, kind.page()), None),
-            Some(MailLinkPurpose::Invite) => match self.make_invitation_link(id, &mail).await? {
+        Ok(Some(ResolvedMail {
+            kind,
+            to: mail.to.clone(),
+            next: mail.next.clone(),
+            account: user.or(holder).filter(|_| kind != MailKind::SignUp),
+        }))
+    }
+
+    /// Makes the link and the code of a mail; `None` if the mail has become pointless.
+    async fn prepare_mail(&self, id: &str, mail: &OutgoingMail) -> Result<Option<RenderableMail>> {
+        let Some(resolved) = self.resolve_mail(mail).await? else {
+            return Ok(None);
+        };
+        let request = self.find_request(mail).map(|request| request.id);
+        let (link, lifetime) = match resolved.kind.link_purpose() {
+            None => (self.make_page_link(&resolved), None),
+            Some(MailLinkPurpose::Invite) => match self.make_invitation_link(id, mail).await? {
                 Some((link, lifetime)) => (link, Some(lifetime)),
                 None => return Ok(None),
             },
             Some(purpose) => {
-                let email = mail.to.clone();
-                let content = match user
-                    .or(holder)
-                    .filter(|_| purpose != MailLinkPurpose::SignUp)
-                {
-                    Some((user, epoch)) => LinkContent {
-                        email,
-                        user: user.id.clone(),
-                        epoch,
-                        ..LinkContent::default()
-                    },
-                    None => LinkContent {
-                        email,
-                        ..LinkContent::default()
-                    },
-                };
-                (
-                    self.seal_mail_link(purpose, purpose.lifetime(), &content),
-                    Some(purpose.lifetime()),
-                )
+                let content = resolved.link_content(request);
+                let link = self.seal_mail_link(purpose, purpose.lifetime(), &content);
+                (link, Some(purpose.lifetime()))
             }
         };
         Ok(Some(RenderableMail {
             id: id.to_owned(),
-            to: mail.to,
-            kind,
+            code: request.and_then(|request| self.make_code(&resolved, request)),
+            to: resolved.to,
+            kind: resolved.kind,
             link,
             lifetime,
         }))
+    }
+
+    /// The link of a notice.
+    fn make_page_link(&self, mail: &ResolvedMail) -> String {
+        let public_url = &self.settings.public_url;
+        let (page, next) = match (mail.kind, &mail.account) {
+            (MailKind::Approved, Some((user, _))) => {
+                let next = self.find_next_after_approval(&user.id);
+                ("/login", next.unwrap_or_default())
+            }
+            (kind, _) => (kind.page(), mail.next.clone()),
+        };
+        if next.is_empty() {
+            return format!("{public_url}{}", mail.kind.page());
+        }
+        let next = utf8_percent_encode(&next, NON_ALPHANUMERIC);
+        format!("{public_url}{page}?next={next}")
     }
 
     /// The user who has this address, and their epoch.
@@ -603,6 +676,12 @@ fn resolve_kind(
         MailKind::FactorAdded if mail.is_about_token => Some(MailKind::TokenAdded),
         kind => Some(kind),
     }
+}
+
+/// The budgets of a mail to a user. The second one counts mails to many addresses.
+fn mail_budgets(kind: MailKind, to: &str, user: Option<&str>) -> Vec<AttemptBudget> {
+    let ids = [Some(to), user].into_iter().flatten();
+    ids.map(|id| mail_budget(kind, id)).collect()
 }
 
 /// Counts mails of one kind to an address, or about an account. A kind that strangers can cause

@@ -303,7 +303,8 @@ impl Identity {
         }
     }
 
-    async fn consume_attempts(
+    /// Counts one attempt in all of these budgets, or in none. `what` names them in the log.
+    pub(super) async fn consume_attempts(
         &self,
         what: &'static str,
         client: &Client,

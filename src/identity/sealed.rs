@@ -51,6 +51,7 @@ pub(crate) enum Purpose {
     ProviderSignIn,
     ProviderLink,
     Welcome,
+    MailTicket,
 }
 
 /// The content of a valid token.
@@ -113,6 +114,16 @@ impl Identity {
         unsealed
             .filter(|unsealed| unsealed.expires_at > self.now())
             .ok_or(Error::NotFound("link"))
+    }
+
+    /// The content of a token, even after its deadline. It must grant nothing.
+    pub(crate) fn read_expired<T: DeserializeOwned>(
+        &self,
+        purpose: Purpose,
+        token: &str,
+    ) -> Option<T> {
+        let unsealed = open_token(&self.log.derived_key(KEY_PURPOSE), purpose, token)?;
+        Some(unsealed.content)
     }
 }
 

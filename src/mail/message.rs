@@ -78,7 +78,7 @@ impl Sender {
 
     /// The subject and the text.
     fn render(&self, mail: &RenderableMail) -> Result<(String, String)> {
-        let values = context! {
+        let values = context! { code => mail.code.as_deref(),
             name => self.name.as_str(),
             support => self.support.as_deref(),
             link => mail.link.as_str(),
@@ -285,6 +285,7 @@ mod tests {
             kind,
             link: format!("https://id.example.com/verify/{}", "x".repeat(300)),
             lifetime: Some(Duration::from_secs(7 * 86_400)),
+            code: None,
         }
     }
 

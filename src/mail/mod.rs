@@ -234,7 +234,7 @@ mod tests {
             device_cookie: DeviceCookie::default(),
         };
         identity
-            .request_sign_up("Ada@example.org", &client)
+            .request_sign_up("Ada@example.org", &client, None)
             .await
             .expect("ask for a link");
 

@@ -231,6 +231,10 @@ pub struct WebSettings {
     pub provider_cookie: &'static str,
     /// Name of the host-only cookie with the page to continue at after that sign-in.
     pub next_cookie: &'static str,
+    /// Name of the host-only cookie with the ticket for the mail that this browser asked for.
+    pub mail_cookie: &'static str,
+    /// Name of the host-only cookie that says that this browser has just signed in.
+    pub new_session_cookie: &'static str,
     /// What the names of the cookies that mark recent writes begin with. They have the scope of the
     /// session cookie.
     pub recent_write_cookie: &'static str,
@@ -302,6 +306,16 @@ impl WebSettings {
                 "__Host-sojourn-next"
             } else {
                 "sojourn-next"
+            },
+            mail_cookie: if is_https {
+                "__Host-sojourn-mail"
+            } else {
+                "sojourn-mail"
+            },
+            new_session_cookie: if is_https {
+                "__Host-sojourn-new"
+            } else {
+                "sojourn-new"
             },
             recent_write_cookie: match (is_https, &config.sessions.domain) {
                 (true, None) => "__Host-sojourn-fresh",

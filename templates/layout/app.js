@@ -165,6 +165,14 @@ if (location.pathname === '/login' && fragment && fragment !== '#content') {
   });
 }
 
+// --- the page that waits for a mail: <section data-waits-at="/code"> ---
+
+// the person may have opened the link elsewhere. Only then the page is replaced, so that no typed code is lost
+each('[data-waits-at]', ({ dataset: { waitsAt } }) => addEventListener('focus', async () => {
+  const html = await fetch(waitsAt).then(response => response.text(), () => '');
+  if (new DOMParser().parseFromString(html, 'text/html').querySelector('[data-done]')) location.replace(waitsAt);
+}));
+
 // --- forms: a form is sent once, and its button shows that it works ---
 
 // the server answers within this time. A page that is still there was stopped, or got a file

@@ -13,9 +13,161 @@ common-password-hint = At least { $count } characters. Length matters most: use 
 ## signin
 ## Signing in and out.
 
+signin-title = Sign in
+signin-to-service = to continue to <strong>{ $service }</strong>
+signin-email = E-mail address
+signin-email-or-username = E-mail address or user name
+signin-password = Password
+signin-remember = Stay signed in on this device
+signin-with-passkey = Sign in with a passkey
+signin-forgot = Can't sign in?
+signin-ask-admin = Can't sign in? An administrator can give you a link to set a new password.
+signin-new-here = New here? <signup>Sign up</signup>
+signin-back = Back to sign-in
+signin-no-match = { $has_usernames ->
+    [true] Name and password don't match. Check both, or set a new password.
+   *[false] E-mail and password don't match. Check both, or set a new password.
+}
+signin-passkey-refused = This passkey was not accepted. Try again, or sign in with your password.
+signin-provider-unproved = { $provider } does not confirm your e-mail address.
+signin-connect-provider = { $can_sign_up ->
+    [true] Sign in or sign up here once to connect your { $provider } account { $account }.
+   *[false] Sign in here once to connect your { $provider } account { $account }.
+}
+signin-notice-password-set = Your password is set. Sign in with it.
+signin-notice-second-step = Your password is set. Sign in with it, and then use your passkey, your app or a recovery code.
+signin-notice-account-created = Your account is created. You can sign in now.
+signin-notice-expired = The sign-in took too long. Please start again.
+signin-notice-link-shortened = Your link is too long to be kept. Open it again after you have signed in.
+signin-cookies-blocked = You are not signed in, because your browser did not keep the cookie. Allow cookies for this site, open it at { $url }, and sign in again.
+signin-cookie-domain-refused = You are not signed in, because your browser refused the cookie for { $domain }. Sign in at { $url }. If you are there already, tell the people who run this site: browsers do not accept their setting sessions.domain.
+
+signout-title = Sign out
+signout-question = Sign out?
+signout-asked-by = { $app } has asked to sign you out.
+signout-as = You are signed in as { $email }. Signing out also ends your session in the services that share it.
+signout-guest = This ends the session of this browser.
+signout-stay = Stay signed in
+signout-cancel = Cancel
+
 
 ## signup-and-links
 ## Signing up, forgotten passwords, and the pages that links in mails open.
+
+signup-title = Sign up
+signup-have-account = Have an account? <signin>Sign in</signin>
+signup-needs-approval = An administrator must approve your new account before you can use it.
+signup-enter-address = Enter your address. We send you an e-mail to create your account.
+signup-closed-title = Sign-up is closed
+signup-closed-why = Only an administrator can create accounts here. Ask them if you need one.
+signup-closed-home = Go to the home page
+signup-create-title = Create your account
+signup-invited-title = You are invited to { $name }
+signup-for = for <strong>{ $email }</strong>
+signup-create = Create the account
+signup-with-passkey = Use a passkey instead of a password
+signup-first-name-missing = Please fill in all the fields.
+
+waiting-title = Waiting for approval
+waiting-for-service = Your account { $email } is ready. An administrator of { $name } must approve it before you can open { $service }.
+waiting-for-apps = Your account { $email } is ready. An administrator of { $name } must approve it before you can open the apps.
+waiting-mail = You get an e-mail when that is done.
+waiting-support = To ask about it: <support>{ $label }</support>
+waiting-check = Check again
+waiting-account = Your account
+
+ask-verify-title = Verify your e-mail address
+ask-verify-why = We send you an e-mail that proves that the address is yours.
+ask-recover-why = Did you forget your password? We send you an e-mail to set a new one.
+ask-recover-no-mail = An administrator can give you a link to set a new password, also if you lost your passkey or your phone.
+ask-no-mail = An administrator can do this for you.
+ask-send = Send the e-mail
+
+code-title = Check your inbox
+code-sent = { $purpose ->
+    [sign_up] We have sent an e-mail to <strong>{ $email }</strong>, to create your account.
+    [recover] We have sent an e-mail to <strong>{ $email }</strong>, to set a new password.
+    [change_email] We have sent an e-mail to <strong>{ $email }</strong>, to make this your address.
+    [confirm_factor] We have sent an e-mail to <strong>{ $email }</strong>, to confirm your new passkey or app.
+   *[verify_email] We have sent an e-mail to <strong>{ $email }</strong>, to confirm that it is you.
+}
+code-label = Code from the e-mail
+code-hint = { $digits } digits. If the e-mail has no code, open its link.
+code-continue = Continue
+code-open-link = Open the link in it to continue.
+code-delay = It can take a few minutes. Look in the spam folder, too.
+code-send-again = Send it again
+code-wrong-address = Wrong address? <again>Enter it again</again>
+code-not-now = Not now
+code-malformed = Enter the { $digits } digits from the e-mail.
+code-wrong = This code is wrong. Use the one from the newest e-mail, or open its link.
+code-expired = This code no longer works: it counts for ten minutes, and only in the browser that asked for it. Open the link in the e-mail, or ask for a new one.
+code-used-up = This code was tried too often. Open the link in the e-mail, or ask for a new one.
+code-links-only = Too many wrong codes were entered for this address. Open the link in the e-mail instead.
+code-unknown = This browser is not waiting for a code. If you asked for an e-mail, open the link in it.
+code-done-title = This step is done
+code-done = The link or the code from the e-mail to <strong>{ $email }</strong> was used.
+code-done-sign-in = To continue in this browser, sign in.
+
+link-confirm-title = { $purpose ->
+    [change_email] Change your e-mail address
+    [confirm_factor] Turn on the second step
+   *[verify_email] Verify your e-mail address
+}
+link-confirm-why = { $purpose ->
+    [change_email] From now on, you sign in with this address.
+    [confirm_factor] From now on, signing in also needs the passkey or the app that you have just added. If you did not add one, someone else knows your password: leave this page, and change it.
+   *[verify_email] This address belongs to you. If you are changing your account, this also confirms that it is you. If you did not ask for the mail, leave this page: someone else may have used this browser.
+}
+link-confirm-button = { $purpose ->
+    [change_email] Change the address
+    [confirm_factor] Turn it on
+   *[verify_email] Verify the address
+}
+link-confirm-factor-code = Code from your new app, or a new recovery code
+link-invalid-title = This link does not work
+link-invalid-factor = It was already used, or the passkey or app that it confirms was removed or replaced.
+link-invalid-factor-next = Your security page shows what you have.
+link-invalid-security = Open the security page
+link-invalid-why = It was already used, or it has expired. A newer link may have replaced it.
+link-invalid-ask-again = Ask for a new one. If you have used it before, sign in instead.
+link-invalid-next = If you have an account, sign in: perhaps everything is done. To get another link, repeat the step that sent you this one, or ask the person who invited you.
+link-invalid-new = Get a new link
+link-other-title = This link is for another account
+link-other-as = You are signed in as <strong>{ $email }</strong>.
+link-other-next = Sign out, then sign in to the account that this link belongs to. The link stays valid.
+
+link-password-title = Set a password
+link-password-effect = { $has_second_factor ->
+    [true] This link works once. It ends all other sessions and all tokens of this account. Then sign in with the new password, and use your passkey, your app or a recovery code.
+   *[false] This link works once. It ends all other sessions and all tokens of this account. Then you are signed in here.
+}
+link-password-button = Set password
+link-admin-title = Make the first admin
+link-admin-why = There is no admin yet. This account will be the first.
+link-admin-has-account = If you have already signed up, enter the address and password of your account.
+link-admin-once = This link works once, and only while there is no admin.
+link-admin-own-password = Password of your account
+link-admin-become = Become the admin
+link-admin-create = Make the admin account
+link-admin-other-password = This address already has an account with another password.
+
+recover-title = Set a new password
+recover-first-title = Choose your password
+recover-welcome = Welcome to { $name }
+recover-first-for = Choose a password for <strong>{ $email }</strong>
+recover-effect = { $keeps_factor ->
+    [true] This ends all other sessions and removes access tokens, passkeys and authenticator apps, except the one that you use here. You can add them again afterwards.
+   *[false] This ends all other sessions and removes access tokens, passkeys and authenticator apps. You can add them again afterwards.
+}
+recover-new-password = New password
+recover-code = Code
+recover-code-hint = From your authenticator app, or one of your recovery codes.
+recover-button = Set the password
+recover-with-passkey = Set the password with your passkey
+recover-use-code = Use a code instead
+recover-use-passkey = Use a passkey instead of a code
+recover-lost-all = Lost your device and your codes? An administrator can reset this step.
 
 
 ## second-factor

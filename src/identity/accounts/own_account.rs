@@ -10,7 +10,7 @@ use crate::clock::format_rfc3339;
 use crate::decide::Op;
 use crate::error::{Error, Result};
 use crate::identity::email_address::normalize_email;
-use crate::identity::outbox::MailKind;
+use crate::identity::outbox::{MailAsker, MailKind, MailTicket};
 use crate::identity::user_changes::{address_taken_error, all_sessions_of, check_user_outcome};
 use crate::identity::{
     Attributes, Browser, Client, Identity, Profile, SECURITY, Session, SessionGrant, User, Visitor,
@@ -26,8 +26,8 @@ pub enum EmailChange {
     /// The address was changed. It is not verified, because there is no mail. The session has new
     /// cookies.
     Done(Box<SessionGrant>),
-    /// The address changes when the user opens the link in the mail.
-    MailSent,
+    /// The address changes when the user opens the link in the mail, or enters its code.
+    MailSent(Option<MailTicket>),
 }
 
 /// Everything that is stored about a user, without secrets.
@@ -64,6 +64,7 @@ impl Identity {
         visitor: &Visitor,
         email: &str,
         client: &Client,
+        asker: Option<MailAsker<'_>>,
     ) -> Result<EmailChange> {
         let (user, session) = visitor.require_recent_proof(self.now())?;
         let email = normalize_email(email)?;
@@ -74,14 +75,13 @@ impl Identity {
                     message: "This is your e-mail address already.".into(),
                 });
             }
-            self.request_email_verification(visitor).await?;
-            return Ok(EmailChange::MailSent);
+            let asked = self.request_email_verification(visitor, asker);
+            return asked.await.map(EmailChange::MailSent);
         }
         if self.is_mail_enabled() {
             self.check_may_move_address(user, session).await?;
-            self.queue_mail(MailKind::ChangeEmail, &email, Some(&user.id))
-                .await?;
-            return Ok(EmailChange::MailSent);
+            let asked = self.queue_own_mail(MailKind::ChangeEmail, &email, &user.id, asker);
+            return asked.await.map(EmailChange::MailSent);
         }
         self.log.needs(format::ACCOUNTS)?;
         self.log.refresh().await?;

@@ -15,7 +15,7 @@ use crate::error::{Error, Result};
 use crate::identity::checked_proof::CheckedProof;
 use crate::identity::factors::FactorProof;
 use crate::identity::mail_links::{MailLinkPurpose, OpenedLink};
-use crate::identity::outbox::MailKind;
+use crate::identity::outbox::{MailAsker, MailKind, MailTicket};
 use crate::identity::passwords::Requester;
 use crate::identity::replaceable_user::{is_replaceable, replace_user};
 use crate::identity::user_changes::all_sessions_of;
@@ -28,8 +28,13 @@ impl Identity {
     /// # Errors
     /// `Forbidden` if mail is off; `Invalid`; `RateLimited`; `Full`. They never depend on whether
     /// the address has an account.
-    pub async fn request_recovery(&self, email: &str, client: &Client) -> Result<()> {
-        self.queue_requested_mail(MailKind::Recover, email, client)
+    pub async fn request_recovery(
+        &self,
+        email: &str,
+        client: &Client,
+        asker: Option<MailAsker<'_>>,
+    ) -> Result<Option<MailTicket>> {
+        self.queue_requested_mail(MailKind::Recover, email, client, asker)
             .await
     }
 

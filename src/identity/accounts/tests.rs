@@ -170,11 +170,11 @@ async fn requests_treat_all_addresses_alike() {
     for email in [ADA, BOB] {
         let before = log.decided_count();
         identity
-            .request_sign_up(email, &client())
+            .request_sign_up(email, &client(), None)
             .await
             .expect("ask to sign up");
         identity
-            .request_recovery(email, &client())
+            .request_recovery(email, &client(), None)
             .await
             .expect("ask to recover");
         costs.push(log.decided_count() - before);
@@ -205,7 +205,7 @@ async fn sign_up_link_works_once() {
         Err(Error::Forbidden(_))
     ));
     identity
-        .request_sign_up(BOB, &client())
+        .request_sign_up(BOB, &client(), None)
         .await
         .expect("ask to sign up");
     let token = take_link(&identity, MailKind::SignUp).await;
@@ -248,7 +248,7 @@ async fn owner_of_address_replaces_strangers_account() {
     let stranger = visitor(&identity, ADA).await;
     let old = stranger.user.clone().expect("be signed in");
     identity
-        .request_recovery(ADA, &client())
+        .request_recovery(ADA, &client(), None)
         .await
         .expect("ask to recover");
     let token = take_link(&identity, MailKind::Recover).await;
@@ -314,14 +314,14 @@ async fn recovery_asks_for_second_factor() {
         .await
         .expect("confirm the passkey");
     let owner = identify(&identity, &grant.expect("get new cookies")).await;
-    let refused = identity.change_email(&owner, BOB, &client).await;
+    let refused = identity.change_email(&owner, BOB, &client, None).await;
     assert!(
         matches!(refused, Err(Error::ProofRequired)),
         "the session has not proved the passkey: {refused:?}"
     );
 
     identity
-        .request_recovery(ADA, &client)
+        .request_recovery(ADA, &client, None)
         .await
         .expect("ask to recover");
     let token = take_link(&identity, MailKind::Recover).await;
@@ -386,7 +386,7 @@ async fn squatters_factor_cannot_stop_recovery() {
     add_passkey(&identity, &visitor(&identity, ADA).await).await;
     identity.enable_mail();
     identity
-        .request_recovery(ADA, &client())
+        .request_recovery(ADA, &client(), None)
         .await
         .expect("ask to recover");
     let token = take_link(&identity, MailKind::Recover).await;
@@ -420,7 +420,7 @@ async fn new_password_ends_older_recovery_links() {
         .expect("approve the account");
     take_mails(&identity).await;
     identity
-        .request_recovery(ADA, &client())
+        .request_recovery(ADA, &client(), None)
         .await
         .expect("ask to recover");
     let token = take_link(&identity, MailKind::Recover).await;
@@ -505,7 +505,7 @@ async fn free_address_has_no_old_invitations() {
             }
             "deletion" => identity.delete_own_account(&bob).await,
             _ => identity
-                .change_email(&bob, "new@example.com", &client())
+                .change_email(&bob, "new@example.com", &client(), None)
                 .await
                 .map(|_| ()),
         };
@@ -702,10 +702,10 @@ async fn new_address_counts_after_its_link() {
     let (identity, _) = with_ada().await;
     let ada = visitor(&identity, ADA).await;
     let changed = identity
-        .change_email(&ada, " New@Example.com", &client())
+        .change_email(&ada, " New@Example.com", &client(), None)
         .await
         .expect("ask for a new address");
-    assert!(matches!(changed, EmailChange::MailSent));
+    assert!(matches!(changed, EmailChange::MailSent(_)));
     assert_eq!(user(&identity, ADA).await.email, ADA);
     let token = take_link(&identity, MailKind::ChangeEmail).await;
     let client = client();
@@ -736,7 +736,7 @@ async fn password_alone_cannot_replace_verified_address() {
         .expect("approve the account");
     take_mails(&identity).await;
     let refused = identity
-        .change_email(&visitor(&identity, ADA).await, BOB, &client())
+        .change_email(&visitor(&identity, ADA).await, BOB, &client(), None)
         .await;
     assert!(matches!(refused, Err(Error::Conflict(_))), "{refused:?}");
     assert!(
@@ -745,7 +745,7 @@ async fn password_alone_cannot_replace_verified_address() {
     );
     // a link to her verified address proves enough
     identity
-        .request_recovery(ADA, &client())
+        .request_recovery(ADA, &client(), None)
         .await
         .expect("ask to recover");
     let token = take_link(&identity, MailKind::Recover).await;
@@ -754,11 +754,11 @@ async fn password_alone_cannot_replace_verified_address() {
         .expect("recover the account")
         .expect("get a session");
     let changed = identity
-        .change_email(&identify(&identity, &grant).await, BOB, &client())
+        .change_email(&identify(&identity, &grant).await, BOB, &client(), None)
         .await;
     assert!(matches!(
         changed.expect("ask for a new address"),
-        EmailChange::MailSent
+        EmailChange::MailSent(_)
     ));
 }
 
@@ -773,11 +773,11 @@ async fn new_address_without_mail_is_unverified() {
     }
     let ada = visitor(&identity, ADA).await;
     assert!(matches!(
-        identity.change_email(&ada, BOB, &client()).await,
+        identity.change_email(&ada, BOB, &client(), None).await,
         Err(Error::Conflict(_))
     ));
     let changed = identity
-        .change_email(&ada, "new@example.com", &client())
+        .change_email(&ada, "new@example.com", &client(), None)
         .await
         .expect("change it");
     assert!(matches!(changed, EmailChange::Done(_)));

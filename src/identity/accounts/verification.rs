@@ -15,7 +15,7 @@ use crate::config::SignupPolicy;
 use crate::decide::EndUserSessions;
 use crate::error::{Error, Result};
 use crate::identity::mail_links::{LinkContent, MailLinkPurpose, OpenedLink};
-use crate::identity::outbox::MailKind;
+use crate::identity::outbox::{MailAsker, MailKind, MailTicket};
 use crate::identity::passwords::Requester;
 use crate::identity::replaceable_user::replace_user;
 use crate::identity::user_changes::all_sessions_of;
@@ -35,6 +35,8 @@ pub struct MailLink {
     pub user: String,
     /// Whether the account asks for its second factor before it accepts a new password.
     pub needs_second_factor: bool,
+    /// Where the person continues; empty for the default page. The caller validates it.
+    pub next: String,
 }
 
 impl Identity {
@@ -55,12 +57,15 @@ impl Identity {
             }
             _ => false,
         };
-        let LinkContent { email, user, .. } = link.content;
+        let LinkContent {
+            email, user, next, ..
+        } = link.content;
         Ok(MailLink {
             purpose: link.purpose,
             email,
             user,
             needs_second_factor,
+            next,
         })
     }
 
@@ -69,10 +74,20 @@ impl Identity {
     /// # Errors
     /// `Forbidden` if sign-up is closed or mail is off; `Invalid`; `RateLimited`; `Full`. They
     /// never depend on whether the address has an account.
-    pub async fn request_sign_up(&self, email: &str, client: &Client) -> Result<()> {
+    pub async fn request_sign_up(
+        &self,
+        email: &str,
+        client: &Client,
+        asker: Option<MailAsker<'_>>,
+    ) -> Result<Option<MailTicket>> {
         self.check_sign_up_is_open()?;
-        self.queue_requested_mail(MailKind::SignUp, email, client)
+        self.queue_requested_mail(MailKind::SignUp, email, client, asker)
             .await
+    }
+
+    /// Whether people who sign up must wait for an admin.
+    pub fn needs_approval(&self) -> bool {
+        !self.settings.users.auto_approve
     }
 
     /// Checks that everyone may sign up.
@@ -212,7 +227,11 @@ impl Identity {
     /// # Errors
     /// As for [`Visitor::require_account_cookie`]; `Forbidden` if mail is off; `Conflict` if the
     /// address is verified; `RateLimited`; `Full`.
-    pub async fn request_email_verification(&self, visitor: &Visitor) -> Result<()> {
+    pub async fn request_email_verification(
+        &self,
+        visitor: &Visitor,
+        asker: Option<MailAsker<'_>>,
+    ) -> Result<Option<MailTicket>> {
         let (user, _) = visitor.require_account_cookie()?;
         self.check_mail_is_enabled()?;
         if user.verified {
@@ -220,7 +239,7 @@ impl Identity {
                 "Your e-mail address is verified already.".into(),
             ));
         }
-        self.queue_mail(MailKind::VerifyEmail, &user.email, Some(&user.id))
+        self.queue_own_mail(MailKind::VerifyEmail, &user.email, &user.id, asker)
             .await
     }
 

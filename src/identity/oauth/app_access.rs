@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 
 use super::client::OauthApp;
 use crate::config;
+use crate::error::Result;
 use crate::identity::access::{AccessDecision, AccessTarget};
 use crate::identity::apps::web_origin;
 use crate::identity::{Identity, User};
@@ -35,6 +36,26 @@ impl Identity {
             web_origin(uri).filter(|_| is_allowed).map(str::to_owned)
         });
         origins.collect::<BTreeSet<_>>().into_iter().collect()
+    }
+
+    /// The address at which people open a web app: the origin of this callback, or else as in
+    /// [`Identity::list_app_origins`]. Only registered origins are returned.
+    ///
+    /// # Errors
+    /// Those of [`Identity::find_oauth_app`].
+    pub async fn find_app_origin(&self, client_id: &str, callback: &str) -> Result<Option<String>> {
+        let app = self
+            .find_oauth_app(client_id)
+            .await?
+            .and_then(OauthApp::new);
+        let Some(app) = app.filter(|app| !app.client.is_native) else {
+            return Ok(None);
+        };
+        let wanted = web_origin(callback);
+        let uris = app.client.redirect_uris.iter();
+        let origins = uris.filter_map(|uri| web_origin(uri));
+        let origin = origins.min_by_key(|origin| (Some(*origin) != wanted, is_on_device(origin)));
+        Ok(origin.map(str::to_owned))
     }
 
     pub(super) fn decide_app_access(

@@ -94,7 +94,7 @@ async fn admins_see_what_could_not_be_sent() {
     let admin = admin(&identity).await;
     identity.enable_mail();
     identity
-        .request_sign_up(ADA, &client())
+        .request_sign_up(ADA, &client(), None)
         .await
         .expect("ask to sign up");
     assert!(
@@ -135,17 +135,17 @@ async fn mails_to_one_address_are_limited() {
     let identity = with_mail();
     for _ in 0..limits::MAIL_ATTEMPTS.free_attempts {
         identity
-            .request_recovery(ADA, &client())
+            .request_recovery(ADA, &client(), None)
             .await
             .expect("ask to recover");
     }
-    let refused = identity.request_recovery(ADA, &client()).await;
+    let refused = identity.request_recovery(ADA, &client(), None).await;
     assert!(
         matches!(refused, Err(Error::RateLimited { .. })),
         "{refused:?}"
     );
     identity
-        .request_sign_up(ADA, &client())
+        .request_sign_up(ADA, &client(), None)
         .await
         .expect("ask for another kind of mail");
     for _ in 0..2 * limits::MAIL_ATTEMPTS.free_attempts {
@@ -165,7 +165,7 @@ async fn strangers_do_not_delay_mails_about_accounts() {
     identity.enable_mail();
     for n in 0..2 * BATCH_MAX {
         identity
-            .request_sign_up(&format!("user{n}@example.com"), &client())
+            .request_sign_up(&format!("user{n}@example.com"), &client(), None)
             .await
             .expect("ask to sign up");
     }
@@ -191,7 +191,7 @@ async fn strangers_fill_half_of_the_outbox() {
             1,
         );
     }
-    let refused = identity.request_recovery(ADA, &client()).await;
+    let refused = identity.request_recovery(ADA, &client(), None).await;
     assert!(matches!(refused, Err(Error::Full)), "{refused:?}");
     identity
         .queue_mail(MailKind::ConfirmFactor, ADA, Some("ada"))
@@ -256,7 +256,7 @@ async fn older_leader_reads_invitations_of_operators() {
 async fn log_contains_no_link() {
     let identity = with_mail();
     identity
-        .request_sign_up(ADA, &client())
+        .request_sign_up(ADA, &client(), None)
         .await
         .expect("ask to sign up");
     let first = identity.due_mails().await;

@@ -50,7 +50,7 @@ async fn mail_that_another_leader_has_sent_is_not_repeated() {
     let (identity, log) = Identity::with_in_memory_log();
     identity.enable_mail();
     identity
-        .request_sign_up(ADA, &client())
+        .request_sign_up(ADA, &client(), None)
         .await
         .expect("ask to sign up");
     let due = identity.due_mails().await;

@@ -63,7 +63,7 @@ async fn mailed_link_fails_if_account_changes_before_its_use() {
         .expect("approve the account");
     identity.enable_mail();
     identity
-        .request_recovery(ADA, &client())
+        .request_recovery(ADA, &client(), None)
         .await
         .expect("ask to recover");
     let mails = identity.due_mails().await;

@@ -12,6 +12,7 @@ use crate::web::layout::FormError;
 use crate::web::layout::attribute_fields::{AttributeField, read_attributes};
 use crate::web::layout::time_format::DisplayTime;
 use crate::web::server::response;
+use crate::web::signin::mail_code::{CODE_PATH, MailForm};
 use crate::web::{HttpResponse, Owner, Page, WebContext};
 
 const NOTICES: [Notice; 5] = [
@@ -93,16 +94,19 @@ pub async fn save_attributes(context: &WebContext, owner: &Owner<'_>) -> Result<
 pub async fn change_email(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let form = owner.request.parse_form()?;
     let email = form.text("email")?;
+    let mail_form = MailForm::read(owner, &form)?;
     match context
         .identity
-        .change_email(owner, email, &owner.client)
+        .change_email(owner, email, &owner.client, Some(mail_form.asker()))
         .await
     {
         Ok(EmailChange::Done(grant)) => {
             let response = redirect_with_notice(PROFILE_PATH, "address")?;
             response::set_session_cookies(response, &context.settings, &grant)
         }
-        Ok(EmailChange::MailSent) => redirect_with_notice(PROFILE_PATH, "mail"),
+        Ok(EmailChange::MailSent(ticket)) => {
+            mail_form.keep_ticket(response::redirect(CODE_PATH)?, owner, ticket.as_ref())
+        }
         Err(error) => {
             owner
                 .refuse(error, &["email"], async |form_error| {

@@ -13,8 +13,9 @@ use crate::web::layout::RejectedForm;
 use crate::web::layout::time_format::DisplayTime;
 use crate::web::oauth::departure::redirect_to_origin;
 use crate::web::server::response;
-use crate::web::signin::provider_cookies::{ProviderCookies, begin_trip};
+use crate::web::signin::provider_cookies::begin_trip;
 use crate::web::signin::providers::{read_next_cookie, read_provider_cookie};
+use crate::web::signin::step_cookies::StepCookies;
 use crate::web::signin::validate_redirect;
 use crate::web::{HttpResponse, Owner, Page, WebContext};
 
@@ -74,7 +75,7 @@ pub async fn confirm_link(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
         Err(error @ (Error::ProofRequired | Error::NotSignedIn)) => return Err(error),
         Err(error) => show_refusal(context, owner, RejectedForm::from_refusal(error)?).await?,
     };
-    ProviderCookies::of_link(&context.settings).clear(response)
+    StepCookies::of_link(&context.settings).clear(response)
 }
 
 /// The person is signed in, so they can continue to a service. The account can be connected later.

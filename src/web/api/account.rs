@@ -56,13 +56,13 @@ pub async fn change_email(context: &WebContext, request: &Request) -> Result<Htt
     let EmailBody { email } = request.parse_body()?;
     match context
         .identity
-        .change_email(&visitor, &email, &request.client(&context.settings))
+        .change_email(&visitor, &email, &request.client(&context.settings), None)
         .await?
     {
         EmailChange::Done(grant) => {
             response::set_session_cookies(response::no_content(), &context.settings, &grant)
         }
-        EmailChange::MailSent => {
+        EmailChange::MailSent(_) => {
             let message = "To continue, open the link that we have sent to this address.";
             response::json(StatusCode::ACCEPTED, &MailedBody { message })
         }

@@ -45,7 +45,10 @@ pub async fn signup(context: &WebContext, request: &Request) -> Result<HttpRespo
         if email.trim().is_empty() {
             return Err(Error::BadRequest("Please fill in all the fields.".into()));
         }
-        context.identity.request_sign_up(&email, &client).await?;
+        context
+            .identity
+            .request_sign_up(&email, &client, None)
+            .await?;
         let message = "To continue, open the link that we have sent to this address.";
         return response::json(StatusCode::ACCEPTED, &MailedBody { message });
     }

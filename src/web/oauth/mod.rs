@@ -3,7 +3,8 @@
 //!
 //! Browsers open `authorize`: it sends people to the sign-in page, asks them to allow the app, and
 //! returns to the app with a code. `client` has the endpoints that apps call themselves. `logout`
-//! signs people out for an app. `well_known` has further addresses that programs look for.
+//! signs people out for an app. `restart` leads from a mail to an app. `well_known` has further
+//! addresses that programs look for.
 //!
 //! If the app or its redirect URI is unknown, people see a page: nothing may redirect to an address
 //! that is not registered. The endpoints for apps ignore cookies, so that scripts of all origins
@@ -13,6 +14,7 @@ pub(crate) mod authorize;
 pub mod client;
 pub(crate) mod departure;
 pub(crate) mod logout;
+pub(crate) mod restart;
 pub mod well_known;
 
 use hyper::Method;
@@ -27,6 +29,7 @@ use super::signin::other_service;
 use super::{BodyType, HttpResponse, Page, Route, WebContext};
 use crate::error::{Error, Result};
 use crate::limits;
+use restart::RESTART_PATH;
 
 const AUTHORIZE_PATH: &str = "/oauth/authorize";
 const LOGOUT_PATH: &str = "/oauth/logout";
@@ -52,6 +55,7 @@ pub(super) fn routes() -> Vec<Route> {
         GET AUTHORIZE_PATH => authorize::authorize(anyone);
         POST "/consent" => authorize::answer_consent(anyone);
         GET LOGOUT_PATH => logout::log_out(anyone);
+        GET RESTART_PATH => restart::restart(anyone);
     };
     routes.extend([
         from_any_site(AUTHORIZE_PATH, handler!(authorize::forward_form)),
@@ -85,8 +89,7 @@ pub(crate) async fn find_service(context: &WebContext, next: &str) -> Option<Str
     if let Some(host) = other_service(next, &context.settings) {
         return Some(host.to_owned());
     }
-    let query = next.strip_prefix(AUTHORIZE_PATH)?.strip_prefix('?')?;
-    let fields = Form::parse(query.as_bytes()).ok()?;
+    let fields = parse_authorization(next).or_else(|| parse_query_of(RESTART_PATH, next))?;
     // without a leader, the page is shown without the name
     context
         .identity
@@ -95,6 +98,16 @@ pub(crate) async fn find_service(context: &WebContext, next: &str) -> Option<Str
         .ok()
         .flatten()
         .map(|app| app.name)
+}
+
+/// The fields of an app's request, if this page is one.
+fn parse_authorization(page: &str) -> Option<Form> {
+    parse_query_of(AUTHORIZE_PATH, page)
+}
+
+fn parse_query_of(path: &str, page: &str) -> Option<Form> {
+    let query = page.strip_prefix(path)?.strip_prefix('?')?;
+    Form::parse(query.as_bytes()).ok()
 }
 
 /// Redirects to `path` with these fields as its query. Browsers send no cookies with a form of

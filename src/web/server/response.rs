@@ -225,7 +225,14 @@ pub fn clear_session_cookies(
 ) -> Result<HttpResponse> {
     append_cookie(&mut response, session_cookie(settings, "", Some(0)))?;
     append_cookie(&mut response, account_cookie(settings, "", Some(0)))?;
-    Ok(response)
+    // the session cookie is missing on purpose now
+    set_step_cookie(
+        response,
+        settings,
+        settings.new_session_cookie,
+        "",
+        Duration::ZERO,
+    )
 }
 
 /// Adds the cookie of a sign-in that waits for its second factor.

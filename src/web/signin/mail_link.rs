@@ -6,7 +6,10 @@
 use hyper::StatusCode;
 use serde::Serialize;
 
-use super::{new_account, new_password, redirect_to_sign_in};
+use super::mail_code::find_next;
+use super::{
+    new_account, new_password, next_query, redirect_to_sign_in, target_or_home, validate_redirect,
+};
 use crate::error::{Error, Result};
 use crate::identity::{MailLink, MailLinkPurpose};
 use crate::web::layout::FormError;
@@ -17,7 +20,7 @@ use crate::web::{HttpResponse, Page, Request, Viewer, WebContext};
 pub async fn show_mail_link(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
     let token = viewer.request.param("token");
     let link = match context.identity.read_mail_link(token).await {
-        Err(Error::NotFound(_)) => return show_invalid_link(context, viewer),
+        Err(Error::NotFound(_)) => return show_invalid_link(context, viewer, token),
         link => link?,
     };
     match link.purpose {
@@ -29,9 +32,9 @@ pub async fn show_mail_link(context: &WebContext, viewer: &Viewer<'_>) -> Result
         }
         MailLinkPurpose::VerifyEmail
         | MailLinkPurpose::ChangeEmail
-        | MailLinkPurpose::ConfirmFactor => match refuse_others(viewer, &link)? {
+        | MailLinkPurpose::ConfirmFactor => match refuse_others(viewer, token, &link)? {
             Some(refusal) => Ok(refusal),
-            None => viewer.show(&ConfirmationPage::new(&link, form_path(viewer.request))),
+            None => viewer.show(&ConfirmationPage::load(context, viewer, token, &link)),
         },
     }
 }
@@ -47,27 +50,71 @@ pub async fn submit_mail_link(context: &WebContext, viewer: &Viewer<'_>) -> Resu
             MailLinkPurpose::Recover | MailLinkPurpose::Welcome => {
                 new_password::submit_form(context, viewer, &link).await
             }
-            _ => confirm(context, viewer, &link).await,
+            MailLinkPurpose::VerifyEmail
+            | MailLinkPurpose::ChangeEmail
+            | MailLinkPurpose::ConfirmFactor => {
+                let form = viewer.request.parse_form()?;
+                confirm(context, viewer, token, &link, form.text("code")?).await
+            }
         },
         Err(error) => Err(error),
     };
+    explain_failure(context, viewer, token, result)
+}
+
+/// Continues after a right code, with the link that replaces it. If that link only asks whether
+/// the person is sure, the code has answered it.
+pub(super) async fn follow_code(
+    context: &WebContext,
+    viewer: &Viewer<'_>,
+    token: &str,
+) -> Result<HttpResponse> {
+    let result = match context.identity.read_mail_link(token).await {
+        Ok(link)
+            if matches!(
+                link.purpose,
+                MailLinkPurpose::VerifyEmail | MailLinkPurpose::ChangeEmail
+            ) =>
+        {
+            confirm(context, viewer, token, &link, "").await
+        }
+        Ok(_) => response::redirect(&link_path(token)),
+        Err(error) => Err(error),
+    };
+    explain_failure(context, viewer, token, result)
+}
+
+fn explain_failure(
+    context: &WebContext,
+    viewer: &Viewer<'_>,
+    token: &str,
+    result: Result<HttpResponse>,
+) -> Result<HttpResponse> {
     match result {
         // used or expired, perhaps since the form was opened
-        Err(Error::NotFound(_)) => show_invalid_link(context, viewer),
-        Err(Error::NotSignedIn) => redirect_to_sign_in(&form_path(viewer.request)),
+        Err(Error::NotFound(_)) => show_invalid_link(context, viewer, token),
+        Err(Error::NotSignedIn) => redirect_to_sign_in(&link_path(token)),
         result => result,
     }
 }
 
 /// The path to which the form of a link posts.
 pub(super) fn form_path(request: &Request) -> String {
-    format!("/verify/{}", request.param("token"))
+    link_path(request.param("token"))
+}
+
+fn link_path(token: &str) -> String {
+    format!("/verify/{token}")
 }
 
 /// The response to a browser that is not signed in to the account of the link; `None` if it is.
 /// Otherwise strangers could confirm their address for an intruder's account.
-fn refuse_others(viewer: &Viewer<'_>, link: &MailLink) -> Result<Option<HttpResponse>> {
-    let path = form_path(viewer.request);
+fn refuse_others(
+    viewer: &Viewer<'_>,
+    token: &str,
+    link: &MailLink,
+) -> Result<Option<HttpResponse>> {
+    let path = link_path(token);
     match viewer.require_account_cookie() {
         Err(_) => redirect_to_sign_in(&path).map(Some),
         // the password alone is not enough now to move the account to another address
@@ -84,13 +131,19 @@ fn refuse_others(viewer: &Viewer<'_>, link: &MailLink) -> Result<Option<HttpResp
 async fn confirm(
     context: &WebContext,
     viewer: &Viewer<'_>,
+    token: &str,
     link: &MailLink,
+    factor_code: &str,
 ) -> Result<HttpResponse> {
-    if let Some(refusal) = refuse_others(viewer, link)? {
+    if let Some(refusal) = refuse_others(viewer, token, link)? {
         return Ok(refusal);
     }
-    let form = viewer.request.parse_form()?;
-    let token = viewer.request.param("token");
+    let next = find_next(context, viewer, link);
+    let target = match link.purpose {
+        _ if !next.is_empty() => &next,
+        MailLinkPurpose::ConfirmFactor => "/account/security?did=confirmed",
+        _ => "/account?did=email",
+    };
     if link.purpose == MailLinkPurpose::VerifyEmail
         && let Some(grant) = context
             .identity
@@ -98,24 +151,18 @@ async fn confirm(
             .await?
     {
         return response::set_session_cookies(
-            response::redirect("/account?did=email")?,
+            response::redirect(target)?,
             &context.settings,
             &grant,
         );
     }
     match context
         .identity
-        .confirm_mail_link(token, form.text("code")?, viewer.browser())
+        .confirm_mail_link(token, factor_code, viewer.browser())
         .await
     {
         Ok(grant) => {
-            let is_factor = link.purpose == MailLinkPurpose::ConfirmFactor;
-            let page = if is_factor {
-                "/account/security?did=confirmed"
-            } else {
-                "/account?did=email"
-            };
-            let response = response::redirect(page)?;
+            let response = response::redirect(target)?;
             match &grant {
                 Some(grant) => response::set_session_cookies(response, &context.settings, grant),
                 None => Ok(response),
@@ -126,7 +173,7 @@ async fn confirm(
                 .refuse(error, &["code"], async |form_error| {
                     Ok(ConfirmationPage {
                         form_error,
-                        ..ConfirmationPage::new(link, form_path(viewer.request))
+                        ..ConfirmationPage::load(context, viewer, token, link)
                     })
                 })
                 .await
@@ -134,14 +181,19 @@ async fn confirm(
     }
 }
 
-/// Unknown, used and expired links get the same response. Only a link for a factor also says that
-/// the factor may be gone.
-fn show_invalid_link(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
-    let purpose = context
-        .identity
-        .find_mail_link_purpose(viewer.request.param("token"));
+/// Used and expired links get the same response. It leads to a new link, and keeps the way back.
+fn show_invalid_link(
+    context: &WebContext,
+    viewer: &Viewer<'_>,
+    token: &str,
+) -> Result<HttpResponse> {
+    let link = context.identity.read_old_mail_link(token);
+    let next = link
+        .as_ref()
+        .and_then(|link| validate_redirect(&link.next, &context.settings));
     let page = InvalidLinkPage {
-        is_for_factor: purpose == Some(MailLinkPurpose::ConfirmFactor),
+        purpose: link.map(|link| link.purpose),
+        next_query: next_query(&next.unwrap_or_default()),
     };
     viewer.show_as(StatusCode::NOT_FOUND, &page)
 }
@@ -149,8 +201,9 @@ fn show_invalid_link(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpRe
 /// The page for an invalid link, which says how to get a new one.
 #[derive(Debug, Clone, Serialize)]
 pub struct InvalidLinkPage {
-    /// Whether the link would have confirmed a passkey or an app, which may be gone.
-    pub is_for_factor: bool,
+    /// `None` if this site has not made the link.
+    purpose: Option<MailLinkPurpose>,
+    next_query: String,
 }
 
 impl Page for InvalidLinkPage {
@@ -173,43 +226,23 @@ impl Page for OtherAccountPage {
 pub struct ConfirmationPage {
     path: String,
     email: String,
-    title: &'static str,
-    explanation: &'static str,
-    button: &'static str,
+    purpose: MailLinkPurpose,
     /// Whether the form asks for a code of the new factor.
     needs_code: bool,
+    /// Where people continue if they do not confirm.
+    onward: String,
     form_error: Option<FormError>,
 }
 
 impl ConfirmationPage {
-    pub fn new(link: &MailLink, path: String) -> Self {
-        let (title, explanation, button) = match link.purpose {
-            MailLinkPurpose::ChangeEmail => (
-                "Change your e-mail address",
-                "From now on, you sign in with this address.",
-                "Change the address",
-            ),
-            MailLinkPurpose::ConfirmFactor => (
-                "Turn on the second step",
-                "From now on, signing in also needs the passkey or the app that you have just added. If you did not \
-                 add one, someone else knows your password: leave this page, and change it.",
-                "Turn it on",
-            ),
-            _ => (
-                "Verify your e-mail address",
-                "This address belongs to you. If you are changing your account, this also confirms that it is you. If you did \
-                 not ask for the mail, leave this page: someone else may have used this browser.",
-                "Verify the address",
-            ),
-        };
-        let needs_code = link.purpose == MailLinkPurpose::ConfirmFactor;
+    fn load(context: &WebContext, viewer: &Viewer<'_>, token: &str, link: &MailLink) -> Self {
+        let next = find_next(context, viewer, link);
         Self {
-            path,
+            path: link_path(token),
             email: link.email.clone(),
-            title,
-            explanation,
-            button,
-            needs_code,
+            purpose: link.purpose,
+            needs_code: link.purpose == MailLinkPurpose::ConfirmFactor,
+            onward: target_or_home(&next, &context.settings).to_owned(),
             form_error: None,
         }
     }

@@ -6,11 +6,13 @@
 
 use serde::Serialize;
 
-use super::next_query;
+use super::mail_code::MailForm;
+use super::{next_query, requested_redirect};
 use crate::config::SignupPolicy;
 use crate::error::{Error, Result};
-use crate::identity::{ProviderButton, Visitor};
+use crate::identity::{MailTicket, ProviderButton, Visitor};
 use crate::web::layout::FormError;
+use crate::web::oauth::find_service;
 use crate::web::server::response;
 use crate::web::{HttpResponse, Page, Viewer, WebContext};
 
@@ -33,50 +35,36 @@ impl MailRequest {
             Self::Recover => "/recover",
         }
     }
-
-    fn title(self) -> &'static str {
-        match self {
-            Self::SignUp => "Sign up",
-            Self::VerifyEmail => "Verify your e-mail address",
-            Self::Recover => "Can't sign in?",
-        }
-    }
 }
 
-/// `GET /recover`
+/// `GET /recover`. Query: `next` (the page after the new password).
 pub async fn show_recovery(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
+    let page = MailRequestPage::open(context, viewer, MailRequest::Recover).await?;
     let email = viewer.user.as_ref().map_or("", |user| &user.email);
-    let page = MailRequestPage::new(MailRequest::Recover, String::new()).with_email(email);
-    page.show(context, viewer)
+    viewer.show(&page.with_email(email))
 }
 
 /// `POST /recover`
 pub async fn submit_recovery(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
-    let form = viewer.request.parse_form()?;
-    let page =
-        MailRequestPage::new(MailRequest::Recover, String::new()).with_email(form.text("email")?);
-    if !context.identity.is_mail_enabled() {
-        return page.show(context, viewer);
+    let page = MailRequestPage::read(context, viewer, MailRequest::Recover).await?;
+    if !page.has_mail {
+        return viewer.show(&page);
     }
     let result = context
         .identity
-        .request_recovery(&page.email, &viewer.client)
+        .request_recovery(&page.email, &viewer.client, Some(page.form.asker()))
         .await;
-    page.answer(viewer, result).await
+    page.answer(context, viewer, result).await
 }
 
-/// `GET /verify-email`
+/// `GET /verify-email`. Query: `next` (the page afterwards).
 pub async fn show_verification(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
-    let page = MailRequestPage::new(MailRequest::VerifyEmail, String::new());
+    let page = MailRequestPage::open(context, viewer, MailRequest::VerifyEmail).await?;
     match find_owner_email(viewer) {
-        Some((_, true)) => response::redirect("/account"),
-        Some((email, false)) => MailRequestPage {
-            is_owner: true,
-            ..page.with_email(email)
-        }
-        .show(context, viewer),
+        Some((_, true)) => page.skip(),
+        Some((email, false)) => viewer.show(&page.of_owner(email)),
         None if context.settings.signup_policy != SignupPolicy::Open => Err(Error::NotSignedIn),
-        None => page.show(context, viewer),
+        None => viewer.show(&page),
     }
 }
 
@@ -85,36 +73,29 @@ pub async fn submit_verification(
     context: &WebContext,
     viewer: &Viewer<'_>,
 ) -> Result<HttpResponse> {
-    let form = viewer.request.parse_form()?;
-    let page = MailRequestPage::new(MailRequest::VerifyEmail, String::new());
-    if !context.identity.is_mail_enabled() {
-        return page.show(context, viewer);
+    let mut page = MailRequestPage::read(context, viewer, MailRequest::VerifyEmail).await?;
+    if !page.has_mail {
+        return viewer.show(&page);
     }
-    let (page, result) = match find_owner_email(viewer) {
-        Some((_, true)) => return response::redirect("/account"),
+    let identity = &context.identity;
+    let result = match find_owner_email(viewer) {
+        Some((_, true)) => return page.skip(),
         Some((email, false)) => {
-            let page = MailRequestPage {
-                is_owner: true,
-                ..page.with_email(email)
-            };
-            (
-                page,
-                context.identity.request_email_verification(viewer).await,
-            )
+            page = page.of_owner(email);
+            let asker = Some(page.form.asker());
+            identity.request_email_verification(viewer, asker).await
         }
         None => {
-            let page = page.with_email(form.text("email")?);
-            let result = context
-                .identity
-                .request_sign_up(&page.email, &viewer.client)
-                .await;
-            (page, result)
+            let asker = Some(page.form.asker());
+            identity
+                .request_sign_up(&page.email, &viewer.client, asker)
+                .await
         }
     };
     match result {
         // sign-up is closed: only users can verify an address
         Err(Error::Forbidden(_)) => Err(Error::NotSignedIn),
-        result => page.answer(viewer, result).await,
+        result => page.answer(context, viewer, result).await,
     }
 }
 
@@ -124,74 +105,97 @@ fn find_owner_email(visitor: &Visitor) -> Option<(&str, bool)> {
     Some((user.email.as_str(), user.verified))
 }
 
-/// What a page shows that asks for a mail, or that says that it was sent.
+/// What a page shows that asks for a mail.
 #[derive(Debug, Clone, Serialize)]
 pub struct MailRequestPage {
-    pub purpose: MailRequest,
-    pub title: &'static str,
-    pub path: &'static str,
-    pub email: String,
+    purpose: MailRequest,
+    path: &'static str,
+    pub(super) email: String,
     /// Whether the address is that of the signed-in user, who cannot enter another one.
-    pub is_owner: bool,
-    pub next_query: String,
+    is_owner: bool,
+    pub(super) form: MailForm,
+    next_query: String,
+    /// The service that sent the person here.
+    service: Option<String>,
     /// Where else people can sign up.
-    pub providers: Vec<ProviderButton>,
-    pub has_mail: bool,
-    pub is_sent: bool,
-    pub form_error: Option<FormError>,
+    providers: Vec<ProviderButton>,
+    /// Whether an admin must approve a new account.
+    needs_approval: bool,
+    has_mail: bool,
+    form_error: Option<FormError>,
 }
 
 impl MailRequestPage {
-    /// The page before the request. `next` is where links to other forms lead.
-    pub fn new(purpose: MailRequest, next: String) -> Self {
+    async fn new(context: &WebContext, purpose: MailRequest, form: MailForm) -> Self {
+        let is_sign_up = purpose == MailRequest::SignUp;
+        let providers = is_sign_up.then(|| context.identity.provider_buttons());
         Self {
             purpose,
-            title: purpose.title(),
             path: purpose.path(),
             email: String::new(),
             is_owner: false,
-            next_query: next_query(&next),
-            providers: Vec::new(),
-            has_mail: true,
-            is_sent: false,
+            next_query: next_query(&form.next),
+            service: find_service(context, &form.next).await,
+            form,
+            providers: providers.unwrap_or_default(),
+            needs_approval: is_sign_up && context.identity.needs_approval(),
+            has_mail: context.identity.is_mail_enabled(),
             form_error: None,
         }
     }
 
-    /// The page that begins a sign-up.
-    pub(super) fn for_sign_up(context: &WebContext, next: String) -> Self {
-        Self {
-            providers: context.identity.provider_buttons(),
-            ..Self::new(MailRequest::SignUp, next)
-        }
+    /// The page before the request.
+    pub(super) async fn open(
+        context: &WebContext,
+        viewer: &Viewer<'_>,
+        purpose: MailRequest,
+    ) -> Result<Self> {
+        let next = requested_redirect(&context.settings, &viewer.request.parse_query()?)?;
+        Ok(Self::new(context, purpose, MailForm::new(next)).await)
     }
 
-    pub fn with_email(self, email: &str) -> Self {
+    /// The page as its form was sent.
+    pub(super) async fn read(
+        context: &WebContext,
+        viewer: &Viewer<'_>,
+        purpose: MailRequest,
+    ) -> Result<Self> {
+        let form = viewer.request.parse_form()?;
+        let page = Self::new(context, purpose, MailForm::read(viewer, &form)?).await;
+        Ok(page.with_email(form.text("email")?))
+    }
+
+    fn with_email(self, email: &str) -> Self {
         Self {
             email: email.to_owned(),
             ..self
         }
     }
 
-    /// Shows the page, or, without mail, one that says who can help.
-    fn show(self, context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
-        viewer.show(&Self {
-            has_mail: context.identity.is_mail_enabled(),
-            ..self
+    fn of_owner(self, email: &str) -> Self {
+        Self {
+            is_owner: true,
+            ..self.with_email(email)
+        }
+    }
+
+    /// Leads on, because the address is verified.
+    fn skip(&self) -> Result<HttpResponse> {
+        response::redirect(match self.form.next.as_str() {
+            "" => "/account",
+            next => next,
         })
     }
 
     /// The response after the request for a mail.
     pub(super) async fn answer(
         self,
+        context: &WebContext,
         viewer: &Viewer<'_>,
-        result: Result<()>,
+        result: Result<Option<MailTicket>>,
     ) -> Result<HttpResponse> {
         match result {
-            Ok(()) => viewer.show(&Self {
-                is_sent: true,
-                ..self
-            }),
+            Ok(ticket) => self.form.show_code_page(context, viewer, ticket.as_ref()),
             Err(error) => {
                 viewer
                     .refuse(error, &["email"], async |form_error| {

@@ -2,13 +2,15 @@
 //!
 //! This file takes the password or a passkey, and `second_factor` what must follow. `providers`
 //! signs people in with an account elsewhere. `signup` creates accounts. If mail is on,
-//! `mail_request` asks for a mailed link, and `mail_link` leads to the form behind it:
-//! `new_account` or `new_password`. Operators hand out the links of `one_time_link`. `redirect`
-//! finds where people continue.
+//! `mail_request` asks for a mail, `mail_code` takes its code, and `mail_link` leads to the form
+//! behind its link: `new_account` or `new_password`. Operators hand out the links of
+//! `one_time_link`. `redirect` finds where people continue, and `cookie_check` why they cannot.
 //!
 //! To open a page never changes anything: mail scanners and browsers open links before people do.
 //! Each page works without scripts; only passkeys need them.
 
+mod cookie_check;
+pub(crate) mod mail_code;
 pub(crate) mod mail_link;
 pub(crate) mod mail_request;
 pub(crate) mod new_account;
@@ -20,6 +22,7 @@ mod redirect;
 pub(crate) mod second_factor;
 pub(crate) mod signout;
 pub(crate) mod signup;
+pub(crate) mod step_cookies;
 pub(crate) mod waiting;
 
 use serde::Serialize;
@@ -35,32 +38,22 @@ use super::{HttpResponse, Page, Request, Route, Viewer, WebContext, WebSettings}
 use crate::error::{Error, Result};
 use crate::identity::{PasskeyChallenge, ProviderButton, SessionGrant, SignIn, SignInStep};
 use crate::limits;
+use crate::text::{Text, text};
+use cookie_check::{explain_lost_session, mark_new_session, redirect_with_check};
+use mail_code::CODE_PATH;
 use providers::{LINK_PATH, read_next_cookie, read_provider_cookie};
 pub use redirect::{
-    external_sign_in_url, next_query, other_service, redirect_to_sign_in, requested_redirect,
-    sign_in_path, sign_in_url, target_or_home, validate_redirect,
+    external_sign_in_url, next_for_mail, next_query, origin_of, other_service, redirect_to_sign_in,
+    requested_redirect, sign_in_path, sign_in_url, sign_in_with_notice, submitted_redirect,
+    target_or_home, validate_redirect,
 };
-
-/// The notices that the query asks for. Other words show nothing.
-const NOTICES: [(&str, &str); 5] = [
-    ("done", "Your password is set. Sign in with it."),
-    (
-        "second",
-        "Your password is set. Sign in with it, and then use your passkey, your app or a recovery code.",
-    ),
-    ("made", "Your account is created. You can sign in now."),
-    ("expired", "The sign-in took too long. Please start again."),
-    (
-        "shortened",
-        "Your link is too long to be kept. Open it again after you have signed in.",
-    ),
-];
 
 /// The routes for signing up, in and out.
 pub(super) fn routes() -> Vec<Route> {
     pages! {
         GET "/login" => show_sign_in(anyone);
         POST "/login" => submit_sign_in(anyone);
+        GET "/login/check" => cookie_check::check_cookies(anyone);
         POST "/login/passkey" => submit_passkey(anyone);
         GET "/login/verify" => second_factor::show_second_factor(anyone);
         POST "/login/verify" => second_factor::submit_second_factor(anyone);
@@ -77,6 +70,8 @@ pub(super) fn routes() -> Vec<Route> {
         POST "/verify-email" => mail_request::submit_verification(anyone) from "/verify-email";
         GET "/recover" => mail_request::show_recovery(anyone);
         POST "/recover" => mail_request::submit_recovery(anyone);
+        GET CODE_PATH => mail_code::show_code(anyone);
+        POST CODE_PATH => mail_code::submit_code(anyone);
         GET "/verify/{token}" => mail_link::show_mail_link(anyone);
         POST "/verify/{token}" => mail_link::submit_mail_link(anyone);
         GET "/invite/{token}" => mail_link::show_mail_link(anyone);
@@ -89,7 +84,7 @@ pub(super) fn routes() -> Vec<Route> {
 pub(super) const TEMPLATES: &[(&str, &str)] = templates_in![
     "signin":
     "signin.html", "verify.html", "logout.html", "signup.html", "closed.html", "waiting.html",
-    "ask-for-mail.html", "new-account.html", "confirm-link.html", "new-password.html",
+    "ask-for-mail.html", "mail-code.html", "new-account.html", "confirm-link.html", "new-password.html",
     "invalid-link.html", "other-account.html", "link.html",
 ];
 
@@ -114,21 +109,33 @@ pub async fn show_sign_in(context: &WebContext, viewer: &Viewer<'_>) -> Result<H
     }
     if queries.has_field("failed") {
         page.is_refused = true;
-        page.form_error = Some(FormError::whole_form("Invalid credentials."));
+        page.form_error = Some(FormError::whole_form(text!("error-invalid-credentials")));
+    } else if let Some(why) = explain_lost_session(viewer.request, &context.settings) {
+        page.form_error = Some(FormError::whole_form(why));
     } else {
-        page.notice = NOTICES
-            .iter()
-            .find(|(name, _)| queries.has_field(name))
-            .map(|(_, notice)| *notice);
+        page.notice = find_notice(&queries);
     }
     viewer.show(&page)
+}
+
+/// The notice that the query asks for. Other words show nothing.
+fn find_notice(queries: &Form) -> Option<Text> {
+    let notices = [
+        ("done", text!("signin-notice-password-set")),
+        ("second", text!("signin-notice-second-step")),
+        ("made", text!("signin-notice-account-created")),
+        ("expired", text!("signin-notice-expired")),
+        ("shortened", text!("signin-notice-link-shortened")),
+    ];
+    let mut notices = notices.into_iter();
+    notices.find_map(|(name, notice)| queries.has_field(name).then_some(notice))
 }
 
 /// `POST /login`
 pub async fn submit_sign_in(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
     let form = viewer.request.parse_form()?;
     // the current session of this browser, if any, ends when the new one begins
-    let next = validate_redirect(form.text("next")?, &context.settings).unwrap_or_default();
+    let next = submitted_redirect(&context.settings, &form)?;
     let email = form.text("email")?;
     let remember = form.is_checked("remember");
     let sign_in = SignIn {
@@ -145,7 +152,8 @@ pub async fn submit_sign_in(context: &WebContext, viewer: &Viewer<'_>) -> Result
             signed_in_response(context, viewer, &next, &granted)
         }
         Ok(SignInStep::SecondFactor(pending)) => {
-            let response = response::redirect(&format!("/login/verify{}", next_query(&next)))?;
+            let target = format!("/login/verify{}", next_query(&next));
+            let response = redirect_with_check(viewer.request, &target)?;
             response::set_pending_cookie(response, &context.settings, &pending.token)
         }
         Err(error) => {
@@ -168,7 +176,7 @@ pub async fn submit_sign_in(context: &WebContext, viewer: &Viewer<'_>) -> Result
 /// `POST /login/passkey`
 pub async fn submit_passkey(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
     let form = viewer.request.parse_form()?;
-    let next = validate_redirect(form.text("next")?, &context.settings).unwrap_or_default();
+    let next = submitted_redirect(&context.settings, &form)?;
     let answer = parse_passkey_answer(&form);
     let remember = form.is_checked("remember");
     match context
@@ -181,9 +189,7 @@ pub async fn submit_passkey(context: &WebContext, viewer: &Viewer<'_>) -> Result
             let is_refused = matches!(error, Error::InvalidCredentials);
             let mut refusal = RejectedForm::from_error(error, &[])?;
             if is_refused {
-                refusal.error = FormError::whole_form(
-                    "This passkey was not accepted. Try again, or sign in with your password.",
-                );
+                refusal.error = FormError::whole_form(text!("signin-passkey-refused"));
             }
             viewer
                 .refuse_with(refusal, async |form_error| {
@@ -214,7 +220,8 @@ fn signed_in_response(
     next: &str,
     granted: &SessionGrant,
 ) -> Result<HttpResponse> {
-    let response = response::redirect(target_or_home(next, &context.settings))?;
+    let response = redirect_with_check(viewer.request, target_or_home(next, &context.settings))?;
+    let response = mark_new_session(response, &context.settings)?;
     set_signed_in_cookies(response, context, viewer.request, granted)
 }
 
@@ -245,9 +252,7 @@ pub struct SignInPage {
     pub service: Option<String>,
     pub providers: Vec<ProviderButton>,
     /// The account at a provider that is connected after this sign-in.
-    pub new_provider_account: Option<String>,
-    /// That provider, if it does not prove the address of the account.
-    pub unproving_provider: Option<String>,
+    pub new_provider_account: Option<NewProviderAccount>,
     pub passkey: Option<PasskeyChallenge>,
     /// Whether a mail can replace a forgotten password.
     pub has_recovery: bool,
@@ -256,7 +261,16 @@ pub struct SignInPage {
     /// Whether the address or the password is wrong.
     pub is_refused: bool,
     pub form_error: Option<FormError>,
-    pub notice: Option<&'static str>,
+    pub notice: Option<Text>,
+}
+
+/// An account at a provider that waits to be connected.
+#[derive(Debug, Clone, Serialize)]
+pub struct NewProviderAccount {
+    provider: String,
+    account: String,
+    /// Whether the provider does not prove the address of the account.
+    is_address_unproved: bool,
 }
 
 impl SignInPage {
@@ -291,12 +305,11 @@ impl SignInPage {
                 .map(|link| link.account.clone())
                 .filter(|name| name.contains('@'))
                 .unwrap_or_default(),
-            unproving_provider: link
-                .as_ref()
-                .filter(|link| link.is_address_unproved)
-                .map(|link| link.provider.clone()),
-            new_provider_account: link
-                .map(|link| format!("{} account {}", link.provider, link.account)),
+            new_provider_account: link.map(|link| NewProviderAccount {
+                provider: link.provider,
+                account: link.account,
+                is_address_unproved: link.is_address_unproved,
+            }),
             has_recovery: identity.is_mail_enabled(),
             // if in doubt, the field accepts both
             has_usernames: identity.has_usernames().await.unwrap_or(true),

@@ -4,13 +4,14 @@
 
 use serde::Serialize;
 
+use super::mail_code::find_next;
 use super::mail_link::form_path;
 use super::providers::{LINK_PATH, read_provider_cookie};
-use super::signed_in_response;
+use super::{next_for_mail, next_query, sign_in_with_notice, signed_in_response};
 use crate::config::UsernamePolicy;
 use crate::error::{Error, Result};
 use crate::identity::{MailLink, MailLinkPurpose, Profile, SessionGrant, SignUp};
-use crate::text::Text;
+use crate::text::{Text, text};
 use crate::web::layout::{FormError, password_hint};
 use crate::web::server::response;
 use crate::web::{HttpResponse, Page, Viewer, WebContext, WebSettings};
@@ -43,26 +44,27 @@ pub(super) async fn submit_form(
         username: sign_up.username.clone(),
         ..NewAccountPage::load(context, viewer, link)
     };
+    let next = find_next(context, viewer, link);
     match create_account(context, viewer, sign_up, has_passkey).await {
         Ok(Some(granted)) => {
-            let provider_link = context
-                .identity
+            let identity = &context.identity;
+            identity
+                .keep_next_for_approval(&granted.session, &next_for_mail(&next))
+                .await;
+            let provider_link = identity
                 .read_provider_link(read_provider_cookie(viewer.request, &context.settings));
             let target = match provider_link {
-                _ if has_passkey => "/account/security/passkey",
+                _ if has_passkey => format!("/account/security/passkey{}", next_query(&next)),
                 // the person began at a provider, which does not prove the address
-                Ok(_) => LINK_PATH,
+                Ok(_) => LINK_PATH.to_owned(),
                 // leads people on whose account is approved
-                Err(_) => "/waiting",
+                Err(_) => format!("/waiting{}", next_query(&next)),
             };
-            signed_in_response(context, viewer, target, &granted)
+            signed_in_response(context, viewer, &target, &granted)
         }
         // there is an account, but no session now
-        Ok(None) => response::redirect(if has_passkey {
-            "/recover"
-        } else {
-            "/login?made"
-        }),
+        Ok(None) if has_passkey => response::redirect(&format!("/recover{}", next_query(&next))),
+        Ok(None) => response::redirect(&sign_in_with_notice("made", &next)),
         Err(error) => {
             let fields = [&["password", "username"], &Profile::FIELDS[..]].concat();
             viewer
@@ -81,7 +83,7 @@ async fn create_account(
     has_passkey: bool,
 ) -> Result<Option<SessionGrant>> {
     if sign_up.profile.first_name.trim().is_empty() {
-        return Err(Error::BadRequest("Please fill in all the fields.".into()));
+        return Err(Error::BadRequest(text!("signup-first-name-missing")));
     }
     let token = viewer.request.param("token");
     if has_passkey {

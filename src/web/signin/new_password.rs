@@ -4,9 +4,10 @@
 
 use serde::Serialize;
 
+use super::mail_code::find_next;
 use super::mail_link::form_path;
 use super::second_factor::{PresentedFactor, reject_factor};
-use super::{parse_passkey_answer, signed_in_response};
+use super::{next_query, parse_passkey_answer, sign_in_with_notice, signed_in_response};
 use crate::error::Result;
 use crate::identity::{FactorProof, MailLink, MailLinkPurpose, PasskeyChallenge};
 use crate::text::Text;
@@ -47,27 +48,29 @@ pub(super) async fn submit_form(
     };
     let token = viewer.request.param("token");
     let password = form.raw("password");
+    let next = find_next(context, viewer, link);
+    let presented = if uses_passkey {
+        PresentedFactor::Passkey
+    } else {
+        PresentedFactor::of_code(form.text("code")?)
+    };
     match context
         .identity
         .complete_recovery(token, password, second, viewer.browser())
         .await
     {
-        // a person who has lost a factor adds a new one next
         Ok(Some(granted)) => {
-            let next = if link.needs_second_factor {
-                "/account/security"
+            // the other factors are gone, and after a recovery code all are
+            let shows_factors = next.is_empty() || presented == PresentedFactor::RecoveryCode;
+            let target = if link.needs_second_factor && shows_factors {
+                format!("/account/security{}", next_query(&next))
             } else {
-                ""
+                next
             };
-            signed_in_response(context, viewer, next, &granted)
+            signed_in_response(context, viewer, &target, &granted)
         }
-        Ok(None) => response::redirect("/login?done"),
+        Ok(None) => response::redirect(&sign_in_with_notice("done", &next)),
         Err(error) => {
-            let presented = if uses_passkey {
-                PresentedFactor::Passkey
-            } else {
-                PresentedFactor::of_code(form.text("code")?)
-            };
             viewer
                 .refuse_with(reject_factor(error, presented)?, async |form_error| {
                     Ok(NewPasswordPage {

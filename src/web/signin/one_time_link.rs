@@ -7,7 +7,7 @@ use super::signed_in_response;
 use super::signup::form_fields;
 use crate::error::{Error, Result};
 use crate::identity::{LinkPurpose, Profile, SessionGrant, SignUp};
-use crate::text::Text;
+use crate::text::{Text, text};
 use crate::web::layout::error_page::ErrorPage;
 use crate::web::layout::{FormError, RejectedForm, password_hint};
 use crate::web::server::body::Form;
@@ -119,7 +119,7 @@ fn reject_link_form(error: Error, page: &LinkForm) -> Result<RejectedForm> {
             status: StatusCode::UNAUTHORIZED,
             error: FormError {
                 field: "password",
-                message: "This address already has an account with another password.".into(),
+                message: text!("link-admin-other-password"),
             },
             retry_after_secs: None,
         }),

@@ -1,38 +1,26 @@
 //! Provider cookies: what a browser keeps between the steps of a sign-in with a provider.
 //!
-//! Two host-only cookies keep a sealed token and the page to continue at. That page has a cookie of
-//! its own, because the request of an app is too long for a sealed token.
-//!
-//! Several tabs can be at providers at once. So each trip has its own pair, whose names end with the
-//! beginning of its `state`. The name only finds the token, which still must contain the whole
+//! Several tabs can be at providers at once. So each trip has its own [`StepCookies`], whose names
+//! end with the beginning of its `state`. The name only finds the token, which still must contain the whole
 //! `state`. The pair without such an end keeps an account that waits to be connected.
 
-use std::time::Duration;
-
-use super::validate_redirect;
+use super::step_cookies::StepCookies;
 use crate::error::Result;
 use crate::identity::ProviderRedirect;
 use crate::limits;
-use crate::web::server::response;
 use crate::web::{HttpResponse, Request, WebSettings};
 
 /// Characters of `state` that name a trip: 48 random bits.
 const TRIP_ID_CHARS: usize = 8;
 
-/// One pair of cookies.
-pub(crate) struct ProviderCookies<'a> {
-    settings: &'a WebSettings,
-    token_name: String,
-    next_name: String,
-}
-
-impl<'a> ProviderCookies<'a> {
+impl<'a> StepCookies<'a> {
     /// The pair for an account that waits to be connected. Older nodes also use it for trips.
     pub fn of_link(settings: &'a WebSettings) -> Self {
         Self {
             settings,
             token_name: settings.provider_cookie.to_owned(),
             next_name: settings.next_cookie.to_owned(),
+            lifetime: limits::PROVIDER_LINK_LIFETIME.max(limits::PROVIDER_SIGN_IN_LIFETIME),
         }
     }
 
@@ -48,42 +36,10 @@ impl<'a> ProviderCookies<'a> {
         let id = state.get(..TRIP_ID_CHARS)?;
         let is_base64url = |b: u8| b.is_ascii_alphanumeric() || b == b'-' || b == b'_';
         id.bytes().all(is_base64url).then(|| Self {
-            settings,
             token_name: format!("{}-{id}", settings.provider_cookie),
             next_name: format!("{}-{id}", settings.next_cookie),
+            ..Self::of_link(settings)
         })
-    }
-
-    /// The sealed token of the previous step; empty if there is none.
-    pub fn token<'r>(&self, request: &'r Request) -> &'r str {
-        request.cookie(&self.token_name).unwrap_or_default()
-    }
-
-    /// The page to continue at; empty for the default page.
-    pub fn next(&self, request: &Request) -> String {
-        let kept = request.cookie(&self.next_name).unwrap_or_default();
-        validate_redirect(&kept.replace('<', ";").replace('>', ","), self.settings)
-            .unwrap_or_default()
-    }
-
-    /// Keeps a sealed token and the page to continue at until the next step.
-    pub fn set(&self, mut response: HttpResponse, token: &str, next: &str) -> Result<HttpResponse> {
-        // a validated page contains neither `<` nor `>`, and a cookie neither `;` nor `,`
-        let next = next.replace(';', "<").replace(',', ">");
-        for (name, value) in [(&self.token_name, token), (&self.next_name, &next)] {
-            // the token has a deadline of its own
-            let lifetime = if value.is_empty() {
-                Duration::ZERO
-            } else {
-                limits::PROVIDER_LINK_LIFETIME.max(limits::PROVIDER_SIGN_IN_LIFETIME)
-            };
-            response = response::set_step_cookie(response, self.settings, name, value, lifetime)?;
-        }
-        Ok(response)
-    }
-
-    pub fn clear(&self, response: HttpResponse) -> Result<HttpResponse> {
-        self.set(response, "", "")
     }
 
     /// The bytes of this pair in a request, if it has these values.
@@ -103,8 +59,8 @@ pub(crate) fn begin_trip(
 ) -> Result<HttpResponse> {
     let next = fit_into_cookie(next);
     let state = redirect.state.as_deref().unwrap_or_default();
-    let new = ProviderCookies::of_trip(settings, state)
-        .unwrap_or_else(|| ProviderCookies::of_link(settings));
+    let new =
+        StepCookies::of_trip(settings, state).unwrap_or_else(|| StepCookies::of_link(settings));
     let mut bytes = new.count_bytes(&redirect.state_cookie, next);
     for earlier in list_trips(settings, request).iter().rev() {
         let kept_next = request.cookie(&earlier.next_name).unwrap_or_default();
@@ -117,13 +73,13 @@ pub(crate) fn begin_trip(
 }
 
 /// The trips that the browser has begun, the oldest first (RFC 6265, section 5.4).
-fn list_trips<'a>(settings: &'a WebSettings, request: &Request) -> Vec<ProviderCookies<'a>> {
+fn list_trips<'a>(settings: &'a WebSettings, request: &Request) -> Vec<StepCookies<'a>> {
     let read_trip = |pair: &[u8]| {
         let (name, _) = std::str::from_utf8(pair).ok()?.split_once('=')?;
         let id = name
             .strip_prefix(settings.provider_cookie)?
             .strip_prefix('-')?;
-        ProviderCookies::of_trip(settings, id)
+        StepCookies::of_trip(settings, id)
     };
     request.cookie_pairs().filter_map(read_trip).collect()
 }

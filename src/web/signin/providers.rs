@@ -12,11 +12,12 @@
 
 use hyper::StatusCode;
 
-use super::provider_cookies::{ProviderCookies, begin_trip};
+use super::provider_cookies::begin_trip;
 use super::signup::SignUpClosedPage;
+use super::step_cookies::StepCookies;
 use super::{
-    SignInPage, next_query, redirect_to_sign_in, requested_redirect, signed_in_response,
-    target_or_home,
+    SignInPage, next_for_mail, next_query, redirect_to_sign_in, requested_redirect,
+    signed_in_response, target_or_home,
 };
 use crate::error::Result;
 use crate::identity::{ProviderCallback, ProviderOutcome, SignInStep};
@@ -49,7 +50,7 @@ pub async fn finish_sign_in(context: &WebContext, request: &Request) -> Result<H
     let queries = request.parse_query()?;
     // a user who must add a second factor may have proved here first who they are
     let viewer = context.anyone(request).await?.for_adding_factor();
-    let trip = ProviderCookies::of_answer(&context.settings, request, queries.raw("state"));
+    let trip = StepCookies::of_answer(&context.settings, request, queries.raw("state"));
     let next = trip.next(request);
     let state_cookie = trip.token(request);
     if state_cookie.is_empty() && viewer.is_owner() {
@@ -68,11 +69,17 @@ pub async fn finish_sign_in(context: &WebContext, request: &Request) -> Result<H
         .finish_provider_sign_in(request.param("name"), callback, viewer.browser())
         .await
     {
-        Ok(outcome) => Ok(remember_write(
-            context,
-            request,
-            take_outcome(context, &viewer, &trip, outcome)?,
-        )),
+        Ok(outcome) => {
+            if let ProviderOutcome::SignedIn(SignInStep::SignedIn(_, granted), _) = &outcome {
+                let kept = next_for_mail(&next);
+                context
+                    .identity
+                    .keep_next_for_approval(&granted.session, &kept)
+                    .await;
+            }
+            let response = take_outcome(context, &viewer, &trip, outcome)?;
+            Ok(remember_write(context, request, response))
+        }
         Err(error) => {
             let refusal = RejectedForm::from_refusal(error)?;
             if viewer.is_owner() {
@@ -95,14 +102,14 @@ pub async fn finish_sign_in(context: &WebContext, request: &Request) -> Result<H
 fn take_outcome(
     context: &WebContext,
     viewer: &Viewer<'_>,
-    trip: &ProviderCookies<'_>,
+    trip: &StepCookies<'_>,
     outcome: ProviderOutcome,
 ) -> Result<HttpResponse> {
     let settings = &context.settings;
     let next = trip.next(viewer.request);
     let keep_link = |response: HttpResponse, token: &str| {
         // in this order, because both may be the same pair
-        ProviderCookies::of_link(settings).set(trip.clear(response)?, token, &next)
+        StepCookies::of_link(settings).set(trip.clear(response)?, token, &next)
     };
     let response = match outcome {
         ProviderOutcome::SignedIn(SignInStep::SignedIn(_, granted), _) => {
@@ -119,7 +126,7 @@ fn take_outcome(
             return keep_link(redirect_to_sign_in(LINK_PATH)?, &token);
         }
         ProviderOutcome::SignUpClosed => {
-            viewer.show_as(StatusCode::FORBIDDEN, &SignUpClosedPage)?
+            viewer.show_as(StatusCode::FORBIDDEN, &SignUpClosedPage::new(&next))?
         }
     };
     trip.clear(response)
@@ -127,12 +134,12 @@ fn take_outcome(
 
 /// The sealed account that waits to be connected; empty if there is none.
 pub(crate) fn read_provider_cookie<'a>(request: &'a Request, settings: &WebSettings) -> &'a str {
-    ProviderCookies::of_link(settings).token(request)
+    StepCookies::of_link(settings).token(request)
 }
 
 /// The page to continue at after that account is connected; empty for the default page.
 pub(crate) fn read_next_cookie(request: &Request, settings: &WebSettings) -> String {
-    ProviderCookies::of_link(settings).next(request)
+    StepCookies::of_link(settings).next(request)
 }
 
 #[cfg(test)]
@@ -151,7 +158,7 @@ mod tests {
             "/oauth/authorize?a=b%2C;c,d&state=%3C%3E",
             "/x?q=%22",
         ] {
-            let response = ProviderCookies::of_link(&settings)
+            let response = StepCookies::of_link(&settings)
                 .set(response::no_content(), "token", next)
                 .expect("set cookies");
             let cookies = response.headers().get_all(header::SET_COOKIE).iter();

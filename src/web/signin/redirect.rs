@@ -11,6 +11,7 @@ use percent_encoding::{
 
 use crate::error::Result;
 use crate::limits;
+use crate::web::oauth::restart::restart_path;
 use crate::web::server::body::Form;
 use crate::web::server::response;
 use crate::web::{HttpResponse, WebSettings};
@@ -92,9 +93,35 @@ pub fn fit_link(link: &str, bytes_max: usize) -> &str {
     if link.len() <= bytes_max {
         return link;
     }
+    origin_of(link)
+}
+
+/// Scheme, host and port of a web address; empty for anything else.
+pub fn origin_of(link: &str) -> &str {
     split_origin(link).map_or("", |(scheme, authority)| {
         &link[..scheme.len() + "://".len() + authority.len()]
     })
+}
+
+/// What a mail keeps of a validated target. It works in any browser, and is short.
+pub fn next_for_mail(next: &str) -> String {
+    let next = restart_path(next).unwrap_or_else(|| next.to_owned());
+    let without_query = next.split(['?', '#']).next().unwrap_or_default();
+    let shorter = [&next, without_query, origin_of(&next)];
+    let fitting = shorter
+        .into_iter()
+        .find(|it| it.len() <= limits::MAIL_NEXT_BYTES_MAX);
+    fitting.unwrap_or_default().to_owned()
+}
+
+/// The validated field `next` of a form, or "".
+pub fn submitted_redirect(settings: &WebSettings, form: &Form) -> Result<String> {
+    Ok(validate_redirect(form.text("next")?, settings).unwrap_or_default())
+}
+
+/// The path of the sign-in page with this notice, which leads on to `next`.
+pub fn sign_in_with_notice(notice: &str, next: &str) -> String {
+    format!("/login?{notice}{}", next_query(next).replacen('?', "&", 1))
 }
 
 /// The address of a sign-in page that a proxy names, if it is another server's on an allowed

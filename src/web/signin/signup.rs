@@ -6,14 +6,15 @@
 use hyper::StatusCode;
 use serde::Serialize;
 
-use super::mail_request::MailRequestPage;
+use super::mail_request::{MailRequest, MailRequestPage};
 use super::{
-    next_query, requested_redirect, signed_in_response, target_or_home, validate_redirect,
+    next_query, requested_redirect, sign_in_with_notice, signed_in_response, submitted_redirect,
+    target_or_home,
 };
 use crate::config::{SignupPolicy, UsernamePolicy};
 use crate::error::{Error, Result};
 use crate::identity::{AuthMethod, Profile, ProviderButton, SessionGrant, SignUp};
-use crate::text::Text;
+use crate::text::{Text, text};
 use crate::web::layout::{FormError, password_hint};
 use crate::web::server::body::Form;
 use crate::web::server::response;
@@ -31,10 +32,10 @@ pub async fn show_sign_up(context: &WebContext, viewer: &Viewer<'_>) -> Result<H
         return response::redirect(target_or_home(&next, &context.settings));
     }
     if context.settings.signup_policy != SignupPolicy::Open {
-        return viewer.show_as(StatusCode::FORBIDDEN, &SignUpClosedPage);
+        return viewer.show_as(StatusCode::FORBIDDEN, &SignUpClosedPage::new(&next));
     }
     if context.identity.is_mail_enabled() {
-        viewer.show(&MailRequestPage::for_sign_up(context, next))
+        viewer.show(&MailRequestPage::open(context, viewer, MailRequest::SignUp).await?)
     } else {
         viewer.show(&SignUpForm::load(context, next))
     }
@@ -44,17 +45,17 @@ pub async fn show_sign_up(context: &WebContext, viewer: &Viewer<'_>) -> Result<H
 /// so.
 pub async fn submit_sign_up(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
     let form = viewer.request.parse_form()?;
+    let next = submitted_redirect(&context.settings, &form)?;
     if context.settings.signup_policy != SignupPolicy::Open {
-        return viewer.show_as(StatusCode::FORBIDDEN, &SignUpClosedPage);
+        return viewer.show_as(StatusCode::FORBIDDEN, &SignUpClosedPage::new(&next));
     }
-    let next = validate_redirect(form.text("next")?, &context.settings).unwrap_or_default();
     if context.identity.is_mail_enabled() {
-        let page = MailRequestPage::for_sign_up(context, next).with_email(form.text("email")?);
+        let page = MailRequestPage::read(context, viewer, MailRequest::SignUp).await?;
         let result = context
             .identity
-            .request_sign_up(&page.email, &viewer.client)
+            .request_sign_up(&page.email, &viewer.client, Some(page.form.asker()))
             .await;
-        return page.answer(viewer, result).await;
+        return page.answer(context, viewer, result).await;
     }
     let sign_up = parse_sign_up_form(&form)?;
     let page = SignUpForm {
@@ -64,12 +65,11 @@ pub async fn submit_sign_up(context: &WebContext, viewer: &Viewer<'_>) -> Result
         ..SignUpForm::load(context, next)
     };
     match create_account_and_session(context, viewer, &form, sign_up).await {
-        Ok(None) => response::redirect(&format!(
-            "/login?made{}",
-            page.next_query.replacen('?', "&", 1)
-        )),
+        Ok(None) => response::redirect(&sign_in_with_notice("made", &page.next)),
         Ok(Some(granted)) => signed_in_response(context, viewer, &page.next, &granted),
-        Err(Error::Forbidden(_)) => viewer.show_as(StatusCode::FORBIDDEN, &SignUpClosedPage),
+        Err(Error::Forbidden(_)) => {
+            viewer.show_as(StatusCode::FORBIDDEN, &SignUpClosedPage::new(&page.next))
+        }
         Err(error) => {
             viewer
                 .refuse(error, &form_fields(), async |form_error| {
@@ -100,7 +100,7 @@ async fn create_account_and_session(
     // the page requires a first name, and only that, because some people have no other; programs
     // may omit the field
     if form.has_field("first_name") && sign_up.profile.first_name.trim().is_empty() {
-        return Err(Error::BadRequest("Please fill in all the fields.".into()));
+        return Err(Error::BadRequest(text!("signup-first-name-missing")));
     }
     let user = context.identity.sign_up(sign_up, &viewer.client).await?;
     context
@@ -122,6 +122,8 @@ pub struct SignUpForm {
     pub next: String,
     pub next_query: String,
     pub providers: Vec<ProviderButton>,
+    /// Whether an admin must approve the account.
+    pub needs_approval: bool,
     pub form_error: Option<FormError>,
 }
 
@@ -138,6 +140,7 @@ impl SignUpForm {
     fn load(context: &WebContext, next: String) -> Self {
         Self {
             providers: context.identity.provider_buttons(),
+            needs_approval: context.identity.needs_approval(),
             username_policy: context.identity.username_policy(),
             ..Self::new(next, password_hint(&context.settings))
         }
@@ -150,7 +153,17 @@ impl Page for SignUpForm {
 
 /// The page that replaces the form if sign-up is closed.
 #[derive(Debug, Clone, Serialize)]
-pub struct SignUpClosedPage;
+pub struct SignUpClosedPage {
+    next_query: String,
+}
+
+impl SignUpClosedPage {
+    pub fn new(next: &str) -> Self {
+        Self {
+            next_query: next_query(next),
+        }
+    }
+}
 
 impl Page for SignUpClosedPage {
     const TEMPLATE: &'static str = "closed.html";

@@ -29,6 +29,8 @@ async fn open_without_mail(album: &mut Album, text: &str) {
     let poured = viewer.show(&DemoPage::new(1_234_567, Some(text), None));
     album.keep("landing-of-app", &poured.expect("show the page"));
     album.keep("logout-next", &guest.get("/logout?next=%2Faccount").await);
+    let blocked = TestBrowser::new(&context).get("/login/check").await;
+    album.keep("signin-no-cookies", &blocked);
     album.keep("signin", &guest.get("/login").await);
     let from_service = format!("/login?next={SERVICE}");
     album.keep("signin-service", &guest.get(&from_service).await);
@@ -99,6 +101,8 @@ async fn open_with_mail(album: &mut Album, text: &str) {
     album.keep("new-account-wrong", &guest.post(&link, &blank).await);
     let sign_up = [("first_name", "Eve"), ("password", PASSWORD)];
     guest.post(&link, &sign_up).await;
+    album.keep("code-done", &guest.get("/code").await);
+    album.keep("mail-link-used", &guest.get(&link).await);
 
     let email = [("email", "ada@example.org")];
     ada.post("/account/email", &email).await;
@@ -122,6 +126,12 @@ async fn open_with_mail(album: &mut Album, text: &str) {
     album.keep(
         "recover-sent",
         &lost.post("/recover", &[("email", ADA)]).await,
+    );
+    let wrong = lost.post("/code", &[("code", "00000000")]).await;
+    album.keep("code-wrong", &wrong);
+    album.keep(
+        "code-unknown",
+        &TestBrowser::new(&context).get("/code").await,
     );
     let link = mailed_path(&context).await;
     album.keep("new-password", &lost.get(&link).await);

@@ -7,17 +7,22 @@
 //!   secrets.
 //! - `policy` follows people of whom `users.mfa` demands a second factor, and people who wait for
 //!   approval.
+//! - `mailed_codes` has the rules for codes beside links. `way_back` follows people from a service
+//!   through mails and back, and `cookies` those whose browser keeps none.
 //! - `pages` checks how each page looks in each theme and width.
 //!
 //! `devices` replaces a person's phone where no browser is needed.
 
+mod cookies;
 pub mod devices;
 mod disasters;
+mod mailed_codes;
 pub mod mailed_links;
 pub mod pages;
 mod people;
 mod policy;
 mod second_factors;
+mod way_back;
 
 use reqwest::StatusCode;
 use serde_json::json;
@@ -47,6 +52,28 @@ async fn node_with_mail() -> (TestNode, TestMailbox) {
         TestNode::with(&[&[("public_url", PUBLIC_URL)][..], &mail].concat()).await,
         mailbox,
     )
+}
+
+/// The same, with further settings, and so many nodes.
+async fn nodes_with_mail(
+    size: usize,
+    settings: &[(&'static str, &str)],
+) -> (TestCluster, TestMailbox) {
+    let mailbox = TestMailbox::start().await;
+    let mail = [
+        ("public_url", PUBLIC_URL),
+        ("mail.smtp", mailbox.url.as_str()),
+        ("mail.from", "id@example.com"),
+    ];
+    let cluster = TestCluster::with(size, &[&mail[..], settings].concat()).await;
+    (cluster, mailbox)
+}
+
+/// Where a response leads.
+fn location(response: &reqwest::Response) -> String {
+    let location = response.headers().get(reqwest::header::LOCATION);
+    let location = location.unwrap_or_else(|| panic!("no redirect: {response:?}"));
+    location.to_str().expect("read the location").to_owned()
 }
 
 /// The first step of Ada's sign-in. Returns the browser, which waits for the second.

@@ -19,6 +19,13 @@ pub struct ReceivedMail {
 }
 
 impl ReceivedMail {
+    /// The code beside the link, if there is one.
+    pub fn code(&self) -> Option<&str> {
+        self.text
+            .lines()
+            .find_map(|line| line.strip_prefix("Code: "))
+    }
+
     /// The path of the link, which has a line of its own.
     pub fn path(&self) -> &str {
         let link = self

@@ -93,7 +93,7 @@ async fn double_click_on_mailed_link_signs_in_twice() {
         .expect("approve the account");
     take_mails(&identity).await;
     identity
-        .request_recovery(ADA, &client())
+        .request_recovery(ADA, &client(), None)
         .await
         .expect("ask to recover");
     let link = take_link(&identity, MailKind::Recover).await;
@@ -123,7 +123,7 @@ async fn approval_during_recovery_is_kept() {
     let (identity, _) = with_ada().await;
     let id = user(&identity, ADA).await.id.clone();
     identity
-        .request_recovery(ADA, &client())
+        .request_recovery(ADA, &client(), None)
         .await
         .expect("ask to recover");
     let link = take_link(&identity, MailKind::Recover).await;

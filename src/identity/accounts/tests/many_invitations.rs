@@ -37,7 +37,7 @@ async fn import_waits_for_the_outbox_and_goes_last() {
     );
 
     identity
-        .request_recovery(ADA, &client())
+        .request_recovery(ADA, &client(), None)
         .await
         .expect("ask for a link");
     let send_some = async {
