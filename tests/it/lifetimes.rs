@@ -161,7 +161,7 @@ fn session_cookies(response: &Response) -> Vec<&str> {
         .iter()
         .map(|cookie| cookie.to_str().expect("read the header as text"));
     cookies
-        .filter(|cookie| !cookie.starts_with("sojourn-device="))
+        .filter(|cookie| cookie.starts_with("sojourn=") || cookie.starts_with("sojourn-own="))
         .collect()
 }
 

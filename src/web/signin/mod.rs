@@ -221,8 +221,9 @@ fn signed_in_response(
     granted: &SessionGrant,
 ) -> Result<HttpResponse> {
     let response = redirect_with_check(viewer.request, target_or_home(next, &context.settings))?;
-    let response = mark_new_session(response, &context.settings)?;
-    set_signed_in_cookies(response, context, viewer.request, granted)
+    let response = set_signed_in_cookies(response, context, viewer.request, granted)?;
+    // last, because some programs take the first cookie for that of the session
+    mark_new_session(response, &context.settings)
 }
 
 /// Adds the cookies of a new session, and removes that of a pending sign-in.

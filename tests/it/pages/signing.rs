@@ -18,8 +18,8 @@ async fn sign_up_form_signs_in_and_leads_home() {
         assert_eq!(done.leads_to(), "/home");
         assert_eq!(
             done.set_cookies().len(),
-            3,
-            "the session, account and device cookies"
+            4,
+            "the session, account and device cookies, and the one that checks them"
         );
         let home = look(&mut visitor, "/home").await;
         home.says(200, &["Welcome, Ada"]);
@@ -245,12 +245,9 @@ async fn only_remembered_sessions_have_persistent_cookies() {
     for (fields, is_persistent) in [(vec![], false), (vec![("remember", "yes")], true)] {
         let fields = [vec![("email", ADA), ("password", PASSWORD)], fields].concat();
         let done = send(&mut node.visitor(), "/login", &fields).await;
-        assert_eq!(done.set_cookies().len(), 3);
-        for cookie in done
-            .set_cookies()
-            .into_iter()
-            .filter(|cookie| !cookie.starts_with("sojourn-device="))
-        {
+        assert_eq!(done.set_cookies().len(), 4);
+        // the session cookie and the account cookie
+        for cookie in &done.set_cookies()[..2] {
             assert_eq!(
                 cookie.contains("; Max-Age=2592000"),
                 is_persistent,
@@ -337,7 +334,7 @@ async fn sign_out_ends_session_and_removes_cookies() {
     let stolen = ada.clone();
     let out = send(&mut ada, "/logout", &[]).await;
     assert_eq!(out.leads_to(), "/");
-    assert_eq!(out.set_cookies().len(), 2);
+    assert_eq!(out.set_cookies().len(), 3);
     assert!(
         out.set_cookies()
             .iter()
