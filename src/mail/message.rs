@@ -1,22 +1,30 @@
-//! Message: renders a mail from its template in `templates/mail`.
+//! Message: renders a mail, with the layout in `templates/mail`.
 //!
-//! The first paragraph of a template is the subject. The text is plain and in short lines, so that
-//! every mail program shows it. It contains nothing that strangers typed.
+//! A mail has two parts that say the same. The plain one has short lines, so that every mail
+//! program shows it. The HTML one has a button for the link. Neither contains anything that
+//! strangers typed. Mails are in English, because the outbox does not know the reader's language.
 
 use std::sync::LazyLock;
 use std::time::Duration;
 
 use lettre::message::header::{ContentTransferEncoding, ContentType, HeaderName, HeaderValue};
-use lettre::message::{Body, Mailbox, SinglePart};
+use lettre::message::{Body, Mailbox, MultiPart, SinglePart};
 use lettre::{Address, Message};
-use minijinja::{Environment, UndefinedBehavior, context};
+use minijinja::value::{Serde, Value};
+use minijinja::{Environment, UndefinedBehavior};
+use serde::Serialize;
 
-use crate::config::{BrandingConfig, MailConfig};
+use super::wording::Wording;
+use crate::config::{AccentShades, BrandingConfig, MailConfig, Theme};
 use crate::error::{Error, Result};
-use crate::identity::{MailKind, RenderableMail};
+use crate::identity::RenderableMail;
+use crate::languages::{Language, template_functions};
+use crate::text::{Text, text};
 
 /// Most characters of a line, except for a longer word such as a link.
 const LINE_CHARS_MAX: usize = 72;
+/// Most bytes of a line that mail servers must accept (RFC 5322, section 2.1.1).
+const LINE_BYTES_MAX: usize = 998;
 
 /// Who sends mails, and on whose behalf.
 pub(super) struct Sender {
@@ -25,6 +33,31 @@ pub(super) struct Sender {
     name: String,
     /// Where people get help.
     support: Option<String>,
+    /// The colours of the button, if the operator has chosen an accent.
+    accent: Option<AccentShades>,
+}
+
+/// What both templates read.
+#[derive(Serialize)]
+struct MailView<'a> {
+    lang: &'static str,
+    dir: &'static str,
+    name: &'a str,
+    support: Option<&'a str>,
+    accent: Option<String>,
+    on_accent: Option<String>,
+    wording: Wording,
+    link: &'a str,
+    lifetime: Option<Text>,
+    /// What people can type instead of opening the link.
+    code: Option<&'a str>,
+}
+
+/// A mail in words.
+struct RenderedMail {
+    subject: String,
+    plain: String,
+    html: String,
 }
 
 impl Sender {
@@ -46,6 +79,7 @@ impl Sender {
             from,
             name: branding.name.clone(),
             support: branding.support.clone(),
+            accent: branding.accent.map(|accent| accent.shades(Theme::Light)),
         })
     }
 
@@ -55,143 +89,73 @@ impl Sender {
     /// # Errors
     /// `Internal` if the template or the address of the recipient is invalid.
     pub fn build_message(&self, mail: &RenderableMail) -> Result<Message> {
-        let (subject, text) = self.render(mail)?;
+        let language = Language::english();
+        let rendered = render(&self.view(mail, language), language)?;
         let to: Address = mail
             .to
             .parse()
             .map_err(|e| Error::internal("cannot use the recipient's address", e))?;
         // RFC 3834: keeps other programs from answering
         let header = HeaderName::new_from_ascii_str("Auto-Submitted");
+        let plain = SinglePart::builder()
+            .header(ContentType::TEXT_PLAIN)
+            .body(encode_body(rendered.plain));
+        // mail programs show the last part that they can
+        let parts = MultiPart::alternative()
+            .singlepart(plain)
+            .singlepart(SinglePart::html(rendered.html));
         Message::builder()
             .from(self.from.clone())
             .to(to.into())
-            .subject(subject)
+            .subject(rendered.subject)
             .message_id(Some(format!("<{}@{}>", mail.id, self.from.email.domain())))
             .raw_header(HeaderValue::new(header, "auto-generated".to_owned()))
-            .singlepart(
-                SinglePart::builder()
-                    .header(ContentType::TEXT_PLAIN)
-                    .body(encode_body(text)),
-            )
+            .multipart(parts)
             .map_err(|e| Error::internal("cannot build a mail", e))
     }
 
-    /// The subject and the text.
-    fn render(&self, mail: &RenderableMail) -> Result<(String, String)> {
-        let values = context! { code => mail.code.as_deref(),
-            name => self.name.as_str(),
-            support => self.support.as_deref(),
-            link => mail.link.as_str(),
-            lifetime => mail.lifetime.map(format_lifetime),
-        };
-        let template = TEMPLATES.get_template(template_name(mail.kind));
-        let rendered = template.and_then(|template| template.render(values));
-        let rendered = rendered.map_err(|e| Error::internal("cannot render a mail", e))?;
-        let (subject, text) = rendered.split_once("\n\n").unwrap_or_default();
-        Ok((subject.trim().to_owned(), wrap(text)))
+    fn view<'a>(&'a self, mail: &'a RenderableMail, language: &Language) -> MailView<'a> {
+        MailView {
+            lang: language.tag,
+            dir: language.direction,
+            name: &self.name,
+            support: self.support.as_deref(),
+            accent: self.accent.as_ref().map(|shades| shades.fill.to_string()),
+            on_accent: self
+                .accent
+                .as_ref()
+                .map(|shades| shades.on_fill.to_string()),
+            wording: Wording::of(mail.kind, &self.name),
+            link: &mail.link,
+            lifetime: mail.lifetime.map(format_lifetime),
+            code: mail.code.as_deref(),
+        }
     }
 }
 
-fn template_name(kind: MailKind) -> &'static str {
-    match kind {
-        MailKind::SignUp => "sign_up.txt",
-        MailKind::AddressTaken => "address_taken.txt",
-        MailKind::VerifyEmail => "verify_email.txt",
-        MailKind::Recover => "recover.txt",
-        MailKind::NoAccount => "no_account.txt",
-        MailKind::Invite => "invite.txt",
-        MailKind::ChangeEmail => "change_email.txt",
-        MailKind::EmailChanged => "email_changed.txt",
-        MailKind::NewDevice => "new_device.txt",
-        MailKind::FactorAdded => "factor_added.txt",
-        MailKind::FactorRemoved => "factor_removed.txt",
-        MailKind::ConfirmFactor => "confirm_factor.txt",
-        MailKind::PasswordChanged => "password_changed.txt",
-        MailKind::RecoveryCodeUsed => "recovery_code_used.txt",
-        MailKind::Approved => "approved.txt",
-        MailKind::TokenAdded => "token_added.txt",
-        MailKind::Welcome => "welcome.txt",
-        MailKind::Moved => "moved.txt",
-    }
+fn render(view: &MailView<'_>, language: &'static Language) -> Result<RenderedMail> {
+    let render_part = |name| {
+        TEMPLATES
+            .get_template(name)
+            .and_then(|template| template.render(Value::from(Serde(view))))
+            .map_err(|e| Error::internal("cannot render a mail", e))
+    };
+    language.speak(|| {
+        Ok(RenderedMail {
+            subject: view.wording.subject.to_string(),
+            plain: wrap(&render_part("mail.txt")?),
+            html: render_part("mail.html")?,
+        })
+    })
 }
 
 static TEMPLATES: LazyLock<Environment<'static>> = LazyLock::new(|| {
     let mut environment = Environment::new();
     environment.set_undefined_behavior(UndefinedBehavior::Strict);
+    template_functions::add_to(&mut environment);
     for (name, source) in [
-        (
-            "footer.txt",
-            include_str!("../../templates/mail/footer.txt"),
-        ),
-        (
-            "sign_up.txt",
-            include_str!("../../templates/mail/sign_up.txt"),
-        ),
-        (
-            "address_taken.txt",
-            include_str!("../../templates/mail/address_taken.txt"),
-        ),
-        (
-            "verify_email.txt",
-            include_str!("../../templates/mail/verify_email.txt"),
-        ),
-        (
-            "recover.txt",
-            include_str!("../../templates/mail/recover.txt"),
-        ),
-        (
-            "no_account.txt",
-            include_str!("../../templates/mail/no_account.txt"),
-        ),
-        (
-            "invite.txt",
-            include_str!("../../templates/mail/invite.txt"),
-        ),
-        (
-            "change_email.txt",
-            include_str!("../../templates/mail/change_email.txt"),
-        ),
-        (
-            "email_changed.txt",
-            include_str!("../../templates/mail/email_changed.txt"),
-        ),
-        (
-            "new_device.txt",
-            include_str!("../../templates/mail/new_device.txt"),
-        ),
-        (
-            "factor_added.txt",
-            include_str!("../../templates/mail/factor_added.txt"),
-        ),
-        (
-            "factor_removed.txt",
-            include_str!("../../templates/mail/factor_removed.txt"),
-        ),
-        (
-            "confirm_factor.txt",
-            include_str!("../../templates/mail/confirm_factor.txt"),
-        ),
-        (
-            "password_changed.txt",
-            include_str!("../../templates/mail/password_changed.txt"),
-        ),
-        (
-            "recovery_code_used.txt",
-            include_str!("../../templates/mail/recovery_code_used.txt"),
-        ),
-        (
-            "approved.txt",
-            include_str!("../../templates/mail/approved.txt"),
-        ),
-        (
-            "token_added.txt",
-            include_str!("../../templates/mail/token_added.txt"),
-        ),
-        (
-            "welcome.txt",
-            include_str!("../../templates/mail/welcome.txt"),
-        ),
-        ("moved.txt", include_str!("../../templates/mail/moved.txt")),
+        ("mail.txt", include_str!("../../templates/mail/mail.txt")),
+        ("mail.html", include_str!("../../templates/mail/mail.html")),
     ] {
         environment
             .add_template(name, source)
@@ -228,27 +192,28 @@ fn wrap(text: &str) -> String {
 /// Encodes a text. ASCII stays as it is, because `lettre` would break a long link into several
 /// encoded lines.
 fn encode_body(text: String) -> Body {
-    if text.is_ascii() {
+    if text.is_ascii() && text.lines().all(|line| line.len() <= LINE_BYTES_MAX) {
         let lines = text.replace('\n', "\r\n").into_bytes();
         return Body::dangerous_pre_encoded(lines, ContentTransferEncoding::SevenBit);
     }
     Body::new(text)
 }
 
-fn format_lifetime(lifetime: Duration) -> String {
+fn format_lifetime(lifetime: Duration) -> Text {
     // an invitation of 7 days is some seconds old when its mail leaves
     match (lifetime.as_secs() + 1_800) / 3_600 {
-        1 => "1 hour".to_owned(),
-        hours if hours > 48 => format!("{} days", hours / 24),
-        hours => format!("{hours} hours"),
+        hours if hours > 48 => text!("time-days", count = hours / 24),
+        hours => text!("time-hours", count = hours),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::identity::MailKind;
+    use crate::languages::english;
 
-    const KINDS: [MailKind; 16] = [
+    const KINDS: [MailKind; 18] = [
         MailKind::SignUp,
         MailKind::AddressTaken,
         MailKind::VerifyEmail,
@@ -265,6 +230,8 @@ mod tests {
         MailKind::RecoveryCodeUsed,
         MailKind::Approved,
         MailKind::TokenAdded,
+        MailKind::Welcome,
+        MailKind::Moved,
     ];
 
     fn sender(name: &str) -> Sender {
@@ -275,6 +242,7 @@ mod tests {
             from,
             name: name.into(),
             support: Some("help@example.com".into()),
+            accent: None,
         }
     }
 
@@ -289,11 +257,67 @@ mod tests {
         }
     }
 
+    fn render_english(sender: &Sender, mail: &RenderableMail, code: Option<&str>) -> RenderedMail {
+        let view = MailView {
+            code,
+            ..sender.view(mail, Language::english())
+        };
+        render(&view, Language::english()).expect("render a mail")
+    }
+
+    #[test]
+    fn html_has_one_button_and_loads_nothing() {
+        let [_, accent] = Theme::Dark.backgrounds();
+        let sender = Sender {
+            accent: Some(accent.shades(Theme::Light)),
+            ..sender("<img src=x> & Co")
+        };
+        for kind in KINDS {
+            let rendered = render_english(&sender, &mail(kind), None);
+            let html = rendered.html.replace("&#x2f;", "/");
+            assert_eq!(html.matches("href=").count(), 1, "{kind:?}: {html}");
+            let button = format!("<a href=\"{}\"", mail(kind).link);
+            for part in [&button, "bgcolor=\"#272c34\"", "&lt;img src=x&gt; &amp; Co"] {
+                assert!(html.contains(part), "{kind:?}: {part} is not in {html}");
+            }
+            assert!(!html.contains("<img") && !html.contains("url("), "{html}");
+            assert!(rendered.subject.contains("<img src=x> & Co"), "{kind:?}");
+        }
+    }
+
+    #[test]
+    fn code_stands_in_both_parts() {
+        let sender = sender("Example");
+        let with_code = render_english(&sender, &mail(MailKind::SignUp), Some("012345"));
+        assert!(with_code.plain.lines().any(|line| line == "Code: 012345"));
+        assert!(with_code.html.contains(">012345<"));
+        let without = render_english(&sender, &mail(MailKind::SignUp), None);
+        assert!(!without.plain.contains("code") && !without.html.contains("code"));
+    }
+
+    #[test]
+    fn very_long_link_is_encoded() {
+        let mail = RenderableMail {
+            link: format!("https://id.example.com/{}", "x".repeat(1_000)),
+            ..mail(MailKind::SignUp)
+        };
+        let message = sender("Example")
+            .build_message(&mail)
+            .expect("build a mail")
+            .formatted();
+        let mut lines = message.split(|byte| *byte == b'\n');
+        assert!(lines.all(|line| line.len() <= LINE_BYTES_MAX));
+    }
+
     #[test]
     fn every_mail_has_subject_and_short_lines() {
         for kind in KINDS {
             let sender = sender("A company with a rather long name");
-            let (subject, text) = sender.render(&mail(kind)).expect("render a mail");
+            let RenderedMail {
+                subject,
+                plain: text,
+                ..
+            } = render_english(&sender, &mail(kind), None);
             assert!(
                 subject.contains("A company") && !subject.contains('\n'),
                 "{kind:?}: {subject}"
@@ -327,7 +351,7 @@ mod tests {
             (7 * 24 * HOUR - 1, "7 days"),
             (7 * 24 * HOUR - 12 * HOUR, "6 days"),
         ] {
-            assert_eq!(format_lifetime(Duration::from_secs(secs)), text);
+            assert_eq!(english(&format_lifetime(Duration::from_secs(secs))), text);
         }
     }
 
@@ -346,7 +370,9 @@ mod tests {
             "Subject: Create your account at Example",
             "Message-ID: <m1@example.com>",
             "Auto-Submitted: auto-generated",
+            "Content-Type: multipart/alternative;",
             "Content-Type: text/plain; charset=utf-8",
+            "Content-Type: text/html; charset=utf-8",
             &mail(MailKind::SignUp).link,
             "It works once, within 7 days.",
         ] {

@@ -3,7 +3,7 @@
 //! Every node runs this module, but `identity` hands out mails only on the leader. For each mail:
 //!
 //! 1. `identity::outbox` decides what to write, and makes the link.
-//! 2. `message` renders the text from `templates/mail`.
+//! 2. `message` renders the texts that `wording` names, as plain text and as HTML.
 //! 3. `smtp` delivers it, and signs in as `login` says.
 //! 4. `identity` records the result in the log: the mail is removed, or tried again later.
 //!
@@ -21,6 +21,7 @@ mod message;
 mod smtp;
 #[cfg(test)]
 mod test_server;
+mod wording;
 
 use std::collections::HashMap;
 use std::sync::Arc;

@@ -326,3 +326,107 @@ time-seconds = { $count ->
 
 ## mail
 ## Mails. Their texts contain no tags.
+
+# $name is the operator's name for this site. Each mail has a subject, says what happened, leads to
+# its link, which the HTML part shows as a button, and may end with notes.
+mail-link-lifetime = It works once, within { $lifetime }.
+mail-link-address = If the button does not work, copy this address into your browser:
+mail-code-lead = Or enter this code on the page that asked for it:
+mail-code-line = Code: { $code }
+mail-code-note = The code works for ten minutes, and only on that page. Do not give it to anyone.
+mail-help = Help: { $contact }
+
+mail-sign-up-subject = Create your account at { $name }
+mail-sign-up-lead = To create your account at { $name }, open this link:
+mail-sign-up-button = Create my account
+mail-sign-up-note = If you did not ask for an account, ignore this message. None is created.
+
+mail-address-taken-subject = You have an account at { $name } already
+mail-address-taken-event = Someone wanted to use this e-mail address for an account at { $name }. It has one already, and nothing was changed.
+mail-address-taken-lead = If it was you, sign in here:
+mail-address-taken-button = Sign in
+mail-address-taken-note = If you have forgotten the password, you can choose a new one there. If it was not you, ignore this message.
+
+mail-verify-email-subject = Confirm your e-mail address for { $name }
+mail-verify-email-lead = To confirm that this is your e-mail address, open this link in the browser in which you are signed in to { $name }:
+mail-verify-email-button = Confirm my address
+mail-verify-email-effect = If you are changing your account, this also confirms that it is you.
+mail-verify-email-note = If you did not ask for this, do not open the link. If you have an account at { $name }, somebody may be using a browser in which you are signed in: sign out there.
+
+mail-recover-subject = Choose a new password for { $name }
+mail-recover-lead = To choose a new password for your account at { $name }, open this link:
+mail-recover-button = Choose a new password
+mail-recover-effect = A new password signs you out everywhere. It also removes your passkeys and your authenticator app, except the one that you use to confirm it.
+mail-recover-note = If you did not ask for it, ignore this message. Your password stays the same.
+
+mail-no-account-subject = No account at { $name }
+mail-no-account-event = Someone asked for a new password at { $name }, but no active account has this e-mail address.
+mail-no-account-lead = If it was you, perhaps you signed up with another address. Try again with that address:
+mail-no-account-button = Try another address
+mail-no-account-note = If it was not you, ignore this message.
+
+mail-invite-subject = Your invitation to { $name }
+mail-invite-lead = An administrator of { $name } has invited you to create an account there. Open this link:
+mail-invite-button = Accept the invitation
+mail-invite-note = If you do not know { $name }, ignore this message.
+
+mail-change-email-subject = Confirm your new e-mail address for { $name }
+mail-change-email-lead = To use this e-mail address for your account at { $name }, open this link in the browser in which you are signed in:
+mail-change-email-button = Confirm my new address
+mail-change-email-effect = Until you confirm it, your old address stays in use.
+mail-change-email-note = If you have no account at { $name }, ignore this message.
+
+mail-email-changed-subject = Your e-mail address at { $name } was changed
+mail-email-changed-event = The e-mail address of your account at { $name } was changed. This message goes to the old and the new address.
+mail-email-changed-lead = If it was you, there is nothing to do. You find your account here:
+mail-email-changed-button = Open my account
+mail-email-changed-note = If it was not you, someone else has access to your account. Contact the administrators of { $name } at once.
+
+mail-new-device-subject = New sign-in to your account at { $name }
+mail-new-device-event = Someone signed in to your account at { $name } from a new browser or device.
+mail-new-device-lead = If it was you, there is nothing to do. If not, end that session here, and change your password:
+mail-new-device-button = Check my sessions
+
+mail-factor-added-subject = A new way to sign in to { $name }
+mail-factor-added-event = An authenticator app, a passkey or an account at another provider was added to your account at { $name }.
+mail-factor-added-lead = If it was not you, remove it here, and change your password:
+mail-factor-added-button = Check my account
+
+mail-factor-removed-subject = A way to sign in to { $name } was removed
+mail-factor-removed-event = An authenticator app, a passkey or an account at another provider was removed from your account at { $name }.
+mail-factor-removed-lead = If you did not do this, and did not ask an administrator for it, change your password here:
+mail-factor-removed-button = Check my account
+
+mail-confirm-factor-subject = Confirm the second step of your sign-in at { $name }
+mail-confirm-factor-lead = An authenticator app or a passkey was added to your account at { $name }. It counts only after you confirm it. Open this link, and enter a code from the app or one of your new recovery codes:
+mail-confirm-factor-button = Confirm it
+mail-confirm-factor-note = If you did not add anything, do not open the link. Someone else knows your password: change it at once.
+
+mail-password-changed-subject = Your password at { $name } was changed
+mail-password-changed-event = The password of your account at { $name } was changed.
+mail-password-changed-lead = If it was not you, choose a new one here at once:
+mail-password-changed-button = Choose a new password
+
+mail-recovery-code-used-subject = A recovery code was used at { $name }
+mail-recovery-code-used-event = Someone signed in to your account at { $name } with one of your recovery codes. Each code works once.
+mail-recovery-code-used-lead = If it was not you, change your password and create new codes here:
+mail-recovery-code-used-button = Check my account
+
+mail-approved-subject = Your account at { $name } was approved
+mail-approved-lead = An administrator has approved your account at { $name }. You can use it now:
+mail-approved-button = Continue
+
+mail-token-added-subject = A new token for your account at { $name }
+mail-token-added-event = A token was created for your account at { $name }. With it, a program can act for you without your password.
+mail-token-added-lead = If it was not you, end it here, and change your password:
+mail-token-added-button = Check my tokens
+
+mail-welcome-subject = Your invitation to { $name }
+mail-welcome-lead = An administrator of { $name } has created an account for you. To choose your password, open this link:
+mail-welcome-button = Choose my password
+mail-welcome-note = If you do not know { $name }, ignore this message.
+
+mail-moved-subject = Your account at { $name } is ready
+mail-moved-lead = An administrator has moved your account to { $name }. Sign in with this e-mail address and the password that you had before:
+mail-moved-button = Sign in
+mail-moved-note = If you have forgotten the password, you can choose a new one there.

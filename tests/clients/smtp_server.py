@@ -18,7 +18,7 @@ certificate, key, user, password = sys.argv[1:]
 class Mailbox:
     async def handle_DATA(self, server, session, envelope):
         mail = message_from_bytes(envelope.content, policy=default)
-        text = mail.get_content().replace("\r\n", "\n")
+        text = mail.get_body(("plain",)).get_content().replace("\r\n", "\n")
         print(json.dumps({"to": mail["to"], "subject": mail["subject"], "text": text}), flush=True)
         return "250 OK"
 

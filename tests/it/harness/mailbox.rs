@@ -128,11 +128,17 @@ impl TestMailbox {
     }
 }
 
-/// Reads a mail whose text is ASCII and not encoded.
+/// Reads a mail whose first part is plain ASCII and not encoded.
 fn parse_message(message: &str) -> ReceivedMail {
-    let (head, text) = message
+    let (head, parts) = message
         .split_once("\r\n\r\n")
         .expect("find the end of the header");
+    let (_, first_part) = parts
+        .split_once("\r\n\r\n")
+        .expect("find the end of the part's header");
+    let (text, _) = first_part
+        .split_once("\r\n--")
+        .expect("find the end of the part");
     let header = |name: &str| {
         head.lines()
             .find_map(|line| line.strip_prefix(name))
