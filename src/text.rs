@@ -2,8 +2,8 @@
 //!
 //! The words stand in `templates/texts`. The module `languages` of the program reads them, and
 //! installs itself here as the translator. The core contains no words, so that a change in a
-//! sentence does not compile it again. Without a translator, as in the core's own tests, a text
-//! shows its id and its arguments.
+//! sentence does not compile it again. Without a translator, a text shows its id and its
+//! arguments.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -34,6 +34,8 @@ pub enum Text {
     Named(Box<NamedText>),
     /// Words that have none: messages for operators and programs, and what people entered.
     Verbatim(Cow<'static, str>),
+    /// See [`Text::into_sentence`].
+    Sentence(Box<Text>),
 }
 
 /// The id of a text, and the values within it.
@@ -66,34 +68,66 @@ impl Text {
         match self {
             Self::Named(named) => Some(named.id),
             Self::Verbatim(_) => None,
+            Self::Sentence(text) => text.id(),
         }
     }
 
-    /// An error message as a sentence: capital first, full stop last. Named texts are sentences
-    /// already.
+    /// An error message as a sentence: capital first, full stop last. The command line shows some
+    /// as fragments.
     #[must_use]
     pub fn into_sentence(self) -> Self {
-        let Self::Verbatim(fragment) = &self else {
-            return self;
-        };
-        let mut letters = fragment.chars();
-        let first = letters.next().into_iter().flat_map(char::to_uppercase);
-        let mut sentence: String = first.chain(letters).collect();
-        if !sentence.ends_with(['.', '!', '?']) {
-            sentence.push('.');
-        }
-        sentence.into()
+        Self::Sentence(Box::new(self))
     }
 }
 
 impl fmt::Display for Text {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (self, TRANSLATOR.get()) {
-            (Self::Verbatim(words), _) => f.write_str(words),
-            (Self::Named(named), Some(translate)) => f.write_str(&translate(named)),
-            (Self::Named(named), None) => write!(f, "{} {:?}", named.id, named.arguments),
+        match self {
+            Self::Named(named) => match TRANSLATOR.get() {
+                Some(translate) => f.write_str(&translate(named)),
+                None => f.write_str(&without_translator(named)),
+            },
+            Self::Verbatim(words) => f.write_str(words),
+            Self::Sentence(text) => f.write_str(&to_sentence(&text.to_string())),
         }
     }
+}
+
+fn to_sentence(fragment: &str) -> String {
+    let mut letters = fragment.chars();
+    let first = letters.next().into_iter().flat_map(char::to_uppercase);
+    let mut sentence: String = first.chain(letters).collect();
+    // other scripts have other full stops
+    if sentence.ends_with(|last: char| last.is_ascii() && !".!?".contains(last)) {
+        sentence.push('.');
+    }
+    sentence
+}
+
+#[cfg(not(test))]
+fn without_translator(NamedText { id, arguments }: &NamedText) -> String {
+    format!("{id} {arguments:?}")
+}
+
+/// The core's own tests read English texts without variants from the file. Others show their id.
+#[cfg(test)]
+fn without_translator(NamedText { id, arguments }: &NamedText) -> String {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../templates/texts/en.ftl");
+    let file = std::fs::read_to_string(path).expect("read the texts");
+    let start = format!("{id} = ");
+    let line = file.lines().find_map(|line| line.strip_prefix(&start));
+    let mut words = line
+        .filter(|line| !line.ends_with("->"))
+        .unwrap_or(id)
+        .to_owned();
+    for (name, argument) in arguments {
+        let value = match argument {
+            Argument::Number(number) => number.to_string(),
+            Argument::Text(text) => text.to_string(),
+        };
+        words = words.replace(&format!("{{ ${name} }}"), &value);
+    }
+    words
 }
 
 impl Serialize for Text {

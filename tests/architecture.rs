@@ -158,7 +158,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("state", &["clock", "error", "limits", "fault_injection"]),
     ("listen", &["config", "error", "logging"]),
     ("logging", &["error"]),
-    ("config", &["limits", "error"]),
+    ("config", &["limits", "error", "text"]),
     ("limits", &[]),
     ("musl", &[]),
     ("random", &[]),

@@ -5,6 +5,7 @@
 //! equally specific but grant different access, both are reported as an error. Paths in rules are
 //! decoded, and must not be ambiguous (no dot segments, no `//`).
 
+use crate::text::{Text, text};
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 
@@ -70,16 +71,14 @@ pub fn split_groups(text: &str) -> impl Iterator<Item = &str> {
 
 /// Why the name of a group is invalid; `None` if it is valid. Services receive group names in a
 /// header, separated by commas.
-pub fn group_name_error(name: &str) -> Option<String> {
+pub fn group_name_error(name: &str) -> Option<Text> {
     let is_allowed = |c: char| c.is_ascii_graphic() && c != ',' || c == ' ';
     if name.is_empty()
         || name.trim() != name
         || !name.chars().all(is_allowed)
         || name.len() > GROUP_NAME_MAX
     {
-        return Some(format!(
-            "a group has 1 to {GROUP_NAME_MAX} ASCII characters and no comma"
-        ));
+        return Some(text!("refusal-group-name", count = GROUP_NAME_MAX));
     }
     None
 }
@@ -275,7 +274,10 @@ fn read_text_list<'a>(dict: &'a Dict, key: &str) -> Result<Vec<&'a str>, RuleDef
 
 fn read_groups(dict: &Dict, key: &str) -> Result<Vec<String>, RuleDefect> {
     let check = |group: &str| match group_name_error(group) {
-        Some(hint) => Err((format!("\"{group}\" is not a valid group"), hint)),
+        Some(hint) => Err((
+            format!("\"{group}\" is not a valid group"),
+            hint.to_string(),
+        )),
         None => Ok(group.to_owned()),
     };
     read_text_list(dict, key)?.into_iter().map(check).collect()

@@ -15,6 +15,7 @@ use crate::decide::{Condition, EndUserSessions, Op};
 use crate::error::{Error, Result};
 use crate::identity::{Identity, User};
 use crate::state::format;
+use crate::text::text;
 
 /// The role in which somebody gave something. It is sealed and stored as a frame: add new fields at
 /// the end.
@@ -106,5 +107,5 @@ fn epoch_owner(user: &str) -> String {
 }
 
 pub(super) fn not_admin_error() -> Error {
-    Error::Forbidden("this page is for administrators".into())
+    Error::Forbidden(text!("refusal-admins-only"))
 }

@@ -107,6 +107,7 @@ pub use crate::state::{
     Attributes, AuthMethod, Profile, Scopes, SessionEvent, User, UserEdit, UserOutcome,
 };
 use crate::state::{Key, State, UserRow, format};
+use crate::text::text;
 use crate::{config, limits, random};
 pub use accounts::SignUp;
 pub use accounts::account_view::{AccountOverview, AccountView};
@@ -492,8 +493,7 @@ impl Identity {
         let row = self.find_user_by_login(username).await?;
         row.ok_or_else(|| Error::Invalid {
             field: "email",
-            message: "No account has this user name, and an e-mail address must contain one @."
-                .into(),
+            message: text!("refusal-login-unknown"),
         })
     }
 }

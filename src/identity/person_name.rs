@@ -6,6 +6,7 @@
 
 use crate::error::{Error, Result};
 use crate::limits;
+use crate::text::text;
 
 /// Trims and checks `text`, which may be empty. `field` is named in the error.
 ///
@@ -16,17 +17,13 @@ pub fn normalize(field: &'static str, text: &str) -> Result<String> {
     if name.chars().nth(limits::NAME_CHARS_MAX).is_some() {
         return Err(Error::Invalid {
             field,
-            message: format!(
-                "A name may have at most {} characters.",
-                limits::NAME_CHARS_MAX
-            )
-            .into(),
+            message: text!("refusal-name-too-long", count = limits::NAME_CHARS_MAX),
         });
     }
     if !is_one_line(name) {
         return Err(Error::Invalid {
             field,
-            message: "A name may not contain control characters.".into(),
+            message: text!("refusal-name-control"),
         });
     }
     Ok(name.to_owned())

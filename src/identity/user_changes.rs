@@ -12,6 +12,7 @@ use crate::decide::{Condition, EndUserSessions, Op, Outcome};
 use crate::error::{Error, Result};
 use crate::limits;
 use crate::state::{UserChange, format};
+use crate::text::text;
 
 impl Identity {
     pub(super) async fn change_user(
@@ -91,8 +92,8 @@ impl Identity {
         }
         match self.submit_user_change(op).await {
             Err(Error::NotSignedIn) if self.is_signed_in_by(session, &user) => {
-                let why = "This was done already, or your account has changed just now. Please check and try again.";
-                Err(Error::Conflict(why.into()))
+                let why = text!("refusal-done-already");
+                Err(Error::Conflict(why))
             }
             outcome => outcome,
         }
@@ -135,7 +136,7 @@ pub(super) fn check_user_outcome(outcome: UserOutcome) -> Result<()> {
         UserOutcome::Conflict => Err(address_taken_error()),
         UserOutcome::UsernameTaken => Err(username_taken_error()),
         UserOutcome::TooManyGroups => Err(too_many_groups_error()),
-        UserOutcome::AdminExists => Err(Error::Conflict("An admin already exists.".into())),
+        UserOutcome::AdminExists => Err(Error::Conflict(text!("refusal-admin-exists"))),
         other => Err(Error::Internal(format!(
             "unexpected outcome of a user change: {other:?}"
         ))),
@@ -143,13 +144,13 @@ pub(super) fn check_user_outcome(outcome: UserOutcome) -> Result<()> {
 }
 
 pub(super) fn address_taken_error() -> Error {
-    Error::Conflict("There is an account with this e-mail address already.".into())
+    Error::Conflict(text!("refusal-email-taken"))
 }
 
 pub(super) fn too_many_groups_error() -> Error {
     Error::Invalid {
         field: "groups",
-        message: format!("a user can be in at most {} groups", limits::GROUPS_MAX).into(),
+        message: text!("refusal-groups-full", count = limits::GROUPS_MAX),
     }
 }
 

@@ -6,6 +6,7 @@
 
 use crate::error::{Error, Result};
 use crate::limits;
+use crate::text::{Text, text};
 
 /// Names to which services give rights, or that would let a stranger pose as the operator.
 const RESERVED: [&str; 18] = [
@@ -42,13 +43,11 @@ pub fn normalize_username(text: &str) -> Result<String> {
     let name = text.trim().to_ascii_lowercase();
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || SIGNS.contains(&c);
     if !name.chars().all(is_allowed) {
-        return Err(invalid(
-            "A user name may contain only the letters a to z, digits, dots, - and _.",
-        ));
+        return Err(invalid(text!("refusal-username-characters")));
     }
     // in paths and command lines, these mean something else
     if name.starts_with(['.', '-']) {
-        return Err(invalid("A user name must not begin with a dot or -."));
+        return Err(invalid(text!("refusal-username-first-sign")));
     }
     check_length(&name, limits::USERNAME_CHARS_MAX)?;
     Ok(name)
@@ -63,13 +62,11 @@ pub fn normalize_chosen_username(text: &str) -> Result<String> {
     check_length(&name, limits::CHOSEN_USERNAME_CHARS_MAX)?;
     // a number may be the id of an imported account
     if name.starts_with(|c: char| !c.is_ascii_alphabetic()) {
-        return Err(invalid("A user name must begin with a letter."));
+        return Err(invalid(text!("refusal-username-first-letter")));
     }
     // Gitea and GitLab refuse such names
     if !name.is_empty() && name.split(SIGNS).any(str::is_empty) {
-        return Err(invalid(
-            "Dots, - and _ must stand alone between letters or digits.",
-        ));
+        return Err(invalid(text!("refusal-username-signs")));
     }
     if RESERVED.contains(&name.as_str()) {
         return Err(username_taken_error());
@@ -108,22 +105,20 @@ fn simplify(text: &str) -> String {
 }
 
 pub fn username_taken_error() -> Error {
-    invalid("This user name is taken, or was another person's. Please choose another one.")
+    invalid(text!("refusal-username-taken"))
 }
 
 fn check_length(name: &str, max: usize) -> Result<()> {
     if name.len() > max {
-        return Err(invalid(format!(
-            "A user name may have at most {max} characters."
-        )));
+        return Err(invalid(text!("refusal-username-too-long", count = max)));
     }
     Ok(())
 }
 
-fn invalid(message: impl Into<String>) -> Error {
+fn invalid(message: Text) -> Error {
     Error::Invalid {
         field: "username",
-        message: message.into().into(),
+        message,
     }
 }
 

@@ -27,6 +27,7 @@ use crate::decide::redis::IMPORT_APP_NAME;
 use crate::error::{Error, Result};
 use crate::limits;
 use crate::state::{AppRecord, Entry, Generation, Key, SessionMetaRef, UserRow, format};
+use crate::text::text;
 
 /// Session cookies that are read per request. Browsers send one, and a few more if other hosts of
 /// the domain set some. Each costs a signature check and perhaps a question to the leader.
@@ -113,9 +114,8 @@ impl Visitor {
         if self.has_account_cookie {
             return Ok(signed_in);
         }
-        let why =
-            "This also needs the account cookie that signing in sets. Sign in again to get one.";
-        Err(Error::Forbidden(why.into()))
+        let why = text!("refusal-account-cookie");
+        Err(Error::Forbidden(why))
     }
 
     /// The signed-in user and their session, if the account cookie came too and the user proved

@@ -471,6 +471,7 @@ fn write_pages_for_review() {
     ] {
         let html = denied_page::render_denied_page(
             &WebSettings::with_public_url("http://localhost:3000"),
+            crate::languages::Language::english(),
             &page,
         )
         .expect("render the page");

@@ -8,6 +8,7 @@
 ## What several pages share: the frame, fields and buttons.
 
 common-password-hint = At least { $count } characters. Length matters most: use a few words that only you would combine.
+common-or = { $first } or { $second }
 
 
 ## signin
@@ -189,9 +190,61 @@ recover-lost-all = Lost your device and your codes? An administrator can reset t
 ## start
 ## The start page with the apps.
 
+start-title = Apps
+start-heading = Your apps
+start-waiting = Your account is waiting for approval. You can open apps here once an administrator has approved it.
+start-no-apps = There are no apps for your account yet.
+start-how-to-add = Apps appear here when you add them with <code>sojourn app add --callback</code>, or when access rules name their hosts: <code>[[access]]</code> in the settings of each node.
+
 
 ## oauth
 ## Signing in to apps, and what a proxy shows instead of a service.
+
+oauth-consent-title = Allow an app
+oauth-consent-heading = Continue to { $app }?
+oauth-consent-lead = { $app } wants to know who you are. You are signed in as <strong>{ $email }</strong>.
+oauth-consent-receives = It receives:
+oauth-consent-native = You continue in an app on this device. Allow it only if you have just started to sign in there.
+oauth-consent-allow = Allow
+oauth-consent-deny = Do not allow
+oauth-consent-other-account = Not you? <other>Use another account</other>
+oauth-scope-openid = An identifier of your account
+oauth-scope-profile = Your name
+oauth-scope-email = Your e-mail address
+oauth-scope-groups = Your groups
+oauth-scope-offline = Access to this also after you sign out
+oauth-refused-title = This app cannot sign you in
+oauth-refused-text = The app that sent you here is not set up correctly. Tell the people who run it.
+oauth-denied-title = Not allowed
+oauth-denied-text = Your account has no access to { $app }.
+oauth-denied-hint = If you need access, ask an administrator. To use another account, sign out first.
+oauth-denied-back = Back to { $app }
+oauth-continue-at = You continue at { $host }.
+oauth-departure-title = One moment
+oauth-continue = Continue
+oauth-continue-in-app = You continue in the app.
+oauth-signed-out-title = You are signed out
+oauth-signed-out-text = Your session has ended, here and in the apps that use it.
+oauth-signed-out-no-way-back = You can close this page. For the people who run the app: { $why }
+oauth-sign-in-again = Sign in again
+oauth-request-too-long = The request of the app is too long.
+
+proxy-signed-in-as = You are signed in as { $email }.
+proxy-to-account = Your account
+proxy-to-server = Go to the sign-in server
+proxy-waiting-title = Waiting for approval
+proxy-waiting-explanation = An administrator must approve your account before you can open this page.
+proxy-waiting-advice = Please wait for the approval, then load this page again.
+proxy-forbidden-title = Not allowed
+proxy-forbidden-explanation = You do not have access to this page.
+proxy-forbidden-advice = If you need access, ask the operator of this site. To use another account, sign out first.
+proxy-sign-in-advice = You return here afterwards.
+proxy-form-explanation = You are not signed in, so what you entered was not saved.
+proxy-form-advice = To keep what you entered, open the link in a new tab and sign in. Then go back in this tab, and send the form again.
+proxy-ambiguous-title = Ambiguous request
+proxy-ambiguous-advice = Check the address, or start from the home page of this site.
+proxy-ambiguous-host = The host of this address cannot be compared with an access rule.
+proxy-ambiguous-path = The path of this address is ambiguous, so access is denied.
 
 
 ## errors
@@ -259,13 +312,120 @@ error-5xx-title = Server error
 error-5xx-explanation = An internal error occurred. If it persists, tell the operator of this site.
 error-5xx-advice = You can try again.
 
+# Requests that reach no page.
+error-cross-site = This was sent from another site.
+error-public-url = This page was opened at an address that does not match the server's public_url. Hint for the operator: set public_url to the address that people see.
+error-no-page = There is no page at this address.
+error-redirect = The address to continue at is invalid.
+# $name and $reason are English words for operators.
+error-not-done = Not done: { $reason }
+error-not-found = { $kind ->
+    [app] App not found.
+    [connected-account] Connected account not found.
+    [factor] Factor not found.
+    [invitation] Invitation not found.
+    [link] Link not found.
+    [provider] Provider not found.
+    [session] Session not found.
+    [token] Token not found.
+    [user] User not found.
+   *[other] { $name } not found.
+}
+
 
 ## refusals
 ## Why something was not done. The JSON API and the command line show these too, in English.
 
+refusal-fields-missing = Please fill in all the fields.
+refusal-done-already = This was done already, or your account has changed just now. Please check and try again.
+refusal-account-changed = This account was changed just now. Please try again.
+refusal-account-cookie = This also needs the account cookie that signing in sets. Sign in again to get one.
+refusal-signup-needs-link = To sign up here, first ask for a link by e-mail.
+refusal-email-taken = There is an account with this e-mail address already.
+refusal-email-unchanged = This is your e-mail address already.
+refusal-email-change-needs-proof = First add a passkey or an app, or set a new password by a mailed link.
+refusal-only-admin = You are the only administrator. Make someone else an administrator first.
+refusal-login-unknown = No account has this user name, and an e-mail address must contain one @.
+refusal-name-too-long = A name may have at most { $count } characters.
+refusal-name-control = A name may not contain control characters.
+refusal-username-missing = Please choose a user name.
+refusal-username-characters = A user name may contain only the letters a to z, digits, dots, - and _.
+refusal-username-first-sign = A user name must not begin with a dot or -.
+refusal-username-first-letter = A user name must begin with a letter.
+refusal-username-signs = Dots, - and _ must stand alone between letters or digits.
+refusal-username-taken = This user name is taken, or was another person's. Please choose another one.
+refusal-username-too-long = A user name may have at most { $count } characters.
+refusal-attribute-fixed = Only an administrator can change this.
+refusal-attribute-too-long = { $label } may have at most { $count } characters.
+refusal-attribute-control = { $label } may not contain line breaks or control characters.
+refusal-password-too-short = The password must have at least { $count } characters.
+refusal-password-too-long = The password may be at most { $count } bytes long.
+refusal-password-trivial = The password must not be one character repeated or a plain sequence.
+refusal-password-common = This password is too common: attackers try it first.
+refusal-password-known-words = The password must not be made of your e-mail address or the name of this site.
+refusal-password-site-name = This password is too easy to guess: it is the name of this site with little else.
+refusal-password-wrong = The current password is wrong.
+refusal-password-changed = The password was changed just now. Please try again.
+refusal-tokens-full = An account can have at most { $count } tokens. End one first.
+refusal-token-name = Give the token a name, so that you recognize it later.
+refusal-token-scope-unknown = Scopes are profile, sessions and admin.
+refusal-token-scope-missing = Choose at least one scope.
+refusal-token-scope-admin = Only admins can create tokens with the scope admin.
+refusal-token-lifetime = A token can be valid for at most { $count } days, or until it is ended.
+refusal-provider-unverified = The answer of { $label } could not be verified. Please try again.
+refusal-provider-domain = Only { $label } accounts of { $domains } may sign in here.
+refusal-provider-address = { $label } does not confirm your e-mail address, and only addresses of { $domains } may sign in here. Verify it at { $label }, or ask an administrator.
+refusal-provider-algorithm = { $label } signs its answers in a way that this site cannot check. Please tell an administrator.
+refusal-confirm-otherwise = Confirm it with your password, a code or a passkey.
+refusal-provider-cancelled = The sign-in with { $label } was cancelled.
+refusal-provider-failed = { $label } could not sign you in. Please try again.
+refusal-provider-not-connected = This { $label } account is not connected with your account here.
+refusal-provider-not-asked = { $label } did not ask you to sign in again. Please sign out there.
+refusal-provider-expired = This sign-in has expired, or it began in another browser or window. Please start again.
+refusal-provider-use-mail = Go back, and let us send you a mail instead.
+refusal-provider-use-command = On the server, `sojourn user link { $email }` prints a link that sets a password.
+refusal-provider-ask-admin = Ask an administrator for a link that sets a password, and confirm it with that.
+refusal-provider-no-time = { $label } does not say when you signed in there, so it cannot confirm that it is you. { $help }
+refusal-provider-other-user = This connection was begun by another user. Please start again.
+refusal-provider-only-way = This account is your only way to sign in. Set a password or add a passkey first.
+refusal-provider-taken = Another user has already connected this account.
+refusal-providers-full = You have connected too many accounts. Remove one first.
+refusal-admins-only = This page is for administrators.
+refusal-admin-exists = An admin already exists.
+refusal-admin-has-factor = This account has a second factor, which this page does not ask for; `sojourn user admin` makes it an admin.
+refusal-user-ambiguous = This is the id of one account and the address of another.
+refusal-own-account = You cannot do this to your own account; ask another admin.
+# The command line shows the next four as they are. Pages add the capital and the full stop.
+refusal-invited-exists = there is an account with this address already
+refusal-account-disabled = this account is disabled; enable it first
+refusal-groups-full = a user can be in at most { $count } groups
+refusal-group-name = a group has 1 to { $count } ASCII characters and no comma
+
 
 ## demo
 ## The demo pages.
+
+demo-title = Craft Beer
+demo-mat-title = { $count ->
+    [one] { $count } beer on the mat
+   *[other] { $count } beers on the mat
+}
+demo-mat-ring = CRAFT BEER · ONE SESSION AT A TIME · CRAFT BEER · ONE SESSION AT A TIME ·
+demo-in-glass = In your glass: { $beer }
+demo-no-beer = No beer in this session yet.
+demo-pour = Pour another
+demo-counts = Your session counts every beer, whichever node answers.
+demo-your-session = Your session
+demo-signed-in = Signed in
+demo-nobody = Nobody
+demo-beers = Beers viewed
+demo-beers-unit = in this session
+demo-session = Session
+demo-no-session = None yet
+demo-no-session-hint = Viewing pages creates no session. It starts with your first beer, or when you sign in.
+demo-sign-in = Sign in
+demo-sign-up = Sign up
+demo-to-home = To your home page
 
 
 ## time

@@ -23,6 +23,7 @@ use crate::identity::username::normalize_username;
 use crate::identity::visitor::Visitor;
 use crate::identity::{Identity, SECURITY, User};
 use crate::state::{LinkUse, UserChange, UserRow};
+use crate::text::text;
 
 /// One page of accounts.
 #[derive(Debug, Default)]
@@ -97,9 +98,9 @@ impl Identity {
             Err(_) => None,
         };
         match (by_id, by_address) {
-            (Some(row), Some(other)) if row.user.id != other.user.id => Err(Error::Conflict(
-                "this is the id of one account and the address of another".into(),
-            )),
+            (Some(row), Some(other)) if row.user.id != other.user.id => {
+                Err(Error::Conflict(text!("refusal-user-ambiguous")))
+            }
             (Some(row), _) | (None, Some(row)) => Ok(row.user.id.clone()),
             (None, None) => Err(Error::NotFound("user")),
         }
@@ -132,9 +133,7 @@ impl Identity {
         let admin = admin.into();
         let actor = admin.user_for_change(self.now())?;
         if what.takes_access() && actor.id == id {
-            return Err(Error::Conflict(
-                "you cannot do this to your own account; ask another admin".into(),
-            ));
+            return Err(Error::Conflict(text!("refusal-own-account")));
         }
         let row = self.require_user(id).await?;
         let op = self

@@ -18,6 +18,7 @@ use crate::identity::{Identity, SECURITY, Visitor, person_name};
 use crate::limits;
 use crate::state::codec::Framed;
 use crate::state::{Attributes, NewUser, User, UserChange, UserEdit, format};
+use crate::text::text;
 
 impl Identity {
     /// The attributes that the operator has defined, sorted by name.
@@ -86,9 +87,7 @@ impl Identity {
         let (user, _) = visitor.require_account_cookie()?;
         let is_editable = |name: &String| self.find_attribute(name).is_some_and(|it| it.editable);
         if !attributes.keys().all(is_editable) {
-            return Err(Error::Forbidden(
-                "Only an administrator can change this.".into(),
-            ));
+            return Err(Error::Forbidden(text!("refusal-attribute-fixed")));
         }
         let edit = UserEdit {
             attributes,
@@ -141,25 +140,22 @@ impl Identity {
         let message = match self.find_attribute(name) {
             // an attribute that has left the settings can still be removed
             _ if text.is_empty() => return Ok(String::new()),
-            None => format!("The settings define no attribute \"{name:.64}\"."),
+            None => format!("The settings define no attribute \"{name:.64}\".").into(),
             Some(it) if text.chars().count() > limits::ATTRIBUTE_CHARS_MAX => {
-                format!(
-                    "{} may have at most {} characters.",
-                    it.label,
-                    limits::ATTRIBUTE_CHARS_MAX
+                text!(
+                    "refusal-attribute-too-long",
+                    label = &it.label,
+                    count = limits::ATTRIBUTE_CHARS_MAX
                 )
             }
             Some(it) if !person_name::is_one_line(text) => {
-                format!(
-                    "{} may not contain line breaks or control characters.",
-                    it.label
-                )
+                text!("refusal-attribute-control", label = &it.label)
             }
             Some(_) => return Ok(text.to_owned()),
         };
         Err(Error::Invalid {
             field: "attributes",
-            message: message.into(),
+            message,
         })
     }
 
@@ -171,7 +167,7 @@ impl Identity {
             (UsernamePolicy::Required, "") => {
                 return Err(Error::Invalid {
                     field: "username",
-                    message: "Please choose a user name.".into(),
+                    message: text!("refusal-username-missing"),
                 });
             }
             (_, text) => Some(normalize_chosen_username(text)?),

@@ -25,6 +25,7 @@ use crate::identity::replaceable_user::is_replaceable;
 use crate::identity::user_changes::address_taken_error;
 use crate::identity::{Identity, SECURITY};
 use crate::state::format;
+use crate::text::text;
 
 /// A new invitation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -151,9 +152,7 @@ impl Identity {
             .await?
             .is_some_and(|row| !is_replaceable(&row.user))
         {
-            return Err(Error::Conflict(
-                "there is an account with this address already".into(),
-            ));
+            return Err(Error::Conflict(text!("refusal-invited-exists")));
         }
         Ok(())
     }

@@ -30,6 +30,7 @@ use crate::identity::{
     AuthMethod, Browser, Identity, SECURITY, SessionGrant, SignIn, SignInStep, SignUp,
 };
 use crate::state::{LinkUse, NewUser, UserChange, codec, format};
+use crate::text::text;
 use crate::{limits, random};
 
 /// The purpose of a one-time link.
@@ -213,7 +214,7 @@ impl Identity {
             .await
             .map_err(|_| Error::NotFound("link"))?;
         if password.is_empty() {
-            return Err(Error::BadRequest("Please fill in all the fields.".into()));
+            return Err(Error::BadRequest(text!("refusal-fields-missing")));
         }
         self.check_password(password, &user.email)?;
         let requester = Requester {
@@ -291,9 +292,7 @@ impl Identity {
     ) -> Result<Option<SessionGrant>> {
         self.log.refresh().await?;
         match self.find_link_use(token).await {
-            Ok(_) => Err(Error::Conflict(
-                "This account was changed just now. Please try again.".into(),
-            )),
+            Ok(_) => Err(Error::Conflict(text!("refusal-account-changed"))),
             Err(error @ Error::NotFound(_)) => {
                 self.sign_in_after_repetition(email, password, error, browser)
                     .await
@@ -399,7 +398,7 @@ impl Identity {
         // before the sign-in, which begins a session and ends that of the browser
         self.log.needs(format::FRAMED_USERS)?;
         if self.has_admin().await? {
-            return Err(Error::Conflict("An admin already exists.".into()));
+            return Err(Error::Conflict(text!("refusal-admin-exists")));
         }
         let credentials = SignIn {
             email: form.email,
@@ -412,9 +411,8 @@ impl Identity {
         {
             SignInStep::SignedIn(user, grant) => (user, grant),
             SignInStep::SecondFactor(_) => {
-                let why = "this account has a second factor, which this page does not ask for; `sojourn user admin` \
-                           makes it an admin";
-                return Err(Error::Conflict(why.into()));
+                let why = text!("refusal-admin-has-factor");
+                return Err(Error::Conflict(why));
             }
         };
         let change = UserChange::SpendAdminLinkFor {

@@ -24,6 +24,7 @@ use super::user_changes::check_user_outcome;
 use super::{Client, Identity, Profile, SECURITY, User, Visitor, person_name, rate_limit};
 use crate::error::{Error, Result};
 use crate::state::{NewUser, UserChange, UserEdit};
+use crate::text::text;
 
 /// A sign-up form, not yet validated.
 #[derive(Clone, Default)]
@@ -45,9 +46,7 @@ impl Identity {
     pub async fn sign_up(&self, form: SignUp, client: &Client) -> Result<Arc<User>> {
         self.check_sign_up_is_open()?;
         if self.is_mail_enabled() {
-            return Err(Error::Forbidden(
-                "To sign up here, first ask for a link by e-mail.".into(),
-            ));
+            return Err(Error::Forbidden(text!("refusal-signup-needs-link")));
         }
         let edit = self.read_chosen_username(&form.username)?;
         let (user, password) = self.validate_sign_up(form)?;
@@ -81,7 +80,7 @@ impl Identity {
     /// Validates a sign-up form. Returns the user, still without a password hash, and the password.
     pub(super) fn validate_sign_up(&self, form: SignUp) -> Result<(NewUser, String)> {
         if form.email.trim().is_empty() || form.password.is_empty() {
-            return Err(Error::BadRequest("Please fill in all the fields.".into()));
+            return Err(Error::BadRequest(text!("refusal-fields-missing")));
         }
         let email = normalize_email(&form.email)?;
         self.check_password(&form.password, &email)?;

@@ -19,6 +19,7 @@ use crate::identity::user_changes::{all_sessions_of, too_many_groups_error};
 use crate::identity::{AdminAction, Identity, SignUp, User};
 use crate::limits;
 use crate::state::{Attributes, NewUser, UserChange, UserEdit, UserRow, codec, format};
+use crate::text::text;
 
 /// How often, and in which intervals, an operator's command looks whether a mail was sent. A node
 /// tries for 15 seconds to reach the mail server.
@@ -294,7 +295,7 @@ pub(super) fn normalize_groups(mut groups: Vec<String>) -> Result<Vec<String>> {
     {
         return Err(Error::Invalid {
             field: "groups",
-            message: why.into(),
+            message: why,
         });
     }
     groups.sort();
@@ -308,9 +309,7 @@ pub(super) fn normalize_groups(mut groups: Vec<String>) -> Result<Vec<String>> {
 /// Checks that a link to set a password would help the user.
 pub(super) fn check_is_enabled(user: &User) -> Result<()> {
     if user.disabled {
-        Err(Error::Conflict(
-            "this account is disabled; enable it first".into(),
-        ))
+        Err(Error::Conflict(text!("refusal-account-disabled")))
     } else {
         Ok(())
     }

@@ -16,6 +16,7 @@ use crate::identity::{
     Attributes, Browser, Client, Identity, Profile, SECURITY, Session, SessionGrant, User, Visitor,
 };
 use crate::state::{AccountStatus, AuthMethods, UserChange, Users, format};
+use crate::text::text;
 
 /// Accounts that are read at once when all are searched.
 const PAGE_ROWS: u32 = 1_000;
@@ -72,7 +73,7 @@ impl Identity {
             if user.verified || !self.is_mail_enabled() {
                 return Err(Error::Invalid {
                     field: "email",
-                    message: "This is your e-mail address already.".into(),
+                    message: text!("refusal-email-unchanged"),
                 });
             }
             let asked = self.request_email_verification(visitor, asker);
@@ -125,8 +126,8 @@ impl Identity {
         if self.find_second_factors(&user.id).await?.is_some() {
             return Err(Error::ProofRequired);
         }
-        let why = "First add a passkey or an app, or set a new password by a mailed link.";
-        Err(Error::Conflict(why.into()))
+        let why = text!("refusal-email-change-needs-proof");
+        Err(Error::Conflict(why))
     }
 
     /// Whether the visitor's account has a password.
@@ -161,9 +162,8 @@ impl Identity {
                 .query_users(move |users| find_other_admin(users, &id))
                 .await?
             else {
-                let why =
-                    "You are the only administrator. Make someone else an administrator first.";
-                return Err(Error::Conflict(why.into()));
+                let why = text!("refusal-only-admin");
+                return Err(Error::Conflict(why));
             };
             // the other admin may leave at the same time
             op = self.only_while_admin(&other, op).await?;

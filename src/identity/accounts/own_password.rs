@@ -13,6 +13,7 @@ use crate::identity::passwords::Requester;
 use crate::identity::rate_limit::DeviceAccount;
 use crate::identity::{Browser, Client, Identity, SECURITY, SessionGrant, UserOutcome, Visitor};
 use crate::state::{AuthMethods, UserChange, UserRow, format};
+use crate::text::text;
 
 /// A request for a new password.
 #[derive(Clone, Copy)]
@@ -42,7 +43,7 @@ impl Identity {
         let (user, _) = visitor.require_account_cookie()?;
         let has_password = self.has_password(visitor).await?;
         if request.new.is_empty() || has_password && request.current.is_empty() {
-            return Err(Error::BadRequest("Please fill in all the fields.".into()));
+            return Err(Error::BadRequest(text!("refusal-fields-missing")));
         }
         // a stranger at an open browser may know the password, but has no second factor
         if !has_password || self.find_second_factors(&user.id).await?.is_some() {
@@ -125,7 +126,7 @@ impl Identity {
                 .verify_password(Some(row.clone()), request.current, requester)
                 .await;
             if matches!(verified, Err(Error::InvalidCredentials)) {
-                return Err(Error::Forbidden("The current password is wrong.".into()));
+                return Err(Error::Forbidden(text!("refusal-password-wrong")));
             }
             verified?;
         }
@@ -139,9 +140,7 @@ impl Identity {
         {
             UserOutcome::Done => Ok(hash),
             UserOutcome::NotFound => Err(Error::NotSignedIn),
-            _ => Err(Error::Conflict(
-                "The password was changed just now. Please try again.".into(),
-            )),
+            _ => Err(Error::Conflict(text!("refusal-password-changed"))),
         }
     }
 

@@ -18,6 +18,7 @@ use crate::identity::outbox::MailKind;
 use crate::identity::{Client, Identity, SECURITY, User, UserOutcome, Visitor, person_name};
 use crate::limits;
 use crate::state::{PersonalAccessToken, Scopes, UserChange, format};
+use crate::text::{Text, text};
 
 /// A request for a token, not yet validated.
 #[derive(Debug, Clone, Default)]
@@ -133,9 +134,7 @@ impl Identity {
             UserOutcome::NotFound => return Err(Error::NotFound("user")),
             UserOutcome::TooManyTokens => {
                 let max = limits::TOKENS_PER_USER_MAX;
-                return Err(Error::Conflict(
-                    format!("An account can have at most {max} tokens. End one first.").into(),
-                ));
+                return Err(Error::Conflict(text!("refusal-tokens-full", count = max)));
             }
             other => {
                 return Err(Error::Internal(format!(
@@ -343,10 +342,7 @@ pub(crate) fn effective_scopes(user: &User, token: &PersonalAccessToken) -> Scop
 fn parse_token_name(text: &str) -> Result<String> {
     let name = person_name::normalize("name", text)?;
     if name.is_empty() {
-        return Err(invalid_field(
-            "name",
-            "Give the token a name, so that you recognize it later.".into(),
-        ));
+        return Err(invalid_field("name", text!("refusal-token-name")));
     }
     Ok(name)
 }
@@ -355,18 +351,20 @@ fn parse_scopes(names: &[String], user: &User) -> Result<Scopes> {
     let mut scopes = Scopes::NONE;
     for name in names {
         let scope = Scopes::by_name(name);
-        scopes = scopes.with(scope.ok_or_else(|| {
-            invalid_field("scopes", "Scopes are profile, sessions and admin.".into())
-        })?);
+        scopes =
+            scopes
+                .with(scope.ok_or_else(|| {
+                    invalid_field("scopes", text!("refusal-token-scope-unknown"))
+                })?);
     }
     if scopes == Scopes::NONE {
-        return Err(invalid_field("scopes", "Choose at least one scope.".into()));
-    }
-    if scopes.contains(Scopes::ADMIN) && !user.admin {
         return Err(invalid_field(
             "scopes",
-            "Only admins can create tokens with the scope admin.".into(),
+            text!("refusal-token-scope-missing"),
         ));
+    }
+    if scopes.contains(Scopes::ADMIN) && !user.admin {
+        return Err(invalid_field("scopes", text!("refusal-token-scope-admin")));
     }
     Ok(scopes)
 }
@@ -374,20 +372,14 @@ fn parse_scopes(names: &[String], user: &User) -> Result<Scopes> {
 fn token_expiry(now: Millis, lifetime_ms: i64) -> Result<Millis> {
     let max = i64::try_from(limits::TOKEN_LIFETIME_MAX.as_millis()).unwrap_or(i64::MAX);
     if lifetime_ms <= 0 || lifetime_ms > max {
-        let message = format!(
-            "A token can be valid for at most {} days, or until it is ended.",
-            max / DAY_MS
-        );
+        let message = text!("refusal-token-lifetime", count = max / DAY_MS);
         return Err(invalid_field("expires", message));
     }
     Ok(now.saturating_add(lifetime_ms))
 }
 
-fn invalid_field(field: &'static str, message: String) -> Error {
-    Error::Invalid {
-        field,
-        message: message.into(),
-    }
+fn invalid_field(field: &'static str, message: Text) -> Error {
+    Error::Invalid { field, message }
 }
 
 #[cfg(test)]

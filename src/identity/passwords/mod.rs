@@ -35,6 +35,7 @@ use unicode_normalization::UnicodeNormalization as _;
 use super::rate_limit::IPV6_SITE_PREFIX_LENGTH;
 use crate::error::{Error, Result};
 use crate::listen::connection_limit::network_of;
+use crate::text::text;
 use crate::{limits, random};
 use derive::Argon2Memory;
 pub use exported::{ExportedHash, HASH_SCHEMES};
@@ -219,13 +220,13 @@ fn candidate_forms(password: &str) -> Vec<String> {
 }
 
 fn too_long_error() -> Error {
-    let message = format!(
-        "The password may be at most {} bytes long.",
-        limits::PASSWORD_BYTES_MAX
+    let message = text!(
+        "refusal-password-too-long",
+        count = limits::PASSWORD_BYTES_MAX
     );
     Error::Invalid {
         field: "password",
-        message: message.into(),
+        message,
     }
 }
 

@@ -12,6 +12,7 @@ use sha2::{Digest as _, Sha256};
 use super::{to_nfc, too_long_error};
 use crate::error::{Error, Result};
 use crate::limits;
+use crate::text::{Text, text};
 
 /// The first four bytes of the SHA-256 of each leaked password in lower case, sorted; see
 /// `data/README.md`. One of 28,000 other passwords matches by accident.
@@ -49,38 +50,31 @@ pub fn check_password(password: &str, context: &PasswordContext<'_>) -> Result<(
     }
     let password = to_nfc(password);
     if password.chars().count() < context.min_chars {
-        return reject(format!(
-            "The password must have at least {} characters.",
-            context.min_chars
+        return reject(text!(
+            "refusal-password-too-short",
+            count = context.min_chars
         ));
     }
     let folded = password.to_lowercase();
     if is_trivial(&folded) {
-        return reject(
-            "The password must not be one character repeated or a plain sequence.".into(),
-        );
+        return reject(text!("refusal-password-trivial"));
     }
     if is_common(&folded) {
-        return reject("This password is too common: attackers try it first.".into());
+        return reject(text!("refusal-password-common"));
     }
     if is_made_of_known_words(&folded, context) {
-        return reject(
-            "The password must not be made of your e-mail address or the name of this site.".into(),
-        );
+        return reject(text!("refusal-password-known-words"));
     }
     if relies_on_site_name(&folded, context) {
-        return reject(
-            "This password is too easy to guess: it is the name of this site with little else."
-                .into(),
-        );
+        return reject(text!("refusal-password-site-name"));
     }
     Ok(())
 }
 
-fn reject(message: String) -> Result<()> {
+fn reject(message: Text) -> Result<()> {
     Err(Error::Invalid {
         field: "password",
-        message: message.into(),
+        message,
     })
 }
 

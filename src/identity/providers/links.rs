@@ -25,6 +25,7 @@ use crate::identity::{
 };
 use crate::state::codec::Framed;
 use crate::state::{AuthMethods, FactorKind, ProviderAccount, UserChange, format};
+use crate::text::text;
 use crate::{hex, limits};
 
 /// A connected account as its user sees it.
@@ -134,8 +135,8 @@ impl Identity {
         let unused = offer.unused(self.now());
         let offer = offer.content;
         if !offer.user.is_empty() && offer.user != user.id {
-            let why = "This connection was begun by another user. Please start again.";
-            return Err(Error::Forbidden(why.into()));
+            let why = text!("refusal-provider-other-user");
+            return Err(Error::Forbidden(why));
         }
         self.log.refresh().await?;
         let epoch = self.state.epoch(&user.id, self.now());
@@ -248,9 +249,8 @@ impl Identity {
             .next()
             .ok_or(Error::NotFound("connected account"))?;
         if !self.has_provider(&others) && !self.can_sign_in_without_provider(&user.id).await? {
-            let why =
-                "This account is your only way to sign in. Set a password or add a passkey first.";
-            return Err(Error::Conflict(why.into()));
+            let why = text!("refusal-provider-only-way");
+            return Err(Error::Conflict(why));
         }
         let ProviderAccount {
             provider,
@@ -351,11 +351,11 @@ impl Identity {
 }
 
 fn taken_account() -> Error {
-    Error::Conflict("Another user has already connected this account.".into())
+    Error::Conflict(text!("refusal-provider-taken"))
 }
 
 fn too_many_accounts() -> Error {
-    Error::Conflict("You have connected too many accounts. Remove one first.".into())
+    Error::Conflict(text!("refusal-providers-full"))
 }
 
 /// A name for the account in URLs, without the subject, which may be long.

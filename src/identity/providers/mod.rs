@@ -55,6 +55,7 @@ use super::{Identity, SECURITY};
 use crate::config::{ProviderConfig, ProviderKind};
 use crate::error::{Error, Result};
 use crate::identity::metrics::Refusal;
+use crate::text::{Text, text};
 use provider::Provider;
 
 /// The providers from the settings.
@@ -129,30 +130,28 @@ impl Identity {
             }
             ProviderFailure::Refused(reason) => {
                 self.log_refused_answer(provider, reason);
-                Error::Forbidden(
-                    format!("The answer of {label} could not be verified. Please try again.")
-                        .into(),
-                )
+                Error::Forbidden(text!("refusal-provider-unverified", label = label))
             }
             ProviderFailure::NotAllowed => {
-                let domains = allowed_domains.join(" or ");
-                Error::Forbidden(
-                    format!("Only {label} accounts of {domains} may sign in here.").into(),
-                )
+                let domains = list_alternatives(allowed_domains);
+                Error::Forbidden(text!(
+                    "refusal-provider-domain",
+                    label = label,
+                    domains = domains
+                ))
             }
             ProviderFailure::AddressNotProved => {
                 self.log_unproved_address(provider);
-                let domains = allowed_domains.join(" or ");
-                Error::Forbidden(format!(
-                    "{label} does not confirm your e-mail address, and only addresses of {domains} may sign in \
-                     here. Verify it at {label}, or ask an administrator."
-                ).into())
+                let domains = list_alternatives(allowed_domains);
+                Error::Forbidden(text!(
+                    "refusal-provider-address",
+                    label = label,
+                    domains = domains
+                ))
             }
             ProviderFailure::UnknownAlgorithm(reason) => {
                 self.log_refused_answer(provider, &reason);
-                Error::Forbidden(format!(
-                    "{label} signs its answers in a way that this site cannot check. Please tell an administrator."
-                ).into())
+                Error::Forbidden(text!("refusal-provider-algorithm", label = label))
             }
         }
     }
@@ -191,4 +190,11 @@ impl Identity {
             );
         }
     }
+}
+
+/// "a or b or c"
+fn list_alternatives(names: &[String]) -> Text {
+    let names = names.iter().cloned().map(Text::from);
+    let list = names.reduce(|first, second| text!("common-or", first = first, second = second));
+    list.unwrap_or_default()
 }

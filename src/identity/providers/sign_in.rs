@@ -31,6 +31,7 @@ use crate::identity::sealed::{Purpose, Unsealed};
 use crate::identity::{Browser, Identity, SECURITY, SignInStep, User, Visitor};
 use crate::limits;
 use crate::state::{AuthMethods, format};
+use crate::text::{Text, text};
 
 /// How far the clocks of a provider and of this cluster may differ, in milliseconds.
 const CLOCK_SKEW_MS: i64 = 60_000;
@@ -214,9 +215,7 @@ impl Identity {
     ) -> Result<ProviderRedirect> {
         let (user, _) = visitor.require_account_cookie()?;
         if self.has_own_proof(&user.id).await? {
-            return Err(Error::Forbidden(
-                "Confirm it with your password, a code or a passkey.".into(),
-            ));
+            return Err(Error::Forbidden(text!("refusal-confirm-otherwise")));
         }
         let departure = Departure {
             provider: name,
@@ -334,7 +333,7 @@ impl Identity {
     fn report_missing_code(&self, provider: &Provider, error: &str) -> Error {
         let label = &provider.config.label;
         if error == "access_denied" {
-            return Error::Forbidden(format!("The sign-in with {label} was cancelled.").into());
+            return Error::Forbidden(text!("refusal-provider-cancelled", label = label));
         }
         if let Some(left_out) = self.allow_log("error of a provider") {
             let provider = &provider.config.name;
@@ -346,7 +345,7 @@ impl Identity {
                 "a provider has not signed a user in"
             );
         }
-        Error::Forbidden(format!("{label} could not sign you in. Please try again.").into())
+        Error::Forbidden(text!("refusal-provider-failed", label = label))
     }
 
     fn open_pending_answer(
@@ -456,20 +455,20 @@ impl Identity {
         let label = &provider.config.label;
         let linked = self.find_linked_account(&profile).await?;
         if linked.is_none_or(|account| account.user != user.id) {
-            return Err(Error::Forbidden(
-                format!("This {label} account is not connected with your account here.").into(),
-            ));
+            return Err(Error::Forbidden(text!(
+                "refusal-provider-not-connected",
+                label = label
+            )));
         }
         // the browser could leave out the request to sign in again
         if proved_at == 0 && !self.accepts_untold_time(provider).await? {
-            return Err(Error::Forbidden(
-                self.untold_time_message(label, user).into(),
-            ));
+            return Err(Error::Forbidden(self.untold_time_message(label, user)));
         }
         if proved_at > 0 && self.now().saturating_sub(proved_at) >= CLOCK_SKEW_MS {
-            return Err(Error::Forbidden(
-                format!("{label} did not ask you to sign in again. Please sign out there.").into(),
-            ));
+            return Err(Error::Forbidden(text!(
+                "refusal-provider-not-asked",
+                label = label
+            )));
         }
         let proof = CheckedProof {
             methods: AuthMethods::PROVIDER,
@@ -500,21 +499,15 @@ impl Identity {
     }
 
     /// What helps people whose provider does not tell when they signed in.
-    fn untold_time_message(&self, label: &str, user: &User) -> String {
+    fn untold_time_message(&self, label: &str, user: &User) -> Text {
         let help = if self.is_mail_enabled() {
-            "Go back, and let us send you a mail instead.".to_owned()
+            text!("refusal-provider-use-mail")
         } else if user.admin {
-            format!(
-                "On the server, `sojourn user link {}` prints a link that sets a password.",
-                user.email
-            )
+            text!("refusal-provider-use-command", email = &user.email)
         } else {
-            "Ask an administrator for a link that sets a password, and confirm it with that."
-                .to_owned()
+            text!("refusal-provider-ask-admin")
         };
-        format!(
-            "{label} does not say when you signed in there, so it cannot confirm that it is you. {help}"
-        )
+        text!("refusal-provider-no-time", label = label, help = help)
     }
 }
 
@@ -528,7 +521,6 @@ impl ProviderButton {
 }
 
 fn expired_sign_in() -> Error {
-    let why =
-        "This sign-in has expired, or it began in another browser or window. Please start again.";
-    Error::BadRequest(why.into())
+    let why = text!("refusal-provider-expired");
+    Error::BadRequest(why)
 }

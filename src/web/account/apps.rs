@@ -5,6 +5,7 @@ use serde::Serialize;
 use super::{APPS_PATH, Notice, redirect_with_notice, requested_notice};
 use crate::error::{Error, Result};
 use crate::identity::ConnectedApp;
+use crate::text::Text;
 use crate::web::layout::time_format::DisplayTime;
 use crate::web::oauth::authorize::describe_scopes;
 use crate::web::{HttpResponse, Owner, Page, WebContext, WebSettings};
@@ -49,7 +50,7 @@ struct ConnectedAppRow {
     id: String,
     name: String,
     /// What it receives, in words.
-    scopes: String,
+    scopes: Vec<Text>,
     connected: DisplayTime,
     /// Whether its access continues after the user signs out.
     is_offline: bool,
@@ -63,9 +64,7 @@ impl AppsPage {
         settings: &WebSettings,
     ) -> Self {
         let row = |app: ConnectedApp| ConnectedAppRow {
-            scopes: describe_scopes(&app.scopes, settings)
-                .join(", ")
-                .to_lowercase(),
+            scopes: describe_scopes(&app.scopes, settings),
             connected: DisplayTime::date_and_time(app.connected_at),
             id: app.id,
             name: app.app,

@@ -15,6 +15,8 @@ use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 
 use crate::error::{Error, Result};
+use crate::languages::Language;
+use crate::text::{Text, text};
 use crate::web::layout::TEMPLATE_ENVIRONMENT;
 use crate::web::server::response;
 use crate::web::{HttpResponse, ProblemDetails, WebSettings};
@@ -32,56 +34,56 @@ static INLINE_STYLE_POLICY: LazyLock<HeaderValue> = LazyLock::new(|| {
 /// The content of the page.
 #[derive(Debug, Clone, Serialize)]
 pub struct AccessDeniedPage {
-    title: &'static str,
-    explanation: String,
-    advice: &'static str,
+    title: Text,
+    /// The address of the user who is signed in.
+    email: Option<String>,
+    explanation: Text,
+    advice: Text,
     /// Path and label of the link to this server.
-    link: (String, &'static str),
+    link: (String, Text),
 }
 
 /// For users whose account waits for approval.
 pub fn waiting_for_approval(email: Option<&str>) -> AccessDeniedPage {
     AccessDeniedPage {
-        title: "Waiting for approval",
-        explanation: format!(
-            "{} An administrator must approve your account before you can open this page.",
-            describe_user(email)
-        ),
-        advice: "Please wait for the approval, then load this page again.",
-        link: ("/account".to_owned(), "Your account"),
+        title: text!("proxy-waiting-title"),
+        email: email.map(str::to_owned),
+        explanation: text!("proxy-waiting-explanation"),
+        advice: text!("proxy-waiting-advice"),
+        link: ("/account".to_owned(), text!("proxy-to-account")),
     }
 }
 
 /// For users without access.
 pub fn forbidden(email: Option<&str>) -> AccessDeniedPage {
     AccessDeniedPage {
-        title: "Not allowed",
-        explanation: format!(
-            "{} You do not have access to this page.",
-            describe_user(email)
-        ),
-        advice: "If you need access, ask the operator of this site. To use another account, sign out first.",
-        link: ("/home".to_owned(), "Go to the sign-in server"),
+        title: text!("proxy-forbidden-title"),
+        email: email.map(str::to_owned),
+        explanation: text!("proxy-forbidden-explanation"),
+        advice: text!("proxy-forbidden-advice"),
+        link: ("/home".to_owned(), text!("proxy-to-server")),
     }
 }
 
 /// For a request that can be understood in more than one way.
-pub fn ambiguous_request(reason: &str) -> AccessDeniedPage {
+pub fn ambiguous_request(reason: Text) -> AccessDeniedPage {
     AccessDeniedPage {
-        title: "Ambiguous request",
-        explanation: reason.to_owned(),
-        advice: "Check the address, or start from the home page of this site.",
-        link: ("/home".to_owned(), "Go to the sign-in server"),
+        title: text!("proxy-ambiguous-title"),
+        email: None,
+        explanation: reason,
+        advice: text!("proxy-ambiguous-advice"),
+        link: ("/home".to_owned(), text!("proxy-to-server")),
     }
 }
 
 /// For people who are not signed in. `sign_in_path` must be safe in an attribute.
 pub fn sign_in_required(sign_in_path: String) -> AccessDeniedPage {
     AccessDeniedPage {
-        title: "Please sign in",
-        explanation: "This page is for people who are signed in.".to_owned(),
-        advice: "You return here afterwards.",
-        link: (sign_in_path, "Sign in"),
+        title: text!("error-401-title"),
+        email: None,
+        explanation: text!("error-401-explanation"),
+        advice: text!("proxy-sign-in-advice"),
+        link: (sign_in_path, text!("error-page-sign-in")),
     }
 }
 
@@ -89,21 +91,16 @@ pub fn sign_in_required(sign_in_path: String) -> AccessDeniedPage {
 /// saved, and the service's `form-action` may forbid it.
 pub fn form_not_sent(sign_in_path: String) -> AccessDeniedPage {
     AccessDeniedPage {
-        explanation: "You are not signed in, so what you entered was not saved.".to_owned(),
-        advice: "To keep what you entered, open the link in a new tab and sign in. Then go back in this tab, and \
-                 send the form again.",
+        explanation: text!("proxy-form-explanation"),
+        advice: text!("proxy-form-advice"),
         ..sign_in_required(sign_in_path)
     }
 }
 
-fn describe_user(email: Option<&str>) -> String {
-    email.map_or_else(String::new, |email| {
-        format!("You are signed in as {email}.")
-    })
-}
-
 #[derive(Serialize)]
 struct AccessDeniedTemplate<'a> {
+    lang: &'static str,
+    dir: &'static str,
     brand: &'a str,
     public_url: &'a str,
     style: &'static str,
@@ -111,17 +108,22 @@ struct AccessDeniedTemplate<'a> {
 }
 
 /// The page as a 403 response.
-pub fn denied_response(settings: &WebSettings, page: &AccessDeniedPage) -> HttpResponse {
-    page_response(settings, StatusCode::FORBIDDEN, page)
+pub fn denied_response(
+    settings: &WebSettings,
+    language: &'static Language,
+    page: &AccessDeniedPage,
+) -> HttpResponse {
+    page_response(settings, language, StatusCode::FORBIDDEN, page)
 }
 
 /// The page with any status.
 pub fn page_response(
     settings: &WebSettings,
+    language: &'static Language,
     status: StatusCode,
     page: &AccessDeniedPage,
 ) -> HttpResponse {
-    match render_denied_page(settings, page) {
+    match render_denied_page(settings, language, page) {
         Ok(html) => {
             let mut response = response::html(status, html);
             response
@@ -135,11 +137,14 @@ pub fn page_response(
 
 pub(crate) fn render_denied_page(
     settings: &WebSettings,
+    language: &'static Language,
     page: &AccessDeniedPage,
 ) -> Result<String> {
     let brand = settings.branding.name();
     let public_url = &*settings.public_url;
     let template_data = AccessDeniedTemplate {
+        lang: language.tag,
+        dir: language.direction,
         brand,
         public_url,
         style: INLINE_STYLE,
@@ -148,8 +153,8 @@ pub(crate) fn render_denied_page(
     let template = TEMPLATE_ENVIRONMENT
         .get_template("refused.html")
         .map_err(|e| Error::internal("cannot find a page template", e))?;
-    template
-        .render(Value::from(Serde(&template_data)))
+    language
+        .speak(|| template.render(Value::from(Serde(&template_data))))
         .map_err(|e| Error::internal("cannot render a page", e))
 }
 
@@ -165,9 +170,9 @@ mod tests {
             waiting_for_approval(Some(hostile)),
             forbidden(Some(hostile)),
             forbidden(None),
-            ambiguous_request(hostile),
+            ambiguous_request(hostile.into()),
         ] {
-            let response = denied_response(&settings, &page);
+            let response = denied_response(&settings, Language::english(), &page);
             let html = String::from_utf8_lossy(response.body()).into_owned();
             assert!(
                 !html.contains("<img") && !html.contains("<script") && html.len() < 8 << 10,

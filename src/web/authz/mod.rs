@@ -178,7 +178,7 @@ async fn check_access(
             return Ok(refuse_ambiguous(
                 context,
                 request,
-                AmbiguousRequest::new(why.to_string()),
+                AmbiguousRequest::new(why),
             ));
         }
         user => user?,
@@ -272,7 +272,12 @@ fn request_sign_in(
             let page =
                 denied_page::form_not_sent(sign_in_path(settings, &url, limits::LINK_BYTES_MAX));
             (
-                denied_page::page_response(settings, StatusCode::UNAUTHORIZED, &page),
+                denied_page::page_response(
+                    settings,
+                    request.language(),
+                    StatusCode::UNAUTHORIZED,
+                    &page,
+                ),
                 None,
             )
         }
@@ -333,10 +338,11 @@ fn refuse_ambiguous(
     if request.wants_html() {
         return denied_page::denied_response(
             &context.settings,
-            &denied_page::ambiguous_request(&ambiguous.reason),
+            request.language(),
+            &denied_page::ambiguous_request(ambiguous.reason),
         );
     }
-    ProblemDetails::new(StatusCode::FORBIDDEN, ambiguous.reason.to_string()).to_json()
+    ProblemDetails::new(StatusCode::FORBIDDEN, ambiguous.reason).to_json()
 }
 
 fn deny_access(
@@ -352,7 +358,7 @@ fn deny_access(
         } else {
             denied_page::forbidden(email)
         };
-        return denied_page::denied_response(&context.settings, &page);
+        return denied_page::denied_response(&context.settings, request.language(), &page);
     }
     let detail = match verdict {
         AccessDecision::Waits => WAITS_FOR_APPROVAL,

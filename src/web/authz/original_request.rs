@@ -9,13 +9,12 @@
 //! This file and `implied_targets` import each other: implied targets are part of the original
 //! request, and are read from its headers by the same strict rules.
 
-use std::borrow::Cow;
-
 use hyper::header::{self, HeaderMap, HeaderName};
 
 use super::doctor_log::MARK;
 use super::{ProxyDialect, implied_targets};
 use crate::identity::access::{AccessTarget, Ambiguity, is_same_host};
+use crate::text::{Text, text};
 use crate::web::WebSettings;
 
 const ORIGINAL_URL: HeaderName = HeaderName::from_static("x-original-url");
@@ -44,11 +43,11 @@ pub struct OriginalRequest<'r> {
 /// Why the original request cannot be determined.
 #[derive(Debug)]
 pub struct AmbiguousRequest {
-    pub reason: Cow<'static, str>,
+    pub reason: Text,
 }
 
 impl AmbiguousRequest {
-    pub fn new(reason: impl Into<Cow<'static, str>>) -> Self {
+    pub fn new(reason: impl Into<Text>) -> Self {
         Self {
             reason: reason.into(),
         }
@@ -74,11 +73,11 @@ impl AmbiguousRequest {
 impl From<Ambiguity> for AmbiguousRequest {
     fn from(ambiguous: Ambiguity) -> Self {
         Self::new(match ambiguous {
-            Ambiguity::Host => "The host of this address cannot be compared with an access rule.",
-            Ambiguity::Path => "The path of this address is ambiguous, so access is denied.",
+            Ambiguity::Host => text!("proxy-ambiguous-host"),
+            Ambiguity::Path => text!("proxy-ambiguous-path"),
             Ambiguity::Method => {
                 "An access rule depends on the method, but the proxy sent no valid one. It must send X-Original-Method \
-                 or X-Forwarded-Method."
+                 or X-Forwarded-Method.".into()
             }
         })
     }
@@ -308,7 +307,7 @@ mod tests {
         let headers = headers(lines);
         let settings = WebSettings::with_public_url("https://login.example.com");
         let original = OriginalRequest::from_headers(&headers, dialect, settings.host())
-            .map_err(|ambiguous| ambiguous.reason.into_owned())?;
+            .map_err(|ambiguous| crate::languages::english(&ambiguous.reason))?;
         Ok(format!(
             "{} {}",
             original.method.unwrap_or("-"),

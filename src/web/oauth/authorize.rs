@@ -11,6 +11,7 @@ use super::departure::{post_to_origin, redirect_to_origin};
 use super::{AUTHORIZE_PATH, MessageLink, MessagePage, encode_fields, redirect_with_fields};
 use crate::error::Result;
 use crate::identity::{AuthorizationStep, ConsentAnswer, ConsentPrompt, DeniedAuthorization};
+use crate::text::{Text, text};
 use crate::web::account::confirm::CONFIRM_PATH;
 use crate::web::server::response;
 use crate::web::signin::next_query;
@@ -123,10 +124,9 @@ impl CheckedAuthorization<'_> {
 /// The page for a wrong request. Only the app's developer can help.
 pub(crate) fn refusal_page(reason: String) -> MessagePage {
     MessagePage {
-        title: "This app cannot sign you in",
-        text: "The app that sent you here is not set up correctly. Tell the people who run it."
-            .to_owned(),
-        hint: reason,
+        title: text!("oauth-refused-title"),
+        text: text!("oauth-refused-text"),
+        hint: reason.into(),
         link: None,
     }
 }
@@ -135,13 +135,12 @@ pub(crate) fn refusal_page(reason: String) -> MessagePage {
 pub(crate) fn denial_page(denied: DeniedAuthorization) -> MessagePage {
     let DeniedAuthorization { app, back, .. } = denied;
     MessagePage {
-        title: "Not allowed",
-        text: format!("Your account has no access to {app}."),
-        hint: "If you need access, ask an administrator. To use another account, sign out first."
-            .to_owned(),
+        title: text!("oauth-denied-title"),
+        text: text!("oauth-denied-text", app = &app),
+        hint: text!("oauth-denied-hint"),
         link: Some(MessageLink {
             href: back,
-            label: format!("Back to {app}"),
+            label: text!("oauth-denied-back", app = &app),
         }),
     }
 }
@@ -153,7 +152,7 @@ pub struct ConsentPage {
     /// Where people continue; `None` for an app on their device.
     host: Option<String>,
     /// What the app receives, in words.
-    scopes: Vec<String>,
+    scopes: Vec<Text>,
     /// Hidden fields of both forms.
     fields: Vec<(String, String)>,
     /// The page that leads to another account.
@@ -189,23 +188,19 @@ impl Page for ConsentPage {
 }
 
 /// What an app with these scopes receives, in words.
-pub(crate) fn describe_scopes(scopes: &[&str], settings: &WebSettings) -> Vec<String> {
+pub(crate) fn describe_scopes(scopes: &[&str], settings: &WebSettings) -> Vec<Text> {
     let describe = |scope: &&str| match *scope {
-        "openid" => Some("An identifier of your account"),
-        "profile" => Some("Your name"),
-        "email" => Some("Your e-mail address"),
-        "groups" => Some("Your groups"),
-        "offline_access" => Some("Access to this also after you sign out"),
+        "openid" => Some(text!("oauth-scope-openid")),
+        "profile" => Some(text!("oauth-scope-profile")),
+        "email" => Some(text!("oauth-scope-email")),
+        "groups" => Some(text!("oauth-scope-groups")),
+        "offline_access" => Some(text!("oauth-scope-offline")),
         _ => None,
     };
-    let mut words: Vec<String> = scopes
-        .iter()
-        .filter_map(describe)
-        .map(str::to_owned)
-        .collect();
+    let mut words: Vec<Text> = scopes.iter().filter_map(describe).collect();
     if scopes.contains(&"profile") {
         let claimed = settings.attributes.iter().filter(|it| !it.claim.is_empty());
-        words.extend(claimed.map(|it| it.label.clone()));
+        words.extend(claimed.map(|it| it.label.clone().into()));
     }
     words
 }

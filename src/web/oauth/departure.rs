@@ -11,6 +11,7 @@ use serde::Serialize;
 use super::{MessageLink, MessagePage};
 use crate::error::{Error, Result};
 use crate::identity::FormAnswer;
+use crate::text::text;
 use crate::web::server::request::is_from_own_page;
 use crate::web::server::response;
 use crate::web::{HttpResponse, Page, Viewer};
@@ -30,7 +31,7 @@ pub(crate) fn redirect_to_origin(viewer: &Viewer<'_>, url: &str) -> Result<HttpR
         return response::redirect(url);
     }
     let refresh = HeaderValue::from_str(&format!("0;url={url}"))
-        .map_err(|_| Error::BadRequest("The address to continue at is invalid.".into()))?;
+        .map_err(|_| Error::BadRequest(text!("error-redirect")))?;
     let mut response = viewer.show(&departure_page(url))?;
     response.headers_mut().insert(header::REFRESH, refresh);
     Ok(response)
@@ -67,14 +68,14 @@ impl Page for FormPostPage {
 pub(crate) fn departure_page(url: &str) -> MessagePage {
     let link = MessageLink {
         href: url.to_owned(),
-        label: "Continue".to_owned(),
+        label: text!("oauth-continue"),
     };
     let text = match find_host(url) {
-        Some(host) => format!("You continue at {host}."),
-        None => "You continue in the app.".to_owned(),
+        Some(host) => text!("oauth-continue-at", host = host),
+        None => text!("oauth-continue-in-app"),
     };
     MessagePage {
-        title: "One moment",
+        title: text!("oauth-departure-title"),
         text,
         link: Some(link),
         ..MessagePage::default()

@@ -8,6 +8,7 @@ use super::departure::redirect_to_origin;
 use super::{LOGOUT_PATH, MessageLink, MessagePage, redirect_with_fields};
 use crate::error::Result;
 use crate::identity::{LogoutStep, WayBack};
+use crate::text::{Text, text};
 use crate::web::server::request::is_cross_site;
 use crate::web::server::response;
 use crate::web::signin::signout::SignOutPage;
@@ -53,10 +54,9 @@ async fn take_step(
             context.identity.sign_out(viewer).await?;
             let response = match way_back {
                 WayBack::Url(url) => redirect_to_origin(viewer, &url)?,
-                WayBack::None => viewer.show(&signed_out_page(String::new()))?,
+                WayBack::None => viewer.show(&signed_out_page(Text::default()))?,
                 WayBack::Refused(why) => {
-                    let hint =
-                        format!("You can close this page. For the people who run the app: {why}");
+                    let hint = text!("oauth-signed-out-no-way-back", why = why);
                     viewer.show(&signed_out_page(hint))?
                 }
             };
@@ -65,14 +65,14 @@ async fn take_step(
     }
 }
 
-fn signed_out_page(hint: String) -> MessagePage {
+fn signed_out_page(hint: Text) -> MessagePage {
     MessagePage {
-        title: "You are signed out",
-        text: "Your session has ended, here and in the apps that use it.".to_owned(),
+        title: text!("oauth-signed-out-title"),
+        text: text!("oauth-signed-out-text"),
         hint,
         link: Some(MessageLink {
             href: "/login".to_owned(),
-            label: "Sign in again".to_owned(),
+            label: text!("oauth-sign-in-again"),
         }),
     }
 }

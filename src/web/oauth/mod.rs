@@ -29,6 +29,7 @@ use super::signin::other_service;
 use super::{BodyType, HttpResponse, Page, Route, WebContext};
 use crate::error::{Error, Result};
 use crate::limits;
+use crate::text::{Text, text};
 use restart::RESTART_PATH;
 
 const AUTHORIZE_PATH: &str = "/oauth/authorize";
@@ -116,9 +117,7 @@ fn redirect_with_fields(path: &str, fields: &[(String, String)]) -> Result<HttpR
     let query = encode_fields(fields);
     // leaves space for cookies in the next request
     if query.len() > limits::HEADER_BYTES_MAX / 2 {
-        return Err(Error::BadRequest(
-            "The request of the app is too long.".into(),
-        ));
+        return Err(Error::BadRequest(text!("oauth-request-too-long")));
     }
     response::redirect(&format!("{path}?{query}"))
 }
@@ -137,17 +136,17 @@ fn encode_fields(fields: &[(String, String)]) -> String {
 /// A page with one message and at most one link.
 #[derive(Debug, Clone, Default, Serialize)]
 pub(crate) struct MessagePage {
-    pub title: &'static str,
-    pub text: String,
+    pub title: Text,
+    pub text: Text,
     /// What to do, or details for the app's developer.
-    pub hint: String,
+    pub hint: Text,
     pub link: Option<MessageLink>,
 }
 
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct MessageLink {
     pub href: String,
-    pub label: String,
+    pub label: Text,
 }
 
 impl Page for MessagePage {

@@ -47,6 +47,7 @@ use crate::identity::SECURITY;
 use crate::limits;
 use crate::listen::slots::SlotPool;
 use crate::logging::LogLimit;
+use crate::text::{Text, text};
 use accept::{HttpListener, HttpPeer};
 pub(super) use read_your_writes::remember_write;
 use request::MediaType;
@@ -107,7 +108,7 @@ impl WebServer {
     /// The error for a request that seems to come from another site.
     fn cross_site_problem(&self, request: &Request) -> ProblemDetails {
         if !request::is_public_url_mismatch(request) {
-            return ProblemDetails::new(StatusCode::FORBIDDEN, "This was sent from another site.");
+            return ProblemDetails::new(StatusCode::FORBIDDEN, text!("error-cross-site"));
         }
         let origin = request.header(header::ORIGIN).unwrap_or_default();
         let public_url = self.context.settings.origin();
@@ -119,8 +120,7 @@ impl WebServer {
                  address that people see"
             );
         });
-        let detail = "This page was opened at an address that does not match the server's public_url. Hint for the \
-                      operator: set public_url to the address that people see.";
+        let detail = text!("error-public-url");
         ProblemDetails::new(StatusCode::FORBIDDEN, detail)
     }
 }
@@ -228,7 +228,7 @@ impl ConnectionContext {
             }
             RouteMatch::WrongMethod(path_routes) => {
                 is_cross_origin = path_routes.is_cross_origin();
-                let detail = "This address does not support this request method.";
+                let detail = text!("error-405-explanation");
                 let mut response = match request.method {
                     Method::OPTIONS => response::no_content(),
                     _ => unrouted_response(
@@ -302,7 +302,7 @@ impl ConnectionContext {
             return redirect;
         }
         let settings = &self.server.context.settings;
-        let detail = "There is no page at this address.";
+        let detail = text!("error-no-page");
         unrouted_response(settings, request, StatusCode::NOT_FOUND, detail)
     }
 
@@ -511,7 +511,7 @@ fn check_cookie_size(request: &Request) -> Result<(), ProblemDetails> {
     }
     Err(ProblemDetails::new(
         StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE,
-        "Your browser sends too many cookies.",
+        text!("error-431-explanation"),
     ))
 }
 
@@ -560,7 +560,7 @@ fn unrouted_response(
     settings: &WebSettings,
     request: &Request,
     status: StatusCode,
-    detail: &'static str,
+    detail: impl Into<Text>,
 ) -> HttpResponse {
     let kind = if request.path.starts_with("/api/") {
         RouteKind::Json

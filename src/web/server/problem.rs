@@ -98,7 +98,12 @@ impl ProblemDetails {
             },
             Error::NotFound(what) => Self::new(
                 StatusCode::NOT_FOUND,
-                Text::from(format!("{what} not found")).into_sentence(),
+                text!(
+                    "error-not-found",
+                    kind = what.replace(' ', "-"),
+                    name = what
+                )
+                .into_sentence(),
             ),
             Error::Conflict(detail) => Self::new(StatusCode::CONFLICT, detail.into_sentence()),
             Error::Invalid { field, message } => Self {
@@ -119,7 +124,7 @@ impl ProblemDetails {
                 ..Self::new(StatusCode::TOO_MANY_REQUESTS, text!("error-quota"))
             },
             Error::Unavailable(detail) => {
-                Self::unavailable(Text::from(format!("Not done: {detail}")).into_sentence())
+                Self::unavailable(text!("error-not-done", reason = detail).into_sentence())
             }
             Error::OutcomeUnknown => {
                 Self::new(StatusCode::GATEWAY_TIMEOUT, text!("error-outcome-unknown"))

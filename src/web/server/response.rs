@@ -24,6 +24,7 @@ use warp::Reply as _;
 use crate::error::{Error, Result};
 use crate::identity::{DeviceCookie, SessionGrant};
 use crate::limits;
+use crate::text::text;
 use crate::web::WebSettings;
 
 /// A response with its complete body.
@@ -156,8 +157,8 @@ pub(crate) fn problem_json(status: StatusCode, value: &impl Serialize) -> HttpRe
 /// # Errors
 /// `BadRequest` if `location` cannot be written in a header.
 pub fn redirect(location: &str) -> Result<HttpResponse> {
-    let location = HeaderValue::from_str(location)
-        .map_err(|_| Error::BadRequest("The address to continue at is invalid.".into()))?;
+    let location =
+        HeaderValue::from_str(location).map_err(|_| Error::BadRequest(text!("error-redirect")))?;
     let mut response = empty(StatusCode::SEE_OTHER);
     response.headers_mut().insert(header::LOCATION, location);
     Ok(response)
