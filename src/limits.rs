@@ -119,6 +119,10 @@ pub const ATTRIBUTES_MAX: usize = 16;
 pub const ATTRIBUTE_CHARS_MAX: usize = 200;
 /// Most groups of one user: all of them are sent in one header.
 pub const GROUPS_MAX: usize = 64;
+/// Most changes in the history of one account: about 1 KB. The security log keeps more.
+pub const RECORDED_CHANGES_MAX: u32 = 20;
+/// Most words of an admin's search that count: each one is compared with every account.
+pub const SEARCH_WORDS_MAX: usize = 8;
 /// Most accounts in one page of the JSON API: about 30 KB.
 pub const API_PAGE_ACCOUNTS: u32 = 100;
 /// Most passwords that wait to be hashed. One more is refused with 503.

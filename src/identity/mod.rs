@@ -104,7 +104,7 @@ use crate::logging::LogLimit;
 pub use crate::replicated_log::Consistency;
 use crate::replicated_log::ReplicatedLog;
 pub use crate::state::{
-    Attributes, AuthMethod, Profile, Scopes, SessionEvent, User, UserEdit, UserOutcome,
+    Attributes, AuthMethod, ChangeKind, Profile, Scopes, SessionEvent, User, UserEdit, UserOutcome,
 };
 use crate::state::{Key, State, UserRow, format};
 use crate::text::text;
@@ -113,6 +113,7 @@ pub use accounts::SignUp;
 pub use accounts::account_view::{AccountOverview, AccountView};
 pub use accounts::admin_action::AdminAction;
 pub use accounts::admin_page::AccountSearchResult;
+pub use accounts::history::{ChangeView, ChangedBy, HistoryView};
 pub use accounts::import::{
     AccountImportReport, EarlierRows, ImportOptions, ImportRow, ImportedAccount, Invite,
     RejectedRow, RowResult,

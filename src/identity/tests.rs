@@ -313,7 +313,8 @@ async fn unknown_address_takes_as_long_as_costly_hash() {
 #[tokio::test]
 async fn failed_sign_in_refunds_its_attempt() {
     let (identity, log) = with_ada().await;
-    log.refuse_ops(|op| matches!(op, Op::BeginProvedSession(_)));
+    // the session, with the record of the day's first sign-in
+    log.refuse_ops(|op| matches!(op, Op::When { .. }));
     for n in 0..70 {
         let refused = sign_in(&identity, ADA, PASSWORD).await;
         assert!(

@@ -28,7 +28,7 @@ pub const OPENID: u32 = 4;
 /// edits of users, and mails to people whose accounts were imported. Apps may get user names, and
 /// groups that they did not ask for.
 pub const USERNAMES: u32 = 5;
-/// Queued mails carry the way back and a code. Passkeys may be optional.
+/// Queued mails carry the way back and a code. Passkeys may be optional. Users have a history.
 pub const MAIL_CODES: u32 = 6;
 
 /// Why a change that older programs cannot read is refused, and what to do.

@@ -14,6 +14,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::codec::{self, Framed};
+use super::history::RecordedChange;
 use super::profile::{Profile, stored_names};
 use super::{
     AccountStatus, Entry, Factor, Key, Notification, PersonalAccessToken, ProviderAccount, User,
@@ -249,6 +250,14 @@ pub enum UserChange {
     },
     /// Applies each of these changes, whatever becomes of the others.
     Each(#[serde(deserialize_with = "codec::deserialize_nested")] Vec<UserChange>),
+    /// Records the day of a sign-in in the user's history. Always `Done`.
+    RecordSignIn { user: String, day: Millis },
+    /// Adds a change to the user's history, which keeps the newest `max`. Always `Done`.
+    RecordChange {
+        user: String,
+        change: Framed<RecordedChange>,
+        max: u32,
+    },
 }
 
 impl UserChange {
@@ -294,6 +303,7 @@ impl UserChange {
                 .iter()
                 .map(Self::since_format)
                 .fold(format::USERNAMES, u32::max),
+            Self::RecordSignIn { .. } | Self::RecordChange { .. } => format::MAIL_CODES,
         }
     }
 }
@@ -361,6 +371,8 @@ impl fmt::Debug for UserChange {
             Self::Create { .. } => "Create",
             Self::Edit { .. } => "Edit",
             Self::Each(_) => "Each",
+            Self::RecordSignIn { .. } => "RecordSignIn",
+            Self::RecordChange { .. } => "RecordChange",
         })
     }
 }

@@ -20,7 +20,7 @@ use super::{
     AccountStatus, LinkUse, NewUser, ProviderAccount, User, UserChange, UserEdit, UserOutcome,
     UserRow,
 };
-use super::{factor_rows, provider_rows, token_rows, username_rows};
+use super::{factor_rows, history, provider_rows, token_rows, username_rows};
 use crate::clock::Millis;
 
 /// Applies one change inside the caller's transaction.
@@ -158,6 +158,12 @@ pub fn apply(c: &Connection, change: &UserChange) -> rusqlite::Result<UserOutcom
             let outcomes = changes.iter().map(|change| apply(c, change));
             outcomes.collect::<Result<_, _>>().map(UserOutcome::Each)
         }
+        UserChange::RecordSignIn { user, day } => {
+            history::record_sign_in(c, user, *day).map(|()| UserOutcome::Done)
+        }
+        UserChange::RecordChange { user, change, max } => {
+            history::record_change(c, user, change, *max).map(|()| UserOutcome::Done)
+        }
     }
 }
 
@@ -243,6 +249,8 @@ pub fn affected_users(change: &UserChange) -> Vec<&String> {
         | UserChange::TouchTokens(_)
         | UserChange::UseFactor { .. }
         | UserChange::LinkProvider { .. }
+        | UserChange::RecordSignIn { .. }
+        | UserChange::RecordChange { .. }
         | UserChange::TouchProvider { .. } => Vec::new(),
         UserChange::Together(changes) | UserChange::Each(changes) => {
             changes.iter().flat_map(affected_users).collect()
@@ -369,6 +377,7 @@ fn delete_user(c: &Connection, user: &str) -> rusqlite::Result<bool> {
     delete_links_and_tokens(c, user)?;
     factor_rows::remove(c, user, None)?;
     provider_rows::delete_all_of_user(c, user)?;
+    history::delete(c, user)?;
     Ok(c.execute("DELETE FROM users WHERE id = ?1", [user])? == 1)
 }
 

@@ -12,7 +12,9 @@ use rusqlite::{Connection, Row};
 use super::frame_rows::FrameRow;
 use super::user_rows::LinkRow;
 use super::username_rows::UsernameRow;
-use super::{Factor, PersonalAccessToken, ProviderAccount, UserRow, previous_rows, user_meta};
+use super::{
+    Factor, History, PersonalAccessToken, ProviderAccount, UserRow, previous_rows, user_meta,
+};
 
 const SCHEMA: &[&str] = &[
     user_meta::SCHEMA,
@@ -22,14 +24,16 @@ const SCHEMA: &[&str] = &[
     Factor::SCHEMA,
     ProviderAccount::SCHEMA,
     UsernameRow::SCHEMA,
+    History::SCHEMA,
 ];
-const FRAME_TABLES: [&str; 6] = [
+const FRAME_TABLES: [&str; 7] = [
     UserRow::TABLE,
     LinkRow::TABLE,
     PersonalAccessToken::TABLE,
     Factor::TABLE,
     ProviderAccount::TABLE,
     UsernameRow::TABLE,
+    History::TABLE,
 ];
 
 /// Creates the tables of a new database, or checks those of an existing one. If another version
@@ -61,6 +65,7 @@ pub fn open(c: &Connection) -> rusqlite::Result<u64> {
     Factor::read_all(c, |_| Ok(()))?;
     ProviderAccount::read_all(c, |_| Ok(()))?;
     UsernameRow::read_all(c, |_| Ok(()))?;
+    History::read_all(c, |_| Ok(()))?;
     user_meta::read_applied(c)
 }
 
@@ -86,6 +91,7 @@ fn rebuild(c: &Connection) -> rusqlite::Result<()> {
         fill(c, Factor::read_frame)?;
         fill(c, ProviderAccount::read_frame)?;
         fill(c, UsernameRow::read_frame)?;
+        fill(c, History::read_frame)?;
     }
     transaction.commit()
 }

@@ -20,11 +20,12 @@ use super::files::damaged_file;
 use super::frame_rows::FrameRow as _;
 use super::sharded::ShardedMap;
 use super::{
-    Factor, LinkUse, PersonalAccessToken, ProviderAccount, UserChange, UserOutcome, UserRow,
+    Factor, History, LinkUse, PersonalAccessToken, ProviderAccount, UserChange, UserOutcome,
+    UserRow,
 };
 use super::{
-    factor_rows, previous_rows, provider_rows, token_rows, user_changes, user_meta, user_tables,
-    username_rows,
+    factor_rows, history, previous_rows, provider_rows, token_rows, user_changes, user_meta,
+    user_tables, username_rows,
 };
 use crate::clock::Millis;
 use crate::fault_injection::{self, Fault};
@@ -110,15 +111,21 @@ impl Users {
             .map_err(|e| database_error(&self.path, &e))?;
         let mut version = self.version.lock();
         *version += 1;
-        match batch {
-            [(_, change)] => {
+        // many people sign in at the same time of day, which must not empty the caches
+        let mut changes = batch
+            .iter()
+            .map(|(_, change)| *change)
+            .filter(|change| !matches!(change, UserChange::RecordSignIn { .. }));
+        match (changes.next(), changes.next()) {
+            (None, _) => {}
+            (Some(change), None) => {
                 for id in user_changes::affected_users(change) {
                     self.user_cache.remove(id);
                     self.second_factor_cache.remove(id);
                 }
                 self.token_cache.invalidate(change);
             }
-            _ => {
+            (Some(_), Some(_)) => {
                 self.user_cache.retain(|_| false);
                 self.second_factor_cache.retain(|_| false);
                 self.token_cache.retain(|_| false);
@@ -302,6 +309,11 @@ impl Users {
     /// The factors of a user, the oldest first.
     pub fn factors_of(&self, user: &str) -> io::Result<Vec<Factor>> {
         self.read(|c| factor_rows::list_of_user(c, user))
+    }
+
+    /// The last sign-in of a user, and what admins and operators last changed.
+    pub fn history_of(&self, user: &str) -> io::Result<History> {
+        self.read(|c| history::find(c, user))
     }
 
     /// Whether the user is known to have a second factor, without a look into the database.

@@ -7,6 +7,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::history::HistoryView;
 use crate::clock::Millis;
 use crate::identity::passwords::scheme_name;
 use crate::identity::{Attributes, FactorView, LiveSession, Profile, ProviderAccountView};
@@ -55,6 +56,7 @@ pub struct AccountOverview {
     pub providers: Vec<ProviderAccountView>,
     /// The live sessions, newest first.
     pub sessions: Vec<LiveSession>,
+    pub history: HistoryView,
 }
 
 impl AccountView {

@@ -2,7 +2,7 @@
 
 use crate::decide::{EndUserSessions, Op};
 use crate::identity::user_changes::all_sessions_of;
-use crate::state::{AccountStatus, UserChange};
+use crate::state::{AccountStatus, ChangeKind, UserChange};
 
 /// An action of an operator or an admin on an account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -67,6 +67,21 @@ impl AdminAction {
             Self::Delete => (UserChange::Delete { user }, end),
         };
         Op::ChangeUser { change, end }
+    }
+
+    /// How the history names this action; `None` if the history goes with the account.
+    pub(super) fn kind(self) -> Option<ChangeKind> {
+        Some(match self {
+            Self::Approve => ChangeKind::Approved,
+            Self::ApproveAndVerify => ChangeKind::ApprovedAndVerified,
+            Self::Disable => ChangeKind::Disabled,
+            Self::Enable => ChangeKind::Enabled,
+            Self::MakeAdmin => ChangeKind::MadeAdmin,
+            Self::RemoveAdmin => ChangeKind::RemovedAdmin,
+            Self::ResetFactors => ChangeKind::ResetFactors,
+            Self::EndSessions => ChangeKind::EndedSessions,
+            Self::Delete => return None,
+        })
     }
 
     /// Whether the user loses a way into the account or a right. Admins cannot do this to

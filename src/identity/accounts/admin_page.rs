@@ -18,11 +18,11 @@ use crate::error::{Error, Result};
 use crate::identity::admin::Admin;
 use crate::identity::email_address::normalize_email;
 use crate::identity::outbox::MailKind;
-use crate::identity::user_changes::check_user_outcome;
+use crate::identity::user_changes::{address_taken_error, all_sessions_of, check_user_outcome};
 use crate::identity::username::normalize_username;
 use crate::identity::visitor::Visitor;
 use crate::identity::{Identity, SECURITY, User};
-use crate::state::{LinkUse, UserChange, UserRow};
+use crate::state::{AccountStatus, ChangeKind, LinkUse, UserChange, UserOutcome, UserRow, format};
 use crate::text::text;
 
 /// One page of accounts.
@@ -66,9 +66,18 @@ impl Identity {
         admin.into().user()?;
         let part = part.trim().to_lowercase();
         let after = after.to_owned();
-        let mut rows = self
+        let rows = self
             .query_users(move |users| users.search(&part, &after, limit + 1))
             .await?;
+        self.to_search_result(rows, limit).await
+    }
+
+    /// The first `limit` of these rows as a page. A further row means that there is another page.
+    pub(super) async fn to_search_result(
+        &self,
+        mut rows: Vec<UserRow>,
+        limit: u32,
+    ) -> Result<AccountSearchResult> {
         let has_more = rows.len() > limit as usize;
         rows.truncate(limit as usize);
         let next_after = rows
@@ -133,11 +142,11 @@ impl Identity {
         let admin = admin.into();
         let actor = admin.user_for_change(self.now())?;
         if what.takes_access() && actor.id == id {
-            return Err(Error::Conflict(text!("refusal-own-account")));
+            return Err(own_account_error());
         }
         let row = self.require_user(id).await?;
         let op = self
-            .guard_op(admin, what.to_op(row.user.id.clone()))
+            .guard_op(admin, self.action_op(&row.user, Some(actor), what))
             .await?;
         let notice = self.submit_action(&row.user, what, op).await?;
         tracing::info!(target: SECURITY, admin = actor.id, user = row.user.id, ?what, "an admin changed an account");
@@ -161,13 +170,73 @@ impl Identity {
             user: id.to_owned(),
             groups: normalize_groups(groups)?,
         };
-        let op = self
-            .guard_op(admin, Op::ChangeUser { change, end: None })
+        let op = Op::ChangeUser { change, end: None };
+        self.submit_as_admin(admin, op, id, ChangeKind::SetGroups)
             .await?;
-        check_user_outcome(self.submit_user_change(op).await?)?;
         let what = "SetGroups";
         tracing::info!(target: SECURITY, admin = actor.id, user = id, what, "an admin changed an account");
         Ok(())
+    }
+
+    /// Corrects the address of the account with this id, and ends its sessions and mailed links.
+    /// `is_verified`: the admin confirms that the new address is the user's.
+    ///
+    /// # Errors
+    /// As for [`Identity::change_account_as_admin`]; `Invalid`; `Conflict` if the address is taken.
+    pub async fn set_email_as_admin<'a>(
+        &self,
+        admin: impl Into<Admin<'a>>,
+        id: &str,
+        email: &str,
+        is_verified: bool,
+    ) -> Result<()> {
+        let admin = admin.into();
+        let actor = admin.user_for_change(self.now())?;
+        if actor.id == id {
+            return Err(own_account_error());
+        }
+        let email = normalize_email(email)?;
+        self.log.needs(format::ACCOUNTS)?;
+        self.log.refresh().await?;
+        let old = self.require_user(id).await?.user.clone();
+        // SQLite would refuse it only after the sessions have ended
+        if self.find_user_by_email(email.clone()).await?.is_some() {
+            return Err(address_taken_error());
+        }
+        self.end_invitations(&old.email).await?;
+        let set_email = UserChange::SetEmail {
+            user: old.id.clone(),
+            email: email.clone(),
+        };
+        let set_status = UserChange::SetStatus {
+            user: old.id.clone(),
+            status: AccountStatus {
+                verified: Some(is_verified),
+                ..AccountStatus::default()
+            },
+        };
+        let op = Op::ChangeUser {
+            change: UserChange::Together(vec![set_email, set_status]),
+            end: all_sessions_of(old.id.clone()),
+        };
+        self.submit_as_admin(admin, op, id, ChangeKind::SetEmail)
+            .await?;
+        let what = "SetEmail";
+        tracing::info!(target: SECURITY, admin = actor.id, user = id, what, "an admin changed an account");
+        self.report_new_email(&old, &email).await
+    }
+
+    /// Submits an admin's change to the user with this id, and records it.
+    pub(super) async fn submit_as_admin(
+        &self,
+        admin: Admin<'_>,
+        op: Op,
+        user: &str,
+        kind: ChangeKind,
+    ) -> Result<()> {
+        let op = self.with_change_recorded(op, user, Some(admin.user()?), kind);
+        let op = self.guard_op(admin, op).await?;
+        check_user_outcome(self.submit_user_change(op).await?)
     }
 
     /// Ends one session of the account with this id.
@@ -188,11 +257,10 @@ impl Identity {
             .into_iter()
             .find(|session| session.handle() == handle);
         let session = session.ok_or(Error::NotFound("session"))?;
-        self.submit_end_of_sessions(
-            self.guard_op(admin, Op::RevokeSessions(vec![session.key]))
-                .await?,
-        )
-        .await?;
+        let op = Op::RevokeSessions(vec![session.key]);
+        let op = self.with_change_recorded(op, id, Some(actor), ChangeKind::EndedSession);
+        self.submit_end_of_sessions(self.guard_op(admin, op).await?)
+            .await?;
         tracing::info!(target: SECURITY, user = row.user.id, session = handle, "a session of a user was ended");
         let what = "EndSession";
         tracing::info!(target: SECURITY, admin = actor.id, user = row.user.id, what, "an admin changed an account");
@@ -210,9 +278,18 @@ impl Identity {
 
     /// Applies an action to this user, for an operator.
     pub(super) async fn apply_action(&self, user: &User, what: AdminAction) -> Result<()> {
-        let op = what.to_op(user.id.clone());
+        let op = self.action_op(user, None, what);
         let notice = self.submit_action(user, what, op).await?;
         self.complete_action(user, what, notice).await
+    }
+
+    /// The `Op` of an action, with its record. `admin` is `None` for an operator.
+    fn action_op(&self, user: &User, admin: Option<&User>, what: AdminAction) -> Op {
+        let op = what.to_op(user.id.clone());
+        match what.kind() {
+            Some(kind) => self.with_change_recorded(op, &user.id, admin, kind),
+            None => op,
+        }
     }
 
     /// Mails the user a link that sets a new password. Returns the link if mail is off: the admin
@@ -239,16 +316,12 @@ impl Identity {
                 LinkUse::SetPassword(user.id.clone()),
                 Some(&self.admin_role(actor)),
             );
-            let op = self
-                .guard_op(
-                    admin,
-                    Op::ChangeUser {
-                        change: new.change,
-                        end: None,
-                    },
-                )
+            let op = Op::ChangeUser {
+                change: new.change,
+                end: None,
+            };
+            self.submit_as_admin(admin, op, id, ChangeKind::MadeLink)
                 .await?;
-            check_user_outcome(self.submit_user_change(op).await?)?;
             Some(new.link)
         };
         let what = "SendRecoveryLink";
@@ -332,7 +405,8 @@ impl Identity {
     /// Submits an `Op` that ends sessions. Any format of the cluster can express it.
     pub(super) async fn submit_end_of_sessions(&self, op: Op) -> Result<()> {
         match self.log.submit(op).await? {
-            Outcome::Ended(_) => Ok(()),
+            // `User`: the end was recorded in the history
+            Outcome::Ended(_) | Outcome::User(UserOutcome::Done) => Ok(()),
             // the admin's session has ended, or the right
             Outcome::Gone => Err(Error::NotSignedIn),
             other => Err(Error::Internal(format!(
@@ -340,6 +414,10 @@ impl Identity {
             ))),
         }
     }
+}
+
+fn own_account_error() -> Error {
+    Error::Conflict(text!("refusal-own-account"))
 }
 
 #[cfg(test)]

@@ -17,7 +17,7 @@ use crate::identity::username::{
 use crate::identity::{Identity, SECURITY, Visitor, person_name};
 use crate::limits;
 use crate::state::codec::Framed;
-use crate::state::{Attributes, NewUser, User, UserChange, UserEdit, format};
+use crate::state::{Attributes, ChangeKind, NewUser, User, UserChange, UserEdit, format};
 use crate::text::text;
 
 impl Identity {
@@ -48,8 +48,10 @@ impl Identity {
     /// `NotFound`, `Invalid`; `Unavailable` until the cluster was upgraded.
     pub async fn edit_account(&self, login: &str, edit: UserEdit) -> Result<Arc<User>> {
         let id = self.require_account(login).await?.user.id.clone();
+        let kind = kind_of(&edit);
         let change = self.prepare_edit(&id, edit)?;
-        self.apply_user_change(change, None).await?;
+        let op = Op::ChangeUser { change, end: None };
+        self.submit_as_operator(op, &id, kind).await?;
         self.load_user(id).await
     }
 
@@ -65,11 +67,10 @@ impl Identity {
     ) -> Result<()> {
         let admin = admin.into();
         let actor = admin.user_for_change(self.now())?;
+        let kind = kind_of(&edit);
         let change = self.prepare_edit(id, edit)?;
-        let op = self
-            .guard_op(admin, Op::ChangeUser { change, end: None })
-            .await?;
-        check_user_outcome(self.submit_user_change(op).await?)?;
+        let op = Op::ChangeUser { change, end: None };
+        self.submit_as_admin(admin, op, id, kind).await?;
         let what = "Edit";
         tracing::info!(target: SECURITY, admin = actor.id, user = id, what, "an admin changed an account");
         Ok(())
@@ -189,6 +190,15 @@ impl Identity {
             .await?
             .then_some(())
             .ok_or_else(username_taken_error)
+    }
+}
+
+/// How the history names an edit. Groups give access, so they count more than the rest.
+fn kind_of(edit: &UserEdit) -> ChangeKind {
+    if edit.add_groups.is_empty() && edit.remove_groups.is_empty() {
+        ChangeKind::SetDetails
+    } else {
+        ChangeKind::SetGroups
     }
 }
 

@@ -29,7 +29,7 @@ use crate::identity::user_changes::{all_sessions_of, check_user_outcome};
 use crate::identity::{
     AuthMethod, Browser, Identity, SECURITY, SessionGrant, SignIn, SignInStep, SignUp,
 };
-use crate::state::{LinkUse, NewUser, UserChange, codec, format};
+use crate::state::{ChangeKind, LinkUse, NewUser, UserChange, codec, format};
 use crate::text::text;
 use crate::{limits, random};
 
@@ -92,8 +92,9 @@ impl Identity {
             return Ok(None);
         }
         // another node may create the first admin meanwhile
-        match self.create_link(LinkUse::FirstAdmin).await {
-            Ok(link) => Ok(Some(link)),
+        let NewLink { link, change } = self.new_link(LinkUse::FirstAdmin, None);
+        match self.apply_user_change(change, None).await {
+            Ok(()) => Ok(Some(link)),
             Err(Error::Conflict(_)) => Ok(None),
             Err(e) => Err(e),
         }
@@ -113,13 +114,12 @@ impl Identity {
     /// `NotFound` if no account has the address; `Invalid` if it is malformed.
     pub async fn create_password_link(&self, address: &str) -> Result<OneTimeLink> {
         let row = self.require_account(address).await?;
-        self.create_link(LinkUse::SetPassword(row.user.id.clone()))
-            .await
-    }
-
-    async fn create_link(&self, usage: LinkUse) -> Result<OneTimeLink> {
+        let usage = LinkUse::SetPassword(row.user.id.clone());
         let NewLink { link, change } = self.new_link(usage, None);
-        self.apply_user_change(change, None).await.map(|()| link)
+        let op = Op::ChangeUser { change, end: None };
+        self.submit_as_operator(op, &row.user.id, ChangeKind::MadeLink)
+            .await
+            .map(|()| link)
     }
 
     /// Makes a link, which ends with this role.

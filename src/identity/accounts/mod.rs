@@ -3,7 +3,9 @@
 pub(crate) mod account_view;
 pub(crate) mod admin_action;
 pub(crate) mod admin_page;
+mod admin_search;
 mod edit;
+pub(crate) mod history;
 pub mod import;
 pub(crate) mod invitation;
 pub(crate) mod links;

@@ -12,13 +12,14 @@ use serde::{Deserialize, Serialize};
 use super::account_view::{AccountOverview, AccountView};
 use crate::clock::Millis;
 use crate::config;
+use crate::decide::Op;
 use crate::error::{Error, Result};
 use crate::identity::outbox::{MailKind, OutgoingMail};
 use crate::identity::passwords::Requester;
-use crate::identity::user_changes::{all_sessions_of, too_many_groups_error};
+use crate::identity::user_changes::{all_sessions_of, check_user_outcome, too_many_groups_error};
 use crate::identity::{AdminAction, Identity, SignUp, User};
 use crate::limits;
-use crate::state::{Attributes, NewUser, UserChange, UserEdit, UserRow, codec, format};
+use crate::state::{Attributes, ChangeKind, NewUser, UserChange, UserEdit, UserRow, codec, format};
 use crate::text::text;
 
 /// How often, and in which intervals, an operator's command looks whether a mail was sent. A node
@@ -176,6 +177,7 @@ impl Identity {
             factors: self.factors_of(&user.id).await?,
             providers: self.describe_provider_accounts(&user.id).await?,
             sessions: self.list_sessions_of(user, None),
+            history: self.describe_history(&user.id).await?,
         })
     }
 
@@ -245,8 +247,24 @@ impl Identity {
     pub async fn set_account_groups(&self, address: &str, groups: Vec<String>) -> Result<()> {
         let groups = normalize_groups(groups)?;
         let user = self.require_account(address).await?.user.id.clone();
-        self.apply_user_change(UserChange::SetGroups { user, groups }, None)
+        let change = UserChange::SetGroups {
+            user: user.clone(),
+            groups,
+        };
+        let op = Op::ChangeUser { change, end: None };
+        self.submit_as_operator(op, &user, ChangeKind::SetGroups)
             .await
+    }
+
+    /// Submits an operator's change to the user with this id, and records it.
+    pub(super) async fn submit_as_operator(
+        &self,
+        op: Op,
+        user: &str,
+        kind: ChangeKind,
+    ) -> Result<()> {
+        let op = self.with_change_recorded(op, user, None, kind);
+        check_user_outcome(self.submit_user_change(op).await?)
     }
 
     /// Replaces the account's password, and ends its sessions, tokens and connections with
@@ -275,8 +293,13 @@ impl Identity {
             only_if: None,
         };
         let change = self.with_providers_unlinked(&user, change);
-        self.apply_user_change(change, all_sessions_of(user))
-            .await?;
+        let end = all_sessions_of(user.clone());
+        self.submit_as_operator(
+            Op::ChangeUser { change, end },
+            &user,
+            ChangeKind::SetPassword,
+        )
+        .await?;
         self.end_tokens_in_first_format(&row.user.id).await?;
         self.queue_mail(
             MailKind::PasswordChanged,

@@ -45,6 +45,9 @@ struct OwnData<'a> {
     admin: bool,
     approved: bool,
     created_at: String,
+    last_sign_in: Option<String>,
+    /// What admins and operators changed. Who it was is data about them.
+    changes: Vec<Value>,
     sessions: Vec<Value>,
     tokens: Vec<Value>,
     factors: Vec<Value>,
@@ -229,6 +232,9 @@ impl Identity {
                         "last_used": account.last_used.map(format_rfc3339),
                     })
                 });
+        let history = self.describe_history(&user.id).await?;
+        let changes = history.changes.iter();
+        let changes = changes.map(|it| json!({"kind": it.kind, "at": format_rfc3339(it.at)}));
         let data = OwnData {
             id: &user.id,
             email: &user.email,
@@ -240,6 +246,8 @@ impl Identity {
             admin: user.admin,
             approved: user.approved,
             created_at: format_rfc3339(user.created_at),
+            last_sign_in: history.last_sign_in.map(format_rfc3339),
+            changes: changes.collect(),
             sessions: sessions.collect(),
             tokens: tokens.collect(),
             factors: factors.collect(),

@@ -324,7 +324,7 @@ impl Identity {
 
     /// Tells the user at both addresses that their address has changed. `user` still has the old
     /// one.
-    async fn report_new_email(&self, user: &User, email: &str) -> Result<()> {
+    pub(super) async fn report_new_email(&self, user: &User, email: &str) -> Result<()> {
         for to in [user.email.as_str(), email] {
             self.queue_mail(MailKind::EmailChanged, to, Some(&user.id))
                 .await?;

@@ -146,7 +146,11 @@ impl Identity {
             let begin = self.begin_session_op(&new_session, &sid, &account_cookie, browser);
             let key = begin.key.clone();
             let lifetime_secs = begin.lifetime_ms / 1_000;
-            let outcome = match self.log.submit(self.with_proof(begin, &new_session)).await {
+            let mut op = self.with_proof(begin, &new_session);
+            if let (Some(proved), None) = (&new_session.user, &new_session.continues) {
+                op = self.with_sign_in_recorded(op, proved.user).await?;
+            }
+            let outcome = match self.log.submit(op).await {
                 Err(Error::OutcomeUnknown) if is_known_by_session(&new_session) => {
                     self.find_begun_session(&key).await
                 }

@@ -91,6 +91,7 @@ fn managed_account_has_its_published_members() {
         account: account(),
         factors: vec![factor(FactorType::Totp)],
         providers: Vec::new(),
+        history: crate::identity::HistoryView::default(),
         sessions: vec![LiveSession {
             handle: "h".to_owned(),
             email: "ada@example.com".to_owned(),
