@@ -333,6 +333,21 @@ fn pages_have_one_main_and_one_heading() {
 }
 
 #[test]
+fn pages_have_at_most_one_main_action() {
+    for (name, html) in pages("plain") {
+        let count = html.matches("class=\"button main").count();
+        assert!(count <= 1, "{name} has {count}");
+    }
+}
+
+#[test]
+fn rejected_token_form_keeps_the_choices() {
+    let pages = pages("plain");
+    let is_checked = |field| find_input(&pages, "tokens-wrong", field).contains(" checked");
+    assert!(is_checked("scope_sessions") && !is_checked("scope_profile"));
+}
+
+#[test]
 fn stylesheet_names_no_left_or_right() {
     let side = Regex::new(r"[\s{;-](left|right)(-[a-z]+)*\s*[:;]|(margin|padding):( [^\s;]+){4};")
         .expect("compile the pattern");
@@ -471,7 +486,7 @@ fn write_pages_for_review() {
     ] {
         let html = denied_page::render_denied_page(
             &WebSettings::with_public_url("http://localhost:3000"),
-            crate::languages::Language::english(),
+            super::signin::tests::language(),
             &page,
         )
         .expect("render the page");
@@ -483,7 +498,8 @@ fn write_pages_for_review() {
 async fn sign_up_succeeds_even_without_a_session() {
     let (identity, log) = crate::identity::Identity::with_in_memory_log();
     let context = WebContext::with_identity(identity, "http://localhost:3000");
-    log.refuse_ops(|op| matches!(op, crate::decide::Op::BeginProvedSession(_)));
+    // the session, with the record of the first sign-in
+    log.refuse_ops(|op| matches!(op, crate::decide::Op::When { .. }));
     let fields = "email=ada%40example.com&password=correct+horse+battery&first_name=A&last_name=B&next=%2Faccount";
     let request = with(
         plain(),

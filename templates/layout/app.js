@@ -92,7 +92,7 @@ if (window.PublicKeyCredential) {
   });
 }
 
-// --- buttons: <button data-copy="#text">, <button data-show="#password"> ---
+// --- buttons: <button data-copy="#text" data-copied="…">, <button data-show="#password"> ---
 
 // browsers offer the clipboard on https and on localhost
 if (navigator.clipboard) {
@@ -100,7 +100,7 @@ if (navigator.clipboard) {
     const [source, label] = [document.querySelector(button.dataset.copy), button.textContent];
     button.hidden = false;
     button.addEventListener('click', () => navigator.clipboard.writeText(source.innerText.trim()).then(() => {
-      button.textContent = 'Copied';
+      button.textContent = button.dataset.copied;
       setTimeout(() => { button.textContent = label; }, 2000);
     }, () => getSelection().selectAllChildren(source)));
   });
@@ -136,7 +136,10 @@ each('details.person', menu => {
 
 // --- times: <time datetime="…"> ---
 
-const clock = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
+// the English texts write the day before the month
+const { lang } = document.documentElement;
+const locale = lang === 'en' ? 'en-GB' : lang;
+const clock = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
 each('time[datetime]', time => {
   const local = clock.format(new Date(time.dateTime));
   if (time.textContent.endsWith('UTC')) time.textContent = local;

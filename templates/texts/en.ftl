@@ -10,6 +10,51 @@
 common-password-hint = At least { $count } characters. Length matters most: use a few words that only you would combine.
 common-or = { $first } or { $second }
 
+common-skip = Skip to content
+common-menu-of = Menu of { $name }
+common-menu-main = Main
+common-menu-home = Home
+common-menu-apps = Apps
+common-menu-account = Account
+common-menu-admin = Administration
+common-menu-sign-out = Sign out
+common-privacy = Privacy
+common-terms = Terms
+common-maker = Sojourn
+common-get-help = Get help
+common-optional = optional
+common-show-password = Show the password
+common-first-name = First name
+common-last-name = Last name
+common-username = User name
+common-username-hint = Services show it, and you can sign in with it. Up to 20 letters, digits, dots, - and _.
+common-code = Code
+common-continue-with = Continue with { $provider }
+common-copied = Copied
+common-copy = Copy
+common-copy-all = Copy all
+common-no-passkey = { $create ->
+    [true] No passkey was added. Try again, or use another way.
+   *[false] No passkey was used. Try again, or use another way.
+}
+common-action = Action
+common-session = Session
+common-session-expires = Expires in
+common-session-seconds = { $count ->
+    [one] second
+   *[other] seconds
+}
+common-session-time-left = Time left
+common-session-ends = { $fixed ->
+    [true] The session ends in { $duration }, even if you use it.
+   *[false] The session ends in { $duration } if you do not use it.
+}
+common-device = { $browser } on { $system }
+common-device-unknown = Unknown browser
+common-session-times = Signed in { $begun }, ends { $ends }
+common-session-end = End the session of { $device } at { $address }
+common-end = End
+
 
 ## signin
 ## Signing in and out.
@@ -182,9 +227,357 @@ recover-lost-all = Lost your device and your codes? An administrator can reset t
 ## account
 ## The other pages of one's own account.
 
+account-title = Your account
+
+account-tab-profile = Profile
+account-tab-security = Security
+account-tab-sessions = Sessions
+account-tab-apps = Apps
+account-tab-tokens = Tokens
+
+account-home-welcome-name = Welcome, { $name }
+account-home-welcome = Welcome
+account-home-lead = You are signed in, on every server that shares this session.
+account-home-waits = Your account is waiting for approval. You can open the services behind this sign-in once an administrator has approved it.
+account-home-name = Name
+account-home-email = E-mail
+account-home-to-demo = To the demo
+
+account-profile-waits = Your account is waiting for approval. You can use this page. You can open the services behind this sign-in once an administrator has approved your account.
+account-profile-name = Name
+account-profile-unsaved = You had to sign in again, so your name is not saved yet. Check it, then save it.
+account-profile-save-names = Save names
+account-profile-details = Details
+account-profile-username-hint = You can sign in with it.
+account-profile-fixed = An administrator can change this.
+account-profile-save-details = Save details
+
+account-email = E-mail address
+account-email-confirmed = Confirmed
+account-email-unconfirmed = Not confirmed
+account-email-confirm = This address is not confirmed yet, so services do not see it. <send>Send a mail to confirm it</send>
+account-email-admin-confirms = Services see your address once an administrator has confirmed that it is yours.
+account-email-hint = { $mail ->
+    [true] You sign in with it. We mail you a link to confirm a new one.
+   *[false] You sign in with it.
+}
+account-email-change = Change address
+
+account-data = Your data
+account-data-hint = You have been a member since { $date }. The file contains everything that is stored here about you. Services keep their own data.
+account-data-download = Download your data
+
+account-delete = Delete account
+account-delete-question = This deletes your account, and ends all your sessions and tokens. It cannot be undone.
+account-delete-yes = Yes, delete my account
+
+account-deleted = Your account is deleted
+account-deleted-lead = You are signed out everywhere. Services that you have used may keep data of their own: ask them to delete it.
+account-deleted-to-start = Go to the start
+
+account-connect-title = Connect an account
+account-connect-question = Connect your { $provider } account?
+account-connect-effect = From now on, you can sign in to { $email } with it. Your other sessions end. Continue only if this account at { $provider } is yours.
+account-connect = Connect
+account-connect-not-now = Not now
+
+account-sessions = Where you are signed in
+account-sessions-hint = End any session that you do not recognize, then <change>change your password</change>.
+account-sessions-current = This one
+account-sessions-end-others = End all others
+account-sessions-end-question = This signs you out everywhere except here.
+account-sessions-end-yes = Yes, end them
+
+account-apps-title = Connected apps
+account-apps = Apps that know you
+account-apps-none = No connected apps
+account-apps-hint = You signed in to these apps with this account. If you end the access of an app, it may keep you signed in until its own session ends. You can sign in there again at any time.
+account-apps-current = This session
+account-apps-since = { $offline ->
+    [true] Since { $date }, also while you are signed out
+   *[false] Since { $date }
+}
+account-apps-receives = Receives
+account-apps-end = End the access of { $app }
+account-apps-none-hint = Apps that you sign in to with this account appear here.
+
+account-tokens = Your tokens
+account-tokens-none = No tokens yet
+account-tokens-new = Your new token
+account-tokens-copy = Copy it now: it is shown only once.
+account-tokens-hint = Tokens let programs act for you without your password. A token is valid until it expires or you end it. When you change your password, you choose whether your tokens end, too. Resetting it with a link ends them.
+account-tokens-until = For { $scopes }, until { $date }
+account-tokens-endless = For { $scopes }, without an end
+account-tokens-used = Created { $created }, last used { $used }
+account-tokens-unused = Created { $created }, never used
+account-tokens-end = End the token { $name }
+account-tokens-create-title = Create a token
+account-tokens-name = Name
+account-tokens-valid-for = Valid for
+account-tokens-year = a year
+account-tokens-never = until I end it
+account-tokens-scopes = What may it do?
+account-tokens-scope-profile = See who you are
+account-tokens-scope-sessions = List and end your sessions
+account-tokens-scope-admin = Act as an admin
+account-tokens-create = Create token
+
+account-did-details = Your details are saved.
+account-did-names = Your name is saved.
+account-did-address = Your e-mail address is changed.
+account-did-email = Your e-mail address is confirmed.
+account-did-end-session = The session has ended.
+account-did-end-others = All your other sessions have ended.
+account-did-gone = The session had already ended.
+account-did-end-app = The app has no access to your account any more.
+account-did-end-token = The token is no longer valid.
+
+account-wrong-lifetime = Choose one of the times offered.
+
 
 ## admin
 ## The pages of administrators.
+
+admin-state-admin = admin
+admin-state-disabled = disabled
+admin-state-waits = waits
+admin-state-approved = approved
+admin-state-no-factor = no second factor
+
+admin-page-title = Administration
+admin-page-invite = Invite a person
+
+admin-find-label = Name, address, group or id
+admin-find = Find
+admin-find-title = People who match “{ $text }”
+
+admin-people = People
+admin-people-who = Who
+admin-people-groups = Groups
+admin-people-since = Since
+admin-people-state = State
+admin-people-no-groups = none
+admin-people-you = You
+
+admin-enable-of = Enable { $email }
+admin-enable = Enable
+
+admin-disable = Disable
+admin-disable-question = { $admin ->
+    [true] { $email } is signed out everywhere and cannot sign in any more. Their tokens and invitations end, too.
+   *[false] { $email } is signed out everywhere and cannot sign in any more. Their tokens end, too.
+}
+admin-disable-yes = Yes, disable the account
+admin-disable-of = Disable { $email }
+
+admin-nobody-found = Nobody matches. Try a shorter part of the name or the address.
+
+admin-more-next = Next page
+admin-more-overview = Back to the overview
+
+admin-proxy = All visitors seem to come from { $address }, so they share the limits of one address.
+admin-proxy-hint = If this is your proxy, add it to the settings of every node: <code>{ $setting }</code>
+
+admin-problems = Problems of the cluster
+
+admin-mails = Mails that were not sent
+admin-mails-check = Check the settings of the mail server. To test them, run on a node: <code>sojourn user link EMAIL --mail</code>
+admin-mails-hand-over = Until mail works, print links there and hand them over: <code>sojourn user invite EMAIL --link</code> prints an invitation, <code>sojourn user link EMAIL</code> a link to set a new password. After that link, a second factor needs no mail.
+admin-mails-to = To
+admin-mails-content = Content
+admin-mails-since = Since
+admin-mails-reason = Reason
+admin-mails-unknown = unknown
+admin-mails-given-up = Not tried again
+admin-mails-retried = Tried again soon
+
+admin-count-accounts = { $count ->
+    [one] Account
+   *[other] Accounts
+}
+admin-count-waits = { $count ->
+    [one] Waits for approval
+   *[other] Wait for approval
+}
+admin-count-sessions = { $count ->
+    [one] Live session
+   *[other] Live sessions
+}
+
+admin-waiting = Waiting for approval
+admin-waiting-hint = These people signed up themselves. They can open the services behind this sign-in once you approve them. Services receive an e-mail address only if you confirm that it belongs to the account.
+admin-waiting-since = Signed up
+admin-waiting-address = Address
+admin-waiting-confirmed = confirmed
+admin-waiting-theirs = I confirm that it is theirs
+admin-waiting-approve-of = Approve { $email }
+admin-waiting-approve = Approve
+admin-waiting-more = And { $count } more. They appear as you approve the first ones.
+admin-waiting-none = No account is waiting for approval.
+
+admin-invitations = Open invitations
+admin-invitations-hint = These links still work. Those of an admin end with the admin's rights.
+admin-invitations-for = For
+admin-invitations-as = As
+admin-invitations-by = By
+admin-invitations-until = Until
+admin-invitations-user = user
+admin-invitations-command = a command
+admin-invitations-withdraw-of = Withdraw the invitation for { $email }
+admin-invitations-withdraw = Withdraw
+admin-invitations-more = There are more. To list all, run on a node: <code>sojourn user invitations</code>
+
+admin-apps = Services
+admin-apps-hint = These apps share sessions and other data here, each under its prefix, or sign people in through OpenID Connect.
+admin-apps-name = Name
+admin-apps-access = Access
+admin-apps-signs-in = May sign people in
+admin-apps-openid = OpenID Connect
+admin-apps-yes = yes
+admin-apps-no = no
+admin-apps-none = No app is registered. To add one, run on a node: <code>sojourn app add NAME --callback URL</code>, or for the Redis port <code>sojourn app add NAME --prefix PREFIX</code>
+
+admin-nodes = Nodes
+admin-nodes-node = Node
+admin-nodes-role = Role
+admin-nodes-address = Address
+admin-nodes-applied = Applied
+admin-nodes-state = State
+admin-nodes-version = Version
+admin-nodes-this = this node
+admin-nodes-no-address = none
+admin-nodes-unknown = unknown
+admin-nodes-silent = no answer
+admin-nodes-behind = { $count } behind
+admin-nodes-current = up to date
+
+admin-backup = Last backup: { $time }, { $size } MB, on { $node } in <code>{ $file }</code>
+admin-backup-none = Nobody makes backups. For one every night, set <code>backup.folder</code> on each node.
+
+admin-invite-done = Invitation for { $email }
+admin-invite-send = { $mailed ->
+    [true] We also mail this link to them. If the mail does not arrive, hand it over yourself.
+   *[false] Send them this link.
+}
+admin-invite-until = It works once, until { $time }, while you are an admin.
+admin-invite-of-admin = The account will belong to an admin.
+admin-invite-finish = Done
+admin-invite-another = Invite another person
+admin-invite-lead = They choose their password or a passkey themselves, and are approved at once. A new invitation replaces earlier ones for the address.
+admin-invite-email = Their e-mail address
+admin-invite-as-admin = Make them an admin
+admin-invite = Invite
+admin-invite-back = Back to all accounts
+
+admin-account-all = All accounts
+admin-account-link = Link to set a new password
+admin-account-link-hint = Give it to { $email }: it is shown only once. It works once, until { $time }, while you are an admin.
+admin-account = Account
+admin-account-email = E-mail
+admin-account-unverified = Not verified: it may belong to another person.
+admin-account-created = Created
+admin-account-last-sign-in = Last sign-in
+admin-account-no-sign-in = None recorded
+admin-account-id = Id
+admin-account-own = This is your own account. Another admin must disable it or remove your rights.
+admin-account-theirs = I confirm that the address is theirs
+admin-account-confirm = Confirm the address
+
+admin-rights-remove = Remove admin rights
+admin-rights-remove-question = This person can no longer administer accounts, and is signed out everywhere. Their invitations end, too.
+admin-rights-remove-yes = Yes, remove them
+admin-rights-give = Make an admin
+admin-rights-give-question = Admins can do everything here, also with your account. This also approves the account and confirms its address.
+admin-rights-give-yes = Yes, make an admin
+
+admin-delete = Delete
+admin-delete-question = This deletes the account, its sessions and its tokens. It cannot be undone. A disabled account can be enabled again.
+admin-delete-yes = Yes, delete the account
+
+admin-details = Details
+admin-details-username-hint = Nobody else can ever get it. After a change, services may take this person for a new one.
+admin-details-save = Save details
+
+admin-address = Correct the address
+admin-address-hint = Whoever reads mail at the new address can set a new password. This person is signed out everywhere, and links in earlier mails stop working.
+admin-address-new = New e-mail address
+admin-address-theirs = I confirm that the new address is theirs
+admin-address-save = Change address
+
+admin-groups = Groups
+admin-groups-names = Names of the groups
+admin-groups-hint = Separate them by commas. Services learn them, and access rules can require them.
+admin-groups-save = Save groups
+
+admin-ways = Ways to sign in
+admin-ways-password = Password
+admin-ways-password-set = Set
+admin-ways-password-unset = Not set
+admin-ways-unconfirmed = Not confirmed
+admin-ways-used = Added { $added }, last used { $used }
+admin-ways-added = Added { $added }
+admin-ways-provider-used = Connected { $connected }, last used { $used }
+admin-ways-provider = Connected { $connected }
+admin-ways-link-hint = If the password is forgotten, a link lets this person set a new one.
+admin-ways-link-disconnects = It also disconnects accounts elsewhere.
+admin-ways-link = Send a link
+admin-ways-reset = Remove passkeys, apps and codes
+admin-ways-reset-question = For a lost phone. First make sure that it is really this person who asks. Afterwards the password is enough, and all sessions have ended.
+admin-ways-reset-yes = Yes, remove them
+
+admin-sessions = Sessions
+admin-sessions-end = End all sessions
+admin-sessions-end-question = This person is signed out everywhere.
+admin-sessions-end-yes = Yes, end them
+admin-sessions-none = This person is not signed in.
+
+admin-history = History
+admin-history-hint = The latest changes by admins and by commands. Imports, and what this person changed, are not listed.
+admin-history-by = { $time }, by { $who }
+admin-history-none = No change is recorded.
+admin-history-deleted-admin = an admin whose account is deleted
+admin-history-operator = a command on a node
+admin-history-approved = Approved
+admin-history-verified = Approved, and address confirmed
+admin-history-disabled = Disabled
+admin-history-enabled = Enabled
+admin-history-made-admin = Made an admin
+admin-history-removed-admin = Admin rights removed
+admin-history-reset-factors = Passkeys, apps and codes removed
+admin-history-ended-sessions = All sessions ended
+admin-history-ended-session = One session ended
+admin-history-groups = Groups changed
+admin-history-details = Details changed
+admin-history-email = Address changed
+admin-history-password = Password set
+admin-history-link = Link for a new password made
+
+admin-ways-passkey = Passkey: { $name }
+admin-ways-app = Authenticator app
+admin-ways-codes = Recovery codes: { $count } left
+
+admin-did-recover = A link to set a new password is on its way by mail.
+admin-did-end-session = The session has ended.
+admin-did-groups = The groups are saved.
+admin-did-details = The details are saved.
+admin-did-email = The address is changed. This person signs in with it from now on.
+admin-did-withdraw = The invitation is withdrawn. Its link does not work any more.
+admin-did-gone = This account no longer exists.
+admin-did-approve = The account is approved.
+admin-did-verify = The account is approved, and its address is confirmed.
+admin-did-disable = The account is disabled, and all its sessions have ended.
+admin-did-enable = The account is enabled and can sign in again.
+admin-did-make-admin = The account belongs to an admin now.
+admin-did-remove-admin = The account no longer belongs to an admin. Its sessions have ended.
+admin-did-reset-factors = Everything but the password is removed. All sessions have ended.
+admin-did-end-sessions = All sessions of the account have ended.
+admin-did-delete = The account is deleted.
+
+admin-mail-sign-up = a link to sign up
+admin-mail-recover = a link to set a new password
+admin-mail-invitation = an invitation
+admin-mail-confirm = a link to confirm something
+admin-mail-notice = a notice
 
 
 ## start

@@ -2,6 +2,7 @@
 //! by commands.
 
 mod invitations;
+mod people;
 
 use reqwest::header::LOCATION;
 use reqwest::{Method, Response, StatusCode};
@@ -236,7 +237,7 @@ async fn accounts_are_searched_by_address_in_pages() {
     }
     let (_, page) = root.page("/admin?q=PERSON").await;
     assert!(
-        page.contains("person49@") && !page.contains("person50@example.org\" and"),
+        page.contains("person49@") && !page.contains("person50@"),
         "{page}"
     );
     assert!(page.contains("&lt;b&gt;") && !page.contains("<b>"));
@@ -250,7 +251,7 @@ async fn accounts_are_searched_by_address_in_pages() {
         "{page}"
     );
     let (_, page) = root.page("/admin?q=nobody").await;
-    assert!(page.contains("No address contains this text"), "{page}");
+    assert!(page.contains("Nobody matches."), "{page}");
 }
 
 #[tokio::test]

@@ -2,21 +2,24 @@
 
 use serde::Serialize;
 
-use super::{APPS_PATH, Notice, redirect_with_notice, requested_notice};
+use super::{APPS_PATH, redirect_with_notice};
 use crate::error::{Error, Result};
 use crate::identity::ConnectedApp;
-use crate::text::Text;
+use crate::text::{Text, text};
 use crate::web::layout::time_format::DisplayTime;
 use crate::web::oauth::authorize::describe_scopes;
 use crate::web::{HttpResponse, Owner, Page, WebContext, WebSettings};
 
-const NOTICES: [Notice; 1] = [("end", "The app has no access to your account any more.")];
+/// The notice that `?did=…` shows after an action.
+fn find_notice(did: &str) -> Option<Text> {
+    (did == "end").then(|| text!("account-did-end-app"))
+}
 
 /// `GET /account/apps`
 pub async fn show_apps(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let apps = context.identity.list_connected_apps(owner).await?;
     let page = AppsPage::new(
-        requested_notice(owner.request, &NOTICES)?,
+        find_notice(owner.request.parse_query()?.text("did")?),
         apps,
         &context.settings,
     );
@@ -40,7 +43,7 @@ pub async fn end_access(context: &WebContext, owner: &Owner<'_>) -> Result<HttpR
 /// What the page shows besides the viewer.
 #[derive(Debug, Clone, Serialize)]
 pub struct AppsPage {
-    notice: Option<&'static str>,
+    notice: Option<Text>,
     apps: Vec<ConnectedAppRow>,
 }
 
@@ -58,11 +61,7 @@ struct ConnectedAppRow {
 }
 
 impl AppsPage {
-    pub fn new(
-        notice: Option<&'static str>,
-        apps: Vec<ConnectedApp>,
-        settings: &WebSettings,
-    ) -> Self {
+    pub fn new(notice: Option<Text>, apps: Vec<ConnectedApp>, settings: &WebSettings) -> Self {
         let row = |app: ConnectedApp| ConnectedAppRow {
             scopes: describe_scopes(&app.scopes, settings),
             connected: DisplayTime::date_and_time(app.connected_at),

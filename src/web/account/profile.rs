@@ -5,9 +5,10 @@ use hyper::StatusCode;
 use hyper::header::{self, HeaderValue};
 use serde::Serialize;
 
-use super::{Notice, PROFILE_PATH, redirect_with_notice, requested_notice};
+use super::{PROFILE_PATH, redirect_with_notice};
 use crate::error::{Error, Result};
 use crate::identity::{EmailChange, Profile};
+use crate::text::{Text, text};
 use crate::web::layout::FormError;
 use crate::web::layout::attribute_fields::{AttributeField, read_attributes};
 use crate::web::layout::time_format::DisplayTime;
@@ -15,23 +16,23 @@ use crate::web::server::response;
 use crate::web::signin::mail_code::{CODE_PATH, MailForm};
 use crate::web::{HttpResponse, Owner, Page, WebContext};
 
-const NOTICES: [Notice; 5] = [
-    ("details", "Your details are saved."),
-    ("names", "Your name is saved."),
-    ("address", "Your e-mail address is changed."),
-    (
-        "mail",
-        "We have sent a mail to this address. Open the link in it to confirm that the address is yours.",
-    ),
-    // a mailed link leads here
-    ("email", "Your e-mail address is confirmed."),
-];
+/// The notice that `?did=…` shows after an action.
+fn find_notice(did: &str) -> Option<Text> {
+    Some(match did {
+        "details" => text!("account-did-details"),
+        "names" => text!("account-did-names"),
+        "address" => text!("account-did-address"),
+        // a mailed link leads here
+        "email" => text!("account-did-email"),
+        _ => return None,
+    })
+}
 
 /// `GET /account`. Query: `did` (a notice); the fields of [`Profile`] (entered before a new
 /// sign-in).
 pub async fn show_profile(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let mut page = ProfilePage::load(context, owner);
-    page.notice = requested_notice(owner.request, &NOTICES)?;
+    page.notice = find_notice(owner.request.parse_query()?.text("did")?);
     let queries = owner.request.parse_query()?;
     if Profile::FIELDS.iter().any(|field| queries.has_field(field)) {
         page.names.profile = Profile::read(|field| queries.text(field))?;
@@ -163,7 +164,7 @@ impl Page for DeletedPage {
 #[derive(Debug, Clone, Serialize)]
 pub struct ProfilePage {
     pub since: DisplayTime,
-    pub notice: Option<&'static str>,
+    pub notice: Option<Text>,
     pub names: NameForm,
     pub details: OwnDetails,
     pub email: EmailForm,

@@ -2,26 +2,36 @@
 
 use serde::Serialize;
 
-use super::{Notice, SESSIONS_PATH, redirect_with_notice, requested_notice};
+use super::{SESSIONS_PATH, redirect_with_notice};
 use crate::clock::Millis;
 use crate::error::{Error, Result};
 use crate::identity::LiveSession;
+use crate::text::{Text, text};
+use crate::web::layout::device::DisplayDevice;
 use crate::web::layout::time_format::DisplayTime;
 use crate::web::server::response;
 use crate::web::{HttpResponse, Owner, Page, WebContext};
 
-const NOTICES: [Notice; 3] = [
-    ("end", "The session has ended."),
-    ("others", "All your other sessions have ended."),
-    ("gone", "The session had already ended."),
-];
+/// The notice that `?did=…` shows after an action.
+fn find_notice(did: &str) -> Option<Text> {
+    Some(match did {
+        "end" => text!("account-did-end-session"),
+        "others" => text!("account-did-end-others"),
+        "gone" => text!("account-did-gone"),
+        _ => return None,
+    })
+}
 
 /// `GET /account/sessions`
 pub async fn show_sessions(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let (user, session) = owner.require_account_cookie()?;
     let sessions = context.identity.list_sessions_of(user, Some(session));
     let today = context.identity.to_date(context.identity.now());
-    let page = SessionsPage::new(requested_notice(owner.request, &NOTICES)?, sessions, today);
+    let page = SessionsPage::new(
+        find_notice(owner.request.parse_query()?.text("did")?),
+        sessions,
+        today,
+    );
     owner.show(&page)
 }
 
@@ -59,7 +69,7 @@ pub async fn end_other_sessions(context: &WebContext, owner: &Owner<'_>) -> Resu
 /// What the page shows besides the viewer.
 #[derive(Debug, Clone, Serialize)]
 pub struct SessionsPage {
-    notice: Option<&'static str>,
+    notice: Option<Text>,
     sessions: Vec<SessionRow>,
 }
 
@@ -67,7 +77,7 @@ pub struct SessionsPage {
 #[derive(Debug, Clone, Serialize)]
 struct SessionRow {
     handle: String,
-    agent: String,
+    device: DisplayDevice,
     address: String,
     begun: DisplayTime,
     ends: DisplayTime,
@@ -76,14 +86,9 @@ struct SessionRow {
 
 impl SessionRow {
     fn of(summary: LiveSession, now: Millis) -> Self {
-        let agent = if matches!(summary.agent.as_str(), "" | "unknown") {
-            "Unknown browser".to_owned()
-        } else {
-            summary.agent
-        };
         Self {
             handle: summary.handle,
-            agent,
+            device: DisplayDevice::of(&summary.agent),
             address: summary.address,
             begun: DisplayTime::date_and_time(summary.begun),
             ends: DisplayTime::relative(summary.expires, now),
@@ -94,7 +99,7 @@ impl SessionRow {
 
 impl SessionsPage {
     /// The current session first, the others in their given order.
-    pub fn new(notice: Option<&'static str>, mut sessions: Vec<LiveSession>, now: Millis) -> Self {
+    pub fn new(notice: Option<Text>, mut sessions: Vec<LiveSession>, now: Millis) -> Self {
         sessions.sort_by_key(|session| !session.is_current);
         Self {
             notice,

@@ -4,15 +4,19 @@
 use hyper::StatusCode;
 use serde::Serialize;
 
-use super::{Notice, TOKENS_PATH, redirect_with_notice, requested_notice};
+use super::{TOKENS_PATH, redirect_with_notice};
 use crate::error::{Error, Result};
 use crate::identity::{AccessTokenRequest, TokenDetails};
+use crate::text::{Text, text};
 use crate::web::layout::FormError;
 use crate::web::layout::time_format::DisplayTime;
 use crate::web::server::body::Form;
 use crate::web::{HttpResponse, Owner, Page, WebContext};
 
-const NOTICES: [Notice; 1] = [("token", "The token is no longer valid.")];
+/// The notice that `?did=…` shows after an action.
+fn find_notice(did: &str) -> Option<Text> {
+    (did == "token").then(|| text!("account-did-end-token"))
+}
 
 /// The checkboxes of the form, and their scopes.
 const SCOPE_FIELDS: [(&str, &str); 3] = [
@@ -29,16 +33,15 @@ const DAY_MS: i64 = 86_400_000;
 /// `GET /account/tokens`. Query: `did` (a notice), `name` (entered before a new sign-in).
 pub async fn show_tokens(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let mut page = TokensPage::load(context, owner).await?;
-    page.notice = requested_notice(owner.request, &NOTICES)?;
-    page.name = owner.request.parse_query()?.text("name")?.to_owned();
+    page.notice = find_notice(owner.request.parse_query()?.text("did")?);
+    page.form.name = owner.request.parse_query()?.text("name")?.to_owned();
     owner.show(&page)
 }
 
 /// `POST /account/tokens`
 pub async fn create_token(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
-    let form = owner.request.parse_form()?;
-    let name = form.text("name")?;
-    let created = match parse_token_form(&form) {
+    let form = TokenForm::read(&owner.request.parse_form()?)?;
+    let created = match form.to_request() {
         Ok(token_request) => {
             context
                 .identity
@@ -59,7 +62,7 @@ pub async fn create_token(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
             owner
                 .refuse(error, &["name"], async |form_error| {
                     Ok(TokensPage {
-                        name: name.to_owned(),
+                        form,
                         form_error,
                         ..TokensPage::load(context, owner).await?
                     })
@@ -69,30 +72,49 @@ pub async fn create_token(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
     }
 }
 
-fn parse_token_form(form: &Form) -> Result<AccessTokenRequest> {
-    let scopes = SCOPE_FIELDS
-        .iter()
-        .filter(|(name, _)| form.is_checked(name))
-        .map(|(_, scope)| (*scope).to_owned())
-        .collect();
-    let days = match form.text("expires")? {
-        "" | "never" => None,
-        days => {
-            let known = LIFETIMES
-                .iter()
-                .find(|(name, _)| *name == days)
-                .map(|(_, days)| *days);
-            Some(
-                known
-                    .ok_or_else(|| Error::BadRequest("Choose one of the times offered.".into()))?,
-            )
+/// The form for a new token, as it was entered.
+#[derive(Debug, Clone, Serialize)]
+pub struct TokenForm {
+    name: String,
+    /// A value of [`LIFETIMES`], or `never`.
+    expires: String,
+    scopes: Vec<String>,
+}
+
+impl Default for TokenForm {
+    fn default() -> Self {
+        Self {
+            name: String::new(),
+            expires: "90".to_owned(),
+            scopes: vec!["profile".to_owned()],
         }
-    };
-    Ok(AccessTokenRequest {
-        name: form.text("name")?.to_owned(),
-        scopes,
-        lifetime_ms: days.map(|days| days * DAY_MS),
-    })
+    }
+}
+
+impl TokenForm {
+    fn read(form: &Form) -> Result<Self> {
+        let scopes = SCOPE_FIELDS
+            .iter()
+            .filter(|(name, _)| form.is_checked(name))
+            .map(|(_, scope)| (*scope).to_owned());
+        Ok(Self {
+            name: form.text("name")?.to_owned(),
+            expires: form.text("expires")?.to_owned(),
+            scopes: scopes.collect(),
+        })
+    }
+
+    fn to_request(&self) -> Result<AccessTokenRequest> {
+        let known = LIFETIMES.iter().find(|(name, _)| *name == self.expires);
+        if known.is_none() && !matches!(self.expires.as_str(), "" | "never") {
+            return Err(Error::BadRequest(text!("account-wrong-lifetime")));
+        }
+        Ok(AccessTokenRequest {
+            name: self.name.clone(),
+            scopes: self.scopes.clone(),
+            lifetime_ms: known.map(|(_, days)| days * DAY_MS),
+        })
+    }
 }
 
 /// `POST /account/tokens/{id}/end`
@@ -112,12 +134,11 @@ pub async fn end_token(context: &WebContext, owner: &Owner<'_>) -> Result<HttpRe
 /// What the page shows besides the viewer. It may contain a token, so it has no `Debug`.
 #[derive(Clone, Default, Serialize)]
 pub struct TokensPage {
-    pub notice: Option<&'static str>,
+    pub notice: Option<Text>,
     pub rows: Vec<TokenRow>,
     /// A new token, shown only once.
     pub fresh: Option<String>,
-    /// The name that was entered in the form.
-    pub name: String,
+    pub form: TokenForm,
     pub form_error: Option<FormError>,
     /// Whether the owner may have tokens of the scope `admin`.
     pub admin: bool,

@@ -1,18 +1,21 @@
-//! Account page: one account as admins see it, with the ways to sign in, the sessions, and what
-//! admins can do.
+//! Account page: one account as admins see it, with the ways to sign in, the sessions, the
+//! history, and what admins can do.
 //!
 //! The id is in the query, because an imported id may not fit into a path.
 
 use serde::Serialize;
 
 use super::actions::find_notice;
+use super::history::ChangeRow;
 use super::{ADMIN_PATH, AccountRow, LinkBox};
 use crate::clock::Millis;
 use crate::error::{Error, Result};
 use crate::identity::{AccountOverview, FactorType, FactorView, LiveSession, OneTimeLink, Profile};
+use crate::text::{Text, text};
 use crate::web::account::providers::ProviderRow;
 use crate::web::layout::FormError;
 use crate::web::layout::attribute_fields::AttributeField;
+use crate::web::layout::device::DisplayDevice;
 use crate::web::layout::time_format::DisplayTime;
 use crate::web::server::response;
 use crate::web::{HttpResponse, Owner, Page, WebContext};
@@ -33,11 +36,12 @@ pub async fn show_account(context: &WebContext, admin: &Owner<'_>) -> Result<Htt
 /// What the page shows besides the viewer.
 #[derive(Clone, Serialize)]
 pub struct AccountPage {
-    pub notice: Option<&'static str>,
+    pub notice: Option<Text>,
     /// A new link to set the password, shown only once.
     pub link: Option<LinkBox>,
     pub account: AccountRow,
     pub details: DetailsForm,
+    pub address: AddressForm,
     /// The groups in the form, separated by commas.
     pub groups: String,
     pub groups_error: Option<FormError>,
@@ -45,6 +49,16 @@ pub struct AccountPage {
     factors: Vec<AccountFactorRow>,
     providers: Vec<ProviderRow>,
     sessions: Vec<AccountSessionRow>,
+    last_sign_in: Option<DisplayTime>,
+    changes: Vec<ChangeRow>,
+}
+
+/// The form with a new address.
+#[derive(Clone, Default, Serialize)]
+pub struct AddressForm {
+    pub email: String,
+    pub is_verified: bool,
+    pub form_error: Option<FormError>,
 }
 
 /// The form with the names, the user name and the attributes.
@@ -60,7 +74,8 @@ pub struct DetailsForm {
 /// A passkey, the authenticator app, or the set of recovery codes.
 #[derive(Clone, Serialize)]
 struct AccountFactorRow {
-    title: String,
+    title: Text,
+    icon: &'static str,
     created: DisplayTime,
     used: Option<DisplayTime>,
     is_confirmed: bool,
@@ -69,7 +84,7 @@ struct AccountFactorRow {
 #[derive(Clone, Serialize)]
 struct AccountSessionRow {
     handle: String,
-    agent: String,
+    device: DisplayDevice,
     address: String,
     begun: DisplayTime,
     ends: DisplayTime,
@@ -86,16 +101,17 @@ impl AccountFactorRow {
             left,
             ..
         } = factor;
-        let title = match kind {
-            FactorType::Passkey => format!("Passkey: {name}"),
-            FactorType::Totp => "Authenticator app".to_owned(),
-            FactorType::RecoveryCodes => format!("Recovery codes: {left} left"),
-            FactorType::Provider => name,
+        let (title, icon) = match kind {
+            FactorType::Passkey => (text!("admin-ways-passkey", name = name), "passkey"),
+            FactorType::Totp => (text!("admin-ways-app"), "authenticator"),
+            FactorType::RecoveryCodes => (text!("admin-ways-codes", count = left), "codes"),
+            FactorType::Provider => (name.into(), "provider"),
         };
         let created = DisplayTime::date(created_at);
         let used = last_used.map(DisplayTime::date);
         Self {
             title,
+            icon,
             created,
             used,
             is_confirmed: confirmed,
@@ -117,7 +133,7 @@ impl AccountSessionRow {
         let ends = DisplayTime::relative(expires, now);
         Self {
             handle,
-            agent,
+            device: DisplayDevice::of(&agent),
             address,
             begun,
             ends,
@@ -137,6 +153,14 @@ impl AccountPage {
                 attributes: Vec::new(),
                 form_error: None,
             },
+            address: AddressForm::default(),
+            last_sign_in: overview.history.last_sign_in.map(DisplayTime::date),
+            changes: overview
+                .history
+                .changes
+                .into_iter()
+                .map(ChangeRow::of)
+                .collect(),
             groups: overview.account.groups.join(", "),
             groups_error: None,
             has_password: !overview.account.password_scheme.is_empty(),

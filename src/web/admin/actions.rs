@@ -4,54 +4,27 @@
 //! The API lacks the actions whose forms have further fields, and the deletion, after which there
 //! is no account to return.
 
-use super::account::{AccountPage, DetailsForm};
+use super::account::{AccountPage, AddressForm, DetailsForm};
 use super::{ACCOUNT_PATH, ADMIN_PATH, encode_query};
 use crate::error::{Error, Result};
 use crate::identity::{Admin, AdminAction, Identity, OneTimeLink, Profile, UserEdit};
+use crate::text::{Text, text};
 use crate::web::layout::RejectedForm;
 use crate::web::layout::attribute_fields::{AttributeField, read_attributes};
 use crate::web::server::body::Form;
 use crate::web::server::response;
 use crate::web::{HttpResponse, Owner, WebContext};
 
-/// The names of the actions, and the notices that pages show afterwards.
-const ACTIONS: [(&str, AdminAction, &str); 8] = [
-    ("approve", AdminAction::Approve, "The account is approved."),
-    (
-        "verify",
-        AdminAction::ApproveAndVerify,
-        "The account is approved, and its address is confirmed.",
-    ),
-    (
-        "disable",
-        AdminAction::Disable,
-        "The account is disabled, and all its sessions have ended.",
-    ),
-    (
-        "enable",
-        AdminAction::Enable,
-        "The account is enabled and can sign in again.",
-    ),
-    (
-        "make-admin",
-        AdminAction::MakeAdmin,
-        "The account belongs to an admin now.",
-    ),
-    (
-        "remove-admin",
-        AdminAction::RemoveAdmin,
-        "The account no longer belongs to an admin. Its sessions have ended.",
-    ),
-    (
-        "reset-factors",
-        AdminAction::ResetFactors,
-        "Everything but the password is removed. All sessions have ended.",
-    ),
-    (
-        "end-sessions",
-        AdminAction::EndSessions,
-        "All sessions of the account have ended.",
-    ),
+/// The names of the actions.
+const ACTIONS: [(&str, AdminAction); 8] = [
+    ("approve", AdminAction::Approve),
+    ("verify", AdminAction::ApproveAndVerify),
+    ("disable", AdminAction::Disable),
+    ("enable", AdminAction::Enable),
+    ("make-admin", AdminAction::MakeAdmin),
+    ("remove-admin", AdminAction::RemoveAdmin),
+    ("reset-factors", AdminAction::ResetFactors),
+    ("end-sessions", AdminAction::EndSessions),
 ];
 /// The action that mails a link to set a new password, or shows it without mail.
 const RECOVER: &str = "recover";
@@ -60,34 +33,42 @@ const DELETE: &str = "delete";
 const END_SESSION: &str = "end-session";
 const SET_GROUPS: &str = "groups";
 const SET_DETAILS: &str = "details";
+const SET_EMAIL: &str = "email";
 /// The notice after an invitation was withdrawn.
 pub(super) const WITHDRAW: &str = "withdraw";
-/// Further notices.
-const NOTICES: [(&str, &str); 7] = [
-    (
-        RECOVER,
-        "A link to set a new password is on its way by mail.",
-    ),
-    (DELETE, "The account is deleted."),
-    (END_SESSION, "The session has ended."),
-    (SET_GROUPS, "The groups are saved."),
-    (SET_DETAILS, "The details are saved."),
-    ("gone", "This account no longer exists."),
-    (
-        WITHDRAW,
-        "The invitation is withdrawn. Its link does not work any more.",
-    ),
-];
 
 /// The notice that `?did=…` shows after an action. Other values show nothing.
-pub(super) fn find_notice(did: &str) -> Option<&'static str> {
-    let mut notices = ACTIONS
-        .iter()
-        .map(|(name, _, notice)| (*name, *notice))
-        .chain(NOTICES);
-    notices
-        .find(|(name, _)| *name == did)
-        .map(|(_, notice)| notice)
+pub(super) fn find_notice(did: &str) -> Option<Text> {
+    Some(match did {
+        RECOVER => text!("admin-did-recover"),
+        DELETE => describe_result(AdminAction::Delete),
+        END_SESSION => text!("admin-did-end-session"),
+        SET_GROUPS => text!("admin-did-groups"),
+        SET_DETAILS => text!("admin-did-details"),
+        SET_EMAIL => text!("admin-did-email"),
+        WITHDRAW => text!("admin-did-withdraw"),
+        "gone" => text!("admin-did-gone"),
+        name => describe_result(find_action(name)?),
+    })
+}
+
+fn describe_result(action: AdminAction) -> Text {
+    match action {
+        AdminAction::Approve => text!("admin-did-approve"),
+        AdminAction::ApproveAndVerify => text!("admin-did-verify"),
+        AdminAction::Disable => text!("admin-did-disable"),
+        AdminAction::Enable => text!("admin-did-enable"),
+        AdminAction::MakeAdmin => text!("admin-did-make-admin"),
+        AdminAction::RemoveAdmin => text!("admin-did-remove-admin"),
+        AdminAction::ResetFactors => text!("admin-did-reset-factors"),
+        AdminAction::EndSessions => text!("admin-did-end-sessions"),
+        AdminAction::Delete => text!("admin-did-delete"),
+    }
+}
+
+fn find_action(name: &str) -> Option<AdminAction> {
+    let found = ACTIONS.iter().find(|(known, _)| *known == name);
+    found.map(|(_, action)| *action)
 }
 
 /// Does what the name says to the account with this id. Returns a link that the admin must hand
@@ -105,12 +86,9 @@ pub(crate) async fn run_action(
     if name == RECOVER {
         return identity.send_recovery_link(admin, id).await;
     }
-    let action = ACTIONS
-        .iter()
-        .find(|(known, ..)| *known == name)
-        .map(|(_, action, _)| *action);
+    let action = find_action(name).ok_or(Error::NotFound("action"))?;
     identity
-        .change_account_as_admin(admin, id, action.ok_or(Error::NotFound("action"))?)
+        .change_account_as_admin(admin, id, action)
         .await
         .map(|()| None)
 }
@@ -150,6 +128,12 @@ async fn run_form(
             let edit = read_details(identity, form)?;
             identity.edit_account_as_admin(admin, id, edit).await
         }
+        SET_EMAIL => {
+            let is_verified = form.is_checked("email_verified");
+            identity
+                .set_email_as_admin(admin, id, form.text("email")?, is_verified)
+                .await
+        }
         _ => return run_action(identity, admin, id, name).await,
     };
     result.map(|()| None)
@@ -172,7 +156,7 @@ fn read_details(identity: &Identity, form: &Form) -> Result<UserEdit> {
 
 /// `POST /admin/users/{action}`. Fields: `id`; `from=account` returns to the page of the account,
 /// otherwise to the list with the search term `q`; `session` (a handle) to end it; `groups`,
-/// separated by commas; the fields of [`DetailsForm`].
+/// separated by commas; the fields of [`DetailsForm`]; `email` and `email_verified`.
 pub async fn submit(context: &WebContext, admin: &Owner<'_>) -> Result<HttpResponse> {
     let form = admin.request.parse_form()?;
     let id = form.text("id")?;
@@ -203,8 +187,33 @@ pub async fn submit(context: &WebContext, admin: &Owner<'_>) -> Result<HttpRespo
         Err(error @ Error::Invalid { .. }) if name == SET_DETAILS => {
             show_rejected_details(context, admin, &form, error).await
         }
+        Err(error @ (Error::Invalid { .. } | Error::Conflict(_)))
+            if name == SET_EMAIL && id != admin.user.id =>
+        {
+            show_rejected_address(context, admin, &form, error).await
+        }
         Err(error) => Err(error),
     }
+}
+
+/// The page of the account, with the address as it was entered.
+async fn show_rejected_address(
+    context: &WebContext,
+    admin: &Owner<'_>,
+    form: &Form,
+    error: Error,
+) -> Result<HttpResponse> {
+    admin
+        .refuse(error, &["email"], async |form_error| {
+            let mut page = AccountPage::load(context, admin, form.text("id")?).await?;
+            page.address = AddressForm {
+                email: form.text("email")?.to_owned(),
+                is_verified: form.is_checked("email_verified"),
+                form_error,
+            };
+            Ok(page)
+        })
+        .await
 }
 
 /// The page of the account, with the details as they were entered.

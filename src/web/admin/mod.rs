@@ -9,6 +9,7 @@
 pub(crate) mod account;
 pub(crate) mod actions;
 pub(super) mod cluster_overview;
+mod history;
 pub(crate) mod invitation;
 
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -22,6 +23,7 @@ use super::{HttpResponse, Owner, Page, Route, WebContext};
 use crate::control::protocol::{ClusterReport, FinishedBackup};
 use crate::error::Result;
 use crate::identity::{AccountView, AppDetails, FailedMail, MailKind, OneTimeLink, OpenInvitation};
+use crate::text::{Text, text};
 
 const ADMIN_PATH: &str = "/admin";
 const ACCOUNT_PATH: &str = "/admin/users";
@@ -45,18 +47,37 @@ pub(super) fn routes() -> Vec<Route> {
     }
 }
 
-pub(super) const TEMPLATES: &[(&str, &str)] = templates_in!["admin": "admin.html", "admin-parts.html", "admin-account.html", "admin-invite.html"];
+pub(super) const TEMPLATES: &[(&str, &str)] = templates_in![
+    "admin":
+    "admin.html", "admin-attention.html", "admin-inventory.html", "admin-parts.html",
+    "admin-account.html", "admin-invite.html",
+];
 
-/// `GET /admin`. `q` is a part of an address to search for; `after` is the last address of the page
-/// before.
+/// `GET /admin`. `q` is a text to search for; `after` is the last address of the page before. With
+/// either, the page shows only people.
 pub async fn show_admin(context: &WebContext, admin: &Owner<'_>) -> Result<HttpResponse> {
     let queries = admin.request.parse_query()?;
-    let mut page =
-        AdminPage::load(context, admin, queries.text("q")?, queries.text("after")?).await?;
-    page.untrusted_proxy =
-        find_untrusted_proxy(admin.request, &context.settings).map(|address| address.to_string());
-    page.notice = actions::find_notice(queries.text("did")?);
-    admin.show(&page)
+    let part = queries.text("q")?.trim();
+    let after = queries.text("after")?;
+    let found = context
+        .identity
+        .find_people(admin, part, after, ACCOUNTS_PER_PAGE)
+        .await?;
+    let overview = if part.is_empty() && after.is_empty() {
+        Some(Overview::load(context, admin).await?)
+    } else {
+        None
+    };
+    let row = |account| AccountRow::new(account, &admin.user.id);
+    let next_query =
+        |after: String| format!("?q={}&after={}", encode_query(part), encode_query(&after));
+    admin.show(&AdminPage {
+        notice: actions::find_notice(queries.text("did")?),
+        part: part.to_owned(),
+        people: found.users.into_iter().map(row).collect(),
+        next: found.next_after.map(next_query),
+        overview,
+    })
 }
 
 fn encode_query(text: &str) -> String {
@@ -66,7 +87,18 @@ fn encode_query(text: &str) -> String {
 /// What the page shows besides the viewer.
 #[derive(Debug, Clone, Serialize)]
 pub struct AdminPage {
-    pub notice: Option<&'static str>,
+    pub notice: Option<Text>,
+    /// The text to search for.
+    pub part: String,
+    pub people: Vec<AccountRow>,
+    /// The query string of the next page.
+    pub next: Option<String>,
+    pub overview: Option<Overview>,
+}
+
+/// What the first page shows around the people.
+#[derive(Debug, Clone, Serialize)]
+pub struct Overview {
     /// The address of an untrusted proxy, if this request came through one.
     pub untrusted_proxy: Option<String>,
     pub failed_mails: Vec<FailedMailRow>,
@@ -75,11 +107,6 @@ pub struct AdminPage {
     /// All accounts that wait for approval; `waiting` has the first of them.
     pub waits: u64,
     pub waiting: Vec<AccountRow>,
-    /// The part of an address to search for.
-    pub part: String,
-    pub people: Vec<AccountRow>,
-    /// The query string of the next page.
-    pub next: Option<String>,
     /// The first of the open invitations, by address.
     pub invitations: Vec<InvitationRow>,
     pub has_more_invitations: bool,
@@ -137,7 +164,7 @@ pub struct AppRow {
 pub struct FailedMailRow {
     to: String,
     /// What the recipient misses.
-    content: &'static str,
+    content: Text,
     since: DisplayTime,
     error: String,
     is_given_up: bool,
@@ -207,13 +234,13 @@ impl BackupRow {
 impl FailedMailRow {
     pub fn of(mail: FailedMail) -> Self {
         let content = match mail.kind {
-            MailKind::SignUp => "a link to sign up",
-            MailKind::Recover => "a link to set a new password",
-            MailKind::Invite | MailKind::Welcome => "an invitation",
+            MailKind::SignUp => text!("admin-mail-sign-up"),
+            MailKind::Recover => text!("admin-mail-recover"),
+            MailKind::Invite | MailKind::Welcome => text!("admin-mail-invitation"),
             MailKind::VerifyEmail | MailKind::ChangeEmail | MailKind::ConfirmFactor => {
-                "a link to confirm something"
+                text!("admin-mail-confirm")
             }
-            _ => "a notice",
+            _ => text!("admin-mail-notice"),
         };
         let FailedMail {
             to,
@@ -241,20 +268,12 @@ impl LinkBox {
     }
 }
 
-impl AdminPage {
-    async fn load(
-        context: &WebContext,
-        admin: &Owner<'_>,
-        part: &str,
-        after: &str,
-    ) -> Result<Self> {
+impl Overview {
+    async fn load(context: &WebContext, admin: &Owner<'_>) -> Result<Self> {
         let identity = &context.identity;
         let me = &admin.user.id;
         let (waiting, waits) = identity
             .list_unapproved_accounts(admin, WAITING_SHOWN_MAX)
-            .await?;
-        let found = identity
-            .search_accounts(admin, part, after, ACCOUNTS_PER_PAGE)
             .await?;
         let row = |account| AccountRow::new(account, me);
         let apps = identity.list_apps().await?;
@@ -265,12 +284,9 @@ impl AdminPage {
         invitations.truncate(INVITATIONS_SHOWN_MAX);
         let cluster = context.cluster.describe().await;
         let backups = cluster.backup.as_ref();
-        let next = found
-            .next_after
-            .map(|after| format!("?q={}&after={}", encode_query(part), encode_query(&after)));
+        let untrusted_proxy = find_untrusted_proxy(admin.request, &context.settings);
         Ok(Self {
-            notice: None,
-            untrusted_proxy: None,
+            untrusted_proxy: untrusted_proxy.map(|address| address.to_string()),
             failed_mails: identity
                 .failed_mails(admin)
                 .await?
@@ -281,9 +297,6 @@ impl AdminPage {
             sessions: identity.count_sessions().await?,
             waits,
             waiting: waiting.into_iter().map(row).collect(),
-            part: part.to_owned(),
-            people: found.users.into_iter().map(row).collect(),
-            next,
             invitations: invitations.into_iter().map(InvitationRow::of).collect(),
             has_more_invitations,
             apps: apps.into_iter().map(AppRow::of).collect(),

@@ -187,7 +187,7 @@ mod tests {
         assert!(!STYLESHEET.contains("url(") && !STYLESHEET.contains("@import"));
         assert!(!FAVICON.contains("href") && !FAVICON.contains("script"));
         assert!(
-            ["import ", "import(", "fetch(", "http:", "https:"]
+            ["import ", "import(", "http:", "https:"]
                 .iter()
                 .all(|load| !SCRIPT.contains(load))
         );

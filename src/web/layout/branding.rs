@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use super::assets::{self, Asset};
 use crate::config::{AccentShades, BrandingConfig, Color, Logo, Theme};
+use crate::text::{Text, text};
 
 /// The colours in the icon that the accent replaces.
 const ICON_COLORS: [&str; 2] = ["#1f5a86", "#ffffff"];
@@ -43,7 +44,7 @@ pub struct PageBrand {
 #[derive(Debug, Serialize)]
 struct SupportLink {
     href: String,
-    label: String,
+    label: Text,
 }
 
 impl Branding {
@@ -104,12 +105,12 @@ impl SupportLink {
         if contact.contains("//") {
             return Self {
                 href: contact.to_owned(),
-                label: "Get help".to_owned(),
+                label: text!("common-get-help"),
             };
         }
         Self {
             href: format!("mailto:{}", utf8_percent_encode(contact, MAILTO)),
-            label: contact.to_owned(),
+            label: contact.to_owned().into(),
         }
     }
 }
@@ -195,7 +196,7 @@ mod tests {
     fn help_is_an_address_or_a_page() {
         let link = SupportLink::of("help?me@example.com");
         assert_eq!(
-            (&*link.href, &*link.label),
+            (&*link.href, &*link.label.to_string()),
             ("mailto:help%3Fme@example.com", "help?me@example.com")
         );
         assert_eq!(

@@ -13,6 +13,7 @@
 pub(crate) mod assets;
 pub(crate) mod attribute_fields;
 pub mod branding;
+pub(crate) mod device;
 pub mod error_page;
 mod frame;
 pub(crate) mod time_format;

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use crate::error::Error;
 use crate::identity::factors::test_device::{TestDevice, show_code};
 use crate::identity::{AddedFactor, AuthMethod, Identity, SessionGrant, User};
+use crate::languages::Language;
 use crate::web::server::request::tests::{plain, with};
 use crate::web::server::response;
 use crate::web::server::route::{RouteMatch, RouteTable};
@@ -65,6 +66,10 @@ impl<'a> TestBrowser<'a> {
             header::CONTENT_TYPE,
             "application/x-www-form-urlencoded",
         );
+        let mut request = with(request, header::ACCEPT_LANGUAGE, language().tag);
+        if !cookies.is_empty() {
+            request = with(request, header::COOKIE, &cookies);
+        }
         Request {
             method,
             path: path.to_owned(),
@@ -75,7 +80,7 @@ impl<'a> TestBrowser<'a> {
                 .collect::<Vec<_>>()
                 .join("&")
                 .into(),
-            ..with(request, header::COOKIE, &cookies)
+            ..request
         }
     }
 
@@ -214,6 +219,11 @@ pub(crate) fn read_after(page: &str, start: &str) -> String {
         .next()
         .expect("read the value")
         .to_owned()
+}
+
+/// The language of all browsers: English, unless `TEST_LANGUAGE` names another for a review.
+pub(crate) fn language() -> &'static Language {
+    Language::negotiate(&std::env::var("TEST_LANGUAGE").unwrap_or_default())
 }
 
 pub(crate) fn context() -> WebContext {

@@ -31,7 +31,7 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
     let token = [("name", text), ("scope_profile", "yes"), ("expires", "90")];
     album.keep("tokens-new", &ada.post("/account/tokens", &token).await);
     album.keep("tokens", &ada.get("/account/tokens").await);
-    let token = [("name", long.as_str()), ("scope_profile", "yes")];
+    let token = [("name", long.as_str()), ("scope_sessions", "yes")];
     album.keep("tokens-wrong", &ada.post("/account/tokens", &token).await);
 
     album.keep("security", &ada.get("/account/security").await);

@@ -128,7 +128,12 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
     let id = [("id", &*account.id)];
     let too_long = format!("{text}{}", "x".repeat(300));
     let groups = [("id", &*account.id), ("groups", &*too_long)];
-    for (action, fields) in [("recover", &id[..]), ("groups", &groups[..])] {
+    let email = [("id", &*account.id), ("email", text)];
+    for (action, fields) in [
+        ("recover", &id[..]),
+        ("groups", &groups[..]),
+        ("email", &email[..]),
+    ] {
         let path = format!("/admin/users/{action}");
         let name = format!("admin-account-{action}");
         album.keep(&name, &admin.post(&path, fields).await);
@@ -152,5 +157,6 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
         reported.expect("report the failure");
     }
     album.keep("admin", &admin.get("/admin?did=approve").await);
+    album.keep("admin-found", &admin.get("/admin?q=department").await);
     album.keep("admin-none-found", &admin.get("/admin?q=nobody").await);
 }

@@ -11,9 +11,8 @@ use parking_lot::Mutex;
 use regex_lite::Regex;
 
 use super::{account_pages, admin_pages, app_pages, detail_pages, guest_pages};
-use crate::languages::Language;
 use crate::web::layout::error_page;
-use crate::web::signin::tests::{ORIGIN, text};
+use crate::web::signin::tests::{ORIGIN, language, text};
 use crate::web::{HttpResponse, ProblemDetails, WebContext, WebSettings};
 
 /// Pages, each with the name under which tests find it.
@@ -48,7 +47,7 @@ fn open_all(entered: &str) -> NamedPages {
             retry_after_secs: matches!(status, 429 | 503).then_some(90),
             ..ProblemDetails::new(code, detail.to_owned())
         };
-        let page = error_page::render_error(&settings, Language::english(), &problem);
+        let page = error_page::render_error(&settings, language(), &problem);
         let page = page.expect("render the error page");
         album.pages.push((format!("error-{status}"), page));
     }

@@ -53,7 +53,7 @@ async fn services_learn_what_the_settings_say() {
     let claims = claims(&app, &mut ada, "openid profile").await;
     assert_eq!(claims["department"], "Büro");
     assert!(!claims.to_string().contains("\"007\""), "{claims}");
-    assert!(ada.page("/account/apps").await.1.contains("department"));
+    assert!(ada.page("/account/apps").await.1.contains("Department"));
 }
 
 #[tokio::test]
