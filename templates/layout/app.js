@@ -142,7 +142,7 @@ const locale = lang === 'en' ? 'en-GB' : lang;
 const clock = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
 each('time[datetime]', time => {
   const local = clock.format(new Date(time.dateTime));
-  if (time.textContent.endsWith('UTC')) time.textContent = local;
+  if (time.textContent.includes('UTC')) time.textContent = local;
   else time.title = local;
 });
 
