@@ -805,8 +805,8 @@ async fn own_data_has_its_published_members() {
     };
     assert_eq!(
         members(&data),
-        "admin approved attributes connected_accounts created_at email email_verified factors first_name groups id \
-         last_name sessions tokens username"
+        "admin approved attributes changes connected_accounts created_at email email_verified factors first_name \
+         groups id last_name last_sign_in sessions tokens username"
     );
     assert_eq!(
         members(&data["sessions"][0]),
