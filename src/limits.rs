@@ -158,9 +158,11 @@ pub const CREDENTIAL_ID_BYTES_MAX: usize = 1_023;
 /// Most characters of each field of a passkey's response. The largest, a new RSA key with the
 /// longest id, has 1,800.
 pub const PASSKEY_FIELD_CHARS_MAX: usize = 4 << 10;
-/// Life of a challenge for a passkey, and of the seed for a new authenticator app. The sign-in page
-/// stays open for a while, and each challenge works only once.
+/// Life of a challenge for a passkey, and of the seed for a new authenticator app. Each challenge
+/// works only once. On a page that stays open, `app.js` fetches a new one after half of this time.
 pub const FACTOR_CHALLENGE_LIFETIME: Duration = Duration::from_secs(3_600);
+/// How long a browser gets no further offer to create a passkey. Browsers keep no cookie much longer.
+pub const PASSKEY_OFFER_PAUSE: Duration = Duration::from_secs(365 * 86_400);
 /// Time that the use of a code is remembered. A code is accepted for 90 seconds; the rest is for
 /// clocks that are set back.
 pub const USED_CODE_MEMORY: Duration = Duration::from_secs(600);

@@ -129,7 +129,10 @@ pub use admin::Admin;
 pub use apps::token_format::PREFIX as TOKEN_PREFIX;
 pub use apps::tokens::{AccessTokenRequest, IssuedToken, TokenDetails};
 pub use apps::{AppDetails, AppRegistration};
-pub use factors::{AddedFactor, FactorProof, FactorType, FactorView, PasskeyChallenge, TotpSetup};
+pub use factors::{
+    AddedFactor, ConfirmationWays, FactorProof, FactorType, FactorView, PasskeyChallenge,
+    PasskeyOccasion, SecondStep, TotpSetup,
+};
 pub use mail_links::{MailLinkPurpose, OldMailLink};
 pub use metrics::describe_sign_ins;
 pub use oauth::introspection::{AppTokenInfo, IntrospectionResult};

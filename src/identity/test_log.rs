@@ -2,7 +2,7 @@
 //! at once, for tests.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicI64, AtomicU32, AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -55,6 +55,7 @@ impl HeldOp {
 pub struct InMemoryLog {
     state: Arc<State>,
     index: AtomicU64,
+    format: AtomicU32,
     now: AtomicI64,
     intercept: Mutex<Intercept>,
     /// What others have decided, and this node has not applied yet.
@@ -94,6 +95,11 @@ impl InMemoryLog {
     /// Lets cluster time and the wall clock advance.
     pub fn advance(&self, ms: i64) {
         self.now.fetch_add(ms, Ordering::SeqCst);
+    }
+
+    /// Tells `identity` that the cluster writes this format.
+    pub fn set_format(&self, number: u32) {
+        self.format.store(number, Ordering::Relaxed);
     }
 
     /// How many `Op`s were decided so far.
@@ -231,7 +237,7 @@ impl ReplicatedLog for InMemoryLog {
     }
 
     fn format(&self) -> u32 {
-        NEWEST
+        self.format.load(Ordering::Relaxed)
     }
 }
 
@@ -276,6 +282,7 @@ impl Identity {
             held: Mutex::default(),
             is_answer_lost: Mutex::new(|_| false),
             missed: Mutex::default(),
+            format: AtomicU32::new(NEWEST),
             refreshes: AtomicI64::new(0),
             fresh_from: AtomicI64::new(0),
         });

@@ -129,6 +129,19 @@ async fn add_passkey(identity: &Identity, visitor: &Visitor) -> (TestDevice, Add
     (device, added.expect("add the passkey"))
 }
 
+/// Adds a passkey, and demands the second step.
+async fn add_second_step(identity: &Identity, visitor: &Visitor) -> (TestDevice, AddedFactor) {
+    let (device, added) = add_passkey(identity, visitor).await;
+    let grant = &added.grant;
+    let browser = Browser {
+        visitor: &identify(identity, &grant.session_cookie, &grant.account_cookie).await,
+        client: &client(),
+    };
+    let chosen = identity.choose_second_step(true, browser).await;
+    let (_, grant) = chosen.expect("demand the second step");
+    (device, AddedFactor { grant, ..added })
+}
+
 #[tokio::test]
 async fn sign_out_everywhere_wins_over_requests_under_way() {
     let (identity, _) = with_ada().await;

@@ -26,7 +26,9 @@ pub use crate::decide::RESERVED_MEMBERS;
 use crate::decide::redis::IMPORT_APP_NAME;
 use crate::error::{Error, Result};
 use crate::limits;
-use crate::state::{AppRecord, Entry, Generation, Key, SessionMetaRef, UserRow, format};
+use crate::state::{
+    AppRecord, AuthMethods, Entry, Generation, Key, SessionMetaRef, UserRow, format,
+};
 use crate::text::text;
 
 /// Session cookies that are read per request. Browsers send one, and a few more if other hosts of
@@ -122,15 +124,16 @@ impl Visitor {
     /// less than ten minutes ago who they are.
     ///
     /// Required for changes to credentials and accounts. So a browser that was left open, or stolen
-    /// cookies, are not enough to take over an account.
+    /// cookies, are not enough to take over an account. Neither is an unconfirmed passkey.
     ///
     /// # Errors
     /// As for [`Visitor::require_account_cookie`]; `ProofRequired`.
     pub fn require_recent_proof(&self, now: Millis) -> Result<(&Arc<User>, &Session)> {
         let (user, session) = self.require_account_cookie()?;
         let lifetime_ms = i64::try_from(limits::PROOF_LIFETIME.as_millis()).unwrap_or(i64::MAX);
-        let is_recent = now.saturating_sub(session.meta().proof().at) < lifetime_ms;
-        if is_recent {
+        let proof = session.meta().proof();
+        let is_recent = now.saturating_sub(proof.at) < lifetime_ms;
+        if is_recent && proof.methods != AuthMethods::UNCONFIRMED_PASSKEY {
             Ok((user, session))
         } else {
             Err(Error::ProofRequired)

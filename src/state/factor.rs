@@ -23,10 +23,15 @@ pub struct Factor {
     pub created_at: Millis,
     /// The start of the day (UTC) on which it was last used, in cluster time.
     pub last_used: Option<Millis>,
-    /// Whether it counts. If the cluster sends mails, the user must confirm the first factor by a
-    /// link.
+    /// Whether it counts as a second factor. If the cluster sends mails, a link must confirm what
+    /// was added with the password alone.
     pub confirmed: bool,
     pub kind: FactorKind,
+    /// Whether this is a passkey beside which the password works alone. It also signs in before it
+    /// is confirmed.
+    pub is_optional: bool,
+    /// For an optional passkey: the recovery codes that came with it, and wait for the same link.
+    pub recovery_codes_id: String,
 }
 
 /// What a factor is checked against. A variant cannot grow, because other fields of [`Factor`] may

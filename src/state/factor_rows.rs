@@ -118,6 +118,31 @@ pub fn confirm_all_of_user(c: &Connection, user: &str) -> rusqlite::Result<bool>
     Ok(has_factors)
 }
 
+/// Removes the factors of a user that are not confirmed.
+pub fn remove_unconfirmed(c: &Connection, user: &str) -> rusqlite::Result<UserOutcome> {
+    for factor in list_of_user(c, user)? {
+        if !factor.confirmed {
+            remove(c, user, Some(&factor.id))?;
+        }
+    }
+    Ok(UserOutcome::Done)
+}
+
+/// Makes the confirmed passkeys of a user compulsory, or optional.
+pub fn demand_second_step(
+    c: &Connection,
+    user: &str,
+    is_demanded: bool,
+) -> rusqlite::Result<UserOutcome> {
+    for mut factor in list_of_user(c, user)? {
+        if factor.confirmed && factor.credential_id().is_some() {
+            factor.is_optional = !is_demanded;
+            factor.write(c, "INSERT OR REPLACE")?;
+        }
+    }
+    Ok(UserOutcome::Done)
+}
+
 /// Modifies a factor with `alter`, which returns `false` to refuse. Returns `NotFound` if the user
 /// has no such factor, and `Conflict` after a refusal.
 pub fn update(
@@ -171,6 +196,8 @@ mod tests {
             last_used: None,
             confirmed: true,
             kind,
+            is_optional: false,
+            recovery_codes_id: String::new(),
         }
     }
 
@@ -248,17 +275,25 @@ mod tests {
         };
         assert_eq!(
             hex::encode(&totp("t1", "ada").encode()),
-            start(b"t1") + "00020102"
+            start(b"t1") + "00020102" + "0000"
         );
         assert_eq!(
             hex::encode(&passkey("p1", "ada", 9).encode()),
-            start(b"p1") + "01030909090d010405"
+            start(b"p1") + "01030909090d010405" + "0000"
         );
         let codes = recovery_codes("r1", "ada", &[7]).encode();
         assert_eq!(
             hex::encode(&codes),
-            start(b"r1") + "0201" + &"07".repeat(32)
+            start(b"r1") + "0201" + &"07".repeat(32) + "0000"
         );
+    }
+
+    #[test]
+    fn passkeys_of_older_versions_are_compulsory() {
+        let old = passkey("p1", "ada", 9);
+        let frame = old.encode();
+        let read = Factor::decode(&frame[..frame.len() - 2]).expect("read the older frame");
+        assert!(read == old && !read.is_optional);
     }
 
     #[test]

@@ -23,6 +23,8 @@ impl AuthMethods {
     pub const LINK: Self = Self(1 << 4);
     /// An account at an external provider.
     pub const PROVIDER: Self = Self(1 << 5);
+    /// A passkey that no mailed link has confirmed. Whoever knows the password can add one.
+    pub const UNCONFIRMED_PASSKEY: Self = Self(1 << 6);
 
     pub fn contains(self, other: Self) -> bool {
         self.0 & other.0 == other.0
@@ -71,6 +73,11 @@ impl Proof {
         methods.contains(AuthMethods::PASSKEY)
             || methods.has_any_of(FIRST) && methods.has_any_of(SECOND)
     }
+
+    /// Whether an intruder who knows the password cannot give this proof.
+    pub fn exceeds_password(&self) -> bool {
+        self.has_two_factors() || self.methods.contains(AuthMethods::LINK)
+    }
 }
 
 #[cfg(test)]
@@ -92,6 +99,7 @@ mod tests {
         for methods in [
             Methods::NONE,
             Methods::PASSWORD,
+            Methods::PASSWORD.with(Methods::UNCONFIRMED_PASSKEY),
             Methods::TOTP.with(Methods::RECOVERY_CODE),
             Methods::PASSWORD
                 .with(Methods::LINK)

@@ -258,6 +258,12 @@ pub enum UserChange {
         change: Framed<RecordedChange>,
         max: u32,
     },
+    /// Confirms one factor of the user.
+    ConfirmFactor { user: String, id: String },
+    /// Removes the factors of the user that are not confirmed, if there are any.
+    RemoveUnconfirmedFactors { user: String },
+    /// Makes all confirmed passkeys of the user compulsory, or optional.
+    DemandSecondStep { user: String, is_demanded: bool },
 }
 
 impl UserChange {
@@ -303,7 +309,11 @@ impl UserChange {
                 .iter()
                 .map(Self::since_format)
                 .fold(format::USERNAMES, u32::max),
-            Self::RecordSignIn { .. } | Self::RecordChange { .. } => format::MAIL_CODES,
+            Self::RecordSignIn { .. }
+            | Self::RecordChange { .. }
+            | Self::ConfirmFactor { .. }
+            | Self::RemoveUnconfirmedFactors { .. }
+            | Self::DemandSecondStep { .. } => format::MAIL_CODES,
         }
     }
 }
@@ -373,6 +383,9 @@ impl fmt::Debug for UserChange {
             Self::Each(_) => "Each",
             Self::RecordSignIn { .. } => "RecordSignIn",
             Self::RecordChange { .. } => "RecordChange",
+            Self::ConfirmFactor { .. } => "ConfirmFactor",
+            Self::RemoveUnconfirmedFactors { .. } => "RemoveUnconfirmedFactors",
+            Self::DemandSecondStep { .. } => "DemandSecondStep",
         })
     }
 }

@@ -253,6 +253,15 @@ fn numbers_of_user_changes_are_stable() {
             account,
         },
         UserChange::UnlinkAllProviders { user: user() },
+        UserChange::ConfirmFactor {
+            user: user(),
+            id: "i".into(),
+        },
+        UserChange::RemoveUnconfirmedFactors { user: user() },
+        UserChange::DemandSecondStep {
+            user: user(),
+            is_demanded: true,
+        },
     ];
     let bytes: Vec<String> = numbered
         .iter()
@@ -279,7 +288,10 @@ fn numbers_of_user_changes_are_stable() {
             "011801690173020165",
             "01190175017001016702",
             "011a1d01750d75406578616d706c652e636f6d00000468617368fbd0070001010c017001690173017501650200",
-            "011b0175"
+            "011b0175",
+            "012101750169",
+            "01220175",
+            "0123017501"
         ]
     );
 }

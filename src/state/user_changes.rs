@@ -7,8 +7,8 @@
 //! When a password is set by a link or by an operator, and when an account is disabled, the user's
 //! one-time links and tokens end: an intruder may have created them. When the user changes the
 //! password, both stay valid. Factors stay in all of these cases, because a link alone must not
-//! replace them. Accounts at providers end if a link or an operator sets the password. `identity`
-//! adds a change for that, because the effect of an older change must stay the same.
+//! replace them. Accounts at providers and unconfirmed factors end with every new password.
+//! `identity` adds changes for that, because the effect of an older change must stay the same.
 
 use std::sync::Arc;
 
@@ -164,6 +164,14 @@ pub fn apply(c: &Connection, change: &UserChange) -> rusqlite::Result<UserOutcom
         UserChange::RecordChange { user, change, max } => {
             history::record_change(c, user, change, *max).map(|()| UserOutcome::Done)
         }
+        UserChange::ConfirmFactor { user, id } => factor_rows::update(c, user, id, |factor| {
+            factor.confirmed = true;
+            true
+        }),
+        UserChange::RemoveUnconfirmedFactors { user } => factor_rows::remove_unconfirmed(c, user),
+        UserChange::DemandSecondStep { user, is_demanded } => {
+            factor_rows::demand_second_step(c, user, *is_demanded)
+        }
     }
 }
 
@@ -238,6 +246,9 @@ pub fn affected_users(change: &UserChange) -> Vec<&String> {
         | UserChange::UnlinkAllProviders { user }
         | UserChange::RemoveFactors { user, .. }
         | UserChange::ConfirmFactors { user }
+        | UserChange::ConfirmFactor { user, .. }
+        | UserChange::RemoveUnconfirmedFactors { user }
+        | UserChange::DemandSecondStep { user, .. }
         | UserChange::Edit { user, .. }
         | UserChange::Delete { user } => vec![user],
         UserChange::AddFactor { factor, .. } => vec![&factor.user],

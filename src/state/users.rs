@@ -531,6 +531,8 @@ mod tests {
             created_at: 1_000,
             last_used: None,
             confirmed: false,
+            is_optional: false,
+            recovery_codes_id: String::new(),
             kind: FactorKind::Totp {
                 sealed_seed: vec![1],
             },

@@ -226,6 +226,8 @@ pub struct WebSettings {
     pub device_cookie: &'static str,
     /// Name of the host-only cookie of a sign-in that waits for its second factor.
     pub pending_cookie: &'static str,
+    /// Name of the host-only cookie of a browser that was offered a passkey.
+    pub offer_cookie: &'static str,
     /// Name of the host-only cookie of a sign-in at a provider, and then of the account there that
     /// is to be connected.
     pub provider_cookie: &'static str,
@@ -291,6 +293,11 @@ impl WebSettings {
                 "__Host-sojourn-device"
             } else {
                 "sojourn-device"
+            },
+            offer_cookie: if is_https {
+                "__Host-sojourn-offered"
+            } else {
+                "sojourn-offered"
             },
             pending_cookie: if is_https {
                 "__Host-sojourn-pending"

@@ -205,7 +205,10 @@ fn password_managers_find_their_fields() {
     for (page, fields) in [
         (
             "signin-failed",
-            &[("email", "username"), ("password", "current-password")][..],
+            &[
+                ("email", "username webauthn"),
+                ("password", "current-password"),
+            ][..],
         ),
         (
             "signup",

@@ -50,23 +50,45 @@ function toJson(credential, isNew) {
   return JSON.stringify({ id, rawId: id, type: 'public-key', clientExtensionResults: {}, response });
 }
 
+// half of limits::FACTOR_CHALLENGE_LIFETIME
+const CHALLENGE_FRESH_MS = 30 * 60000;
+let challengedAt = Date.now();
+
+/** Whether the form has no challenge, or one that may expire before a person has answered it. */
+const needsChallenge = form => form.dataset.passkey === 'get'
+  && (!form.dataset.options || Date.now() - challengedAt > CHALLENGE_FRESH_MS);
+
+async function renewChallenge(form) {
+  const { state, options } = await (await fetch('/login/passkey')).json();
+  form.elements.namedItem('state').value = state;
+  form.dataset.options = JSON.stringify(options);
+  challengedAt = Date.now();
+}
+
 /** Asks the browser for a passkey, and submits the form with it. */
 async function usePasskey(form, request) {
+  // if this fails, the old challenge may still be valid
+  if (needsChallenge(form)) await renewChallenge(form).catch(() => {});
+  const state = form.elements.namedItem('state').value;
   const credential = await navigator.credentials[form.dataset.passkey]({ publicKey: readOptions(form), ...request });
+  form.elements.namedItem('state').value = state;
   form.elements.namedItem('response').value = toJson(credential, form.dataset.passkey === 'create');
-  const included = form.dataset.include && document.querySelector(form.dataset.include);
-  if (included?.checked) {
-    const { name, value } = included;
-    form.append(Object.assign(document.createElement('input'), { type: 'hidden', name, value }));
-  }
+  if (form.dataset.include) each(`${form.dataset.include}:checked`, ({ name, value }) => addField(form, name, value));
+  beginSending(form.querySelector('button[type=submit]'));
   form.submit();
+}
+
+function addField(form, name, value) {
+  form.append(Object.assign(document.createElement('input'), { type: 'hidden', name, value }));
 }
 
 // the browser handles one request at a time, and autofill waits until a person chooses a passkey
 let autofill = new AbortController();
+let isAsking = false;
 
 async function offerAutofill(form) {
-  if (!form.dataset.autofill || !await PublicKeyCredential.isConditionalMediationAvailable?.()) return;
+  if (!form.dataset.autofill || !await PublicKeyCredential.isConditionalMediationAvailable?.() || isAsking) return;
+  autofill.abort();
   autofill = new AbortController();
   // a refusal needs no message, because the user has not pressed a button
   usePasskey(form, { mediation: 'conditional', signal: autofill.signal }).catch(() => {});
@@ -75,20 +97,32 @@ async function offerAutofill(form) {
 if (window.PublicKeyCredential) {
   // other buttons that lead to a passkey
   each('[data-needs-passkeys]', element => { element.hidden = false; });
+  each('[data-without-passkeys]', element => { element.hidden = true; });
+  each('form[data-offers-passkey]', async form => {
+    const canCreate = await PublicKeyCredential.isUserVerifyingPlatformAuthenticatorAvailable?.();
+    if (canCreate) addField(form, 'creates_passkeys', 'yes');
+  });
   each('form[data-passkey]', form => {
     const message = form.querySelector('.message[hidden]');
+    const failed = message.textContent;
     form.hidden = false;
     form.addEventListener('submit', event => {
       event.preventDefault();
+      if (isAsking || sendingTimer) return;
       autofill.abort();
+      isAsking = true;
       message.hidden = true;
-      usePasskey(form).catch(error => {
-        if (error.name === 'InvalidStateError') message.textContent = 'This device already has a passkey for you.';
+      usePasskey(form).finally(() => { isAsking = false; }).catch(error => {
+        message.textContent = error.name === 'InvalidStateError' ? message.dataset.known : failed;
         message.hidden = false;
         offerAutofill(form);
       });
     });
     offerAutofill(form);
+    // timers stand still while a device sleeps
+    const renewAutofill = () => { if (!document.hidden && needsChallenge(form)) offerAutofill(form); };
+    setInterval(renewAutofill, 60000);
+    ['visibilitychange', 'focusin'].forEach(name => document.addEventListener(name, renewAutofill));
   });
 }
 

@@ -74,7 +74,8 @@ signin-no-match = { $has_usernames ->
     [true] Name and password don't match. Check both, or set a new password.
    *[false] E-mail and password don't match. Check both, or set a new password.
 }
-signin-passkey-refused = This passkey was not accepted. Try again, or sign in with your password.
+signin-passkey-refused = This passkey was not accepted. It may have been removed from your account. Try again, or sign in with your password.
+signin-passkey-unconfirmed = This passkey is not confirmed yet. Sign in another way, and then open the link in the mail about it.
 signin-provider-unproved = { $provider } does not confirm your e-mail address.
 signin-connect-provider = { $can_sign_up ->
     [true] Sign in or sign up here once to connect your { $provider } account { $account }.
@@ -157,20 +158,16 @@ code-done-sign-in = To continue in this browser, sign in.
 
 link-confirm-title = { $purpose ->
     [change_email] Change your e-mail address
-    [confirm_factor] Turn on the second step
    *[verify_email] Verify your e-mail address
 }
 link-confirm-why = { $purpose ->
     [change_email] From now on, you sign in with this address.
-    [confirm_factor] From now on, signing in also needs the passkey or the app that you have just added. If you did not add one, someone else knows your password: leave this page, and change it.
    *[verify_email] This address belongs to you. If you are changing your account, this also confirms that it is you. If you did not ask for the mail, leave this page: someone else may have used this browser.
 }
 link-confirm-button = { $purpose ->
     [change_email] Change the address
-    [confirm_factor] Turn it on
    *[verify_email] Verify the address
 }
-link-confirm-factor-code = Code from your new app, or a new recovery code
 link-invalid-title = This link does not work
 link-invalid-factor = It was already used, or the passkey or app that it confirms was removed or replaced.
 link-invalid-factor-next = Your security page shows what you have.
@@ -219,9 +216,233 @@ recover-lost-all = Lost your device and your codes? An administrator can reset t
 ## second-factor
 ## The second step of a sign-in, and confirming that it is you.
 
+passkey-use = Use your passkey
+passkey-needs-script = Passkeys need JavaScript, which is off in this browser.
+passkey-known = This device already has a passkey for you.
+factor-not-now = Not now
+
+second-step-service = to continue to <strong>{ $service }</strong>
+second-step-app-code = Code from your authenticator app
+second-step-recovery-code = Recovery code
+second-step-recovery-hint = You saved these codes when you set up the second step. Each one works once.
+second-step-passkey = This account has a passkey. Your device asks for your fingerprint, your face or its PIN.
+second-step-use-device = Use your device instead
+second-step-no-codes = No codes left? An administrator can reset this step.
+second-step-lost = Lost your device? <recovery>Use a recovery code</recovery>
+second-step-lost-without-codes = Lost your device? An administrator can reset this step.
+second-step-wrong-passkey = This passkey was not accepted. Try again, or use another way.
+second-step-wrong-app-code = This code is wrong, or it was already used. An app shows a new one every 30 seconds.
+second-step-wrong-recovery-code = This recovery code is wrong, or it was already used. Each one works once.
+
+confirm-title = Confirm that it is you
+confirm-to-continue = Confirm that it is you, to continue
+confirm-to-continue-to = Confirm that it is you, to continue to { $service }
+confirm-to-change-email = Confirm that it is you, to change your e-mail address
+confirm-to-set-password = Confirm that it is you, to set a new password
+confirm-to-delete-account = Confirm that it is you, to delete your account
+confirm-to-add-app = Confirm that it is you, to add an authenticator app
+confirm-to-add-passkey = Confirm that it is you, to add a passkey
+confirm-to-remove-app = Confirm that it is you, to remove your authenticator app
+confirm-to-remove-passkey = Confirm that it is you, to remove the passkey “{ $name }”
+confirm-to-remove-lost = Confirm that it is you, to remove what you lost
+confirm-to-make-codes = Confirm that it is you, to make new recovery codes
+confirm-to-choose-second-step = { $demanded ->
+    [true] Confirm that it is you, to turn on the second step
+   *[false] Confirm that it is you, to turn off the second step
+}
+confirm-to-connect = Confirm that it is you, to connect an account elsewhere
+confirm-to-disconnect = Confirm that it is you, to remove your { $provider } account
+confirm-to-make-token = Confirm that it is you, to make a token
+confirm-to-end-token = Confirm that it is you, to end the token “{ $name }”
+confirm-to-invite = Confirm that it is you, to invite someone
+confirm-to-withdraw = Confirm that it is you, to withdraw an invitation
+confirm-to-approve = Confirm that it is you, to approve { $email }
+confirm-to-disable = Confirm that it is you, to disable { $email }
+confirm-to-enable = Confirm that it is you, to enable { $email }
+confirm-to-make-admin = Confirm that it is you, to make { $email } an admin
+confirm-to-remove-admin = Confirm that it is you, to take the admin role from { $email }
+confirm-to-reset-factors = Confirm that it is you, to remove the passkeys, the app and the codes of { $email }
+confirm-to-sign-out-user = Confirm that it is you, to sign out { $email }
+confirm-to-recover-user = Confirm that it is you, to let { $email } set a new password
+confirm-to-delete-user = Confirm that it is you, to delete { $email }
+confirm-to-set-groups = Confirm that it is you, to change the groups of { $email }
+confirm-to-change-user = Confirm that it is you, to change the account of { $email }
+confirm-why = This protects { $email } if another person uses your browser.
+confirm-code = Code from your authenticator app, or a recovery code
+confirm-password = Password
+confirm-continue = Continue
+confirm-with-provider = Continue with { $provider }
+confirm-by-mail = A link in a mail to { $email } confirms it, too.
+confirm-send-mail = Send the mail
+confirm-mailed = We have sent a mail to { $email }. Open the link in it in this browser, and then continue here.
+confirm-no-password = This account has no password yet. Set one by a link that an administrator gives you, and confirm it with that.
+confirm-no-password-command = On the server, this command prints the link: <code>{ $command }</code>
+confirm-wrong-password = This is not your password.
+confirm-wrong-code = This code is wrong, or was already used.
+confirm-wrong-passkey = This passkey was not accepted.
+
+confirm-factor-title = { $step ->
+    [true] Turn on the second step
+   *[false] Confirm your passkey
+}
+confirm-factor-explained = { $step ->
+    [true] From now on, signing in also needs the passkey or the app that you have just added. If you did not add one, someone else knows your password: leave this page, and change it.
+   *[false] Then it counts as two factors, and stays when you change your password. If you did not add one, someone else knows your password: leave this page, and change it.
+}
+confirm-factor-code = Code from your new app, or a new recovery code
+confirm-factor-submit = Confirm it
+confirm-factor-with-passkey = Confirm with your new passkey
+
 
 ## security
 ## Passwords, passkeys, authenticator apps and recovery codes of an account.
+
+offer-title = Sign in faster next time
+offer-explained = With a passkey, your fingerprint, your face or the PIN of this device signs you in. Your password keeps working.
+offer-accept = Create a passkey
+offer-effects = Create it only on a device of your own. It signs you out on your other devices once.
+offer-decline = No thanks, continue
+offer-decline-to = No thanks, continue to { $service }
+
+lost-title = Did you lose your device?
+lost-codes-left = { $count ->
+    [0] You signed in with your last recovery code.
+    [one] You signed in with a recovery code. 1 code is left.
+   *[other] You signed in with a recovery code. { $count } codes are left.
+}
+lost-choose = Choose what you lost, so that nobody else can use it.
+lost-device = { $kind ->
+    [passkey] Passkey <strong>{ $name }</strong>, added { $added }
+   *[totp] <strong>Authenticator app</strong>, added { $added }
+}
+lost-replace = Replace it with a new passkey
+lost-remove = Only remove it
+lost-remove-hint = { $required ->
+    [true] One passkey or app must stay. You can also <app>set up a new authenticator app</app>.
+   *[false] With your last passkey or app, the second step ends. You can also <app>set up a new authenticator app</app>.
+}
+lost-nothing-chosen = First choose what you lost.
+lost-nothing = I lost nothing, continue
+lost-nothing-to = I lost nothing, continue to { $service }
+
+security-title = Security
+security-continue-to = Continue to { $service }
+security-did-password = Your password is changed, and your other sessions have ended.
+security-did-disconnected = Your password is changed, and your other sessions have ended. Your accounts elsewhere are disconnected: connect them again if you sign in with them. Groups from there come back when you next sign in with them.
+security-did-added = You can sign in with it from now on. Your other sessions have ended.
+security-did-removed = It is removed, and your other sessions have ended.
+security-did-chosen = Your choice is saved, and your other sessions have ended.
+security-did-mail = We have sent you a mail. Open the link in it to finish.
+security-did-confirmed = It is confirmed, and counts from now on.
+security-did-confirm-nothing = There is nothing to confirm: what you added was removed.
+security-did-shown = These codes were shown once. Make new ones if you did not save them.
+security-did-proved = Thank you. Now enter the new password.
+security-did-expired = That took too long. Please start again.
+security-factor-required = { $name } requires a second way to confirm who you are. Add a passkey or an authenticator app to continue.
+security-mail-title = One step is left
+security-mail-passkey = Your new passkey signs you in already. To keep it when your password changes, and to use it as a second step, open the link in the mail to { $email }.
+security-mail-second-step = Open the link in the mail that we have sent to { $email }. What you added counts from then on, and your password alone is no longer enough.
+security-mail-again = Send the mail again
+security-mail-missing = If no mail arrives, ask for a link to set a new password. After that, no mail is needed.
+security-next-title = Your next sign-in
+security-next-plain = { $password ->
+    [true] Your password is enough.
+   *[false] You have no password and no passkey. Add one, so that you can always sign in here.
+}
+security-next-passkey = { $password ->
+    [true] Use a passkey, or your password. Either one is enough.
+   *[false] Use a passkey. Your other ways to sign in work without it.
+}
+security-next-demanded-passkey = { $app ->
+    [true] A passkey is enough. After your password, you also need a passkey or a code from your app.
+   *[false] A passkey is enough. Your password alone is not: on a device without a passkey, you also need a recovery code.
+}
+security-next-demanded-app = After your password, you need a code from your authenticator app.
+security-step-on = Second step on
+security-step-off = Second step off
+security-step-explained = With the second step, someone who learns your password still cannot sign in. You then need a passkey or a recovery code on every device.
+security-step-demand = Turn on the second step
+security-step-end = Turn off the second step
+security-step-end-question = Your password alone then signs you in, and anyone else who knows it. All your other sessions end.
+security-step-end-yes = Yes, turn it off
+security-step-by-policy = { $name } requires the second step.
+security-step-impossible = For a second step after the password, add and confirm a passkey or an authenticator app.
+security-added = Added { $added }
+security-added-used = Added { $added }, last used { $used }
+security-unconfirmed = Not confirmed
+security-remove = Remove
+security-remove-yes = Yes, remove it
+security-passkeys-title = Passkeys
+security-passkeys-explained = Sign in with your fingerprint, your face or the PIN of your device. A passkey replaces the password and the code. It cannot be guessed, and fake pages cannot steal it.
+security-passkey-add = Add a passkey
+security-passkey-required = You need it here. To remove it, first add another passkey or an app.
+security-passkey-remove-question = You can no longer sign in with this passkey. All your other sessions end.
+security-app-title = Authenticator app
+security-app-explained = An app on your phone shows a new code every 30 seconds. You enter it after your password.
+security-app-add = Add an authenticator app
+security-app-move = Move to another app
+security-app-required = You need it here. To remove it, first add a passkey.
+security-app-remove-question = You can no longer sign in with codes from this app. All your other sessions end.
+security-codes-title = Recovery codes
+security-codes-explained = If you lose your device, each of these codes replaces it once in the second step.
+security-codes-few = Only a few of your codes are left. Make new ones before you need them.
+security-codes-none = You have no codes. Make some before you need them.
+security-codes-left = Codes left: { $count }, made { $made }
+security-codes-new = Make new codes
+security-codes-new-question = The codes that you have now stop working.
+security-codes-new-yes = Yes, make new codes
+security-providers-title = Accounts elsewhere
+security-providers-explained = Sign in with an account that you have already.
+security-connected = Connected { $connected }
+security-connected-used = Connected { $connected }, last used { $used }
+security-provider-connect = Connect { $provider }
+security-provider-remove-question = { $waiting ->
+    [true] You can no longer sign in with this { $provider } account. All your other sessions end, and what still waits for the mail is removed.
+   *[false] You can no longer sign in with this { $provider } account. All your other sessions end.
+}
+security-password-title = Password
+security-password-explained = { $password ->
+    [true] A new password ends all your other sessions.
+   *[false] You sign in without a password. If you set one, all your other sessions end.
+}
+security-password-disconnects = It also disconnects your accounts elsewhere. You can connect them again afterwards. Groups from there come back when you next sign in with them.
+security-password-removes = It also removes what still waits for the mail.
+security-password-keeps = Your other passkeys stay: remove any that you do not know.
+security-password-current = Current password
+security-password-new = New password
+security-password-change = Change password
+security-password-set = Set password
+security-password-end-tokens = { $count ->
+    [one] Also end my token: programs that use it stop working
+   *[other] Also end my { $count } tokens: programs that use them stop working
+}
+security-wrong-password = This is not your current password.
+
+new-passkey-explained = Your device asks for your fingerprint, your face or its PIN. None of these leaves the device.
+new-passkey-next-time = { $compulsory ->
+    [true] Next time, the passkey signs you in. A password alone is not enough.
+   *[false] Next time, the passkey signs you in. On other devices, you sign in as before.
+}
+new-passkey-name = Name
+new-passkey-name-hint = Tells your passkeys apart, for example: phone
+new-passkey-submit = Create the passkey
+new-passkey-unsupported = If there is no button, this browser does not support passkeys. <app>Add an authenticator app instead</app>
+
+new-app-next-time = From then on, you need a code from it after your password.
+new-app-replaces = It replaces the app that you have now. The codes of that app stop working.
+new-app-scan = Scan this code with an authenticator app. Many password managers are one, too.
+new-app-qr = QR code for your authenticator app
+new-app-here = Is the app on this device? <open>Open it here</open>, or enter this key:
+new-app-wait = Wait until your app shows the next code. If it shows none for this site, <again>start again</again>.
+new-app-code = Code that the app shows now
+new-app-submit = Add the app
+
+recovery-codes-title = Your recovery codes
+recovery-codes-explained = They replace a lost device in the second step. Each one works once. <strong>They are shown only now.</strong>
+recovery-codes-owner = { $name }, { $email }
+recovery-codes-save = Save them in your password manager, or print this page.
+recovery-codes-wait = One step is left: open the link in the mail that we have sent to { $email }.
+recovery-codes-saved = I have saved them
 
 
 ## account
@@ -736,7 +957,7 @@ refusal-account-cookie = This also needs the account cookie that signing in sets
 refusal-signup-needs-link = To sign up here, first ask for a link by e-mail.
 refusal-email-taken = There is an account with this e-mail address already.
 refusal-email-unchanged = This is your e-mail address already.
-refusal-email-change-needs-proof = First add a passkey or an app, or set a new password by a mailed link.
+refusal-email-change-needs-proof = First add and confirm a passkey or an app, or set a new password by a mailed link.
 refusal-only-admin = You are the only administrator. Make someone else an administrator first.
 refusal-login-unknown = No account has this user name, and an e-mail address must contain one @.
 refusal-name-too-long = A name may have at most { $count } characters.
@@ -946,12 +1167,12 @@ mail-factor-added-lead = If it was not you, remove it here, and change your pass
 mail-factor-added-button = Check my account
 
 mail-factor-removed-subject = A way to sign in to { $name } was removed
-mail-factor-removed-event = An authenticator app, a passkey or an account at another provider was removed from your account at { $name }.
+mail-factor-removed-event = An authenticator app, a passkey or an account at another provider was removed from your account at { $name }, or the second step was turned off.
 mail-factor-removed-lead = If you did not do this, and did not ask an administrator for it, change your password here:
 mail-factor-removed-button = Check my account
 
 mail-confirm-factor-subject = Confirm the second step of your sign-in at { $name }
-mail-confirm-factor-lead = An authenticator app or a passkey was added to your account at { $name }. It counts only after you confirm it. Open this link, and enter a code from the app or one of your new recovery codes:
+mail-confirm-factor-lead = An authenticator app or a passkey was added to your account at { $name }. It counts as a second factor, and stays when your password changes, only after you confirm it:
 mail-confirm-factor-button = Confirm it
 mail-confirm-factor-note = If you did not add anything, do not open the link. Someone else knows your password: change it at once.
 

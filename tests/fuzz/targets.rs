@@ -1,8 +1,8 @@
 //! Fuzz targets: the invariants of every parser that reads input from clients.
 //!
-//! They cover Redis commands, patterns and scripts, the session cookie, the headers of proxies and
-//! the access rules. `cargo fuzz` runs them for as long as you like (`fuzz_targets`), and
-//! `tests/it/fuzz.rs` for some seconds.
+//! They cover Redis commands, patterns and scripts, the session cookie, the headers of proxies, the
+//! access rules and new passkeys. `cargo fuzz` runs them for as long as you like (`fuzz_targets`),
+//! and `tests/it/fuzz.rs` for some seconds.
 
 #[path = "scripts.rs"]
 mod scripts;
@@ -17,6 +17,7 @@ use percent_encoding::percent_decode_str;
 use sojourn::config::{AccessRule, HostPattern};
 use sojourn::identity::access::{AccessDecision, AccessRules, AccessTarget, decide_access};
 use sojourn::identity::cookie::Signer;
+use sojourn::identity::factors::cbor::{Item, find_member};
 use sojourn::keyspace::Glob;
 use sojourn::limits::REDIS_CHANNEL_BYTES_MAX;
 use sojourn::resp::decode::{Decoder, RequestLimits};
@@ -28,12 +29,13 @@ use sojourn::web::server::request;
 pub type FuzzTarget = (&'static str, fn(&[u8]));
 
 /// Every target.
-pub const ALL: [FuzzTarget; 6] = [
+pub const ALL: [FuzzTarget; 7] = [
     ("frames", frames),
     ("cookie", cookie),
     ("forwarded", forwarded),
     ("access", access),
     ("glob", glob),
+    ("cbor", cbor),
     ("script", scripts::script),
 ];
 
@@ -416,4 +418,30 @@ pub fn glob(data: &[u8]) {
     let containing =
         Glob::new(&[b"*", literal.as_slice(), b"*"].concat()).expect("parse the pattern");
     assert!(containing.matches(text) && containing.matches(&[pattern, text, pattern].concat()));
+}
+
+/// Invariant: a member of a passkey's CBOR is found only in a complete map, whatever follows it, and
+/// the content of a byte string is never read as members.
+pub fn cbor(data: &[u8]) {
+    let data = &data[..data.len().min(4_096)];
+    let longer = [data, b"\x21\x00"].concat();
+    for key in [Item::Integer(-2), Item::Integer(3), Item::Text(b"authData")] {
+        let found = find_member(data, key);
+        if found.is_some() {
+            assert_eq!(find_member(&longer, key), found);
+        }
+        let in_half = find_member(&data[..data.len() / 2], key);
+        assert!(in_half.is_none() || in_half == found);
+    }
+    // {1: data, -2: 7}
+    let length = u16::try_from(data.len()).expect("fit the length");
+    let map = [
+        b"\xa2\x01\x59",
+        &length.to_be_bytes()[..],
+        data,
+        b"\x21\x07",
+    ]
+    .concat();
+    assert_eq!(find_member(&map, Item::Integer(1)), Some(Item::Bytes(data)));
+    assert_eq!(find_member(&map, Item::Integer(-2)), Some(Item::Integer(7)));
 }

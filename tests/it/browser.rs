@@ -2,6 +2,7 @@
 //! `TEST_BROWSER=1`.
 
 pub mod chromium;
+mod factor_ways;
 mod mail_ways;
 
 use std::collections::HashSet;

@@ -183,3 +183,8 @@ fn patterns_match_like_reference_implementation() {
 fn scripts_end_and_change_no_later_script() {
     fuzz("script");
 }
+
+#[test]
+fn passkey_members_need_a_complete_map() {
+    fuzz("cbor");
+}

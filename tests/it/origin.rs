@@ -46,6 +46,9 @@ fn state_changes(visitor: &TestBrowser) -> Vec<RequestBuilder> {
             &[("state", "x"), ("response", "{}")],
         ),
         form("/account/security/codes", &[]),
+        form("/account/security/offer", &[("state", "x")]),
+        form("/account/security/second-step", &[]),
+        form("/account/security/lost", &[]),
         form("/account/security/factors/x/remove", &[]),
         form(
             "/account/confirm",
@@ -81,6 +84,9 @@ fn state_changes(visitor: &TestBrowser) -> Vec<RequestBuilder> {
         visitor
             .request(Method::POST, "/api/v1/recovery-codes")
             .json(&json!({})),
+        visitor
+            .request(Method::POST, "/api/v1/second-step")
+            .json(&json!({"demanded": false})),
         visitor.request(Method::DELETE, "/api/v1/account"),
         visitor.request(Method::DELETE, "/api/v1/factors/x"),
         visitor

@@ -192,6 +192,8 @@ impl AnyUserChange {
                     created_at: now,
                     last_used: None,
                     confirmed: true,
+                    is_optional: false,
+                    recovery_codes_id: String::new(),
                     kind,
                 };
                 UserChange::AddFactor {

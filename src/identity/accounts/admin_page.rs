@@ -358,9 +358,9 @@ impl Identity {
                 Some(MailKind::Approved)
             }
             AdminAction::ResetFactors => self
-                .find_second_factors(&user.id)
+                .has_confirmed_device(&user.id)
                 .await?
-                .map(|_| MailKind::FactorRemoved),
+                .then_some(MailKind::FactorRemoved),
             _ => None,
         };
         check_user_outcome(self.submit_user_change(op).await?)?;

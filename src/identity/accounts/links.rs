@@ -231,6 +231,7 @@ impl Identity {
             now,
         };
         let change = self.with_providers_unlinked(&user.id, change);
+        let change = self.without_unconfirmed_factors(&user.id, change);
         let op = Op::ChangeUser {
             change,
             end: all_sessions_of(user.id.clone()),

@@ -293,6 +293,7 @@ impl Identity {
             only_if: None,
         };
         let change = self.with_providers_unlinked(&user, change);
+        let change = self.without_unconfirmed_factors(&user, change);
         let end = all_sessions_of(user.clone());
         self.submit_as_operator(
             Op::ChangeUser { change, end },

@@ -122,11 +122,10 @@ impl Identity {
     /// verified. A thief who knows the password could otherwise redirect the mails that protect the
     /// account, and confirm their own second factor.
     async fn check_may_move_address(&self, user: &User, session: &Session) -> Result<()> {
-        let proof = session.meta().proof();
-        if !user.verified || proof.has_two_factors() || proof.methods.contains(AuthMethods::LINK) {
+        if !user.verified || session.meta().proof().exceeds_password() {
             return Ok(());
         }
-        if self.find_second_factors(&user.id).await?.is_some() {
+        if self.has_confirmed_device(&user.id).await? {
             return Err(Error::ProofRequired);
         }
         let why = text!("refusal-email-change-needs-proof");

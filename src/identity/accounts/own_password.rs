@@ -5,7 +5,7 @@
 //! nobody has confirmed yet. Tokens end if the user wishes it, because programs need them.
 //!
 //! Nobody could know the password of an account without one. So a first password ends only
-//! sessions.
+//! sessions and unconfirmed factors.
 
 use crate::error::{Error, Result};
 use crate::identity::outbox::MailKind;
@@ -134,6 +134,7 @@ impl Identity {
         let change = self
             .new_password_change(&row, &hash, request.ends_tokens)
             .await?;
+        let change = self.without_unconfirmed_factors(&user.id, change);
         match self
             .change_credentials(session, epoch, change, Vec::new())
             .await?
@@ -170,6 +171,7 @@ impl Identity {
                 UserChange::Together(changes)
             });
         }
+        // by their ids, which older formats know, too
         let owner = user.clone();
         let factors = self
             .query_users(move |users| users.factors_of(&owner))

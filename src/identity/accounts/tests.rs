@@ -14,8 +14,8 @@ use crate::identity::factors::test_device::TestDevice;
 use crate::identity::test_log::{InMemoryLog, client};
 use crate::identity::{
     AddedFactor, AdminAction, Browser, Cookies, EmailChange, FactorType, Identity, MailKind,
-    MailLinkPurpose, Profile, RenderableMail, SessionGrant, SignIn, SignInStep, SignUp, User,
-    Visitor,
+    MailLinkPurpose, Profile, ReauthProof, RenderableMail, SessionGrant, SignIn, SignInStep,
+    SignUp, User, Visitor,
 };
 
 const ADA: &str = "ada@example.com";
@@ -289,7 +289,8 @@ async fn recovery_asks_for_second_factor() {
     // its first factor counts after the link was used by someone who is signed in and has the new
     // codes
     let token = take_link(&identity, MailKind::ConfirmFactor).await;
-    let code = &added.recovery_codes.expect("get recovery codes")[0];
+    let codes = added.recovery_codes.expect("get recovery codes");
+    let code = codes[0].as_str();
     let anonymous = Visitor::default();
     let refused = identity
         .confirm_mail_link(
@@ -319,6 +320,15 @@ async fn recovery_asks_for_second_factor() {
         matches!(refused, Err(Error::ProofRequired)),
         "the session has not proved the passkey: {refused:?}"
     );
+    let proof = ReauthProof::Factor(FactorProof::Code(code));
+    let proved = identity.prove_again(&owner, proof, &client).await;
+    let owner = identify(&identity, &proved.expect("prove a code")).await;
+    let browser = Browser {
+        visitor: &owner,
+        client: &client,
+    };
+    let chosen = identity.choose_second_step(true, browser).await;
+    chosen.expect("demand the second step");
 
     identity
         .request_recovery(ADA, &client, None)

@@ -14,6 +14,7 @@ use super::edit::add_change;
 use crate::config::SignupPolicy;
 use crate::decide::EndUserSessions;
 use crate::error::{Error, Result};
+use crate::identity::factors::FactorProof;
 use crate::identity::mail_links::{LinkContent, MailLinkPurpose, OpenedLink};
 use crate::identity::outbox::{MailAsker, MailKind, MailTicket};
 use crate::identity::passwords::Requester;
@@ -249,9 +250,8 @@ impl Identity {
     /// The browser must be signed in to the account. Otherwise an intruder could have strangers
     /// confirm their addresses for the intruder's account.
     ///
-    /// An intruder who knows the password may have replaced the owner's new factor before the owner
-    /// opens the mail. So `code` must be one of the new app, or a new recovery code. Other links
-    /// ignore it.
+    /// An intruder who knows the password may have added factors, too. So `proof` shows which ones
+    /// are the reader's; see [`Identity::find_confirmation_ways`]. Other links ignore it.
     ///
     /// Returns new cookies for the session if the user's other sessions have ended.
     ///
@@ -259,10 +259,10 @@ impl Identity {
     /// `NotFound` as for [`Identity::read_mail_link`]; `NotSignedIn`; `Forbidden` in the session of
     /// another account; `Conflict` if the address was taken meanwhile; `Invalid` for `code`;
     /// `RateLimited`.
-    pub async fn confirm_mail_link(
+    pub async fn confirm_mail_link<'a>(
         &self,
         token: &str,
-        code: &str,
+        proof: impl Into<FactorProof<'a>>,
         browser: Browser<'_>,
     ) -> Result<Option<SessionGrant>> {
         let link = self.open_mail_link(token).await?;
@@ -279,6 +279,10 @@ impl Identity {
         let end_others = EndUserSessions {
             user: user.clone(),
             keep: Some(session.key.clone()),
+        };
+        let browser = Browser {
+            visitor: &visitor,
+            ..browser
         };
         let (change, end) = match link.purpose {
             MailLinkPurpose::VerifyEmail => {
@@ -297,8 +301,8 @@ impl Identity {
                 (self.free_address(&email, change).await?, Some(end_others))
             }
             MailLinkPurpose::ConfirmFactor => {
-                self.check_new_factor(owner, code, browser.client).await?;
-                (UserChange::ConfirmFactors { user }, Some(end_others))
+                let change = self.check_new_factors(proof.into(), browser).await?;
+                (change, Some(end_others))
             }
             _ => return Err(Error::NotFound("link")),
         };
@@ -313,10 +317,6 @@ impl Identity {
         if !ends_others {
             return Ok(None);
         }
-        let browser = Browser {
-            visitor: &visitor,
-            ..browser
-        };
         self.replace_cookies_if_possible(AuthMethods::NONE, browser)
             .await
             .map(Some)

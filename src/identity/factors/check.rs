@@ -13,7 +13,7 @@ use crate::decide::Condition;
 use crate::error::{Error, Result};
 use crate::identity::checked_proof::CheckedProof;
 use crate::identity::sealed::decrypt;
-use crate::identity::{Client, Identity, SECURITY, User};
+use crate::identity::{Identity, SECURITY, User};
 use crate::limits;
 use crate::state::{AuthMethods, Factor, FactorKind, Key, UserChange};
 
@@ -26,13 +26,19 @@ pub enum FactorProof<'a> {
     Passkey { state: &'a str, response: &'a Value },
 }
 
+impl<'a> From<&'a str> for FactorProof<'a> {
+    fn from(code: &'a str) -> Self {
+        Self::Code(code)
+    }
+}
+
 /// The use of a factor.
-struct FactorUse {
+pub(super) struct FactorUse {
     methods: AuthMethods,
     /// The first use of this code or challenge.
     unused: Condition,
     /// The id of the factor.
-    id: String,
+    pub id: String,
     counter: u32,
     recovery_digest: Option<[u8; 32]>,
 }
@@ -54,10 +60,55 @@ impl Identity {
     ) -> Result<CheckedProof> {
         let mut factors = self.load_factors(&user.id).await?;
         factors.retain(|factor| factor.confirmed);
+        self.check_among(&factors, user, epoch, proof).await
+    }
+
+    /// Verifies a passkey that signs in alone. If it is not confirmed, it replaces only the
+    /// password. Otherwise like [`check_factor`](Self::check_factor).
+    ///
+    /// # Errors
+    /// `InvalidCredentials` if the answer is wrong, expired or used; `Forbidden` if the passkey
+    /// works only once it is confirmed.
+    pub(crate) async fn check_sole_passkey(
+        &self,
+        user: &User,
+        epoch: u64,
+        state: &str,
+        response: &Value,
+    ) -> Result<CheckedProof> {
+        let factors = self.load_factors(&user.id).await?;
+        let proof = FactorProof::Passkey { state, response };
+        let checked = self.check_among(&factors, user, epoch, proof).await?;
+        let id = read_credential_id(response).ok();
+        let passkey = factors
+            .iter()
+            .find(|factor| factor.credential_id() == id.as_deref())
+            .ok_or(Error::InvalidCredentials)?;
+        if passkey.confirmed {
+            return Ok(checked);
+        }
+        // one that is not optional is from an older version, where it could outlive its password
+        if !passkey.is_optional || self.second_step(user, &factors).is_demanded() {
+            self.log_refused_passkey(user, "the passkey is not confirmed");
+            return Err(Error::Forbidden("This passkey is not confirmed.".into()));
+        }
+        Ok(CheckedProof {
+            methods: AuthMethods::UNCONFIRMED_PASSKEY,
+            ..checked
+        })
+    }
+
+    async fn check_among(
+        &self,
+        factors: &[Factor],
+        user: &User,
+        epoch: u64,
+        proof: FactorProof<'_>,
+    ) -> Result<CheckedProof> {
         let used = match proof {
-            FactorProof::Code(code) => self.check_code(&factors, &normalize_code(code)).await?,
+            FactorProof::Code(code) => self.check_code(factors, &normalize_code(code)).await?,
             FactorProof::Passkey { state, response } => {
-                let checked = self.check_passkey(user, &factors, state, response);
+                let checked = self.check_passkey(user, factors, state, response);
                 checked
                     .inspect_err(|reason| self.log_refused_passkey(user, reason))
                     .ok()
@@ -94,41 +145,11 @@ impl Identity {
         })
     }
 
-    /// Checks a code of the authenticator app or the recovery codes that wait for their
-    /// confirmation.
-    ///
-    /// The code is not used up: it only shows that these factors belong to the reader of the mail.
-    /// So people can enter the one with which they have just added the app.
-    ///
-    /// # Errors
-    /// `Invalid` for `code`; `RateLimited` if the client has to wait.
-    pub(crate) async fn check_new_factor(
+    pub(super) async fn check_code(
         &self,
-        user: &User,
+        factors: &[Factor],
         code: &str,
-        client: &Client,
-    ) -> Result<()> {
-        // counted for the client, like a passkey: others must not keep the owner out
-        self.consume_passkey_attempt(client).await?;
-        let mut factors = self.load_factors(&user.id).await?;
-        factors.retain(|factor| !factor.confirmed);
-        if self
-            .check_code(&factors, &normalize_code(code))
-            .await?
-            .is_some()
-        {
-            return Ok(());
-        }
-        tracing::warn!(target: SECURITY, user = user.id, address = %client.address, "a factor was refused");
-        let message = "This code does not match what was added last. If you did not add it, someone else knows your \
-                       password: change it.";
-        Err(Error::Invalid {
-            field: "code",
-            message: message.into(),
-        })
-    }
-
-    async fn check_code(&self, factors: &[Factor], code: &str) -> Result<Option<FactorUse>> {
+    ) -> Result<Option<FactorUse>> {
         for factor in factors {
             let found = match &factor.kind {
                 FactorKind::Totp { sealed_seed } if !recovery_codes::is_well_formed(code) => {
@@ -183,7 +204,7 @@ impl Identity {
         }))
     }
 
-    fn check_passkey(
+    pub(super) fn check_passkey(
         &self,
         user: &User,
         factors: &[Factor],

@@ -1,29 +1,33 @@
 //! Factors: what users register to prove who they are, besides the password.
 //!
 //! An authenticator app (`totp`) and recovery codes (`recovery_codes`) are second factors. So is a
-//! passkey (`passkey`), which also signs in alone. `registration` adds factors, `check` verifies
-//! them for `signin`, and this file lists and removes them.
+//! passkey (`passkey`), which also signs in alone. `registration` adds factors, `confirmation`
+//! confirms them, `check` verifies them for `signin`, and this file lists and removes them.
+//! `second_step` knows whether a sign-in needs one.
 //!
 //! # Decisions
 //!
 //! - **Each change raises the user's epoch**, ends their other sessions, and gives this one new
 //!   cookies. It applies only under the epoch that was read before the factors, so that two nodes
 //!   cannot remove the last two ways to sign in at the same time.
-//! - **With mail, the first factor counts only after a mailed link confirmed it.** Otherwise an
-//!   attacker who knows the password could lock the owner out with a second factor. The page behind
-//!   the link asks for a code, because the attacker may have replaced the owner's factor meanwhile.
-//!   A session that began by a link needs no further one.
+//! - **With mail, what the password alone has added counts only after a mailed link confirmed it.**
+//!   Otherwise an attacker who knows the password could lock the owner out, or get two factors. A
+//!   session that has proved a factor or a link needs no further one.
+//! - **Until then, a passkey is worth no more than the password.** It signs in, but it is one
+//!   factor, gives no recent proof, and ends with the password.
 //! - **An account has one authenticator app.** Each further seed would make guesses more likely to
 //!   succeed.
-//! - **Recovery codes exist only beside other factors.** They come with the first one and end with
-//!   the last.
+//! - **Recovery codes exist only beside other factors,** and end with the last. They make two factors
+//!   of a password, so the password alone gets none that count.
 //! - **The last factor stays while the policy `users.mfa` demands one.** Otherwise a session that
 //!   has proved it would count as one with two factors, although the account has only a password.
 
 mod check;
+mod confirmation;
 pub(crate) mod passkey;
 mod recovery_codes;
 mod registration;
+mod second_step;
 #[cfg(any(test, feature = "test-helpers"))]
 pub mod test_device;
 #[cfg(test)]
@@ -37,7 +41,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 pub use check::FactorProof;
-pub use registration::{AddedFactor, TotpSetup};
+pub use confirmation::ConfirmationWays;
+pub use passkey::cbor;
+pub use registration::{AddedFactor, PasskeyOccasion, TotpSetup};
+pub use second_step::SecondStep;
 
 use super::outbox::MailKind;
 use super::sealed::{Purpose, Unsealed};
@@ -62,7 +69,7 @@ pub struct FactorView {
     pub created_at: Millis,
     /// The day of the last use.
     pub last_used: Option<Millis>,
-    /// Whether the factor counts; see the decisions above.
+    /// Whether it counts as a second factor; see the decisions above.
     pub confirmed: bool,
     /// The number of recovery codes that are left; 0 for other factors.
     pub left: usize,
@@ -159,41 +166,70 @@ impl Identity {
     }
 
     fn required_factor<'a>(&self, user: &User, factors: &'a [Factor]) -> Option<&'a Factor> {
-        let mut devices = factors
-            .iter()
-            .filter(|factor| factor.confirmed && !factor.is_recovery_codes());
+        let mut devices = factors.iter().filter(|factor| is_confirmed_device(factor));
         let first = devices.next()?;
         (devices.next().is_none() && self.demands_second_factor(user)).then_some(first)
     }
 
-    /// Removes one of the visitor's factors, and ends their other sessions. Recovery codes are
-    /// removed with the last other factor. Returns new cookies for the session.
+    /// Removes one of the visitor's factors.
     ///
     /// # Errors
-    /// As for [`Visitor::require_recent_proof`]; `NotFound` if the factor is not theirs; `Conflict`
-    /// if it is their only way to sign in, or the policy `users.mfa` demands one.
+    /// As for [`Identity::remove_factors`].
     pub async fn remove_factor(
         &self,
         visitor: &Visitor,
         id: &str,
         client: &Client,
     ) -> Result<SessionGrant> {
-        let owner = self.load_factor_owner(visitor).await?;
+        self.remove_factors(&[id], Browser { visitor, client })
+            .await
+    }
+
+    /// Removes some of the visitor's factors, and ends their other sessions. Recovery codes are
+    /// removed with the last other factor. Returns new cookies for the session.
+    ///
+    /// # Errors
+    /// As for [`Visitor::require_recent_proof`]; `NotFound` if no factor is theirs; `Conflict` if
+    /// they would have no way to sign in, or the policy `users.mfa` demands a factor.
+    pub async fn remove_factors(&self, ids: &[&str], browser: Browser<'_>) -> Result<SessionGrant> {
+        let owner = self.load_factor_owner(browser.visitor).await?;
         let user = owner.user;
-        let removed = owner
+        let (removed, kept): (Vec<&Factor>, Vec<&Factor>) = owner
             .factors
             .iter()
-            .find(|factor| factor.id == id)
-            .ok_or(Error::NotFound("factor"))?;
-        let others: Vec<&Factor> = owner
-            .factors
+            .partition(|factor| ids.contains(&factor.id.as_str()));
+        if removed.is_empty() {
+            return Err(Error::NotFound("factor"));
+        }
+        self.check_removal(user, &removed, &kept).await?;
+        let has_device = |confirmed: bool| {
+            kept.iter()
+                .any(|factor| factor.confirmed == confirmed && !factor.is_recovery_codes())
+        };
+        let left_alone = kept
             .iter()
-            .filter(|factor| factor.id != id)
-            .collect();
-        if self
-            .required_factor(user, &owner.factors)
-            .is_some_and(|required| required.id == id)
-        {
+            .filter(|factor| factor.is_recovery_codes() && !has_device(factor.confirmed));
+        let changes = removed.iter().chain(left_alone).copied().map(remove_change);
+        self.change_factors(&owner, UserChange::Together(changes.collect()), Vec::new())
+            .await?;
+        removed.into_iter().for_each(log_removal);
+        self.queue_mail(MailKind::FactorRemoved, &user.email, Some(&user.id))
+            .await?;
+        self.replace_cookies_if_possible(AuthMethods::NONE, browser)
+            .await
+    }
+
+    /// Checks that the user can still sign in with the factors that are kept.
+    async fn check_removal(
+        &self,
+        user: &User,
+        removed: &[&Factor],
+        kept: &[&Factor],
+    ) -> Result<()> {
+        let loses_last = |is_kind: fn(&Factor) -> bool| {
+            removed.iter().copied().any(is_kind) && !kept.iter().copied().any(is_kind)
+        };
+        if self.demands_second_factor(user) && loses_last(is_confirmed_device) {
             let why = "You need a second way to confirm who you are here. First add another one, then remove this one.";
             return Err(Error::Conflict(why.into()));
         }
@@ -201,28 +237,14 @@ impl Identity {
             .find_user_by_id(user.id.clone())
             .await?
             .ok_or(Error::NotSignedIn)?;
-        let is_last_passkey =
-            can_sign_in_alone(removed) && !others.iter().any(|other| can_sign_in_alone(other));
-        if is_last_passkey
+        if loses_last(can_sign_in_alone)
             && row.password_hash.is_empty()
             && !self.can_sign_in_with_provider(&user.id).await?
         {
             let why = "This passkey is your only way to sign in. Add another passkey or set a password first.";
             return Err(Error::Conflict(why.into()));
         }
-        let is_last = others.iter().all(|factor| factor.is_recovery_codes());
-        let removed_id = Some(removed.id.clone()).filter(|_| !is_last);
-        let change = UserChange::RemoveFactors {
-            user: user.id.clone(),
-            id: removed_id,
-        };
-        self.change_factors(&owner, change, Vec::new()).await?;
-        let kind = FactorType::of(removed).to_string();
-        tracing::info!(target: SECURITY, user = user.id, factor = id, kind, "a factor was removed");
-        self.queue_mail(MailKind::FactorRemoved, &user.email, Some(&user.id))
-            .await?;
-        self.replace_cookies_if_possible(AuthMethods::NONE, Browser { visitor, client })
-            .await
+        Ok(())
     }
 
     /// Sends the link that confirms the visitor's first factor again.
@@ -239,13 +261,10 @@ impl Identity {
             .await
     }
 
-    /// Whether a factor of this user counts only after a mailed link confirmed it.
-    pub(super) async fn has_unconfirmed_factor(&self, user: &str) -> Result<bool> {
-        Ok(self
-            .load_factors(user)
-            .await?
-            .iter()
-            .any(|factor| !factor.confirmed))
+    /// Whether the user has a passkey or an app that counts as a second factor, demanded or not.
+    pub(super) async fn has_confirmed_device(&self, user: &str) -> Result<bool> {
+        let factors = self.load_factors(user).await?;
+        Ok(factors.iter().any(is_confirmed_device))
     }
 
     /// Asks for any passkey of this site. Nothing is written, so that the sign-in page can offer it
@@ -306,11 +325,19 @@ impl Identity {
         self.log.needs(format::ACCOUNTS)?;
         self.log.refresh().await?;
         let epoch = self.state.epoch(&user.id, self.now());
+        let factors = self.load_factors(&user.id).await?;
+        // the policy may have begun to demand the user's passkeys after this sign-in
+        if self.second_step(user, &factors) == SecondStep::ByPolicy
+            && !factors.iter().any(second_step::demands_second_step)
+            && !session.meta().proof().exceeds_password()
+        {
+            return Err(Error::ProofRequired);
+        }
         Ok(FactorOwner {
             user,
             session,
             epoch,
-            factors: self.load_factors(&user.id).await?,
+            factors,
         })
     }
 
@@ -348,7 +375,24 @@ fn too_many_factors() -> Error {
     )
 }
 
-/// Whether the factor signs its user in without a password.
+fn remove_change(factor: &Factor) -> UserChange {
+    UserChange::RemoveFactors {
+        user: factor.user.clone(),
+        id: Some(factor.id.clone()),
+    }
+}
+
+fn log_removal(factor: &Factor) {
+    let kind = FactorType::of(factor).to_string();
+    tracing::info!(target: SECURITY, user = factor.user, factor = factor.id, kind, "a factor was removed");
+}
+
+/// Whether this is a passkey or an app that counts as a second factor.
+fn is_confirmed_device(factor: &Factor) -> bool {
+    factor.confirmed && !factor.is_recovery_codes()
+}
+
+/// Whether the factor signs its user in without a password, and outlives it.
 fn can_sign_in_alone(factor: &Factor) -> bool {
     factor.confirmed && matches!(factor.kind, FactorKind::Passkey { .. })
 }

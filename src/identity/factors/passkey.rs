@@ -10,7 +10,7 @@
 //! The key is read from the attestation object. Browsers also offer it ready to use, but password
 //! managers that answer in their place leave that out or get it wrong.
 
-mod cbor;
+pub mod cbor;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

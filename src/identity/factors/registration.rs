@@ -10,9 +10,10 @@ use serde_json::Value;
 
 use super::check::{normalize_code, seed_context, unused_step};
 use super::passkey::{NewPasskey, PublicKey};
+use super::second_step::{demands_second_step, share_demand};
 use super::{
-    FactorOwner, FactorType, PasskeyChallenge, known_passkey, recovery_codes, too_many_factors,
-    totp,
+    FactorOwner, FactorType, PasskeyChallenge, is_confirmed_device, known_passkey, log_removal,
+    recovery_codes, remove_change, too_many_factors, totp,
 };
 use crate::clock::Millis;
 use crate::decide::Condition;
@@ -54,6 +55,28 @@ struct SetupContent {
     /// The id of the future factor, under which its used codes are recorded.
     id: String,
     seed: [u8; totp::SEED_BYTES],
+}
+
+/// Why a passkey is added.
+#[derive(Debug, Clone, Copy)]
+pub enum PasskeyOccasion<'a> {
+    /// The user has asked for it.
+    Asked { name: &'a str },
+    /// It was offered after a sign-in. It comes without recovery codes, because the password stays
+    /// a way in.
+    Offered,
+    /// It takes the place of the factors with these ids, and of their demand for a second step.
+    Replacement { lost: &'a [&'a str] },
+}
+
+/// A factor that is about to be added.
+struct Addition<'a> {
+    factor: Factor,
+    conditions: Vec<Condition>,
+    /// The ids of the factors that it replaces.
+    lost: &'a [&'a str],
+    /// Whether it brings recovery codes to an account that has none.
+    brings_codes: bool,
 }
 
 /// The result of adding a factor.
@@ -145,8 +168,26 @@ impl Identity {
             "Authenticator app",
             FactorKind::Totp { sealed_seed },
         );
-        self.add_factor(&owner, factor, conditions, Browser { visitor, ..browser })
+        let addition = Addition {
+            factor,
+            conditions,
+            lost: &[],
+            brings_codes: true,
+        };
+        self.add_factor(&owner, addition, Browser { visitor, ..browser })
             .await
+    }
+
+    /// Whether to offer this user a passkey after a sign-in: they have no factor, and one would
+    /// demand nothing of them.
+    ///
+    /// # Errors
+    /// `Internal`.
+    pub async fn may_offer_passkey(&self, user: &User) -> Result<bool> {
+        Ok(self.allows_optional_passkeys()
+            && user.approved
+            && !self.demands_second_factor(user)
+            && self.load_factors(&user.id).await?.is_empty())
     }
 
     /// Creates a challenge for a new passkey.
@@ -179,8 +220,66 @@ impl Identity {
         name: &str,
         browser: Browser<'_>,
     ) -> Result<AddedFactor> {
-        let owner = self.load_factor_owner(visitor).await?;
+        let occasion = PasskeyOccasion::Asked { name };
+        self.add_passkey_on(occasion, state, response, Browser { visitor, ..browser })
+            .await
+    }
+
+    /// Like [`add_passkey`](Self::add_passkey), for any occasion.
+    ///
+    /// # Errors
+    /// As for [`add_passkey`](Self::add_passkey).
+    pub async fn add_passkey_on(
+        &self,
+        occasion: PasskeyOccasion<'_>,
+        state: &str,
+        response: &Value,
+        browser: Browser<'_>,
+    ) -> Result<AddedFactor> {
+        let owner = self.load_factor_owner(browser.visitor).await?;
+        let (name, lost): (&str, &[&str]) = match occasion {
+            PasskeyOccasion::Asked { name } => (name, &[]),
+            PasskeyOccasion::Offered => ("", &[]),
+            PasskeyOccasion::Replacement { lost } => ("", lost),
+        };
         let name = person_name::normalize("name", name)?;
+        let kind = self.check_new_passkey(&owner, state, response).await?;
+        let unused = self
+            .unseal_challenge(state, &owner.user.id)?
+            .unused(self.now());
+        let label = owner
+            .session
+            .entry
+            .session_meta()
+            .map(|meta| meta.client_label)
+            .unwrap_or_default();
+        let name = match (name.as_str(), label.as_str()) {
+            ("", "" | "unknown") => "Passkey",
+            ("", browser) => browser,
+            (name, _) => name,
+        };
+        let is_optional =
+            self.allows_optional_passkeys() && !owner.factors.iter().any(demands_second_step);
+        let is_spare = is_optional && !self.demands_second_factor(owner.user);
+        let addition = Addition {
+            factor: Factor {
+                is_optional,
+                ..self.new_factor(&owner, self.new_uuid(), name, kind)
+            },
+            conditions: vec![unused],
+            lost,
+            brings_codes: !is_spare || !matches!(occasion, PasskeyOccasion::Offered),
+        };
+        self.add_factor(&owner, addition, browser).await
+    }
+
+    /// The passkey that a browser has created for `state`, if no account has it.
+    async fn check_new_passkey(
+        &self,
+        owner: &FactorOwner<'_>,
+        state: &str,
+        response: &Value,
+    ) -> Result<FactorKind> {
         let challenge = self.unseal_challenge(state, &owner.user.id)?;
         let origin = self.settings.public_url.to_string();
         let checked = self
@@ -217,31 +316,12 @@ impl Identity {
         {
             return Err(known_passkey());
         }
-        let label = owner
-            .session
-            .entry
-            .session_meta()
-            .map(|meta| meta.client_label)
-            .unwrap_or_default();
-        let name = match (name.as_str(), label.as_str()) {
-            ("", "" | "unknown") => "Passkey",
-            ("", browser) => browser,
-            (name, _) => name,
-        };
-        let kind = FactorKind::Passkey {
+        Ok(FactorKind::Passkey {
             credential_id,
             algorithm,
             public_key,
             counter,
-        };
-        let factor = self.new_factor(&owner, self.new_uuid(), name, kind);
-        self.add_factor(
-            &owner,
-            factor,
-            vec![challenge.unused(self.now())],
-            Browser { visitor, ..browser },
-        )
-        .await
+        })
     }
 
     /// Replaces the visitor's recovery codes, and returns the new ones, which cannot be shown
@@ -251,17 +331,20 @@ impl Identity {
     /// of an intruder.
     ///
     /// # Errors
-    /// As for [`Visitor::require_recent_proof`]; `Conflict` if the account has no other factor that
-    /// counts; `RateLimited`.
+    /// As for [`Visitor::require_recent_proof`], also if the session has proved only the password;
+    /// `Conflict` if the account has no other factor that counts; `RateLimited`.
     pub async fn create_recovery_codes(
         &self,
         visitor: &Visitor,
         client: &Client,
     ) -> Result<(Vec<String>, SessionGrant)> {
         let owner = self.load_factor_owner(visitor).await?;
-        if !has_confirmed_device(&owner) {
+        if !owner.factors.iter().any(is_confirmed_device) {
             let why = "Recovery codes replace a lost phone. First add and confirm an authenticator app or a passkey.";
             return Err(Error::Conflict(why.into()));
+        }
+        if self.has_only_password(&owner) {
+            return Err(Error::ProofRequired);
         }
         let (factor, codes) = self.new_code_set(&owner, true, client).await?;
         self.change_factors(&owner, add_change(factor), Vec::new())
@@ -276,52 +359,57 @@ impl Identity {
         Ok((codes, grant))
     }
 
-    /// Adds a factor, and the first recovery codes. `browser.visitor` is the owner.
+    /// Adds a factor, and perhaps the first recovery codes. `browser.visitor` is the owner.
     async fn add_factor(
         &self,
         owner: &FactorOwner<'_>,
-        factor: Factor,
-        conditions: Vec<Condition>,
+        addition: Addition<'_>,
         browser: Browser<'_>,
     ) -> Result<AddedFactor> {
         let user = owner.user;
-        let confirmed = !self.needs_confirmation(owner);
-        let factor = Factor {
+        let confirmed = !(self.is_mail_enabled() && self.has_only_password(owner));
+        // what waits for its link cannot take the place of what counts
+        if !confirmed && !addition.lost.is_empty() {
+            return Err(Error::ProofRequired);
+        }
+        let mut factor = Factor {
             confirmed,
-            ..factor
+            ..addition.factor
         };
-        let (replaced, kept): (Vec<&Factor>, Vec<&Factor>) = owner
+        let is_lost = |old: &Factor| addition.lost.contains(&old.id.as_str());
+        let started_at = owner.session.meta().started_at;
+        let (replaced, mut kept): (Vec<&Factor>, Vec<&Factor>) = owner
             .factors
             .iter()
-            .partition(|old| is_replaced(old, &factor, owner.session.meta().started_at));
-        if kept
-            .iter()
-            .filter(|factor| !factor.is_recovery_codes())
-            .count()
-            >= limits::FACTORS_PER_USER_MAX as usize
-        {
+            .partition(|old| is_lost(old) || is_replaced(old, &factor, started_at));
+        let devices = kept.iter().filter(|old| !old.is_recovery_codes());
+        if devices.count() >= limits::FACTORS_PER_USER_MAX as usize {
             return Err(too_many_factors());
         }
-        let id = factor.id.clone();
-        let kind = FactorType::of(&factor).to_string();
-        let is_app = matches!(factor.kind, FactorKind::Totp { .. });
-        let remove = |old: &&Factor| UserChange::RemoveFactors {
-            user: user.id.clone(),
-            id: Some(old.id.clone()),
-        };
-        let mut changes: Vec<UserChange> = replaced.iter().map(remove).collect();
-        changes.push(add_change(factor));
+        let mut changes: Vec<UserChange> = replaced.iter().copied().map(remove_change).collect();
         let mut recovery_codes = None;
-        if !kept
-            .iter()
-            .any(|factor| factor.is_recovery_codes() && factor.confirmed == confirmed)
-        {
-            let (factor, codes) = self.new_code_set(owner, confirmed, browser.client).await?;
-            changes.push(add_change(factor));
+        // unconfirmed codes must not replace confirmed ones
+        let serves = |old: &&Factor| old.is_recovery_codes() && (old.confirmed || !confirmed);
+        if addition.brings_codes && !kept.iter().any(serves) {
+            let (set, codes) = self.new_code_set(owner, confirmed, browser.client).await?;
+            if factor.is_optional && !confirmed {
+                factor.recovery_codes_id.clone_from(&set.id);
+            }
+            changes.push(add_change(set));
             recovery_codes = Some(codes);
         }
-        self.change_factors(owner, UserChange::Together(changes), conditions)
+        changes.push(add_change(factor.clone()));
+        kept.push(&factor);
+        changes.extend(share_demand(&kept));
+        self.change_factors(owner, UserChange::Together(changes), addition.conditions)
             .await?;
+        replaced
+            .into_iter()
+            .filter(|old| is_lost(old))
+            .for_each(log_removal);
+        let id = &factor.id;
+        let kind = FactorType::of(&factor).to_string();
+        let is_app = matches!(factor.kind, FactorKind::Totp { .. });
         let address = browser.client.address;
         tracing::info!(target: SECURITY, user = user.id, factor = id, kind, confirmed, %address, "a factor was added");
         self.report_added_factor(user, confirmed).await;
@@ -338,17 +426,10 @@ impl Identity {
         })
     }
 
-    /// Whether a new factor counts only after a mailed link confirmed it. Not if the owner has
-    /// another factor or began this session by a link: an attacker with the password alone can do
-    /// neither.
-    fn needs_confirmation(&self, owner: &FactorOwner<'_>) -> bool {
-        let has_used_link = owner
-            .session
-            .meta()
-            .proof()
-            .methods
-            .contains(AuthMethods::LINK);
-        self.is_mail_enabled() && !has_confirmed_device(owner) && !has_used_link
+    /// Whether an attacker with the password alone could have begun the owner's session.
+    fn has_only_password(&self, owner: &FactorOwner<'_>) -> bool {
+        !owner.session.meta().proof().exceeds_password()
+            && !self.second_step(owner.user, &owner.factors).is_demanded()
     }
 
     /// Sends the mail about a new factor. Failures are only logged, because the factor is added,
@@ -381,11 +462,13 @@ impl Identity {
             last_used: None,
             confirmed: false,
             kind,
+            is_optional: false,
+            recovery_codes_id: String::new(),
         }
     }
 
     /// A new set of recovery codes, and the codes as the user sees them.
-    async fn new_code_set(
+    pub(super) async fn new_code_set(
         &self,
         owner: &FactorOwner<'_>,
         confirmed: bool,
@@ -430,29 +513,21 @@ fn already_added() -> Error {
     Error::Conflict(why.into())
 }
 
-/// Whether the owner has an authenticator app or a passkey that counts.
-fn has_confirmed_device(owner: &FactorOwner<'_>) -> bool {
-    owner
-        .factors
-        .iter()
-        .any(|factor| factor.confirmed && !factor.is_recovery_codes())
-}
-
 /// Whether `old` is removed when `new` is added.
 ///
 /// An account has one authenticator app. Factors that were never confirmed and are older than the
 /// session may be an intruder's: the link that confirms the new factor would confirm them, too.
 /// Each new factor ends all other sessions, so those of the same age as the session are from this
-/// browser.
+/// browser. Optional passkeys stay: their devices use them already, and each is confirmed alone.
 fn is_replaced(old: &Factor, new: &Factor, session_started_at: Millis) -> bool {
     let are_apps = matches!(
         (&old.kind, &new.kind),
         (FactorKind::Totp { .. }, FactorKind::Totp { .. })
     );
-    are_apps || !old.confirmed && old.created_at < session_started_at
+    are_apps || !old.confirmed && !old.is_optional && old.created_at < session_started_at
 }
 
-fn add_change(factor: Factor) -> UserChange {
+pub(super) fn add_change(factor: Factor) -> UserChange {
     UserChange::AddFactor {
         factor: Framed(factor),
         max: limits::FACTORS_PER_USER_MAX,
@@ -475,6 +550,8 @@ mod tests {
             last_used: None,
             confirmed,
             kind,
+            is_optional: false,
+            recovery_codes_id: String::new(),
         }
     }
 

@@ -1,5 +1,7 @@
 //! Factors of an account: adding, using and removing them.
 
+mod optional_passkeys;
+
 use serde_json::json;
 
 use super::test_device::{TestDevice, show_code};
@@ -567,6 +569,8 @@ async fn refused_passkey_ends_no_session() {
         created_at: 0,
         last_used: None,
         confirmed: true,
+        is_optional: false,
+        recovery_codes_id: String::new(),
         kind: FactorKind::Passkey {
             credential_id,
             algorithm: -7,

@@ -226,7 +226,7 @@ impl Identity {
     }
 
     /// Removes a connected account of the visitor, whose other sessions end. The groups from this
-    /// provider end, too. Returns new cookies for this session.
+    /// provider and unconfirmed factors end, too. Returns new cookies for this session.
     ///
     /// # Errors
     /// As for [`Visitor::require_recent_proof`]; `NotFound` if the account is not theirs;
@@ -263,6 +263,7 @@ impl Identity {
             issuer,
             subject,
         };
+        let change = self.without_unconfirmed_factors(&user.id, change);
         self.change_provider_accounts(session, epoch, change, Vec::new())
             .await?;
         let address = client.address;

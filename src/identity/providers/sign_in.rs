@@ -227,10 +227,14 @@ impl Identity {
         self.redirect_to_provider(departure).await
     }
 
-    /// Whether the user can prove here who they are: by a password, a passkey or a code.
+    /// Whether the user must prove here who they are: by a password, or by a demanded factor. An
+    /// optional passkey may be on another device.
     pub(in crate::identity) async fn has_own_proof(&self, user: &str) -> Result<bool> {
-        Ok(self.find_second_factors(user).await?.is_some()
-            || self.can_sign_in_without_provider(user).await?)
+        let row = self
+            .find_user_by_id(user.to_owned())
+            .await?
+            .ok_or(Error::NotSignedIn)?;
+        Ok(!row.password_hash.is_empty() || self.find_second_factors(user).await?.is_some())
     }
 
     async fn redirect_to_provider(&self, departure: Departure<'_>) -> Result<ProviderRedirect> {

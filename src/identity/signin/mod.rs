@@ -6,7 +6,7 @@
 //! is verified, so that a password change, a new second factor or a sign-out everywhere in between
 //! wins.
 //!
-//! If the account has a second factor, the password only leads to the next step (`second_factor`).
+//! If the account demands a second factor, the password only leads to that step (`second_factor`).
 //! `passkey` signs in without a password, `provider` after a sign-in elsewhere, `without_password`
 //! after a sign-up or a link. `step_up` asks signed-in users for a new proof.
 //!
@@ -50,7 +50,7 @@ pub struct SignIn {
 pub enum SignInStep {
     /// The user is signed in.
     SignedIn(Arc<User>, SessionGrant),
-    /// The account has a second factor, which must follow.
+    /// The account demands a second factor, which must follow.
     SecondFactor(PendingSignIn),
 }
 
@@ -189,13 +189,17 @@ impl Identity {
     }
 
     /// The kinds of second factors that a sign-in to this account demands; `None` if the password
-    /// is enough. Factors that were never confirmed do not count, and recovery codes only replace
-    /// others.
+    /// is enough. Factors that were never confirmed do not count.
     pub(crate) async fn find_second_factors(&self, user: &str) -> Result<Option<SecondFactors>> {
-        let user = user.to_owned();
-        let factors = self
-            .query_users(move |users| users.factors_of(&user))
-            .await?;
+        let id = user.to_owned();
+        let factors = self.query_users(move |users| users.factors_of(&id)).await?;
+        if factors.is_empty() {
+            return Ok(None);
+        }
+        let row = self.find_user_by_id(user.to_owned()).await?;
+        if row.is_some_and(|row| !self.second_step(&row.user, &factors).is_demanded()) {
+            return Ok(None);
+        }
         let has = |is_kind: fn(&FactorKind) -> bool| {
             factors.iter().any(|f| f.confirmed && is_kind(&f.kind))
         };

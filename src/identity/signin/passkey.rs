@@ -3,13 +3,15 @@
 //! The browser offers the passkeys that it has for this host. The credential id names the account,
 //! and the signature proves two factors at once: the device, and the PIN or fingerprint that
 //! unlocked it. A passkey cannot be guessed, so attempts count only for the client's address.
+//!
+//! A passkey that no mailed link has confirmed signs in, too, but only replaces the password.
 
 use std::sync::Arc;
 
 use serde_json::Value;
 
+use super::second_factor::log_refused_factor;
 use crate::error::{Error, Result};
-use crate::identity::factors::FactorProof;
 use crate::identity::factors::passkey::read_credential_id;
 use crate::identity::metrics::Refusal;
 use crate::identity::rate_limit::DeviceAccount;
@@ -22,7 +24,7 @@ impl Identity {
     ///
     /// # Errors
     /// `InvalidCredentials` if the passkey is unknown or the response is wrong, expired or was used
-    /// before; `RateLimited`.
+    /// before; `Forbidden` if the passkey works only once it is confirmed; `RateLimited`.
     pub async fn sign_in_with_passkey(
         &self,
         state: &str,
@@ -45,10 +47,10 @@ impl Identity {
         let row = row
             .filter(|row| !row.user.disabled)
             .ok_or(Error::InvalidCredentials)?;
-        let proof = FactorProof::Passkey { state, response };
         let checked = self
-            .check_counted_factor(&row.user, epoch, proof, client)
-            .await;
+            .check_sole_passkey(&row.user, epoch, state, response)
+            .await
+            .inspect_err(|error| log_refused_factor(error, &row.user, client));
         let proof = self.refund_if_overloaded(checked, consumed.keys()).await?;
         let is_known_browser = self
             .find_device_slot(&client.device_cookie, DeviceAccount::of(&row))
@@ -83,8 +85,6 @@ impl Identity {
         };
         // the passkey may have been added on another node just now
         let factor = self.read_fresh(find).await?;
-        Ok(factor
-            .filter(|factor| factor.confirmed)
-            .map(|factor| factor.user))
+        Ok(factor.map(|factor| factor.user))
     }
 }

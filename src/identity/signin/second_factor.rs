@@ -199,27 +199,20 @@ impl Identity {
             FactorProof::Passkey { .. } => self.consume_passkey_attempt(client).await?,
         };
         let result = self
-            .check_counted_factor(&row.user, epoch, proof, client)
-            .await;
+            .check_factor(&row.user, epoch, proof)
+            .await
+            .inspect_err(|error| log_refused_factor(error, &row.user, client));
         Ok((
             self.refund_if_overloaded(result, consumed.keys()).await?,
             consumed,
         ))
     }
+}
 
-    /// Verifies a second factor and logs a refusal.
-    pub(super) async fn check_counted_factor(
-        &self,
-        user: &User,
-        epoch: u64,
-        proof: FactorProof<'_>,
-        client: &Client,
-    ) -> Result<CheckedProof> {
-        self.check_factor(user, epoch, proof).await.inspect_err(|error| {
-            if matches!(error, Error::InvalidCredentials) {
-                Refusal::SecondFactor.count();
-                tracing::warn!(target: SECURITY, user = user.id, address = %client.address, "a factor was refused");
-            }
-        })
+/// Logs the error if it refuses a factor.
+pub(super) fn log_refused_factor(error: &Error, user: &User, client: &Client) {
+    if matches!(error, Error::InvalidCredentials) {
+        Refusal::SecondFactor.count();
+        tracing::warn!(target: SECURITY, user = user.id, address = %client.address, "a factor was refused");
     }
 }

@@ -10,8 +10,8 @@
 //!
 //! The user stays signed in to apps, and the session keeps its data, its end, and its last proof.
 //!
-//! An account with second factors must use one of them. The password alone proves too little: a
-//! thief who knows it may also have copied the cookies.
+//! An account that demands a second factor must use one. The password alone proves too little: a
+//! thief who knows it may also have copied the cookies. Unconfirmed passkeys prove nothing here.
 
 use crate::clock::Millis;
 use crate::decide::{Op, Outcome, RefundAttempts};
@@ -42,8 +42,8 @@ impl Identity {
     ///
     /// # Errors
     /// As for [`Visitor::require_account_cookie`]; `InvalidCredentials` if the proof is wrong;
-    /// `RateLimited`; `BadRequest` if it is empty; `Invalid` for a password if the account has a
-    /// second factor.
+    /// `RateLimited`; `BadRequest` if it is empty; `Invalid` for a password if the account demands
+    /// a second factor.
     pub async fn prove_again(
         &self,
         visitor: &Visitor,
@@ -250,8 +250,7 @@ impl Identity {
             self.now()
         };
         let mut methods = previous.methods.with(proved);
-        if (Proof { methods, at }).has_two_factors()
-            && self.find_second_factors(&user.id).await?.is_none()
+        if (Proof { methods, at }).has_two_factors() && !self.has_confirmed_device(&user.id).await?
         {
             // the last one was removed, and a policy may demand one later
             methods = first_factors(methods);

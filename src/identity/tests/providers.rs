@@ -342,7 +342,7 @@ async fn own_issuer_links_verified_users_but_no_admins() {
 async fn provider_does_not_replace_second_factor() {
     let site = site(|_| {}).await;
     let visitor = site.visit(claims("7", "bob@example.com")).await;
-    let (mut device, _) = add_passkey(&site.identity, &visitor).await;
+    let (mut device, _) = add_second_step(&site.identity, &visitor).await;
     let step = site
         .sign_in(claims("7", "bob@example.com"))
         .await

@@ -16,7 +16,7 @@ struct Ada {
 
 async fn with_second_factor() -> Ada {
     let (identity, log) = with_ada().await;
-    let (device, added) = add_passkey(&identity, &ada(&identity).await).await;
+    let (device, added) = add_second_step(&identity, &ada(&identity).await).await;
     Ada {
         identity,
         log,
@@ -168,7 +168,7 @@ async fn new_factor_wins_over_password_sign_in() {
     let stranger = Visitor::default();
     let client = client();
     let sign_in = identity.sign_in(form(ADA, PASSWORD), &stranger, &client);
-    let (signed_in, _) = tokio::join!(sign_in, add_passkey(&identity, &owner));
+    let (signed_in, _) = tokio::join!(sign_in, add_second_step(&identity, &owner));
     if let Ok(SignInStep::SignedIn(_, grant)) = signed_in {
         let thief = identify(&identity, &grant.session_cookie, &grant.account_cookie).await;
         assert!(

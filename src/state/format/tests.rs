@@ -131,7 +131,7 @@ fn each_format_adds_a_fixed_number_of_user_changes() {
         (ACCOUNTS, 6),
         (OPENID, 6),
         (USERNAMES, 3),
-        (MAIL_CODES, 2),
+        (MAIL_CODES, 5),
     ];
     assert_eq!(
         formats,

@@ -7,7 +7,7 @@
 //!
 //! Attackers must not choose what runs then. The path and the fields come only from a form of our
 //! own pages, never from a link. The path must be that of a form of `account` or `admin`. It is
-//! looked up in a table, and nothing is requested or redirected.
+//! looked up in a table, and nothing is requested or redirected. `proof_purpose` names the step.
 //!
 //! People who sign in only through a provider prove it there, if it tells when they signed in, or
 //! by a mailed link. If Sojourn can send no mail, any provider will do. Their form cannot continue,
@@ -22,12 +22,16 @@ use hyper::{Method, StatusCode};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 
+use super::proof_purpose;
 use super::providers::list_proofs;
+use super::security::{PROVED, security_path};
 use super::{APPS_PATH, PROFILE_PATH, SECURITY_PATH, SESSIONS_PATH, TOKENS_PATH};
 use crate::error::{Error, Result};
 use crate::identity::{
-    FactorProof, FactorType, PasskeyChallenge, ProviderButton, ReauthProof, SessionGrant, Visitor,
+    FactorProof, FactorType, PasskeyChallenge, ProviderButton, ReauthProof, SecondStep,
+    SessionGrant, Visitor,
 };
+use crate::text::{Text, text};
 use crate::web::layout::{FormError, RejectedForm};
 use crate::web::server::body::Form;
 use crate::web::server::request::is_unsafe;
@@ -122,7 +126,7 @@ pub async fn submit_proof(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
             if is_wrong {
                 refusal.error = FormError {
                     field,
-                    message: wrong_proof_message(field).into(),
+                    message: wrong_proof_message(field),
                 };
             }
             owner
@@ -161,11 +165,11 @@ async fn send_mail(
     }
 }
 
-fn wrong_proof_message(field: &str) -> &'static str {
+fn wrong_proof_message(field: &str) -> Text {
     match field {
-        "password" => "This is not your password.",
-        "code" => "This code is wrong, or was already used.",
-        _ => "This passkey was not accepted.",
+        "password" => text!("confirm-wrong-password"),
+        "code" => text!("confirm-wrong-code"),
+        _ => text!("confirm-wrong-passkey"),
     }
 }
 
@@ -176,22 +180,24 @@ pub struct NextStep {
     pub action: String,
     /// The fields of that form, URL-encoded.
     pub fields: String,
-    /// The validated page; empty for the default page.
+    /// The page; empty for the default page. With `action`, the way back of that form.
     pub next: String,
 }
 
 impl NextStep {
     /// The step that sends the form of `request` again.
     fn of_form(request: &Request) -> Result<Self> {
-        let (passwords, fields): (Vec<_>, Vec<_>) = request
-            .parse_form()?
+        let form = request.parse_form()?;
+        // it is validated where it is used
+        let next = form.raw("next").to_owned();
+        let (passwords, fields): (Vec<_>, Vec<_>) = form
             .into_fields()
             .into_iter()
             .partition(|(name, _)| PASSWORD_FIELDS.contains(&&**name));
         if !passwords.is_empty() {
             // the person must enter it again
             return Ok(Self {
-                next: format!("{SECURITY_PATH}?did=proved"),
+                next: security_path(PROVED, &next),
                 ..Self::default()
             });
         }
@@ -203,7 +209,7 @@ impl NextStep {
         Ok(Self {
             action: request.path.clone(),
             fields,
-            next: String::new(),
+            next,
         })
     }
 
@@ -217,7 +223,7 @@ impl NextStep {
     }
 
     /// The page for people who return from a provider: the next page, or the one that has the form.
-    fn return_page(&self) -> &str {
+    fn return_page(&self) -> String {
         const PAGES: [&str; 6] = [
             SECURITY_PATH,
             SESSIONS_PATH,
@@ -227,12 +233,13 @@ impl NextStep {
             "/admin",
         ];
         if self.action.is_empty() && !self.next.is_empty() {
-            return &self.next;
+            return self.next.clone();
         }
-        PAGES
+        let page = PAGES
             .into_iter()
             .find(|page| self.action.starts_with(page))
-            .unwrap_or(SECURITY_PATH)
+            .unwrap_or(SECURITY_PATH);
+        format!("{page}{}", next_query(&self.next))
     }
 
     /// Sends the form, or opens the page. The response has the cookies that the proof has renewed.
@@ -326,15 +333,17 @@ fn set_cookies_first(
 }
 
 /// What the page shows besides the viewer.
-#[derive(Clone, Default, Serialize)]
+#[derive(Clone, Serialize)]
 pub struct ConfirmPage {
+    /// The heading, which says what the proof is for.
+    pub purpose: Text,
     pub step: NextStep,
-    /// Whether the password is enough: an account with second factors must use one of them.
+    /// Whether the password is enough.
     pub has_password: bool,
-    /// Whether the account has an authenticator app or recovery codes.
+    /// Whether the page asks for a code of the authenticator app, or a recovery code.
     pub has_codes: bool,
     pub passkey: Option<PasskeyChallenge>,
-    /// Providers at which the person can prove it, if they have no password and no factor.
+    /// Providers at which the person can prove it, if they have no password and need no factor.
     pub providers: Vec<ProviderButton>,
     /// Whether a mailed link can prove it instead.
     pub offers_mail: bool,
@@ -353,11 +362,14 @@ impl ConfirmPage {
                 .iter()
                 .any(|factor| factor.confirmed && kinds.contains(&factor.kind))
         };
-        let has_codes = has(&[FactorType::Totp, FactorType::RecoveryCodes]);
+        let second_step = context.identity.find_second_step(visitor).await?;
+        let needs_factor = second_step.is_demanded()
+            || second_step == SecondStep::Optional
+                && proof_purpose::needs_factor(context, visitor, &step)?;
+        let has_password = !needs_factor && context.identity.has_password(visitor).await?;
+        let has_codes = !has_password && has(&[FactorType::Totp, FactorType::RecoveryCodes]);
         let has_passkey = has(&[FactorType::Passkey]);
-        let has_password =
-            !has_codes && !has_passkey && context.identity.has_password(visitor).await?;
-        let has_own_proof = has_password || has_codes || has_passkey;
+        let has_own_proof = has_password || needs_factor;
         let mut providers = if has_own_proof {
             Vec::new()
         } else {
@@ -366,7 +378,8 @@ impl ConfirmPage {
         let proving = context.identity.proving_providers();
         providers.retain(|provider| proving.contains(provider));
         Ok(Self {
-            return_page: step.return_page().to_owned(),
+            purpose: proof_purpose::describe(context, visitor, &step).await?,
+            return_page: step.return_page(),
             step,
             has_password,
             has_codes,
@@ -420,11 +433,15 @@ mod tests {
                 next: next.to_owned(),
                 ..NextStep::default()
             };
-            step.return_page().to_owned()
+            step.return_page()
         };
         assert_eq!(page("", "/oauth/authorize?x"), "/oauth/authorize?x");
         assert_eq!(page("/account/tokens/x/end", ""), TOKENS_PATH);
         assert_eq!(page("/account/email", ""), PROFILE_PATH);
+        assert_eq!(
+            page("/account/security/codes", "/x"),
+            "/account/security?next=%2Fx"
+        );
         assert_eq!(page("/admin/users/disable", ""), "/admin");
         assert_eq!([page("/auth/google", ""), page("", "")], [SECURITY_PATH; 2]);
     }

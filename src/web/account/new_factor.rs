@@ -3,19 +3,20 @@
 //!
 //! To open a page stores nothing: its form carries the seed or the challenge, sealed. Recovery
 //! codes appear only in the response to a form. If the browser loads that response again, it sends
-//! the form again, and gets an explanation. `next` is the page to continue at, if the policy
-//! demands a second factor before it.
+//! the form again, and gets an explanation. `next` is the page to continue at.
 
 use hyper::StatusCode;
 use serde::Serialize;
 
-use super::security::reject_factor_form;
-use super::{SECURITY_PATH, redirect_with_notice};
+use super::SECURITY_PATH;
+use super::security::{redirect_to_security, reject_factor_form, security_path};
 use crate::error::{Error, Result};
 use crate::identity::{AddedFactor, FactorType, FactorView, PasskeyChallenge, TotpSetup, Visitor};
 use crate::web::layout::FormError;
 use crate::web::server::response;
-use crate::web::signin::{next_query, parse_passkey_answer, requested_redirect, validate_redirect};
+use crate::web::signin::{
+    next_query, parse_passkey_answer, requested_redirect, submitted_redirect,
+};
 use crate::web::{HttpResponse, Owner, Page, WebContext};
 
 pub(super) const APP_PATH: &str = "/account/security/app";
@@ -45,15 +46,15 @@ async fn has_app(context: &WebContext, visitor: &Visitor) -> Result<bool> {
 /// `POST /account/security/app`
 pub async fn add_app(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let form = owner.request.parse_form()?;
-    let next = validate_redirect(form.text("next")?, &context.settings).unwrap_or_default();
+    let next = submitted_redirect(&context.settings, &form)?;
     let setup = form.text("setup")?;
     match context
         .identity
         .add_totp(owner, setup, form.text("code")?, owner.browser())
         .await
     {
-        Ok(added) => added_response(owner, added, next),
-        Err(Error::NotFound(_)) => redirect_with_notice(SECURITY_PATH, "expired"),
+        Ok(added) => asked_response(owner, added, &next),
+        Err(Error::NotFound(_)) => redirect_to_security("expired", &next),
         // the app is there already, or there are too many factors
         Err(error @ Error::Conflict(_)) => reject_factor_form(context, owner, error).await,
         Err(error) => {
@@ -75,14 +76,13 @@ pub async fn add_app(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResp
 /// `GET /account/security/passkey`. Query: `next`.
 pub async fn show_passkey(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let next = requested_redirect(&context.settings, &owner.request.parse_query()?)?;
-    let page = NewPasskeyPage::new(context.identity.begin_passkey(owner).await?, next);
-    owner.show(&page)
+    owner.show(&NewPasskeyPage::load(context, owner, next).await?)
 }
 
 /// `POST /account/security/passkey`
 pub async fn add_passkey(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let form = owner.request.parse_form()?;
-    let next = validate_redirect(form.text("next")?, &context.settings).unwrap_or_default();
+    let next = submitted_redirect(&context.settings, &form)?;
     let name = form.text("name")?;
     let answer = parse_passkey_answer(&form);
     match context
@@ -90,17 +90,16 @@ pub async fn add_passkey(context: &WebContext, owner: &Owner<'_>) -> Result<Http
         .add_passkey(owner, form.text("state")?, &answer, name, owner.browser())
         .await
     {
-        Ok(added) => added_response(owner, added, next),
-        Err(Error::NotFound(_)) => redirect_with_notice(SECURITY_PATH, "expired"),
+        Ok(added) => asked_response(owner, added, &next),
+        Err(Error::NotFound(_)) => redirect_to_security("expired", &next),
         Err(error @ Error::Conflict(_)) => reject_factor_form(context, owner, error).await,
         Err(error) => {
             owner
                 .refuse(error, &["name"], async |form_error| {
-                    let challenge = context.identity.begin_passkey(owner).await?;
                     Ok(NewPasskeyPage {
                         name: name.to_owned(),
                         form_error,
-                        ..NewPasskeyPage::new(challenge, next)
+                        ..NewPasskeyPage::load(context, owner, next).await?
                     })
                 })
                 .await
@@ -112,11 +111,12 @@ pub async fn add_passkey(context: &WebContext, owner: &Owner<'_>) -> Result<Http
 /// the current set.
 pub async fn create_codes(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let form = owner.request.parse_form()?;
+    let next = submitted_redirect(&context.settings, &form)?;
     let replaced = form.text("replaces")?;
     let is_there = |factors: Vec<FactorView>| factors.iter().any(|factor| factor.id == replaced);
     if !replaced.is_empty() && !is_there(context.identity.list_factors(owner).await?) {
         // the form was sent again, and must not replace the codes that the person has just saved
-        return redirect_with_notice(SECURITY_PATH, "shown");
+        return redirect_to_security("shown", &next);
     }
     match context
         .identity
@@ -124,33 +124,63 @@ pub async fn create_codes(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
         .await
     {
         Ok((codes, grant)) => {
-            let page = RecoveryCodesPage::new(codes, "", false);
-            let response = owner.show_as(StatusCode::CREATED, &page)?;
+            let response = show_new_codes(owner, codes, back_to_security(&next), false)?;
             response::set_session_cookies(response, &context.settings, &grant)
         }
         Err(error) => reject_factor_form(context, owner, error).await,
     }
 }
 
-/// The response after a factor was added: the recovery codes if there are new ones, otherwise the
-/// next page.
-fn added_response(owner: &Owner<'_>, added: AddedFactor, next: String) -> Result<HttpResponse> {
-    // a factor that waits for its mail does not lead on yet
-    let next = if added.needs_confirmation {
-        String::new()
-    } else {
-        next
+/// Like [`added_response`], but a factor that waits for its mail leads to the security page first,
+/// which explains that.
+fn asked_response(owner: &Owner<'_>, added: AddedFactor, next: &str) -> Result<HttpResponse> {
+    let target = match &added.recovery_codes {
+        _ if !added.needs_confirmation => next.to_owned(),
+        Some(_) => back_to_security(next),
+        None => security_path("mail", next),
     };
+    added_response(owner, added, &target)
+}
+
+/// The response after a factor was added: the recovery codes if there are new ones, otherwise the
+/// page `target`. If that is empty, people continue at their security page.
+pub(super) fn added_response(
+    owner: &Owner<'_>,
+    added: AddedFactor,
+    target: &str,
+) -> Result<HttpResponse> {
     let response = match added.recovery_codes {
         Some(codes) => {
-            let page = RecoveryCodesPage::new(codes, &next, added.needs_confirmation);
-            owner.show_as(StatusCode::CREATED, &page)?
+            let target = if target.is_empty() {
+                SECURITY_PATH
+            } else {
+                target
+            };
+            show_new_codes(owner, codes, target.to_owned(), added.needs_confirmation)?
         }
-        None if added.needs_confirmation => redirect_with_notice(SECURITY_PATH, "mail")?,
-        None if next.is_empty() => redirect_with_notice(SECURITY_PATH, "added")?,
-        None => response::redirect(&next)?,
+        None if target.is_empty() => redirect_to_security("added", "")?,
+        None => response::redirect(target)?,
     };
     response::set_session_cookies(response, owner.settings, &added.grant)
+}
+
+/// Shows new recovery codes. The page leads on to `next`.
+pub(super) fn show_new_codes(
+    owner: &Owner<'_>,
+    codes: Vec<String>,
+    next: String,
+    waits_for_mail: bool,
+) -> Result<HttpResponse> {
+    let page = RecoveryCodesPage {
+        codes,
+        next,
+        waits_for_mail,
+    };
+    owner.show_as(StatusCode::CREATED, &page)
+}
+
+fn back_to_security(next: &str) -> String {
+    format!("{SECURITY_PATH}{}", next_query(next))
 }
 
 /// The page that sets up an authenticator app. It contains the seed, so it has no `Debug`.
@@ -203,6 +233,8 @@ impl Page for NewAppPage {
 #[derive(Debug, Clone, Serialize)]
 pub struct NewPasskeyPage {
     pub challenge: PasskeyChallenge,
+    /// Whether the password alone is not enough once the passkey counts.
+    pub is_compulsory: bool,
     pub name: String,
     pub next: String,
     pub next_query: String,
@@ -210,14 +242,18 @@ pub struct NewPasskeyPage {
 }
 
 impl NewPasskeyPage {
-    pub fn new(challenge: PasskeyChallenge, next: String) -> Self {
-        Self {
-            challenge,
+    async fn load(context: &WebContext, owner: &Owner<'_>, next: String) -> Result<Self> {
+        let identity = &context.identity;
+        Ok(Self {
+            challenge: identity.begin_passkey(owner).await?,
+            is_compulsory: owner.must_add_factor
+                || !identity.allows_optional_passkeys()
+                || identity.find_second_step(owner).await?.is_demanded(),
             name: String::new(),
             next_query: next_query(&next),
             next,
             form_error: None,
-        }
+        })
     }
 }
 
@@ -233,18 +269,6 @@ pub struct RecoveryCodesPage {
     next: String,
     /// Whether they count only after the link in a mail was opened.
     waits_for_mail: bool,
-}
-
-impl RecoveryCodesPage {
-    /// `next` is validated; without it, people continue at their security page.
-    pub fn new(codes: Vec<String>, next: &str, waits_for_mail: bool) -> Self {
-        let next = if next.is_empty() { SECURITY_PATH } else { next };
-        Self {
-            codes,
-            next: next.to_owned(),
-            waits_for_mail,
-        }
-    }
 }
 
 impl Page for RecoveryCodesPage {

@@ -5,7 +5,7 @@
 
 use serde::Serialize;
 
-use super::security::{reject_factor_form, show_refusal};
+use super::security::{redirect_to_security, reject_factor_form, show_refusal};
 use super::{SECURITY_PATH, redirect_with_notice};
 use crate::error::{Error, Result};
 use crate::identity::{ProviderAccountView, ProviderButton, ProviderLink, Visitor};
@@ -16,7 +16,7 @@ use crate::web::server::response;
 use crate::web::signin::provider_cookies::begin_trip;
 use crate::web::signin::providers::{read_next_cookie, read_provider_cookie};
 use crate::web::signin::step_cookies::StepCookies;
-use crate::web::signin::validate_redirect;
+use crate::web::signin::{submitted_redirect, validate_redirect};
 use crate::web::{HttpResponse, Owner, Page, WebContext};
 
 /// `POST /auth/{name}`: sends the person to the provider, to connect an account there.
@@ -26,7 +26,8 @@ pub async fn begin_link(context: &WebContext, owner: &Owner<'_>) -> Result<HttpR
         .begin_provider_sign_in(owner.request.param("name"), "", Some(owner))
         .await?;
     let response = redirect_to_origin(owner, &provider.url)?;
-    begin_trip(response, &context.settings, owner.request, &provider, "")
+    let next = submitted_redirect(&context.settings, &owner.request.parse_form()?)?;
+    begin_trip(response, &context.settings, owner.request, &provider, &next)
 }
 
 /// `POST /account/confirm/{name}`: people without a password prove with a connected account who
@@ -89,17 +90,18 @@ fn continue_without_link(next: &str) -> Result<HttpResponse> {
 
 /// `POST /account/security/providers/{id}/remove`
 pub async fn remove(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
+    let next = submitted_redirect(&context.settings, &owner.request.parse_form()?)?;
     match context
         .identity
         .unlink_provider(owner, owner.request.param("id"), &owner.client)
         .await
     {
         Ok(grant) => {
-            let response = redirect_with_notice(SECURITY_PATH, "removed")?;
+            let response = redirect_to_security("removed", &next)?;
             response::set_session_cookies(response, &context.settings, &grant)
         }
         // the button was pressed twice: the result is what the person wanted
-        Err(Error::NotFound(_)) => redirect_with_notice(SECURITY_PATH, "removed"),
+        Err(Error::NotFound(_)) => redirect_to_security("removed", &next),
         Err(error) => reject_factor_form(context, owner, error).await,
     }
 }

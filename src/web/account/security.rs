@@ -2,70 +2,45 @@
 //! accounts at providers, and password.
 //!
 //! If the operator's policy demands a second factor that is missing, this is the only page of the
-//! account, and it says what to do. `next` is then the page that the person wanted.
+//! account, and it says what to do.
+//!
+//! `next` is the page that the person wanted. Every form and link here passes it on.
 
 use hyper::StatusCode;
 use serde::Serialize;
 
+use super::SECURITY_PATH;
 use super::confirm::CONFIRM_PATH;
+use super::lost_device::{self, AFTER_RECOVERY_CODE};
+use super::new_factor::show_new_codes;
 use super::providers::{ProviderRow, list_rows};
-use super::{Notice, SECURITY_PATH, redirect_with_notice, requested_notice};
 use crate::error::{Error, Result};
 use crate::identity::{
-    FactorType, FactorView, PasswordChange, ProviderButton, SignIn, SignInStep, Visitor,
+    FactorType, FactorView, PasswordChange, ProviderButton, SecondStep, SignIn, SignInStep, Visitor,
 };
-use crate::text::Text;
+use crate::text::{Text, text};
 use crate::web::layout::time_format::DisplayTime;
 use crate::web::layout::{FormError, RejectedForm, password_hint};
+use crate::web::oauth::find_service;
 use crate::web::server::body::Form;
 use crate::web::server::response;
-use crate::web::signin::{next_query, requested_redirect, target_or_home};
+use crate::web::signin::{next_query, requested_redirect, submitted_redirect, target_or_home};
 use crate::web::{HttpResponse, Owner, Page, Request, Viewer, WebContext};
 
-/// Where people continue after a sign-in with a recovery code. The page then asks whether they have
-/// lost a device.
-pub(crate) const ASK_ABOUT_DEVICE: &str = "/account/security?did=recovery";
-
 /// The notice for people who return from a proof, to change their password.
-const PROVED: &str = "proved";
+pub(super) const PROVED: &str = "proved";
 
-const CONFIRMED: &str = "It is confirmed, and counts from now on.";
-const NOTHING_TO_CONFIRM: &str = "There is nothing to confirm: what you added was removed.";
+/// Path and query of this page with a notice. It leads on to `next`, unless that is empty.
+pub(crate) fn security_path(did: &str, next: &str) -> String {
+    let next = next_query(next).replacen('?', "&", 1);
+    format!("{SECURITY_PATH}?did={did}{next}")
+}
 
-const NOTICES: [Notice; 9] = [
-    (
-        "password",
-        "Your password is changed, and your other sessions have ended.",
-    ),
-    (
-        "disconnected",
-        "Your password is changed, and your other sessions have ended. Your accounts elsewhere are disconnected: \
-         connect them again if you sign in with them. Groups from there come back when you next sign in with them.",
-    ),
-    (
-        "added",
-        "You can sign in with it from now on. Your other sessions have ended.",
-    ),
-    (
-        "removed",
-        "It is removed, and your other sessions have ended.",
-    ),
-    (
-        "mail",
-        "We have sent you a mail. Open the link in it to finish.",
-    ),
-    // a mailed link leads here
-    ("confirmed", CONFIRMED),
-    (
-        "shown",
-        "These codes were shown once. Make new ones if you did not save them.",
-    ),
-    (PROVED, "Thank you. Now enter the new password."),
-    ("expired", "That took too long. Please start again."),
-];
+pub(super) fn redirect_to_security(did: &str, next: &str) -> Result<HttpResponse> {
+    response::redirect(&security_path(did, next))
+}
 
-/// `GET /account/security`. Query: `did` (a notice), `next` (the page to continue at once a second
-/// factor is there, or after a sign-in with a recovery code).
+/// `GET /account/security`. Query: `did` (a notice), `next` (the page to continue at).
 pub async fn show_security(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let queries = owner.request.parse_query()?;
     let next = requested_redirect(&context.settings, &queries)?;
@@ -75,16 +50,32 @@ pub async fn show_security(context: &WebContext, owner: &Owner<'_>) -> Result<Ht
         let next = target_or_home(&next, &context.settings);
         return response::redirect(&format!("{CONFIRM_PATH}{}", next_query(next)));
     }
-    page.notice = match requested_notice(owner.request, &NOTICES)? {
-        Some(CONFIRMED) if !page.has_confirmed_factor() => Some(NOTHING_TO_CONFIRM),
-        notice => notice,
-    };
     let did = queries.text("did")?;
-    if did == "recovery" {
-        page.continue_at = Some(target_or_home(&next, &context.settings).to_owned());
+    if did == AFTER_RECOVERY_CODE && page.has_confirmed_factor() {
+        return lost_device::show_question(context, owner, next).await;
     }
+    page.notice = find_notice(did, &page);
     page.is_at_password = did == PROVED;
     owner.show(&page)
+}
+
+/// The notice for a value of `did`. Other values show nothing.
+fn find_notice(did: &str, page: &SecurityPage) -> Option<Text> {
+    Some(match did {
+        "password" => text!("security-did-password"),
+        "disconnected" => text!("security-did-disconnected"),
+        "added" => text!("security-did-added"),
+        "removed" => text!("security-did-removed"),
+        "chosen" => text!("security-did-chosen"),
+        "mail" => text!("security-did-mail"),
+        // a mailed link leads here
+        "confirmed" if page.has_confirmed_factor() => text!("security-did-confirmed"),
+        "confirmed" => text!("security-did-confirm-nothing"),
+        "shown" => text!("security-did-shown"),
+        PROVED => text!("security-did-proved"),
+        "expired" => text!("security-did-expired"),
+        _ => return None,
+    })
 }
 
 /// `POST /account/password`
@@ -94,6 +85,7 @@ pub async fn change_password(context: &WebContext, request: &Request) -> Result<
         let repeated = finish_repeated_change(context, request, &form).await?;
         return repeated.ok_or(Error::NotSignedIn);
     };
+    let next = submitted_redirect(&context.settings, &form)?;
     let change = PasswordChange {
         current: form.raw("current"),
         new: form.raw("new"),
@@ -115,7 +107,7 @@ pub async fn change_password(context: &WebContext, request: &Request) -> Result<
             } else {
                 "password"
             };
-            let response = redirect_with_notice(SECURITY_PATH, notice)?;
+            let response = redirect_to_security(notice, &next)?;
             return response::set_session_cookies(response, &context.settings, &grant);
         }
         Err(error) => error,
@@ -136,7 +128,7 @@ pub async fn change_password(context: &WebContext, request: &Request) -> Result<
         .refuse_with(reject_password_form(error)?, async |password_error| {
             Ok(SecurityPage {
                 password_error,
-                ..SecurityPage::load(context, &owner, "").await?
+                ..SecurityPage::load(context, &owner, &next).await?
             })
         })
         .await
@@ -178,7 +170,8 @@ async fn finish_repeated_change(
         .await
     {
         Ok(SignInStep::SignedIn(_, grant)) => {
-            let response = redirect_with_notice(SECURITY_PATH, "password")?;
+            let next = submitted_redirect(&context.settings, form)?;
+            let response = redirect_to_security("password", &next)?;
             response::set_session_cookies(response, &context.settings, &grant).map(Some)
         }
         Ok(SignInStep::SecondFactor(_)) => Err(Error::NotSignedIn),
@@ -194,7 +187,7 @@ fn reject_password_form(error: Error) -> Result<RejectedForm> {
             status: StatusCode::FORBIDDEN,
             error: FormError {
                 field: "current",
-                message: "This is not your current password.".into(),
+                message: text!("security-wrong-password"),
             },
             retry_after_secs: None,
         }),
@@ -208,28 +201,50 @@ fn reject_password_form(error: Error) -> Result<RejectedForm> {
 
 /// `POST /account/security/factors/{id}/remove`
 pub async fn remove_factor(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
+    let next = submitted_redirect(&context.settings, &owner.request.parse_form()?)?;
     match context
         .identity
         .remove_factor(owner, owner.request.param("id"), &owner.client)
         .await
     {
         Ok(grant) => response::set_session_cookies(
-            redirect_with_notice(SECURITY_PATH, "removed")?,
+            redirect_to_security("removed", &next)?,
             &context.settings,
             &grant,
         ),
         // the button was pressed twice: the result is what the person wanted
-        Err(Error::NotFound(_)) => redirect_with_notice(SECURITY_PATH, "removed"),
+        Err(Error::NotFound(_)) => redirect_to_security("removed", &next),
         Err(error) => reject_factor_form(context, owner, error).await,
     }
 }
 
-/// `POST /account/security/mail`: sends the mail that confirms the first factor again.
+/// `POST /account/security/second-step`. Field: `demanded`, or none to let the password work alone.
+pub async fn choose_second_step(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
+    let form = owner.request.parse_form()?;
+    let next = submitted_redirect(&context.settings, &form)?;
+    let (codes, grant) = match context
+        .identity
+        .choose_second_step(form.is_checked("demanded"), owner.browser())
+        .await
+    {
+        Ok(chosen) => chosen,
+        Err(error) => return reject_factor_form(context, owner, error).await,
+    };
+    let target = security_path("chosen", &next);
+    let response = match codes {
+        Some(codes) => show_new_codes(owner, codes, target, false)?,
+        None => response::redirect(&target)?,
+    };
+    response::set_session_cookies(response, &context.settings, &grant)
+}
+
+/// `POST /account/security/mail`: sends the mail that confirms new factors again.
 pub async fn send_confirmation(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
+    let next = submitted_redirect(&context.settings, &owner.request.parse_form()?)?;
     match context.identity.resend_factor_confirmation(owner).await {
-        Ok(()) => redirect_with_notice(SECURITY_PATH, "mail"),
+        Ok(()) => redirect_to_security("mail", &next),
         // the link was opened meanwhile, or the factor was removed: the page finds out
-        Err(Error::NotFound(_)) => redirect_with_notice(SECURITY_PATH, "confirmed"),
+        Err(Error::NotFound(_)) => redirect_to_security("confirmed", &next),
         Err(error) => reject_factor_form(context, owner, error).await,
     }
 }
@@ -249,11 +264,12 @@ pub(crate) async fn show_refusal(
     viewer: &Viewer<'_>,
     refusal: RejectedForm,
 ) -> Result<HttpResponse> {
+    let next = submitted_redirect(&context.settings, &viewer.request.parse_form()?)?;
     viewer
         .refuse_with(refusal, async |factor_error| {
             Ok(SecurityPage {
                 factor_error,
-                ..SecurityPage::load(context, viewer, "").await?
+                ..SecurityPage::load(context, viewer, &next).await?
             })
         })
         .await
@@ -262,9 +278,14 @@ pub(crate) async fn show_refusal(
 /// What the page shows besides the viewer.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct SecurityPage {
-    pub notice: Option<&'static str>,
-    /// The page to continue at after a sign-in with a recovery code.
-    pub continue_at: Option<String>,
+    pub notice: Option<Text>,
+    /// The validated page to continue at; empty if the person came for this one.
+    pub next: String,
+    /// The service that sent the person here.
+    pub service: Option<String>,
+    pub second_step: SecondStep,
+    /// Whether passkeys may be optional, and sign in before they are confirmed.
+    pub allows_optional_passkeys: bool,
     pub passkeys: Vec<FactorRow>,
     /// The authenticator app.
     pub app: Option<FactorRow>,
@@ -325,7 +346,11 @@ impl SecurityPage {
     async fn load(context: &WebContext, visitor: &Visitor, next: &str) -> Result<Self> {
         let page = Self {
             must_add_factor: visitor.must_add_factor,
+            next: next.to_owned(),
             next_query: next_query(next),
+            service: find_service(context, next).await,
+            second_step: context.identity.find_second_step(visitor).await?,
+            allows_optional_passkeys: context.identity.allows_optional_passkeys(),
             has_password: context.identity.has_password(visitor).await?,
             password_hint: password_hint(&context.settings),
             provider_accounts: list_rows(context, visitor).await?,
@@ -335,13 +360,13 @@ impl SecurityPage {
             ..Self::default()
         };
         let mut page = page.with_factors(context.identity.list_factors(visitor).await?);
-        let needs_proof = page.has_confirmed_factor() || !page.has_password;
+        let needs_proof = page.second_step.is_demanded() || !page.has_password;
         if needs_proof
             && visitor
                 .require_recent_proof(context.identity.now())
                 .is_err()
         {
-            let next = format!("{SECURITY_PATH}?did={PROVED}");
+            let next = security_path(PROVED, next);
             page.password_proof_path = Some(format!("{CONFIRM_PATH}{}", next_query(&next)));
         }
         Ok(page)

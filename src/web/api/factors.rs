@@ -142,7 +142,8 @@ pub async fn remove(context: &WebContext, request: &Request) -> Result<HttpRespo
     response::set_session_cookies(response::no_content(), &context.settings, &grant)
 }
 
-/// Replaces the user's recovery codes. The new ones appear only in this response.
+/// Replaces the user's recovery codes. The new ones appear only in this response. The session must
+/// have proved more than the password.
 #[utoipa::path(post, path = "/api/v1/recovery-codes", tag = "account", operation_id = "createRecoveryCodes", security(("session" = [], "own" = [])), responses(
     (status = 201, description = "the new codes; `Set-Cookie` replaces the cookies of the session", body = RecoveryCodesBody),
     (status = 403, description = PROOF_NEEDED),
@@ -163,6 +164,49 @@ pub async fn create_recovery_codes(
     response::set_session_cookies(reply, &context.settings, &grant)
 }
 
+/// Tells whether a sign-in needs a second step after the password.
+#[utoipa::path(get, path = "/api/v1/second-step", tag = "account", operation_id = "showSecondStep", security(("session" = [], "own" = [])), responses(
+    (status = 200, description = "what the next sign-in needs", body = SecondStepBody),
+))]
+pub async fn show_second_step(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let visitor = context.identify_visitor(request).await?;
+    let step = context.identity.find_second_step(&visitor).await?;
+    let body = SecondStepBody {
+        demanded: step.is_demanded(),
+        recovery_codes: None,
+    };
+    response::json(StatusCode::OK, &body)
+}
+
+/// Demands a second step after the password, or lets the password work without a passkey again. A
+/// change ends the user's other sessions. The session must have proved a passkey or a code.
+#[utoipa::path(post, path = "/api/v1/second-step", tag = "account", operation_id = "chooseSecondStep", security(("session" = [], "own" = [])),
+    request_body = SecondStepBody,
+    responses(
+        (status = 200, description = "chosen; `Set-Cookie` replaces the cookies of the session", body = SecondStepBody),
+        (status = 403, description = PROOF_NEEDED),
+        (status = 409, description = "the account has no confirmed factor, or an authenticator app or the operator demands the step"),
+        (status = 429, description = "too many new recovery codes"),
+    ))]
+pub async fn choose_second_step(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let visitor = context.identify_visitor(request).await?;
+    let browser = Browser {
+        visitor: &visitor,
+        client: &request.client(&context.settings),
+    };
+    let SecondStepBody { demanded, .. } = request.parse_body()?;
+    let (recovery_codes, grant) = context
+        .identity
+        .choose_second_step(demanded, browser)
+        .await?;
+    let body = SecondStepBody {
+        demanded,
+        recovery_codes,
+    };
+    let reply = response::json(StatusCode::OK, &body)?;
+    response::set_session_cookies(reply, &context.settings, &grant)
+}
+
 /// An authenticator app, a passkey, or the set of recovery codes.
 #[derive(Serialize, ToSchema)]
 pub struct FactorBody<'a> {
@@ -176,7 +220,8 @@ pub struct FactorBody<'a> {
     /// The day (UTC) of its last use.
     #[schema(format = Date, required = true)]
     pub last_used: Option<String>,
-    /// Whether it counts. Otherwise it waits until the user opens the link in a mail.
+    /// Whether it counts as a second factor. Otherwise it waits until the user opens the link in a
+    /// mail. A passkey replaces the password meanwhile.
     pub confirmed: bool,
     /// The number of recovery codes that are left.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -256,6 +301,16 @@ pub struct AddedFactorBody {
     pub recovery_codes: Option<Vec<String>>,
     /// Whether the factor counts only after the user has opened the link in a mail.
     pub needs_confirmation: bool,
+}
+
+/// Whether the password alone is not enough to sign in.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct SecondStepBody {
+    pub demanded: bool,
+    /// The first recovery codes of the account. They appear only in this response.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    #[schema(read_only)]
+    pub recovery_codes: Option<Vec<String>>,
 }
 
 /// New recovery codes.

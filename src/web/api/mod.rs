@@ -71,6 +71,12 @@ pub fn routes() -> Vec<Route> {
         post("/api/v1/factors/begin", Json, handler!(factors::begin)),
         post("/api/v1/factors", Json, handler!(factors::add)),
         delete("/api/v1/factors/{id}", handler!(factors::remove)),
+        get("/api/v1/second-step", handler!(factors::show_second_step)),
+        post(
+            "/api/v1/second-step",
+            Json,
+            handler!(factors::choose_second_step),
+        ),
         post(
             "/api/v1/recovery-codes",
             Empty,

@@ -47,6 +47,8 @@ use crate::web::{HttpResponse, Request, WebContext, authz};
         factors::begin,
         factors::add,
         factors::remove,
+        factors::show_second_step,
+        factors::choose_second_step,
         factors::create_recovery_codes,
         events::stream,
         tokens::list,

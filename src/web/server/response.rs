@@ -401,8 +401,8 @@ pub(crate) fn content_security_policy(scheme: &str, redirect_domains: &[String])
         })
         .collect();
     let text = format!(
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; form-action 'self'{hosts}; \
-         frame-ancestors 'none'; base-uri 'none'"
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
+         form-action 'self'{hosts}; frame-ancestors 'none'; base-uri 'none'"
     );
     HeaderValue::from_str(&text).expect("write the policy as a header value")
 }

@@ -8,7 +8,8 @@ use serde::Serialize;
 
 use super::mail_code::find_next;
 use super::{
-    new_account, new_password, next_query, redirect_to_sign_in, target_or_home, validate_redirect,
+    confirm_factor, new_account, new_password, next_query, redirect_to_sign_in, target_or_home,
+    validate_redirect,
 };
 use crate::error::{Error, Result};
 use crate::identity::{MailLink, MailLinkPurpose};
@@ -34,6 +35,9 @@ pub async fn show_mail_link(context: &WebContext, viewer: &Viewer<'_>) -> Result
         | MailLinkPurpose::ChangeEmail
         | MailLinkPurpose::ConfirmFactor => match refuse_others(viewer, token, &link)? {
             Some(refusal) => Ok(refusal),
+            None if link.purpose == MailLinkPurpose::ConfirmFactor => {
+                confirm_factor::show_form(context, viewer, &find_next(context, viewer, &link)).await
+            }
             None => viewer.show(&ConfirmationPage::load(context, viewer, token, &link)),
         },
     }
@@ -52,10 +56,7 @@ pub async fn submit_mail_link(context: &WebContext, viewer: &Viewer<'_>) -> Resu
             }
             MailLinkPurpose::VerifyEmail
             | MailLinkPurpose::ChangeEmail
-            | MailLinkPurpose::ConfirmFactor => {
-                let form = viewer.request.parse_form()?;
-                confirm(context, viewer, token, &link, form.text("code")?).await
-            }
+            | MailLinkPurpose::ConfirmFactor => confirm(context, viewer, token, &link).await,
         },
         Err(error) => Err(error),
     };
@@ -76,7 +77,7 @@ pub(super) async fn follow_code(
                 MailLinkPurpose::VerifyEmail | MailLinkPurpose::ChangeEmail
             ) =>
         {
-            confirm(context, viewer, token, &link, "").await
+            confirm(context, viewer, token, &link).await
         }
         Ok(_) => response::redirect(&link_path(token)),
         Err(error) => Err(error),
@@ -133,16 +134,18 @@ async fn confirm(
     viewer: &Viewer<'_>,
     token: &str,
     link: &MailLink,
-    factor_code: &str,
 ) -> Result<HttpResponse> {
     if let Some(refusal) = refuse_others(viewer, token, link)? {
         return Ok(refusal);
     }
     let next = find_next(context, viewer, link);
-    let target = match link.purpose {
-        _ if !next.is_empty() => &next,
-        MailLinkPurpose::ConfirmFactor => "/account/security?did=confirmed",
-        _ => "/account?did=email",
+    if link.purpose == MailLinkPurpose::ConfirmFactor {
+        return confirm_factor::submit_form(context, viewer, &next).await;
+    }
+    let target = if next.is_empty() {
+        "/account?did=email"
+    } else {
+        &next
     };
     if link.purpose == MailLinkPurpose::VerifyEmail
         && let Some(grant) = context
@@ -158,7 +161,7 @@ async fn confirm(
     }
     match context
         .identity
-        .confirm_mail_link(token, factor_code, viewer.browser())
+        .confirm_mail_link(token, "", viewer.browser())
         .await
     {
         Ok(grant) => {
@@ -170,7 +173,7 @@ async fn confirm(
         }
         Err(error) => {
             viewer
-                .refuse(error, &["code"], async |form_error| {
+                .refuse(error, &[], async |form_error| {
                     Ok(ConfirmationPage {
                         form_error,
                         ..ConfirmationPage::load(context, viewer, token, link)
@@ -221,14 +224,12 @@ impl Page for OtherAccountPage {
     const TEMPLATE: &'static str = "other-account.html";
 }
 
-/// A question with one button, and perhaps a field for a code.
+/// A question with one button.
 #[derive(Debug, Clone, Serialize)]
 pub struct ConfirmationPage {
     path: String,
     email: String,
     purpose: MailLinkPurpose,
-    /// Whether the form asks for a code of the new factor.
-    needs_code: bool,
     /// Where people continue if they do not confirm.
     onward: String,
     form_error: Option<FormError>,
@@ -241,7 +242,6 @@ impl ConfirmationPage {
             path: link_path(token),
             email: link.email.clone(),
             purpose: link.purpose,
-            needs_code: link.purpose == MailLinkPurpose::ConfirmFactor,
             onward: target_or_home(&next, &context.settings).to_owned(),
             form_error: None,
         }

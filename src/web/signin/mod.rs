@@ -9,6 +9,7 @@
 //! To open a page never changes anything: mail scanners and browsers open links before people do.
 //! Each page works without scripts; only passkeys need them.
 
+pub(crate) mod confirm_factor;
 mod cookie_check;
 pub(crate) mod mail_code;
 pub(crate) mod mail_link;
@@ -28,6 +29,7 @@ pub(crate) mod waiting;
 use serde::Serialize;
 use serde_json::Value;
 
+use super::account::passkey_offer;
 use super::layout::templates_in;
 use super::layout::{FormError, RejectedForm};
 use super::oauth::find_service;
@@ -54,6 +56,7 @@ pub(super) fn routes() -> Vec<Route> {
         GET "/login" => show_sign_in(anyone);
         POST "/login" => submit_sign_in(anyone);
         GET "/login/check" => cookie_check::check_cookies(anyone);
+        GET "/login/passkey" => show_passkey_challenge();
         POST "/login/passkey" => submit_passkey(anyone);
         GET "/login/verify" => second_factor::show_second_factor(anyone);
         POST "/login/verify" => second_factor::submit_second_factor(anyone);
@@ -85,7 +88,7 @@ pub(super) const TEMPLATES: &[(&str, &str)] = templates_in![
     "signin":
     "signin.html", "verify.html", "logout.html", "signup.html", "closed.html", "waiting.html",
     "ask-for-mail.html", "mail-code.html", "new-account.html", "confirm-link.html", "new-password.html",
-    "invalid-link.html", "other-account.html", "link.html",
+    "invalid-link.html", "other-account.html", "link.html", "confirm-factor.html",
 ];
 
 /// `GET /login`. Query: `next` (the page after sign-in, also accepted as `rd`), `failed` (the JSON
@@ -148,7 +151,12 @@ pub async fn submit_sign_in(context: &WebContext, viewer: &Viewer<'_>) -> Result
         .sign_in(sign_in, viewer, &viewer.client)
         .await
     {
-        Ok(SignInStep::SignedIn(_, granted)) => {
+        Ok(SignInStep::SignedIn(user, granted)) => {
+            if passkey_offer::is_due(context, viewer, &form, &user, &next).await {
+                let offer = passkey_offer::offer_path(&next);
+                let response = signed_in_response(context, viewer, &offer, &granted)?;
+                return passkey_offer::mark_offered(response, &context.settings);
+            }
             signed_in_response(context, viewer, &next, &granted)
         }
         Ok(SignInStep::SecondFactor(pending)) => {
@@ -173,6 +181,11 @@ pub async fn submit_sign_in(context: &WebContext, viewer: &Viewer<'_>) -> Result
     }
 }
 
+/// `GET /login/passkey`: a new challenge for `app.js`, if a page has none or has been open for long.
+pub async fn show_passkey_challenge(context: &WebContext, _: &Request) -> Result<HttpResponse> {
+    response::json(hyper::StatusCode::OK, &context.identity.passkey_request())
+}
+
 /// `POST /login/passkey`
 pub async fn submit_passkey(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
     let form = viewer.request.parse_form()?;
@@ -186,11 +199,16 @@ pub async fn submit_passkey(context: &WebContext, viewer: &Viewer<'_>) -> Result
     {
         Ok((_, granted)) => signed_in_response(context, viewer, &next, &granted),
         Err(error) => {
-            let is_refused = matches!(error, Error::InvalidCredentials);
-            let mut refusal = RejectedForm::from_error(error, &[])?;
-            if is_refused {
-                refusal.error = FormError::whole_form(text!("signin-passkey-refused"));
-            }
+            let rejected = |message| {
+                let refusal = RejectedForm::from_error(Error::InvalidCredentials, &[]);
+                let error = FormError::whole_form(message);
+                refusal.map(|refusal| RejectedForm { error, ..refusal })
+            };
+            let refusal = match error {
+                Error::InvalidCredentials => rejected(text!("signin-passkey-refused"))?,
+                Error::Forbidden(_) => rejected(text!("signin-passkey-unconfirmed"))?,
+                error => RejectedForm::from_error(error, &[])?,
+            };
             viewer
                 .refuse_with(refusal, async |form_error| {
                     Ok(SignInPage {
@@ -322,7 +340,7 @@ impl SignInPage {
     /// behind a button.
     ///
     /// A page that refuses a password must not have one: the challenge is random, and refusals for
-    /// known and unknown addresses are equal, byte by byte.
+    /// known and unknown addresses are equal, byte by byte. There, `app.js` fetches one.
     fn with_passkey(self, context: &WebContext) -> Self {
         Self {
             passkey: Some(context.identity.passkey_request()),

@@ -1,8 +1,8 @@
 //! Second factor: the page after the password, for accounts with an authenticator app or a passkey.
 //!
 //! A cookie contains the pending sign-in, sealed. So any node can show and finish it, and nothing
-//! is stored before. People who needed a recovery code continue at their security page, which asks
-//! about the device that they may have lost.
+//! is stored before. People who needed a recovery code continue at a page that asks about the
+//! device that they may have lost.
 
 use serde::Serialize;
 
@@ -12,7 +12,9 @@ use super::{
 };
 use crate::error::{Error, Result};
 use crate::identity::{FactorProof, PasskeyChallenge, PendingSignIn};
-use crate::web::account::security::ASK_ABOUT_DEVICE;
+use crate::text::text;
+use crate::web::account::lost_device::AFTER_RECOVERY_CODE;
+use crate::web::account::security::security_path;
 use crate::web::layout::{FormError, RejectedForm};
 use crate::web::oauth::find_service;
 use crate::web::server::response;
@@ -89,10 +91,7 @@ pub async fn submit_second_factor(
         .await
     {
         Ok((_, granted)) if granted.has_used_recovery_code() => {
-            let next = format!(
-                "{ASK_ABOUT_DEVICE}{}",
-                next_query(&next).replacen('?', "&", 1)
-            );
+            let next = security_path(AFTER_RECOVERY_CODE, &next);
             return signed_in_response(context, viewer, &next, &granted);
         }
         Ok((_, granted)) => return signed_in_response(context, viewer, &next, &granted),
@@ -153,24 +152,12 @@ pub(super) fn reject_factor(error: Error, presented: PresentedFactor) -> Result<
         return Ok(refusal);
     }
     let (field, message) = match presented {
-        PresentedFactor::Passkey => (
-            "",
-            "This passkey was not accepted. Try again, or use another way.",
-        ),
-        PresentedFactor::AppCode => (
-            "code",
-            "This code is wrong, or it was already used. An app shows a new one every 30 seconds.",
-        ),
-        PresentedFactor::RecoveryCode => (
-            "code",
-            "This recovery code is wrong, or it was already used. Each one works once.",
-        ),
+        PresentedFactor::Passkey => ("", text!("second-step-wrong-passkey")),
+        PresentedFactor::AppCode => ("code", text!("second-step-wrong-app-code")),
+        PresentedFactor::RecoveryCode => ("code", text!("second-step-wrong-recovery-code")),
     };
     Ok(RejectedForm {
-        error: FormError {
-            field,
-            message: message.into(),
-        },
+        error: FormError { field, message },
         ..refusal
     })
 }

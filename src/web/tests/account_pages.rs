@@ -1,7 +1,7 @@
 //! What the owner of an account sees.
 
 use super::album::Album;
-use crate::identity::{OperatorSignUp, Profile, SignUp};
+use crate::identity::{AdminAction, OperatorSignUp, Profile, SignUp};
 use crate::web::signin::tests::{ADA, PASSWORD, TestBrowser, context, read_after};
 
 pub(super) async fn open_all(album: &mut Album, text: &str) {
@@ -59,6 +59,16 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
     let passkey = [("state", &*state), ("name", text), ("response", text)];
     album.keep("new-passkey-wrong", &ada.post(passkeys, &passkey).await);
 
+    let approved = context.identity.change_account(ADA, AdminAction::Approve);
+    approved.await.expect("approve the account");
+    album.keep("passkey-offer", &ada.get("/account/security/offer").await);
+    ada.add_factor(true).await;
+    let leading_on = "/account/security?next=%2Fhome";
+    album.keep("security-optional", &ada.get(leading_on).await);
+    album.keep("confirm-optional", &ada.get("/account/confirm").await);
+    let demand = [("demanded", "yes")];
+    ada.post("/account/security/second-step", &demand).await;
+    album.keep("security-demanded", &ada.get("/account/security").await);
     ada.add_factor(false).await;
     album.keep("new-app-replaces", &ada.get("/account/security/app").await);
     ada.add_factor(true).await;

@@ -221,6 +221,10 @@ async fn pages_for_users_are_accessible() {
     let (node, mailbox) = site().await;
     let mut pages = PageCheck::start(&chromium, &node).await;
     let mut ada = node.person_again(ADA).await;
+    pages.take_cookies(&ada).await;
+    pages
+        .open_all(&[("passkey-offer", "/account/security/offer")])
+        .await;
     let (app, _) = AuthenticatorApp::add(&mut ada, node.wall_ms()).await;
     // the next factor makes this link invalid
     mailbox.receive(ADA, "Confirm the second step").await;
@@ -256,7 +260,10 @@ async fn pages_for_users_are_accessible() {
     pages.window.press(SUBMIT).await;
     pages.check("security").await;
     pages
-        .open_all(&[("security-lost-device", "/account/security?did=recovery")])
+        .open_all(&[
+            ("security-lost-device", "/account/security?did=recovery"),
+            ("security-leading-on", "/account/security?next=/"),
+        ])
         .await;
     pages
         .window

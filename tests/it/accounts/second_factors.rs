@@ -153,6 +153,30 @@ async fn new_factor_ends_concurrent_sign_ins() {
     }
 }
 
+/// Signs in with the passkey. Only a confirmed one may then change the account.
+async fn gives_recent_proof(passkey: &Passkey, node: &TestNode) -> bool {
+    let mut browser = node.visitor();
+    assert_eq!(passkey.sign_in(&mut browser).await, StatusCode::SEE_OTHER);
+    let begin = json!({"kind": "totp"});
+    browser.post("/api/v1/factors/begin", &begin).await.status() == StatusCode::OK
+}
+
+#[tokio::test]
+async fn user_chooses_second_step_on_any_node() {
+    let cluster = three_nodes().await;
+    let mut ada = cluster.nodes[0].person(ADA).await;
+    Passkey::add(&mut ada).await;
+    let path = "/api/v1/second-step";
+    for (demanded, status) in [(true, StatusCode::FORBIDDEN), (false, StatusCode::OK)] {
+        let before = body(ada.get(path).await).await;
+        assert_eq!(before, json!({"demanded": !demanded}));
+        let choice = json!({"demanded": demanded});
+        assert_eq!(body(ada.post(path, &choice).await).await, choice);
+        let signed_in = cluster.nodes[2].visitor().sign_in(ADA, PASSWORD).await;
+        assert_eq!(signed_in.status(), status);
+    }
+}
+
 #[tokio::test]
 async fn thief_with_password_adds_no_factor() {
     let (node, mailbox) = node_with_mail().await;
@@ -160,10 +184,7 @@ async fn thief_with_password_adds_no_factor() {
     let mut thief = node.person_again(ADA).await;
     let (passkey, added) = Passkey::add(&mut thief).await;
     assert_eq!(added["needs_confirmation"], true);
-    assert_eq!(
-        passkey.sign_in(&mut node.visitor()).await,
-        StatusCode::UNAUTHORIZED
-    );
+    assert!(!gives_recent_proof(&passkey, &node).await);
     let code = json!({"code": recovery_code(&added, 0)});
     assert_eq!(
         thief.post("/api/v1/confirm", &code).await.status(),
@@ -218,10 +239,7 @@ async fn mailed_link_confirms_no_replaced_factor() {
         let refused = ada.form(mail.path(), &[("code", code)]).await;
         assert_eq!(refused.status(), StatusCode::UNPROCESSABLE_ENTITY, "{code}");
     }
-    assert_eq!(
-        passkey.sign_in(&mut node.visitor()).await,
-        StatusCode::UNAUTHORIZED
-    );
+    assert!(!gives_recent_proof(&passkey, &node).await);
 }
 
 /// A thief who knows the password leaves a passkey that waits for the mailed link.

@@ -100,6 +100,8 @@ impl FullAccount {
             .as_str()
             .expect("read a recovery code")
             .to_owned();
+        let demand = json!({"demanded": true});
+        browser.post("/api/v1/second-step", &demand).await;
         connect(&provider, &mut browser).await;
         let token = create_token(&mut browser).await;
         let app = TestApp::add(&node, "wiki").await;

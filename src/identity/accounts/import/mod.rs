@@ -145,7 +145,10 @@ impl Identity {
         if self.log.format() < format::USERNAMES {
             return self.add_in_older_format(&plans).await.map(|()| plans);
         }
-        let changes = plans.iter().filter_map(to_change).collect();
+        let changes = plans
+            .iter()
+            .filter_map(|plan| to_change(self, plan))
+            .collect();
         let mut outcomes = self.apply_each(changes).await?.into_iter();
         let mut done = Vec::with_capacity(plans.len());
         for plan in plans {
@@ -259,7 +262,7 @@ impl Identity {
 }
 
 /// What the log gets for a plan; `None` if nothing changes.
-fn to_change(plan: &Plan) -> Option<UserChange> {
+fn to_change(identity: &Identity, plan: &Plan) -> Option<UserChange> {
     let user = &plan.user.id;
     match &plan.step {
         Step::Keep => None,
@@ -270,11 +273,12 @@ fn to_change(plan: &Plan) -> Option<UserChange> {
         Step::Change { edit, verifies, .. } => {
             let mut changes = vec![edit_change(user, edit.clone())];
             if !plan.password_hash.is_empty() {
-                changes.push(UserChange::SetPassword {
+                let set = UserChange::SetPassword {
                     user: user.clone(),
                     hash: plan.password_hash.clone(),
                     only_if: Some(String::new()),
-                });
+                };
+                changes.push(identity.without_unconfirmed_factors(user, set));
             }
             if *verifies {
                 let status = AccountStatus {
