@@ -4,6 +4,7 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use crate::error::{Error, Result};
 use crate::limits;
+use crate::text::{Text, text};
 
 /// Normalizes an e-mail address, so that each one is stored, compared and used in a single
 /// spelling.
@@ -23,34 +24,32 @@ pub fn normalize_email(text: &str) -> Result<String> {
     let text = text.trim();
     // each accepted character takes at most three bytes and becomes exactly one
     if text.len() > 3 * limits::EMAIL_BYTES_MAX {
-        return refuse_email("The e-mail address is too long.");
+        return refuse_email(text!("refusal-email-too-long"));
     }
     if !text.chars().all(is_plain) {
-        return refuse_email(
-            "The e-mail address may contain only plain letters, digits and signs.",
-        );
+        return refuse_email(text!("refusal-email-characters"));
     }
     let address = text.nfkc().collect::<String>().to_lowercase();
     let mut parts = address.split('@');
     let (Some(local), Some(domain), None) = (parts.next(), parts.next(), parts.next()) else {
-        return refuse_email("The e-mail address must contain one @.");
+        return refuse_email(text!("refusal-email-at"));
     };
     if address.len() > limits::EMAIL_BYTES_MAX || local.len() > LOCAL_PART_BYTES_MAX {
-        return refuse_email("The e-mail address is too long.");
+        return refuse_email(text!("refusal-email-too-long"));
     }
     if !is_local_part(local) {
-        return refuse_email("The part of the e-mail address before the @ is not valid.");
+        return refuse_email(text!("refusal-email-local-part"));
     }
     if !is_domain(domain) {
-        return refuse_email("The part of the e-mail address after the @ is not valid.");
+        return refuse_email(text!("refusal-email-domain"));
     }
     Ok(address)
 }
 
-fn refuse_email(message: &'static str) -> Result<String> {
+fn refuse_email(message: Text) -> Result<String> {
     Err(Error::Invalid {
         field: "email",
-        message: message.into(),
+        message,
     })
 }
 

@@ -42,6 +42,7 @@ use crate::error::{Error, Result};
 use crate::limits;
 use crate::state::codec::{self, Framed};
 use crate::state::{Key, State, format};
+use crate::text::text;
 
 /// Pause after the first failure. It doubles with each further one, up to the longest. Mail servers
 /// that delay unknown senders accept them after some minutes.
@@ -314,9 +315,7 @@ impl Identity {
         if self.is_mail_enabled() {
             return Ok(());
         }
-        Err(Error::Forbidden(
-            "No e-mail is sent here. Please ask an administrator for a link.".into(),
-        ))
+        Err(Error::Forbidden(text!("refusal-mail-off")))
     }
 
     /// Queues a mail to a user. Does nothing if mail is off.

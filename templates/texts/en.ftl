@@ -1015,6 +1015,21 @@ refusal-account-disabled = this account is disabled; enable it first
 refusal-groups-full = a user can be in at most { $count } groups
 refusal-group-name = a group has 1 to { $count } ASCII characters and no comma
 
+# E-mail addresses and mails.
+refusal-email-too-long = The e-mail address is too long.
+refusal-email-characters = The e-mail address may contain only plain letters, digits and signs.
+refusal-email-at = The e-mail address must contain one @.
+refusal-email-local-part = The part of the e-mail address before the @ is not valid.
+refusal-email-domain = The part of the e-mail address after the @ is not valid.
+refusal-mail-off = No e-mail is sent here. Please ask an administrator for a link.
+refusal-signup-by-invitation = Sign-up is by invitation only.
+refusal-signup-closed = Sign-up is closed.
+refusal-email-verified = Your e-mail address is verified already.
+refusal-link-other-account = This link is for another account. Sign out, and sign in to that account first.
+
+# Passwords, codes and passkeys that people present or add.
+refusal-app-code-missing = Please enter a code from your authenticator app, or a recovery code.
+
 
 ## demo
 ## The demo pages.

@@ -10,6 +10,7 @@ use crate::identity::mail_links::MailLinkPurpose;
 use crate::identity::outbox::MailKind;
 use crate::identity::{Browser, Identity, SECURITY, SessionGrant, Visitor};
 use crate::state::{AccountStatus, AuthMethods, UserChange};
+use crate::text::text;
 
 impl Identity {
     /// Sends the visitor a mail with a link that proves who they are.
@@ -21,9 +22,7 @@ impl Identity {
         let (user, _) = visitor.require_account_cookie()?;
         self.check_mail_is_enabled()?;
         if self.has_own_proof(&user.id).await? {
-            return Err(Error::Forbidden(
-                "Confirm it with your password, a code or a passkey.".into(),
-            ));
+            return Err(Error::Forbidden(text!("refusal-confirm-otherwise")));
         }
         self.queue_mail(MailKind::VerifyEmail, &user.email, Some(&user.id))
             .await

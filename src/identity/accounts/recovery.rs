@@ -21,6 +21,7 @@ use crate::identity::replaceable_user::{is_replaceable, replace_user};
 use crate::identity::user_changes::all_sessions_of;
 use crate::identity::{Browser, Client, Identity, SECURITY, SessionGrant, User};
 use crate::state::{AccountStatus, AuthMethods, NewUser, Profile, UserChange, UserRow};
+use crate::text::text;
 
 impl Identity {
     /// Sends a mail with a link to recover the account, or with the news that the address has none.
@@ -56,7 +57,7 @@ impl Identity {
         let link = self.open_mail_link(token).await?;
         let row = self.find_recovered_account(&link).await?;
         if password.is_empty() {
-            return Err(Error::BadRequest("Please fill in all the fields.".into()));
+            return Err(Error::BadRequest(text!("refusal-fields-missing")));
         }
         self.check_password(password, &row.user.email)?;
         let (factor, refund) = match (self.needs_factor_for_recovery(&link).await?, second) {
@@ -233,7 +234,7 @@ impl Identity {
 }
 
 fn missing_factor_error() -> Error {
-    let message = "Please enter a code from your authenticator app, or a recovery code.".into();
+    let message = text!("refusal-app-code-missing");
     Error::Invalid {
         field: "code",
         message,

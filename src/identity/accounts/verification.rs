@@ -25,6 +25,7 @@ use crate::identity::{
 };
 use crate::random;
 use crate::state::{AccountStatus, AuthMethods, NewUser, UserChange, UserEdit};
+use crate::text::text;
 
 /// A valid link, as the page behind it shows it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -95,8 +96,8 @@ impl Identity {
     pub(super) fn check_sign_up_is_open(&self) -> Result<()> {
         match self.settings.users.signup {
             SignupPolicy::Open => Ok(()),
-            SignupPolicy::Invite => Err(Error::Forbidden("Sign-up is by invitation only.".into())),
-            SignupPolicy::Closed => Err(Error::Forbidden("Sign-up is closed.".into())),
+            SignupPolicy::Invite => Err(Error::Forbidden(text!("refusal-signup-by-invitation"))),
+            SignupPolicy::Closed => Err(Error::Forbidden(text!("refusal-signup-closed"))),
         }
     }
 
@@ -236,9 +237,7 @@ impl Identity {
         let (user, _) = visitor.require_account_cookie()?;
         self.check_mail_is_enabled()?;
         if user.verified {
-            return Err(Error::Conflict(
-                "Your e-mail address is verified already.".into(),
-            ));
+            return Err(Error::Conflict(text!("refusal-email-verified")));
         }
         self.queue_own_mail(MailKind::VerifyEmail, &user.email, &user.id, asker)
             .await
@@ -270,9 +269,8 @@ impl Identity {
         let visitor = browser.visitor.clone().for_adding_factor();
         let (owner, session) = visitor.require_account_cookie()?;
         if owner.id != link.content.user {
-            let why =
-                "This link is for another account. Sign out, and sign in to that account first.";
-            return Err(Error::Forbidden(why.into()));
+            let why = text!("refusal-link-other-account");
+            return Err(Error::Forbidden(why));
         }
         let user = owner.id.clone();
         let email = link.content.email.clone();
