@@ -945,6 +945,7 @@ error-not-found = { $kind ->
     [user] User not found.
    *[other] { $name } not found.
 }
+error-form-not-continued = This form cannot be continued.
 
 
 ## refusals
@@ -1029,6 +1030,24 @@ refusal-link-other-account = This link is for another account. Sign out, and sig
 
 # Passwords, codes and passkeys that people present or add.
 refusal-app-code-missing = Please enter a code from your authenticator app, or a recovery code.
+refusal-code-missing = Please enter a code.
+refusal-password-missing = Please enter your password.
+refusal-factor-missing = Please use your passkey, a code from your authenticator app, or a recovery code.
+refusal-factors-full = An account can have at most { $count } passkeys and apps. Remove one first.
+refusal-passkey-known = This passkey is registered already.
+refusal-passkey-only-way = This passkey is your only way to sign in. Add another passkey or set a password first.
+refusal-factor-needed = You need a second way to confirm who you are here. First add another one, then remove this one.
+refusal-app-code-wrong = This code does not match. Enter the one that the app shows now.
+refusal-recovery-codes-alone = Recovery codes replace a lost phone. First add and confirm an authenticator app or a passkey.
+refusal-factor-added-already = This was added already. Recovery codes are shown only once: make new ones if you did not save them.
+# $reason is a message for developers, in English.
+refusal-passkey-unusable = This passkey cannot be used: { $reason }.
+refusal-passkey-unconfirmed = This passkey is not confirmed.
+refusal-code-not-pending = This code does not match what was added last. If you did not add it, someone else knows your password: change it.
+refusal-passkey-not-pending = This passkey does not wait for a confirmation. If you did not add another one, someone else knows your password: change it.
+refusal-second-step-impossible = First add and confirm a passkey or an authenticator app.
+refusal-second-step-by-app = First remove your authenticator app.
+refusal-second-step-by-policy = You need a second way to confirm who you are here.
 
 
 ## demo

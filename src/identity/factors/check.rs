@@ -16,6 +16,7 @@ use crate::identity::sealed::decrypt;
 use crate::identity::{Identity, SECURITY, User};
 use crate::limits;
 use crate::state::{AuthMethods, Factor, FactorKind, Key, UserChange};
+use crate::text::text;
 
 /// What a user presents as a factor.
 #[derive(Clone, Copy)]
@@ -90,7 +91,7 @@ impl Identity {
         // one that is not optional is from an older version, where it could outlive its password
         if !passkey.is_optional || self.second_step(user, &factors).is_demanded() {
             self.log_refused_passkey(user, "the passkey is not confirmed");
-            return Err(Error::Forbidden("This passkey is not confirmed.".into()));
+            return Err(Error::Forbidden(text!("refusal-passkey-unconfirmed")));
         }
         Ok(CheckedProof {
             methods: AuthMethods::UNCONFIRMED_PASSKEY,

@@ -12,6 +12,7 @@ use super::second_step::share_demand;
 use crate::error::{Error, Result};
 use crate::identity::{Browser, Identity, SECURITY, Session, User, Visitor};
 use crate::state::{Factor, FactorKind, UserChange, format};
+use crate::text::text;
 
 /// How the reader of a link can show that a new factor is theirs. The session may be enough.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -156,16 +157,14 @@ fn came_together(shown: &Factor, other: &Factor, waiting: &[Factor]) -> bool {
 fn mismatch_error(proof: FactorProof<'_>) -> Error {
     let message = match proof {
         FactorProof::Code(_) => {
-            "This code does not match what was added last. If you did not add it, someone else knows your \
-             password: change it."
+            text!("refusal-code-not-pending")
         }
         FactorProof::Passkey { .. } => {
-            "This passkey does not wait for a confirmation. If you did not add another one, someone else knows \
-             your password: change it."
+            text!("refusal-passkey-not-pending")
         }
     };
     Error::Invalid {
         field: "code",
-        message: message.into(),
+        message,
     }
 }

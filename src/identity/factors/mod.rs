@@ -55,6 +55,7 @@ use crate::clock::Millis;
 use crate::decide::Condition;
 use crate::error::{Error, Result};
 use crate::state::{AuthMethods, Factor, FactorKind, UserChange, format};
+use crate::text::text;
 use crate::{limits, random};
 use passkey::RelyingParty;
 
@@ -230,8 +231,8 @@ impl Identity {
             removed.iter().copied().any(is_kind) && !kept.iter().copied().any(is_kind)
         };
         if self.demands_second_factor(user) && loses_last(is_confirmed_device) {
-            let why = "You need a second way to confirm who you are here. First add another one, then remove this one.";
-            return Err(Error::Conflict(why.into()));
+            let why = text!("refusal-factor-needed");
+            return Err(Error::Conflict(why));
         }
         let row = self
             .find_user_by_id(user.id.clone())
@@ -241,8 +242,8 @@ impl Identity {
             && row.password_hash.is_empty()
             && !self.can_sign_in_with_provider(&user.id).await?
         {
-            let why = "This passkey is your only way to sign in. Add another passkey or set a password first.";
-            return Err(Error::Conflict(why.into()));
+            let why = text!("refusal-passkey-only-way");
+            return Err(Error::Conflict(why));
         }
         Ok(())
     }
@@ -365,14 +366,12 @@ impl Identity {
 }
 
 fn known_passkey() -> Error {
-    Error::Conflict("This passkey is registered already.".into())
+    Error::Conflict(text!("refusal-passkey-known"))
 }
 
 fn too_many_factors() -> Error {
     let max = limits::FACTORS_PER_USER_MAX;
-    Error::Conflict(
-        format!("An account can have at most {max} passkeys and apps. Remove one first.").into(),
-    )
+    Error::Conflict(text!("refusal-factors-full", count = max))
 }
 
 fn remove_change(factor: &Factor) -> UserChange {

@@ -26,6 +26,7 @@ use crate::identity::{
 };
 use crate::state::codec::Framed;
 use crate::state::{AuthMethods, Factor, FactorKind, UserChange};
+use crate::text::text;
 use crate::{limits, random};
 
 /// What sets up an authenticator app.
@@ -154,7 +155,7 @@ impl Identity {
         }
         let code = normalize_code(code);
         let Some(step) = totp::matching_step(&seed, &code, self.log.wall_clock()) else {
-            let message = "This code does not match. Enter the one that the app shows now.".into();
+            let message = text!("refusal-app-code-wrong");
             return Err(Error::Invalid {
                 field: "code",
                 message,
@@ -295,10 +296,10 @@ impl Identity {
             counter,
         } = checked.map_err(|reason| {
             self.log_refused_passkey(owner.user, reason);
-            let message = format!("This passkey cannot be used: {reason}.");
+            let message = text!("refusal-passkey-unusable", reason = reason);
             Error::Invalid {
                 field: "response",
-                message: message.into(),
+                message,
             }
         })?;
         if owner
@@ -340,8 +341,8 @@ impl Identity {
     ) -> Result<(Vec<String>, SessionGrant)> {
         let owner = self.load_factor_owner(visitor).await?;
         if !owner.factors.iter().any(is_confirmed_device) {
-            let why = "Recovery codes replace a lost phone. First add and confirm an authenticator app or a passkey.";
-            return Err(Error::Conflict(why.into()));
+            let why = text!("refusal-recovery-codes-alone");
+            return Err(Error::Conflict(why));
         }
         if self.has_only_password(&owner) {
             return Err(Error::ProofRequired);
@@ -509,8 +510,8 @@ impl Identity {
 /// Why a factor cannot be added twice. Browsers send the form again if people reload the page with
 /// the recovery codes.
 fn already_added() -> Error {
-    let why = "This was added already. Recovery codes are shown only once: make new ones if you did not save them.";
-    Error::Conflict(why.into())
+    let why = text!("refusal-factor-added-already");
+    Error::Conflict(why)
 }
 
 /// Whether `old` is removed when `new` is added.

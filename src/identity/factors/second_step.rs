@@ -14,6 +14,7 @@ use crate::error::{Error, Result};
 use crate::identity::outbox::MailKind;
 use crate::identity::{Browser, Identity, SECURITY, SessionGrant, User, Visitor};
 use crate::state::{AuthMethods, Factor, FactorKind, UserChange, format};
+use crate::text::text;
 
 /// Whether a sign-in to an account needs a second step, and why.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
@@ -125,11 +126,11 @@ fn check_choice(owner: &FactorOwner<'_>, step: SecondStep) -> Result<()> {
             let has_two_factors = owner.session.meta().proof().has_two_factors();
             return has_two_factors.then_some(()).ok_or(Error::ProofRequired);
         }
-        SecondStep::Impossible => "First add and confirm a passkey or an authenticator app.",
-        SecondStep::ByApp => "First remove your authenticator app.",
-        SecondStep::ByPolicy => "You need a second way to confirm who you are here.",
+        SecondStep::Impossible => text!("refusal-second-step-impossible"),
+        SecondStep::ByApp => text!("refusal-second-step-by-app"),
+        SecondStep::ByPolicy => text!("refusal-second-step-by-policy"),
     };
-    Err(Error::Conflict(why.into()))
+    Err(Error::Conflict(why))
 }
 
 /// Whether the password alone is not enough because of this factor.

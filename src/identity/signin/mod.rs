@@ -34,6 +34,7 @@ use super::{AuthMethod, Browser, Client, Identity, SECURITY, User, UserOutcome, 
 use crate::error::{Error, Result};
 use crate::limits;
 use crate::state::{AuthMethods, FactorKind, UserChange, UserRow};
+use crate::text::text;
 use second_factor::{PendingContent, PendingSignIn};
 
 /// A sign-in form, not yet validated.
@@ -86,7 +87,7 @@ impl Identity {
         client: &Client,
     ) -> Result<SignInStep> {
         if form.email.trim().is_empty() || form.password.is_empty() {
-            return Err(Error::BadRequest("Please fill in all the fields.".into()));
+            return Err(Error::BadRequest(text!("refusal-fields-missing")));
         }
         if form.password.len() > limits::PASSWORD_BYTES_MAX {
             // no account has such a long password, so there is nothing to count

@@ -25,6 +25,7 @@ use crate::identity::sessions::{NewSession, ProvedUser};
 use crate::identity::{AuthMethod, Browser, Client, Identity, SECURITY, SessionGrant, User};
 use crate::limits;
 use crate::state::{AuthMethods, UserRow};
+use crate::text::text;
 
 /// A sign-in that waits for its second factor.
 #[derive(Clone)]
@@ -193,7 +194,7 @@ impl Identity {
     ) -> Result<(CheckedProof, ConsumedAttempt)> {
         let consumed = match &proof {
             FactorProof::Code(code) if code.trim().is_empty() => {
-                return Err(Error::BadRequest("Please enter a code.".into()));
+                return Err(Error::BadRequest(text!("refusal-code-missing")));
             }
             FactorProof::Code(_) => self.consume_factor_attempt(row, client).await?,
             FactorProof::Passkey { .. } => self.consume_passkey_attempt(client).await?,

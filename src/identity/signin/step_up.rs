@@ -26,6 +26,7 @@ use crate::identity::{
     AuthMethod, Browser, Client, DeviceCookie, Identity, SECURITY, Session, SessionGrant, Visitor,
 };
 use crate::state::{AuthMethods, Proof, UserRow, format};
+use crate::text::text;
 use crate::{limits, random};
 
 /// How often a session tries to continue while the user's other sessions end again and again.
@@ -86,16 +87,14 @@ impl Identity {
         client: &Client,
     ) -> Result<(CheckedProof, ConsumedAttempt)> {
         if self.find_second_factors(&row.user.id).await?.is_some() {
-            let message =
-                "Please use your passkey, a code from your authenticator app, or a recovery code."
-                    .into();
+            let message = text!("refusal-factor-missing");
             return Err(Error::Invalid {
                 field: "code",
                 message,
             });
         }
         if password.is_empty() {
-            return Err(Error::BadRequest("Please enter your password.".into()));
+            return Err(Error::BadRequest(text!("refusal-password-missing")));
         }
         if password.len() > limits::PASSWORD_BYTES_MAX {
             return Err(Error::InvalidCredentials);

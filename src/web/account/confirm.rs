@@ -271,7 +271,7 @@ impl NextStep {
     ) -> Result<HttpResponse> {
         let RouteMatch::Endpoint(endpoint, params) = FORMS.find(&Method::POST, &self.action) else {
             let problem =
-                ProblemDetails::new(StatusCode::BAD_REQUEST, "This form cannot be continued.");
+                ProblemDetails::new(StatusCode::BAD_REQUEST, text!("error-form-not-continued"));
             return Ok(problem.to_page(&context.settings, request.language()));
         };
         let request = Request {
