@@ -42,6 +42,9 @@ impl ConfigCommand {
             Self::Check => {
                 let config = settings.validate()?;
                 node::check_tls_files(&config)?;
+                if let Some(problem) = config.check_public_suffix() {
+                    return Err(Failure::Usage(problem.to_string()));
+                }
                 config
                     .warnings()
                     .iter()

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use jiff::Timestamp;
+use public_suffix::EffectiveTLDProvider as _;
 
 use super::certificate::check_chain;
 use super::pem::read_certificates;
@@ -93,6 +94,7 @@ impl Config {
             }));
         }
         warnings.extend(check_secret_ends(self));
+        warnings.extend(self.check_public_suffix());
         if self.mail.as_ref().is_some_and(MailConfig::is_unencrypted) {
             warnings.push(SettingsProblem::new(
                 "mail.smtp does not require TLS, and mails contain links that open accounts",
@@ -358,6 +360,27 @@ fn check_cookie_name(config: &Config, problems: &mut Vec<SettingsProblem>) {
             format!("sessions.cookie = \"{name}\" is only for one host, but sessions.domain = \"{domain}\" is set"),
             "browsers would reject the cookie: use \"auto\", or leave sessions.domain empty",
         ));
+    }
+}
+
+impl Config {
+    /// The problem with a `sessions.domain` that belongs to many owners, such as `co.uk` or
+    /// `duckdns.org`. It only keeps browsers out, so a node starts nevertheless.
+    pub fn check_public_suffix(&self) -> Option<SettingsProblem> {
+        let domain = self.sessions.domain.as_deref()?;
+        let host = self.public_url.host();
+        let suffixes = public_suffix::DEFAULT_PROVIDER;
+        // for the host itself, browsers make a cookie of that host (RFC 6265, section 5.3)
+        if host == domain || domain.len() > suffixes.public_suffix(host).len() {
+            return None;
+        }
+        let own = suffixes.effective_tld_plus_one(host).unwrap_or(host);
+        Some(SettingsProblem::new(
+            format!(
+                "browsers refuse cookies for sessions.domain = \"{domain}\", because anyone can have a name below it"
+            ),
+            format!("set it to \"{own}\", and give your services names below that"),
+        ))
     }
 }
 

@@ -10,11 +10,11 @@ use crate::text::{Text, text};
 /// spelling.
 ///
 /// Trims, applies NFKC, lower-cases both parts, and *then* validates. Case mapping and NFKC can
-/// turn two addresses into one (`ı`, `ſ`, `ﬀ`, the Kelvin sign), so that the owner of one could
-/// claim the other. So characters outside ASCII are refused, except full-width letters and digits,
-/// which Japanese and Chinese keyboards produce for the same keys. A full-width `＠` is refused,
-/// too. Domains in other scripts must be in their ASCII form (`xn--…`). Deliberately absent: quoted
-/// local parts, address literals.
+/// turn two addresses into one (`ſ`, `ﬀ`, the Kelvin sign), so that the owner of one could claim
+/// the other. So before the `@`, characters outside ASCII are refused, except full-width letters
+/// and digits, which Japanese and Chinese keyboards produce for the same keys. A full-width `＠` is
+/// refused, too. A domain in another script gets its ASCII form (`xn--…`). Deliberately absent:
+/// quoted local parts, address literals.
 ///
 /// # Errors
 /// `Invalid` for `email`, with one sentence that says why.
@@ -22,10 +22,12 @@ pub fn normalize_email(text: &str) -> Result<String> {
     // RFC 5321, section 4.5.3.1.1
     const LOCAL_PART_BYTES_MAX: usize = 64;
     let text = text.trim();
-    // each accepted character takes at most three bytes and becomes exactly one
+    // each accepted character takes at most three bytes and becomes at least one
     if text.len() > 3 * limits::EMAIL_BYTES_MAX {
         return refuse_email(text!("refusal-email-too-long"));
     }
+    let converted = to_ascii_domain(text);
+    let text = converted.as_deref().unwrap_or(text);
     if !text.chars().all(is_plain) {
         return refuse_email(text!("refusal-email-characters"));
     }
@@ -44,6 +46,20 @@ pub fn normalize_email(text: &str) -> Result<String> {
         return refuse_email(text!("refusal-email-domain"));
     }
     Ok(address)
+}
+
+/// The address with the ASCII form of its domain (IDNA). `None` if the domain is plain, or if the
+/// conversion would drop a character or replace it by anything but its small letter.
+fn to_ascii_domain(address: &str) -> Option<String> {
+    let (local, domain) = address.split_once('@')?;
+    let is_disguised = |c: char| !c.is_ascii() && c.to_lowercase().any(|lower| lower.is_ascii());
+    if domain.chars().all(is_plain) || domain.chars().any(is_disguised) {
+        return None;
+    }
+    let typed: String = domain.to_lowercase().nfc().collect();
+    let ascii = idna::domain_to_ascii_strict(&typed).ok()?;
+    let (unicode, _) = idna::domain_to_unicode(&ascii);
+    (unicode == typed).then(|| format!("{local}@{ascii}"))
 }
 
 fn refuse_email(message: Text) -> Result<String> {
@@ -122,8 +138,7 @@ mod tests {
     #[test]
     fn characters_that_normalizing_would_merge_are_refused() {
         for merged in [
-            "ß", "ı", "İ", "ſ", "ﬀ", "\u{212a}", "é", "а", "\u{200b}", "\u{ad}", "\u{feff}", "①",
-            "™",
+            "İ", "ſ", "ﬀ", "\u{212a}", "\u{200b}", "\u{ad}", "\u{feff}", "①", "™",
         ] {
             for address in [
                 format!("mi{merged}ke@example.com"),
@@ -135,10 +150,23 @@ mod tests {
     }
 
     #[test]
+    fn domains_in_other_scripts_get_their_ascii_form() {
+        for spelling in ["müller", "MÜLLER", "mu\u{308}ller", "xn--mller-kva"] {
+            let address = normalize_email(&format!("zoe@{spelling}.example"));
+            assert_eq!(address.expect(spelling), "zoe@xn--mller-kva.example");
+        }
+        for letter in ["ß", "ı", "é", "а"] {
+            let other = normalize_email(&format!("mike@g{letter}thub.com")).expect(letter);
+            assert!(other.starts_with("mike@xn--"), "{other}");
+            assert!(normalize_email(&format!("m{letter}ke@example.com")).is_err());
+        }
+    }
+
+    #[test]
     fn invalid_addresses_are_refused() {
         let invalid = "@ a a@ @b.example a@b@c a@evil@company a\0@example.com .a@example.com a.@example.com \
             a..b@example.com a@[127.0.0.1] a@127.0.0.1 a@example..com a@.example a@example. a@-b.example a@b-.example \
-            a@under_score.example a,b@example.com <a@example.com> a@münchen.de a(c)@example.com a\u{7f}@example.com";
+            a@under_score.example a,b@example.com <a@example.com> ä@münchen.de a(c)@example.com a\u{7f}@example.com";
         let with_spaces = [
             "a b@example.com",
             "a\r\nbcc: x@example.com",

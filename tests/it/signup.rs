@@ -236,7 +236,6 @@ async fn lookalike_emails_are_rejected() {
     );
     for spelling in [
         "mıke@github.com",
-        "mike@gıthub.com",
         "mi\u{212a}e@github.com",
         "mike＠github.com",
         "mike@evil.com＠github.com",
@@ -260,6 +259,10 @@ async fn lookalike_emails_are_rejected() {
         );
     }
     assert_eq!(node.status().await.users, 1);
+    // this domain exists beside the other one, and everyone sees its ASCII form
+    sign_up(&mut node.visitor(), "mike@gıthub.com", PASSWORD).await;
+    let other = node.account("mike@gıthub.com").await;
+    assert_eq!(other["email"], "mike@xn--gthub-n4a.com");
 }
 
 #[tokio::test]

@@ -588,6 +588,23 @@ fn config_commands_print_and_check_the_settings() {
 }
 
 #[test]
+fn check_refuses_cookie_domains_of_many_owners() {
+    let check = |host: &str, domain: &str| {
+        let setup = NodeSetup::new()
+            .with("SOJOURN_PUBLIC_URL", &format!("https://{host}"))
+            .with("SOJOURN_SESSIONS_DOMAIN", domain);
+        setup.run(&["config", "check"])
+    };
+    for suffix in ["duckdns.org", "ts.net", "co.uk", "home.arpa"] {
+        let own = format!("ada.{suffix}");
+        let refused = check(&format!("id.{own}"), suffix);
+        assert_eq!(refused.status, 2, "{suffix}");
+        assert!(refused.err.contains(&own), "{}", refused.err);
+        assert_eq!(check(&format!("id.{own}"), &own).status, 0, "{own}");
+    }
+}
+
+#[test]
 fn invalid_usage_exits_with_status_2() {
     let setup = NodeSetup::new();
     assert_eq!(
