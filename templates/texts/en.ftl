@@ -274,6 +274,7 @@ confirm-continue = Continue
 confirm-with-provider = Continue with { $provider }
 confirm-by-mail = A link in a mail to { $email } confirms it, too.
 confirm-send-mail = Send the mail
+confirm-use-code = Confirm with the code
 confirm-mailed = We have sent a mail to { $email }. Open the link in it in this browser, and then continue here.
 confirm-no-password = This account has no password yet. Set one by a link that an administrator gives you, and confirm it with that.
 confirm-no-password-command = On the server, this command prints the link: <code>{ $command }</code>

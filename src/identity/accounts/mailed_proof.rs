@@ -7,7 +7,7 @@
 use crate::error::{Error, Result};
 use crate::identity::checked_proof::CheckedProof;
 use crate::identity::mail_links::MailLinkPurpose;
-use crate::identity::outbox::MailKind;
+use crate::identity::outbox::{MailAsker, MailKind, MailTicket};
 use crate::identity::{Browser, Identity, SECURITY, SessionGrant, Visitor};
 use crate::state::{AccountStatus, AuthMethods, UserChange};
 use crate::text::text;
@@ -18,13 +18,17 @@ impl Identity {
     /// # Errors
     /// As for [`Visitor::require_account_cookie`]; `Forbidden` if mail is off, or if the user has a
     /// password or a factor; `RateLimited`; `Full`.
-    pub async fn request_mailed_proof(&self, visitor: &Visitor) -> Result<()> {
+    pub async fn request_mailed_proof(
+        &self,
+        visitor: &Visitor,
+        asker: Option<MailAsker<'_>>,
+    ) -> Result<Option<MailTicket>> {
         let (user, _) = visitor.require_account_cookie()?;
         self.check_mail_is_enabled()?;
         if self.has_own_proof(&user.id).await? {
             return Err(Error::Forbidden(text!("refusal-confirm-otherwise")));
         }
-        self.queue_mail(MailKind::VerifyEmail, &user.email, Some(&user.id))
+        self.queue_own_mail(MailKind::VerifyEmail, &user.email, &user.id, asker)
             .await
     }
 

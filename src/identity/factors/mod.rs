@@ -46,7 +46,7 @@ pub use passkey::cbor;
 pub use registration::{AddedFactor, PasskeyOccasion, TotpSetup};
 pub use second_step::SecondStep;
 
-use super::outbox::MailKind;
+use super::outbox::{MailAsker, MailKind, MailTicket};
 use super::sealed::{Purpose, Unsealed};
 use super::{
     Browser, Client, Identity, SECURITY, Session, SessionGrant, User, UserOutcome, Visitor,
@@ -253,12 +253,16 @@ impl Identity {
     /// # Errors
     /// As for [`Visitor::require_account_cookie`]; `NotFound` if no factor waits for it;
     /// `RateLimited`.
-    pub async fn resend_factor_confirmation(&self, visitor: &Visitor) -> Result<()> {
+    pub async fn resend_factor_confirmation(
+        &self,
+        visitor: &Visitor,
+        asker: MailAsker<'_>,
+    ) -> Result<Option<MailTicket>> {
         let (user, _) = visitor.require_account_cookie()?;
         if !self.has_unconfirmed_factor(&user.id).await? {
             return Err(Error::NotFound("unconfirmed factor"));
         }
-        self.queue_mail(MailKind::ConfirmFactor, &user.email, Some(&user.id))
+        self.queue_own_mail(MailKind::ConfirmFactor, &user.email, &user.id, Some(asker))
             .await
     }
 

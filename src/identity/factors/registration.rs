@@ -19,7 +19,7 @@ use crate::clock::Millis;
 use crate::decide::Condition;
 use crate::error::{Error, Result};
 use crate::identity::metrics::Refusal;
-use crate::identity::outbox::MailKind;
+use crate::identity::outbox::{MailAsker, MailKind, MailTicket};
 use crate::identity::sealed::{Purpose, encrypt};
 use crate::identity::{
     Browser, Client, Identity, SECURITY, SessionGrant, User, Visitor, person_name,
@@ -62,7 +62,11 @@ struct SetupContent {
 #[derive(Debug, Clone, Copy)]
 pub enum PasskeyOccasion<'a> {
     /// The user has asked for it.
-    Asked { name: &'a str },
+    Asked {
+        name: &'a str,
+        /// Where the mail that confirms it leads.
+        next: &'a str,
+    },
     /// It was offered after a sign-in. It comes without recovery codes, because the password stays
     /// a way in.
     Offered,
@@ -78,6 +82,8 @@ struct Addition<'a> {
     lost: &'a [&'a str],
     /// Whether it brings recovery codes to an account that has none.
     brings_codes: bool,
+    /// Where the mail that confirms it leads.
+    next: &'a str,
 }
 
 /// The result of adding a factor.
@@ -86,6 +92,8 @@ pub struct AddedFactor {
     pub recovery_codes: Option<Vec<String>>,
     /// Whether the factor counts only after the user has opened the link in a mail.
     pub needs_confirmation: bool,
+    /// Lets the browser enter the code of that mail.
+    pub ticket: Option<MailTicket>,
     /// New cookies for the session. If the factor counts, the session has proved it.
     pub grant: SessionGrant,
 }
@@ -130,7 +138,8 @@ impl Identity {
         })
     }
 
-    /// Adds the authenticator app that shows `code`. It replaces the previous one.
+    /// Adds the authenticator app that shows `code`. It replaces the previous one. A mail that
+    /// confirms it leads to `next`.
     ///
     /// # Errors
     /// As for [`Visitor::require_recent_proof`]; `NotFound` if `setup` is invalid or has expired;
@@ -141,6 +150,7 @@ impl Identity {
         visitor: &Visitor,
         setup: &str,
         code: &str,
+        next: &str,
         browser: Browser<'_>,
     ) -> Result<AddedFactor> {
         let owner = self.load_factor_owner(visitor).await?;
@@ -174,6 +184,7 @@ impl Identity {
             conditions,
             lost: &[],
             brings_codes: true,
+            next,
         };
         self.add_factor(&owner, addition, Browser { visitor, ..browser })
             .await
@@ -221,7 +232,7 @@ impl Identity {
         name: &str,
         browser: Browser<'_>,
     ) -> Result<AddedFactor> {
-        let occasion = PasskeyOccasion::Asked { name };
+        let occasion = PasskeyOccasion::Asked { name, next: "" };
         self.add_passkey_on(occasion, state, response, Browser { visitor, ..browser })
             .await
     }
@@ -238,10 +249,10 @@ impl Identity {
         browser: Browser<'_>,
     ) -> Result<AddedFactor> {
         let owner = self.load_factor_owner(browser.visitor).await?;
-        let (name, lost): (&str, &[&str]) = match occasion {
-            PasskeyOccasion::Asked { name } => (name, &[]),
-            PasskeyOccasion::Offered => ("", &[]),
-            PasskeyOccasion::Replacement { lost } => ("", lost),
+        let (name, next, lost): (&str, &str, &[&str]) = match occasion {
+            PasskeyOccasion::Asked { name, next } => (name, next, &[]),
+            PasskeyOccasion::Offered => ("", "", &[]),
+            PasskeyOccasion::Replacement { lost } => ("", "", lost),
         };
         let name = person_name::normalize("name", name)?;
         let kind = self.check_new_passkey(&owner, state, response).await?;
@@ -270,6 +281,7 @@ impl Identity {
             conditions: vec![unused],
             lost,
             brings_codes: !is_spare || !matches!(occasion, PasskeyOccasion::Offered),
+            next,
         };
         self.add_factor(&owner, addition, browser).await
     }
@@ -413,7 +425,9 @@ impl Identity {
         let is_app = matches!(factor.kind, FactorKind::Totp { .. });
         let address = browser.client.address;
         tracing::info!(target: SECURITY, user = user.id, factor = id, kind, confirmed, %address, "a factor was added");
-        self.report_added_factor(user, confirmed).await;
+        let ticket = self
+            .report_added_factor(user, confirmed, addition.next)
+            .await;
         let proved = match (confirmed, is_app) {
             (false, _) => AuthMethods::NONE,
             (true, true) => AuthMethods::TOTP,
@@ -423,6 +437,7 @@ impl Identity {
         Ok(AddedFactor {
             recovery_codes,
             needs_confirmation: !confirmed,
+            ticket,
             grant,
         })
     }
@@ -435,15 +450,24 @@ impl Identity {
 
     /// Sends the mail about a new factor. Failures are only logged, because the factor is added,
     /// and the user must see the recovery codes.
-    async fn report_added_factor(&self, user: &User, confirmed: bool) {
-        let mail = if confirmed {
-            MailKind::FactorAdded
+    async fn report_added_factor(
+        &self,
+        user: &User,
+        confirmed: bool,
+        next: &str,
+    ) -> Option<MailTicket> {
+        let queued = if confirmed {
+            let notice = self.queue_mail(MailKind::FactorAdded, &user.email, Some(&user.id));
+            notice.await.map(|()| None)
         } else {
-            MailKind::ConfirmFactor
+            let asker = Some(MailAsker { once: "", next });
+            self.queue_own_mail(MailKind::ConfirmFactor, &user.email, &user.id, asker)
+                .await
         };
-        if let Err(error) = self.queue_mail(mail, &user.email, Some(&user.id)).await {
+        queued.unwrap_or_else(|error| {
             tracing::warn!(user = user.id, %error, "could not queue the mail about a new factor");
-        }
+            None
+        })
     }
 
     fn new_factor(

@@ -91,6 +91,7 @@ async fn add_app(identity: &Identity, browser: &mut TestBrowser) -> (TotpSetup, 
             visitor,
             &setup.setup,
             &code,
+            "",
             Browser {
                 visitor,
                 client: &client,
@@ -468,6 +469,7 @@ async fn demanded_factor_is_replaced_but_not_removed() {
             &visitor,
             &setup.setup,
             &show_code(&setup, identity.now()),
+            "",
             request,
         )
         .await;
@@ -627,7 +629,7 @@ async fn wrong_input_adds_no_factor() {
         ("", "123456", "setup"),
         (foreign, "123456", "setup"),
     ] {
-        let refused = identity.add_totp(visitor, token, code, browser).await;
+        let refused = identity.add_totp(visitor, token, code, "", browser).await;
         let is_expected = match &refused {
             Err(Error::Invalid { field, .. }) => *field == expected,
             Err(Error::NotFound(what)) => *what == expected,

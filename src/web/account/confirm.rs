@@ -37,6 +37,7 @@ use crate::web::server::body::Form;
 use crate::web::server::request::is_unsafe;
 use crate::web::server::response;
 use crate::web::server::route::{RouteKind, RouteMatch, RouteTable};
+use crate::web::signin::mail_code::MailForm;
 use crate::web::signin::{
     next_query, parse_passkey_answer, redirect_to_sign_in, requested_redirect, validate_redirect,
 };
@@ -148,12 +149,25 @@ async fn send_mail(
     step: NextStep,
 ) -> Result<HttpResponse> {
     let page = ConfirmPage::load(context, viewer, step).await?;
-    match context.identity.request_mailed_proof(viewer).await {
-        Ok(()) => viewer.show(&ConfirmPage {
-            is_mailed: true,
-            providers: Vec::new(),
-            ..page
-        }),
+    let form = MailForm::new(page.return_page.clone());
+    match context
+        .identity
+        .request_mailed_proof(viewer, Some(form.asker()))
+        .await
+    {
+        Ok(ticket) => {
+            let asked = ticket
+                .as_ref()
+                .and_then(|it| context.identity.read_mail_ticket(&it.0));
+            let is_admin = viewer.user.as_ref().is_some_and(|user| user.admin);
+            let response = viewer.show(&ConfirmPage {
+                is_mailed: true,
+                takes_mailed_code: asked.is_some_and(|asked| asked.has_code) && !is_admin,
+                providers: Vec::new(),
+                ..page
+            })?;
+            form.keep_ticket(response, viewer, ticket.as_ref())
+        }
         Err(error) => {
             let refusal = RejectedForm::from_refusal(error)?;
             viewer
@@ -349,6 +363,8 @@ pub struct ConfirmPage {
     pub offers_mail: bool,
     /// Whether this mail is under way.
     pub is_mailed: bool,
+    /// Whether that mail has a code.
+    pub takes_mailed_code: bool,
     /// The page to return to from a provider, or after the mailed link.
     pub return_page: String,
     pub form_error: Option<FormError>,
@@ -386,6 +402,7 @@ impl ConfirmPage {
             providers,
             offers_mail: !has_own_proof && context.identity.is_mail_enabled(),
             is_mailed: false,
+            takes_mailed_code: false,
             passkey: has_passkey.then(|| context.identity.passkey_request()),
             form_error: None,
         })

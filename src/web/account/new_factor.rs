@@ -11,11 +11,14 @@ use serde::Serialize;
 use super::SECURITY_PATH;
 use super::security::{redirect_to_security, reject_factor_form, security_path};
 use crate::error::{Error, Result};
-use crate::identity::{AddedFactor, FactorType, FactorView, PasskeyChallenge, TotpSetup, Visitor};
+use crate::identity::{
+    AddedFactor, FactorType, FactorView, PasskeyChallenge, PasskeyOccasion, TotpSetup, Visitor,
+};
 use crate::web::layout::FormError;
 use crate::web::server::response;
+use crate::web::signin::mail_code::MailForm;
 use crate::web::signin::{
-    next_query, parse_passkey_answer, requested_redirect, submitted_redirect,
+    next_for_mail, next_query, parse_passkey_answer, requested_redirect, submitted_redirect,
 };
 use crate::web::{HttpResponse, Owner, Page, WebContext};
 
@@ -50,7 +53,13 @@ pub async fn add_app(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResp
     let setup = form.text("setup")?;
     match context
         .identity
-        .add_totp(owner, setup, form.text("code")?, owner.browser())
+        .add_totp(
+            owner,
+            setup,
+            form.text("code")?,
+            &next_for_mail(&next),
+            owner.browser(),
+        )
         .await
     {
         Ok(added) => asked_response(owner, added, &next),
@@ -85,9 +94,13 @@ pub async fn add_passkey(context: &WebContext, owner: &Owner<'_>) -> Result<Http
     let next = submitted_redirect(&context.settings, &form)?;
     let name = form.text("name")?;
     let answer = parse_passkey_answer(&form);
+    let occasion = PasskeyOccasion::Asked {
+        name,
+        next: &next_for_mail(&next),
+    };
     match context
         .identity
-        .add_passkey(owner, form.text("state")?, &answer, name, owner.browser())
+        .add_passkey_on(occasion, form.text("state")?, &answer, owner.browser())
         .await
     {
         Ok(added) => asked_response(owner, added, &next),
@@ -133,13 +146,28 @@ pub async fn create_codes(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
 
 /// Like [`added_response`], but a factor that waits for its mail leads to the security page first,
 /// which explains that.
-fn asked_response(owner: &Owner<'_>, added: AddedFactor, next: &str) -> Result<HttpResponse> {
+fn asked_response(owner: &Owner<'_>, mut added: AddedFactor, next: &str) -> Result<HttpResponse> {
     let target = match &added.recovery_codes {
         _ if !added.needs_confirmation => next.to_owned(),
         Some(_) => back_to_security(next),
         None => security_path("mail", next),
     };
-    added_response(owner, added, &target)
+    let ticket = added.ticket.take();
+    let mail_form = confirmation_form(owner, MailForm::new(next.to_owned()));
+    mail_form.keep_ticket(
+        added_response(owner, added, &target)?,
+        owner,
+        ticket.as_ref(),
+    )
+}
+
+/// The form that asks for the mail about a new factor. Only the policy makes people wait for it.
+pub(super) fn confirmation_form(owner: &Owner<'_>, form: MailForm) -> MailForm {
+    if owner.must_add_factor {
+        form
+    } else {
+        form.leaving_early()
+    }
 }
 
 /// The response after a factor was added: the recovery codes if there are new ones, otherwise the
@@ -161,7 +189,8 @@ pub(super) fn added_response(
         None if target.is_empty() => redirect_to_security("added", "")?,
         None => response::redirect(target)?,
     };
-    response::set_session_cookies(response, owner.settings, &added.grant)
+    let response = response::set_session_cookies(response, owner.settings, &added.grant)?;
+    MailForm::new(String::new()).keep_ticket(response, owner, added.ticket.as_ref())
 }
 
 /// Shows new recovery codes. The page leads on to `next`.

@@ -12,11 +12,12 @@ use serde::Serialize;
 use super::SECURITY_PATH;
 use super::confirm::CONFIRM_PATH;
 use super::lost_device::{self, AFTER_RECOVERY_CODE};
-use super::new_factor::show_new_codes;
+use super::new_factor::{confirmation_form, show_new_codes};
 use super::providers::{ProviderRow, list_rows};
 use crate::error::{Error, Result};
 use crate::identity::{
-    FactorType, FactorView, PasswordChange, ProviderButton, SecondStep, SignIn, SignInStep, Visitor,
+    FactorType, FactorView, MailLinkPurpose, PasswordChange, ProviderButton, SecondStep, SignIn,
+    SignInStep, Visitor,
 };
 use crate::text::{Text, text};
 use crate::web::layout::time_format::DisplayTime;
@@ -24,6 +25,7 @@ use crate::web::layout::{FormError, RejectedForm, password_hint};
 use crate::web::oauth::find_service;
 use crate::web::server::body::Form;
 use crate::web::server::response;
+use crate::web::signin::mail_code::{MailForm, takes_code};
 use crate::web::signin::{next_query, requested_redirect, submitted_redirect, target_or_home};
 use crate::web::{HttpResponse, Owner, Page, Request, Viewer, WebContext};
 
@@ -56,6 +58,7 @@ pub async fn show_security(context: &WebContext, owner: &Owner<'_>) -> Result<Ht
     }
     page.notice = find_notice(did, &page);
     page.is_at_password = did == PROVED;
+    page.takes_mailed_code = takes_code(context, owner, MailLinkPurpose::ConfirmFactor);
     owner.show(&page)
 }
 
@@ -240,9 +243,17 @@ pub async fn choose_second_step(context: &WebContext, owner: &Owner<'_>) -> Resu
 
 /// `POST /account/security/mail`: sends the mail that confirms new factors again.
 pub async fn send_confirmation(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
-    let next = submitted_redirect(&context.settings, &owner.request.parse_form()?)?;
-    match context.identity.resend_factor_confirmation(owner).await {
-        Ok(()) => redirect_to_security("mail", &next),
+    let form = MailForm::read(owner, &owner.request.parse_form()?)?;
+    let next = form.next.clone();
+    let form = confirmation_form(owner, form);
+    match context
+        .identity
+        .resend_factor_confirmation(owner, form.asker())
+        .await
+    {
+        Ok(ticket) => {
+            form.keep_ticket(redirect_to_security("mail", &next)?, owner, ticket.as_ref())
+        }
         // the link was opened meanwhile, or the factor was removed: the page finds out
         Err(Error::NotFound(_)) => redirect_to_security("confirmed", &next),
         Err(error) => reject_factor_form(context, owner, error).await,
@@ -284,6 +295,8 @@ pub struct SecurityPage {
     /// The service that sent the person here.
     pub service: Option<String>,
     pub second_step: SecondStep,
+    /// Whether this browser can enter the code that confirms new factors.
+    pub takes_mailed_code: bool,
     /// Whether passkeys may be optional, and sign in before they are confirmed.
     pub allows_optional_passkeys: bool,
     pub passkeys: Vec<FactorRow>,

@@ -94,7 +94,7 @@ pub async fn add(context: &WebContext, request: &Request) -> Result<HttpResponse
         "totp" => {
             context
                 .identity
-                .add_totp(&visitor, &state, &code, browser)
+                .add_totp(&visitor, &state, &code, "", browser)
                 .await?
         }
         "passkey" => {

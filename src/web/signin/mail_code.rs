@@ -62,6 +62,15 @@ impl MailForm {
         })
     }
 
+    /// The form of a page that people may leave before they use its mail. By then, an app's request
+    /// may have been answered.
+    pub fn leaving_early(self) -> Self {
+        Self {
+            next: self.next_in_mail.clone(),
+            ..self
+        }
+    }
+
     pub fn asker(&self) -> MailAsker<'_> {
         MailAsker {
             once: &self.once,
@@ -166,6 +175,16 @@ pub(super) fn find_next(context: &WebContext, viewer: &Viewer<'_>, link: &MailLi
         return StepCookies::of_mail(viewer.settings).next(viewer.request);
     }
     validate_redirect(&link.next, viewer.settings).unwrap_or_default()
+}
+
+/// Whether the signed-in viewer can enter the code of a mail with this purpose.
+pub(crate) fn takes_code(
+    context: &WebContext,
+    viewer: &Viewer<'_>,
+    purpose: MailLinkPurpose,
+) -> bool {
+    let page = CodePage::load(context, viewer, String::new());
+    page.purpose == Some(purpose) && page.has_code && !page.is_done
 }
 
 fn find_asked_mail(context: &WebContext, viewer: &Viewer<'_>) -> Option<AskedMail> {

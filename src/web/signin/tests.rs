@@ -162,7 +162,7 @@ impl<'a> TestBrowser<'a> {
             let code = show_code(&setup, identity.now());
             (
                 identity
-                    .add_totp(&viewer, &setup.setup, &code, viewer.browser())
+                    .add_totp(&viewer, &setup.setup, &code, "", viewer.browser())
                     .await,
                 None,
             )

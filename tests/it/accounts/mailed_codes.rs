@@ -2,8 +2,9 @@
 
 use reqwest::{Response, StatusCode};
 
+use super::devices::Passkey;
 use super::{ADA, location, node_with_mail, nodes_with_mail};
-use crate::harness::{PASSWORD, TestBrowser, TestMailbox};
+use crate::harness::{PASSWORD, TestBrowser, TestMailbox, body};
 
 const BOB: &str = "bob@example.com";
 const NEW: &str = "another horse battery";
@@ -212,4 +213,35 @@ async fn form_that_arrives_thrice_sends_one_mail() {
     assert_eq!(mailbox.count(), 0);
     ask(1, "send it again").await;
     mailbox.receive(ADA, "Create your account").await;
+}
+
+#[tokio::test]
+async fn only_the_mailed_code_confirms_a_passkey() {
+    let (node, mailbox) = node_with_mail().await;
+    let mut ada = node.approved(ADA).await;
+    node.pass(1);
+    Passkey::add(&mut ada).await;
+    let is_confirmed = async |browser: &mut TestBrowser| {
+        body(browser.get("/api/v1/factors").await).await[0]["confirmed"] == true
+    };
+    let first = mailbox.receive(ADA, "Confirm").await;
+    ada.form("/account/security/mail", &[]).await;
+    let mail = mailbox.receive(ADA, "Confirm").await;
+    assert_ne!(first.path(), mail.path());
+    let code = mail.code().expect("find the code");
+    let (_, page) = ada.page("/account/security").await;
+    assert!(page.contains("mail-code"), "{page}");
+
+    let mut thief = node.person_again(ADA).await;
+    assert_eq!(enter(&mut thief, code).await.status(), StatusCode::GONE);
+    thief.form("/account/security/mail", &[]).await;
+    let unread = mailbox.receive(ADA, "Confirm").await;
+    let guess = wrong(unread.code().expect("find the code"));
+    assert_refused(&mut thief, &guess, 422, "This code is wrong").await;
+    assert!(!is_confirmed(&mut thief).await);
+
+    let question = location(&enter(&mut ada, code).await);
+    ada.form(&question, &[]).await;
+    assert!(is_confirmed(&mut ada).await);
+    assert!(!thief.is_signed_in().await);
 }

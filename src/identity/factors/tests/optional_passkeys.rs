@@ -87,7 +87,7 @@ impl Site {
     /// Signs in with the password, and adds a passkey.
     async fn add_with_password(&self) -> Added {
         let visitor = self.with_password().await;
-        let added = self.add_on(PasskeyOccasion::Asked { name: "" }, &visitor);
+        let added = self.add_on(PasskeyOccasion::Asked { name: "", next: "" }, &visitor);
         added.await.expect("add a passkey")
     }
 

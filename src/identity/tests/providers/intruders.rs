@@ -93,7 +93,7 @@ async fn provider_proves_nothing_beside_other_credentials() {
     };
     let code = show_code(&setup, identity.now());
     identity
-        .add_totp(&eve, &setup.setup, &code, browser)
+        .add_totp(&eve, &setup.setup, &code, "", browser)
         .await
         .expect("add an authenticator app");
     for visitor in [&bob, &eve] {

@@ -244,7 +244,7 @@ async fn mailed_link_proves_what_provider_cannot() {
     let bob = site.visit(bob_since(json!(null))).await;
     assert!(
         matches!(
-            identity.request_mailed_proof(&bob).await,
+            identity.request_mailed_proof(&bob, None).await,
             Err(Error::Forbidden(_))
         ),
         "mail is off"
@@ -253,13 +253,13 @@ async fn mailed_link_proves_what_provider_cannot() {
     let ada = ada(identity).await;
     assert!(
         matches!(
-            identity.request_mailed_proof(&ada).await,
+            identity.request_mailed_proof(&ada, None).await,
             Err(Error::Forbidden(_))
         ),
         "Ada has a password"
     );
     identity
-        .request_mailed_proof(&bob)
+        .request_mailed_proof(&bob, None)
         .await
         .expect("ask for a mail");
     let mails = identity.due_mails().await;
