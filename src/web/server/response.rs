@@ -508,7 +508,7 @@ mod tests {
     }
 
     #[test]
-    fn clearing_session_removes_both_cookies() {
+    fn clearing_session_removes_all_its_cookies() {
         let settings = WebSettings::with_public_url("http://localhost:3000");
         let response = clear_session_cookies(no_content(), &settings).unwrap();
         let cookies: Vec<_> = response
@@ -516,7 +516,7 @@ mod tests {
             .get_all(header::SET_COOKIE)
             .iter()
             .collect();
-        assert_eq!(cookies.len(), 2);
+        assert_eq!(cookies.len(), 3);
         assert!(
             cookies
                 .iter()

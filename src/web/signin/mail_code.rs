@@ -4,6 +4,8 @@
 //! short form of that page, for other browsers. Nothing here depends on whether the address has an
 //! account.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use hyper::StatusCode;
 use hyper::header::{self, HeaderValue};
 use serde::Serialize;
@@ -21,7 +23,7 @@ use crate::text::{Text, text};
 use crate::web::layout::FormError;
 use crate::web::server::body::Form;
 use crate::web::{HttpResponse, Page, Viewer, WebContext};
-use crate::{hex, limits, random};
+use crate::{limits, random};
 
 pub(crate) const CODE_PATH: &str = "/code";
 
@@ -82,7 +84,7 @@ impl MailForm {
     fn for_resending(&self) -> Self {
         let once = match self.once.as_str() {
             "" => String::new(),
-            once => hex::encode(&Sha256::digest(once)),
+            once => URL_SAFE_NO_PAD.encode(Sha256::digest(once)),
         };
         Self {
             once,

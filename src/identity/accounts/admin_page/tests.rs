@@ -116,6 +116,12 @@ async fn admin_resets_lost_factors() {
         .add_passkey(&bob_visitor, &challenge.state, &response, "phone", browser)
         .await;
     added.expect("add a passkey");
+    let demand = crate::state::UserChange::DemandSecondStep {
+        user: bob.id.clone(),
+        is_demanded: true,
+    };
+    let demanded = identity.apply_user_change(demand, None).await;
+    demanded.expect("demand the second step");
     assert!(matches!(
         sign_in(&identity, BOB).await,
         SignInStep::SecondFactor(_)
