@@ -7,7 +7,6 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use hyper::StatusCode;
-use hyper::header::{self, HeaderValue};
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 
@@ -17,7 +16,7 @@ use super::{
     mail_link, next_for_mail, next_query, requested_redirect, submitted_redirect, target_or_home,
     validate_redirect,
 };
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::identity::{AskedMail, CodeRefusal, MailAsker, MailLink, MailLinkPurpose, MailTicket};
 use crate::text::{Text, text};
 use crate::web::layout::FormError;
@@ -101,7 +100,7 @@ impl MailForm {
     ) -> Result<HttpResponse> {
         let asked = ticket.and_then(|ticket| context.identity.read_mail_ticket(&ticket.0));
         let page = CodePage::new(viewer, asked, self.for_resending());
-        self.keep_ticket(page.show(viewer, StatusCode::OK)?, viewer, ticket)
+        self.keep_ticket(viewer.show(&page)?, viewer, ticket)
     }
 
     /// Lets the browser that gets this response enter the code.
@@ -126,7 +125,7 @@ impl MailForm {
 /// `GET /code`. Query: `next`, if the browser no longer knows it.
 pub async fn show_code(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
     let next = requested_redirect(&context.settings, &viewer.request.parse_query()?)?;
-    CodePage::load(context, viewer, next).show(viewer, StatusCode::OK)
+    viewer.show(&CodePage::load(context, viewer, next))
 }
 
 /// `POST /code`: does what the link of the mail does, or leads to its form.
@@ -134,7 +133,7 @@ pub async fn submit_code(context: &WebContext, viewer: &Viewer<'_>) -> Result<Ht
     let form = viewer.request.parse_form()?;
     let page = CodePage::load(context, viewer, submitted_redirect(viewer.settings, &form)?);
     if page.is_done {
-        return page.show(viewer, StatusCode::OK);
+        return viewer.show(&page);
     }
     let ticket = StepCookies::of_mail(viewer.settings).token(viewer.request);
     let exchanged = context
@@ -152,7 +151,7 @@ pub async fn submit_code(context: &WebContext, viewer: &Viewer<'_>) -> Result<Ht
                 form_error: Some(FormError { field, message }),
                 ..page
             };
-            page.show(viewer, status)
+            viewer.show_as(status, &page)
         }
     }
 }
@@ -247,18 +246,6 @@ impl CodePage {
             find_asked_mail(context, viewer),
             MailForm::new(next),
         )
-    }
-
-    /// Shows the page. Its script may ask this site whether the link was used meanwhile.
-    fn show(&self, viewer: &Viewer<'_>, status: StatusCode) -> Result<HttpResponse> {
-        let usual = viewer.settings.content_security_policy.as_bytes();
-        let policy = HeaderValue::from_bytes(&[usual, b"; connect-src 'self'"].concat())
-            .map_err(|e| Error::internal("cannot write the policy of a page", e))?;
-        let mut response = viewer.show_as(status, self)?;
-        response
-            .headers_mut()
-            .insert(header::CONTENT_SECURITY_POLICY, policy);
-        Ok(response)
     }
 }
 
