@@ -60,6 +60,8 @@ pub struct InMemoryLog {
     intercept: Mutex<Intercept>,
     /// What others have decided, and this node has not applied yet.
     missed: Mutex<Vec<Record>>,
+    /// What the leader has decided, and commits only before it decides the next `Op`.
+    uncommitted: Mutex<Vec<Record>>,
     /// How often this node has caught up.
     refreshes: AtomicI64,
     /// Its state is fresh from this refresh on.
@@ -116,6 +118,11 @@ impl InMemoryLog {
             .store(self.refreshes.load(Ordering::SeqCst) + 1, Ordering::SeqCst);
     }
 
+    /// Decides `op` now, and commits it as late as possible.
+    pub fn commit_late(&self, op: &Op) {
+        self.uncommitted.lock().push(self.decide(op).0);
+    }
+
     pub fn state(&self) -> Arc<State> {
         self.state.clone()
     }
@@ -147,6 +154,7 @@ impl InMemoryLog {
         if let Some(outcome) = (self.intercept.lock())(op) {
             return outcome;
         }
+        self.missed.lock().append(&mut self.uncommitted.lock());
         self.apply_missed()?;
         let (record, outcome) = self.decide(op);
         Ok(outcome.with_user_answer(self.apply(&record)?))
@@ -282,6 +290,7 @@ impl Identity {
             held: Mutex::default(),
             is_answer_lost: Mutex::new(|_| false),
             missed: Mutex::default(),
+            uncommitted: Mutex::default(),
             format: AtomicU32::new(NEWEST),
             refreshes: AtomicI64::new(0),
             fresh_from: AtomicI64::new(0),

@@ -384,7 +384,12 @@ impl Identity {
 
     /// The live session with this id, and the row of its user.
     async fn find_session(&self, sid: &str) -> Result<Option<FoundVisitor>> {
-        match self.look_up_session(sid) {
+        let mut found = self.look_up_session(sid);
+        if found.is_none() {
+            Box::pin(self.wait_for_renewal(&self.session_key(sid))).await?;
+            found = self.look_up_session(sid);
+        }
+        match found {
             Some(FoundSession::Complete(found)) => Ok(Some(found)),
             // boxed because it is rare
             Some(FoundSession::UserNotCached(session, user)) => {

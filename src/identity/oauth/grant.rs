@@ -230,7 +230,14 @@ impl Identity {
     /// The caller checks that this node was fresh.
     pub(super) async fn check_grant(&self, stored: StoredGrant) -> Result<Option<LiveGrant>> {
         let grant = &stored.grant;
-        let Some(proof) = self.find_valid_proof(grant) else {
+        let mut proof = self.find_valid_proof(grant);
+        if proof.is_none() {
+            for session in grant.sessions() {
+                Box::pin(self.wait_for_renewal(session)).await?;
+            }
+            proof = self.find_valid_proof(grant);
+        }
+        let Some(proof) = proof else {
             return Ok(None);
         };
         if fault_injection::is_injected(Fault::LateConfirmation) {

@@ -6,6 +6,10 @@
 //! new deadline, which is never earlier. A renewal may be repeated, so a batch that fails waits for
 //! the next one, also if its outcome is unknown. A node that stops first writes what waits. Only a
 //! process that is killed loses the uses of its last 200 ms.
+//!
+//! The leader may decide a renewal just before the deadline, and commit it after. No read index
+//! covers it meanwhile, so a node must not call the session ended by its clock alone
+//! ([`Identity::wait_for_renewal`]).
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -18,10 +22,10 @@ use tokio::time::Instant;
 
 use crate::clock::Millis;
 use crate::decide::Op;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::identity::Identity;
 use crate::replicated_log::ReplicatedLog;
-use crate::state::{Key, UserChange};
+use crate::state::{Entry, Key, UserChange};
 
 /// How long renewals are collected.
 const BATCH_WAIT: Duration = Duration::from_millis(200);
@@ -100,6 +104,35 @@ impl Drop for TouchQueue {
 }
 
 impl Identity {
+    /// Waits for a renewal that may be under way, if the session seems to have just run out.
+    ///
+    /// There is none once a record from after the deadline is applied. Until then, the request
+    /// counts as use: its `Op` waits for the lock of the earlier one, and renews nothing if the
+    /// session has ended.
+    ///
+    /// # Errors
+    /// `Unavailable` if no leader answers.
+    pub(in crate::identity) async fn wait_for_renewal(&self, key: &Key) -> Result<()> {
+        // before the entry, which is then at least as new
+        let applied_until = self.state.stamp();
+        let may_be_renewed = |entry: Entry| {
+            let deadline = entry.deadline();
+            let meta = entry.session_meta_ref();
+            meta.is_some_and(|meta| deadline < meta.absolute_deadline)
+                && applied_until < deadline
+                && deadline <= self.now()
+        };
+        let entry = self.state.current().entries.get(key);
+        if !entry.is_some_and(may_be_renewed) {
+            return Ok(());
+        }
+        match self.log.submit(Op::TouchSessions(vec![key.clone()])).await {
+            // the caller only reads, and may ask again
+            Err(Error::OutcomeUnknown) => Err(Error::Unavailable("no leader answers".into())),
+            result => result.map(|_| ()),
+        }
+    }
+
     /// Writes which sessions and tokens were used last. Call it after the last request, while the
     /// log still works.
     pub async fn write_last_uses(&self) {

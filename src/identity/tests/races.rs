@@ -172,3 +172,20 @@ async fn removed_admin_finishes_no_change() {
         assert_eq!(facts(&after), facts(&before), "{action:?}");
     }
 }
+
+#[tokio::test]
+async fn session_outlives_a_deadline_during_its_renewal() {
+    let (identity, log) = with_ada().await;
+    let grant = ada_grant(&identity).await;
+    let is_signed_in = async || visitor_of(&identity, &grant).await.user.is_some();
+    log.advance(grant.session.entry.deadline() - identity.now() - 1);
+    log.commit_late(&Op::TouchSessions(vec![grant.session.key.clone()]));
+    log.advance(2);
+    assert!(is_signed_in().await);
+
+    log.advance(2 * 3_600_000);
+    assert!(!is_signed_in().await, "nothing has renewed it this time");
+    let decided = log.decided_count();
+    assert!(!is_signed_in().await);
+    assert_eq!(log.decided_count(), decided, "the log has passed its end");
+}

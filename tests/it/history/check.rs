@@ -38,7 +38,10 @@ pub fn violations(history: &RunHistory) -> Vec<String> {
         ];
         let mut of_session: Vec<String> = rules.iter().filter_map(|rule| rule(actions)).collect();
         if of_session.is_empty() && !session_model::is_linearizable(actions) {
-            of_session.push(format!("is not linearizable:\n{}", timeline(actions)));
+            of_session.push("is not linearizable".to_owned());
+        }
+        if !of_session.is_empty() {
+            println!("session {session}:\n{}", timeline(actions));
         }
         violations.extend(
             of_session

@@ -148,6 +148,21 @@ async fn code_ends_when_other_sessions_end() {
 }
 
 #[tokio::test]
+async fn tokens_outlive_a_deadline_during_the_renewal_of_their_session() {
+    let site = Site::new(registration()).await;
+    let ada = site.sign_in(ADA).await;
+    let session = ada.session.as_ref().expect("get the session");
+    site.log
+        .advance(session.entry.deadline() - site.identity.now() - 1);
+    let code = site.code(&[], &ada).await;
+    let tokens = site.redeem(&code).await.expect("redeem the code");
+    let renewal = crate::decide::Op::TouchSessions(vec![session.key.clone()]);
+    site.log.commit_late(&renewal);
+    site.log.advance(2);
+    assert!(site.is_valid(&tokens).await);
+}
+
+#[tokio::test]
 async fn code_is_valid_for_its_own_request_only() {
     let site = Site::new(registration()).await;
     let ada = site.sign_in(ADA).await;
