@@ -245,6 +245,9 @@ impl PeerConnection {
             .max_send_buf_size(WINDOW_BYTES as usize)
             .keep_alive_interval(PING_INTERVAL)
             .keep_alive_timeout(PING_INTERVAL)
+            // otherwise a connection outlasts a partition, and holds up the first write after it
+            // until TCP sends again
+            .keep_alive_while_idle(true)
             .handshake(TokioIo::new(stream))
             .await
             .map_err(io::Error::other)?;

@@ -466,13 +466,37 @@ async fn evicted_connection_drops_its_pending_requests() {
 }
 
 async fn is_closed_soon(connection: &PeerConnection) -> bool {
-    for _ in 0..150 {
+    for _ in 0..500 {
         if connection.is_closed().await {
             return true;
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     false
+}
+
+#[tokio::test]
+async fn idle_connection_to_a_silent_peer_ends() {
+    let server = open_for_member().await;
+    let relay = TcpListener::bind("127.0.0.1:0").await.expect("listen");
+    let endpoint = PeerEndpoint {
+        address: relay.local_addr().expect("read the address").to_string(),
+        key: Some(server.key),
+    };
+    let dialer = dialer(&authority(), 2);
+    let connection = PeerConnection::new(endpoint, dialer, HeaderMap::new(), formats());
+    // both stay open after the call, but nothing passes between them
+    let mut near = None;
+    let mut far = TcpStream::connect(&server.address).await.expect("connect");
+    let pass_on = async {
+        let near = near.insert(relay.accept().await.expect("accept").0);
+        tokio::io::copy_bidirectional(near, &mut far).await
+    };
+    tokio::select! {
+        answer = whoami(&connection) => answer.expect("call the peer"),
+        ended = pass_on => panic!("the relay has ended: {ended:?}"),
+    };
+    assert!(is_closed_soon(&connection).await);
 }
 
 #[tokio::test]

@@ -386,6 +386,18 @@ impl PartitionedCluster {
             );
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
+        // writes have connections of their own, which may take longer to recover
+        while self
+            .isolated_pourer
+            .pour(&self.programs[isolated].url)
+            .await
+            != PourOutcome::Done
+        {
+            assert!(
+                healed.elapsed() < PATIENCE,
+                "{what}: the node accepts no write after the partition"
+            );
+        }
         let recovery = healed.elapsed();
         let checks;
         (self.pourers, checks) = load.end().await;
