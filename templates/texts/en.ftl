@@ -123,7 +123,7 @@ waiting-support = To ask about it: <support>{ $label }</support>
 waiting-check = Check again
 waiting-account = Your account
 
-ask-verify-title = Verify your e-mail address
+ask-verify-title = Confirm your address
 ask-verify-why = We send you an e-mail that proves that the address is yours.
 ask-recover-why = Did you forget your password? We send you an e-mail to set a new one.
 ask-recover-no-mail = An administrator can give you a link to set a new password, also if you lost your passkey or your phone.
@@ -139,6 +139,7 @@ code-sent = { $purpose ->
    *[verify_email] We have sent an e-mail to <strong>{ $email }</strong>, to confirm that it is you.
 }
 code-label = Code from the e-mail
+code-instead-of-link = Or enter the code from it
 code-hint = { $digits } digits. If the e-mail has no code, open its link.
 code-continue = Continue
 code-open-link = Open the link in it to continue.
@@ -157,8 +158,8 @@ code-done = The link or the code from the e-mail to <strong>{ $email }</strong> 
 code-done-sign-in = To continue in this browser, sign in.
 
 link-confirm-title = { $purpose ->
-    [change_email] Change your e-mail address
-   *[verify_email] Verify your e-mail address
+    [change_email] Change your address
+   *[verify_email] Confirm your address
 }
 link-confirm-why = { $purpose ->
     [change_email] From now on, you sign in with this address.
@@ -166,7 +167,7 @@ link-confirm-why = { $purpose ->
 }
 link-confirm-button = { $purpose ->
     [change_email] Change the address
-   *[verify_email] Verify the address
+   *[verify_email] Confirm the address
 }
 link-invalid-title = This link does not work
 link-invalid-factor = It was already used, or the passkey or app that it confirms was removed or replaced.
@@ -721,7 +722,7 @@ admin-details-username-hint = Nobody else can ever get it. After a change, servi
 admin-details-save = Save details
 
 admin-address = Correct the address
-admin-address-hint = Whoever reads mail at the new address can set a new password. This person is signed out everywhere, and links in earlier mails stop working.
+admin-address-hint = Anyone who reads mail at the new address can set a new password. This person is signed out everywhere, and links in earlier mails stop working.
 admin-address-new = New e-mail address
 admin-address-theirs = I confirm that the new address is theirs
 admin-address-save = Change address
@@ -1160,7 +1161,7 @@ mail-verify-email-subject = Confirm your e-mail address for { $name }
 mail-verify-email-lead = To confirm that this is your e-mail address, open this link in the browser in which you are signed in to { $name }:
 mail-verify-email-button = Confirm my address
 mail-verify-email-effect = If you are changing your account, this also confirms that it is you.
-mail-verify-email-note = If you did not ask for this, do not open the link. If you have an account at { $name }, somebody may be using a browser in which you are signed in: sign out there.
+mail-verify-email-note = If you did not ask for this, do not open the link. If you have an account at { $name }, someone may be using a browser in which you are signed in: sign out there.
 
 mail-recover-subject = Choose a new password for { $name }
 mail-recover-lead = To choose a new password for your account at { $name }, open this link:

@@ -127,7 +127,7 @@ pub(crate) fn refusal_page(reason: String) -> MessagePage {
         title: text!("oauth-refused-title"),
         text: text!("oauth-refused-text"),
         hint: reason.into(),
-        link: None,
+        ..MessagePage::default()
     }
 }
 
@@ -142,6 +142,7 @@ pub(crate) fn denial_page(denied: DeniedAuthorization) -> MessagePage {
             href: back,
             label: text!("oauth-denied-back", app = &app),
         }),
+        has_menu: true,
     }
 }
 

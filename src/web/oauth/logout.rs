@@ -74,5 +74,6 @@ fn signed_out_page(hint: Text) -> MessagePage {
             href: "/login".to_owned(),
             label: text!("oauth-sign-in-again"),
         }),
+        has_menu: false,
     }
 }

@@ -141,6 +141,8 @@ pub(crate) struct MessagePage {
     /// What to do, or details for the app's developer.
     pub hint: Text,
     pub link: Option<MessageLink>,
+    /// Whether it has the menu of the person, in which they can sign out.
+    pub has_menu: bool,
 }
 
 #[derive(Debug, Clone, Serialize)]

@@ -211,6 +211,11 @@ async fn access_rules_hold_for_apps() {
             app.authorize(&mut bob, &[("prompt", "none")]).await.error(),
             "access_denied"
         );
+        let (_, page) = bob.page(&app.request_path(&[])).await;
+        assert!(
+            page.contains("id=\"sign-out\""),
+            "he may use another account"
+        );
     }
     ask(groups(&["staff"])).await;
     let tokens = app.sign_in(&mut bob).await;
