@@ -1082,7 +1082,7 @@ demo-to-home = To your home page
 ## Dates and durations. Times are in UTC; a script shows them in the reader's zone.
 
 time-date = { $day } { time-month } { $year }
-# $hour and $minute have two digits.
+# $hour and $minute have two digits. Keep “UTC”: the script finds times by it.
 time-date-and-time = { $day } { time-month-short } { $year }, { $hour }:{ $minute } UTC
 time-month = { $month ->
     [1] January
