@@ -320,6 +320,24 @@ pub const REDIS_PASSWORD_ATTEMPTS_FREE: u32 = 10;
 pub const REDIS_PASSWORD_ATTEMPT_DELAY: Duration = Duration::from_secs(1);
 /// Most attempts of one address that wait. One more is refused.
 pub const REDIS_PASSWORD_ATTEMPTS_WAITING_MAX: u32 = 16;
+/// How long the leader must stay silent, after a first question that it left unanswered for two
+/// seconds, before a node closes its Redis port. Several elections fit into this time.
+pub const REDIS_CUT_OFF_AFTER: Duration = Duration::from_secs(4);
+
+// the Sentinel port
+
+/// Most connections, and most from one address. A new one replaces the oldest. Each process of an
+/// app keeps one or two.
+pub const SENTINEL_CONNECTIONS_MAX: usize = CONNECTIONS_MAX / 2;
+pub const SENTINEL_CONNECTIONS_PER_ADDRESS_MAX: usize = 500;
+/// Most bytes of an incomplete command. The longest real one is `HELLO` with a password.
+pub const SENTINEL_REQUEST_BYTES_MAX: usize = 4 << 10;
+/// Most reads and commands of a connection in a second. A pool asks once for each new connection.
+pub const SENTINEL_STEPS_PER_SECOND: u32 = 200;
+/// Most channels and patterns of a connection. node-redis has six.
+pub const SENTINEL_SUBSCRIPTIONS_MAX: usize = 32;
+/// Most bytes of the name of a master, a channel or a pattern.
+pub const SENTINEL_NAME_BYTES_MAX: usize = 128;
 
 // Lua scripts
 

@@ -291,8 +291,11 @@ fn announce_ready(node: &RunningNode) -> Result<(), Failure> {
     if let Some(address) = node.metrics {
         info!(%address, "metrics");
     }
-    if let Some(address) = node.redis {
+    if let Some(address) = &node.redis {
         info!(%address, "the Redis port");
+    }
+    if let Some(address) = &node.sentinel {
+        info!(%address, "the Sentinel port");
     }
     info!(url = %node.public_url, address = %node.web, data = %node.data.display(), "ready");
     result

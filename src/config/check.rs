@@ -48,7 +48,8 @@ pub(super) fn check_settings(config: &Config) -> Vec<SettingsProblem> {
             "choose another address for metrics.listen, or \"\" for off",
         ));
     }
-    check_redis_listener(config, &mut problems);
+    check_redis_listeners(config, &mut problems);
+    problems.extend(check_sentinel(config));
     if config.data.as_os_str().is_empty() {
         problems.push(SettingsProblem::new(
             "data is empty",
@@ -75,7 +76,8 @@ impl Config {
         if let Some(listen) = self
             .redis
             .listen
-            .filter(|listen| !is_local(*listen) && self.redis.tls.is_none())
+            .as_ref()
+            .filter(|listen| !listen.is_local() && self.redis.tls.is_none())
         {
             warnings.push(SettingsProblem::new(
                 format!("redis.listen = \"{listen}\" is open to other machines without TLS"),
@@ -294,26 +296,46 @@ fn check_cluster_listener(config: &Config, problems: &mut Vec<SettingsProblem>) 
     }
 }
 
-/// The Redis port needs its own address.
-fn check_redis_listener(config: &Config, problems: &mut Vec<SettingsProblem>) {
-    let Some(listen) = config.redis.listen.filter(|listen| listen.port() != 0) else {
-        return;
-    };
-    let others = [
+/// The Redis port and the Sentinel port need their own addresses.
+fn check_redis_listeners(config: &Config, problems: &mut Vec<SettingsProblem>) {
+    let mut others = vec![
         ("web.listen", Some(config.web.listen)),
         ("cluster.listen", config.cluster.listen),
         ("metrics.listen", config.metrics.listen),
     ];
-    for (name, _) in others
-        .into_iter()
-        .filter(|(_, other)| *other == Some(listen))
-    {
-        let message = format!("redis.listen and {name} are both \"{listen}\"");
-        problems.push(SettingsProblem::new(
-            message,
-            "choose another address for redis.listen, or \"\" for off",
-        ));
+    for (setting, listen) in [
+        ("redis.listen", &config.redis.listen),
+        ("redis.sentinel_listen", &config.redis.sentinel_listen),
+    ] {
+        let listen = listen.as_ref().and_then(|listen| listen.tcp());
+        let Some(listen) = listen.filter(|listen| listen.port() != 0) else {
+            continue;
+        };
+        for (name, _) in others.iter().filter(|(_, other)| *other == Some(listen)) {
+            problems.push(SettingsProblem::new(
+                format!("{setting} and {name} are both \"{listen}\""),
+                format!("choose another address for {setting}, or \"\" for off"),
+            ));
+        }
+        others.push((setting, Some(listen)));
     }
+}
+
+/// The Sentinel port needs a Redis port that it can name.
+fn check_sentinel(config: &Config) -> Option<SettingsProblem> {
+    config.redis.sentinel_listen.as_ref()?;
+    let Some(listen) = config.redis.listen.as_ref().and_then(|listen| listen.tcp()) else {
+        return Some(SettingsProblem::new(
+            "redis.sentinel_listen is set, but redis.listen is not an address with a port",
+            "set redis.listen to an address such as \"10.0.0.7:6379\"",
+        ));
+    };
+    config.host_for_apps(listen).is_none().then(|| {
+        SettingsProblem::new(
+            format!("redis.listen = \"{listen}\" is a wildcard address, which the Sentinel port cannot name"),
+            "set the address at which apps reach this node: redis.advertise = \"HOST:PORT\"",
+        )
+    })
 }
 
 fn check_lifetimes(config: &Config, problems: &mut Vec<SettingsProblem>) {

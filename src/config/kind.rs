@@ -19,6 +19,8 @@ pub enum SettingKind {
     Address,
     /// An address to listen on, or nothing.
     AddressOrOff,
+    /// An address to listen on, the path of a Unix socket, or nothing.
+    AddressOrSocketOrOff,
     /// `host:port` at which others reach this node, or nothing.
     HostPortOrNone,
     /// The name of a node, or nothing.
@@ -100,6 +102,9 @@ impl SettingKind {
             Self::Address => r#"an address with a port, such as "127.0.0.1:3000""#.into(),
             Self::AddressOrOff => {
                 r#"an address with a port, such as "127.0.0.1:3002", or "" for off"#.into()
+            }
+            Self::AddressOrSocketOrOff => {
+                r#"an address with a port, such as "127.0.0.1:6379", an absolute path, or "" for off"#.into()
             }
             Self::HostPortOrNone => {
                 r#"a host and a port such as "10.0.0.7:3001", or "" for none"#.into()

@@ -29,6 +29,7 @@
 //!   warning, because a private network may protect them.
 
 mod access;
+mod advertised_host;
 mod attributes;
 mod backup;
 mod branding;
@@ -39,6 +40,7 @@ mod environment;
 mod kind;
 mod layer;
 mod layers;
+mod listen_address;
 mod mail;
 mod node_name;
 mod origin;
@@ -70,6 +72,7 @@ pub use branding::{BrandingConfig, Logo};
 pub use certificate::read_validity;
 pub use color::{AccentShades, Color, Theme};
 pub use layers::SettingsSources;
+pub use listen_address::ListenAddress;
 pub use mail::{MailConfig, SmtpOauth, SmtpOptions, StartTls};
 pub use origin::{HostPattern, Origin};
 pub use pem::{read_certificates, read_private_key};
@@ -163,7 +166,13 @@ pub struct ClusterConfig {
 #[derive(Debug, Clone)]
 pub struct RedisConfig {
     /// Address to listen on; `None`: off.
-    pub listen: Option<SocketAddr>,
+    pub listen: Option<ListenAddress>,
+    /// Address of the Sentinel port; `None`: off.
+    pub sentinel_listen: Option<ListenAddress>,
+    /// `host:port` at which apps reach the Redis port; see [`Config::host_for_apps`].
+    pub advertise: Option<String>,
+    /// Balancers, which carry the connections of many apps.
+    pub trusted_proxies: Vec<IpNet>,
     /// Password of the user `default`, who can access all keys. `None`: if only this machine can
     /// connect, clients need no password until the first app is added.
     pub password: Option<Secret>,
@@ -384,7 +393,10 @@ fn read_tls(read: &mut read::SettingsReader<'_>, names: [&'static str; 2]) -> Op
 
 fn read_redis(read: &mut read::SettingsReader<'_>) -> RedisConfig {
     RedisConfig {
-        listen: read.optional_address("redis.listen"),
+        listen: read.optional_parsed("redis.listen", ListenAddress::parse),
+        sentinel_listen: read.optional_parsed("redis.sentinel_listen", ListenAddress::parse_tcp),
+        advertise: read.optional_host_port("redis.advertise"),
+        trusted_proxies: read.networks("redis.trusted_proxies"),
         password: read.optional_password("redis.password"),
         delete_guard: read.duration("redis.delete_guard"),
         reads: if read.text("redis.reads") == "local" {

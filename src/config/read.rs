@@ -26,7 +26,7 @@ use super::value::value_to_toml;
 use crate::limits;
 
 /// How to correct an invalid value; may be empty.
-type Hint = String;
+pub(super) type Hint = String;
 
 /// Reads settings one by one and collects problems.
 pub(super) struct SettingsReader<'a> {
@@ -362,7 +362,7 @@ fn check_text(kind: SettingKind, text: &str) -> Result<String, Hint> {
     }
 }
 
-fn parse_address(text: &str) -> Result<SocketAddr, Hint> {
+pub(super) fn parse_address(text: &str) -> Result<SocketAddr, Hint> {
     let loopback = text
         .strip_prefix("localhost:")
         .map(|port| format!("127.0.0.1:{port}"));

@@ -141,8 +141,26 @@ pub static SETTINGS: &[Setting] = &[
     Setting {
         key: "redis.listen",
         default: r#""""#,
+        kind: SettingKind::AddressOrSocketOrOff,
+        meaning: "address or Unix socket of the Redis port, where apps store their sessions; empty: off",
+    },
+    Setting {
+        key: "redis.sentinel_listen",
+        default: r#""""#,
         kind: SettingKind::AddressOrOff,
-        meaning: "address of the Redis port, where apps store their sessions; empty: off",
+        meaning: "address of the Sentinel port, which tells apps which node to use; empty: off",
+    },
+    Setting {
+        key: "redis.advertise",
+        default: r#""""#,
+        kind: SettingKind::HostPortOrNone,
+        meaning: "host:port that Sentinel ports name for this node; empty: redis.listen, or the host of the cluster port",
+    },
+    Setting {
+        key: "redis.trusted_proxies",
+        default: "[]",
+        kind: SettingKind::Networks,
+        meaning: "networks of balancers, to which the limits of connections from one address do not apply",
     },
     Setting {
         key: "redis.password",

@@ -169,6 +169,9 @@ fn digest_redis(redis: &RedisConfig) -> Vec<SettingDigest> {
     // `reads` says how old the data may be that this node answers with
     let RedisConfig {
         listen,
+        sentinel_listen: _,
+        advertise: _,
+        trusted_proxies: _,
         password,
         delete_guard,
         reads: _,

@@ -418,6 +418,31 @@ fn contradicting_settings_are_an_error() {
 }
 
 #[test]
+fn sentinel_needs_an_address_that_it_can_name() {
+    let with_sentinel =
+        |more: &str| settings_fixture(&format!("redis.sentinel_listen = '0.0.0.0:26379'\n{more}"));
+    for (more, problem) in [
+        ("", "redis.listen is not an address with a port"),
+        ("redis.listen = '/run/r.sock'", "is not an address with"),
+        ("redis.listen = '0.0.0.0:6379'", "redis.advertise = "),
+        ("redis.listen = '0.0.0.0:26379'", "are both"),
+    ] {
+        let error = with_sentinel(more).load_error();
+        assert!(error.contains(problem), "{error}");
+    }
+    for (more, host) in [
+        ("cluster.listen = '10.0.0.7:3001'", "10.0.0.7"),
+        ("cluster.advertise = 'one.internal:3001'", "one.internal"),
+        ("redis.advertise = '[fd00::7]:1'", "fd00::7"),
+    ] {
+        let fixture = with_sentinel(&format!("redis.listen = '0.0.0.0:6379'\n{more}"));
+        let config = Config::load(&fixture.sources).unwrap();
+        let wildcard = "0.0.0.0:6379".parse().unwrap();
+        assert_eq!(config.host_for_apps(wildcard).as_deref(), Some(host));
+    }
+}
+
+#[test]
 fn given_settings_file_must_exist_and_be_toml() {
     let mut missing = settings_fixture("");
     missing.sources.file = SettingsFile::Required(missing.dir.path().join("other.toml"));

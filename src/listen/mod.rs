@@ -6,10 +6,10 @@
 //!
 //! A new connection passes these steps in order:
 //!
-//! 1. The server's own loop (`web/server/accept.rs`, `resp/accept.rs`) calls
-//!    [`accept_with_permit`], which waits until the server has a free connection permit, then
-//!    accepts. Excess connections stay in the kernel's backlog, so they cost this process neither
-//!    memory nor file descriptors.
+//! 1. The server's own loop (`web/server/accept.rs`, `resp/accept.rs`) waits until the server has a
+//!    free connection permit, then accepts. Excess connections stay in the kernel's backlog, so they
+//!    cost this process neither memory nor file descriptors. The Redis port is a [`Port`], which can
+//!    have two addresses or a Unix socket, and can close for a while.
 //! 2. `connection_limit.rs` counts connections per client address and closes those above the limit.
 //! 3. `slots.rs` holds connections that have not proved anything yet, for example Redis clients
 //!    before `AUTH`. If all slots are taken, a new connection evicts the oldest one.
@@ -29,11 +29,15 @@
 //!   connections of many people. A proxy must enforce its own limits.
 //! - **No limit is a setting here.** The callers pass them in; most are constants in `limits`.
 
+mod client_stream;
 pub mod connection_limit;
+mod port;
 pub mod slots;
 mod tls;
 
+pub use client_stream::ClientStream;
 pub use connection_limit::{PerAddressLimit, Permit};
+pub use port::Port;
 pub use tls::{PortCertificate, PortTls, load_tls};
 
 use std::io;
@@ -44,6 +48,9 @@ use std::time::Duration;
 use ipnet::IpNet;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+
+/// Connections that the system queues until they are accepted.
+pub const BACKLOG: u32 = 1024;
 
 /// How long to wait after a failed accept. The usual cause is that the process has no file
 /// descriptors left.
@@ -60,13 +67,27 @@ const OTHER_FILES: usize = 512;
 /// process may open fewer files. New clients would otherwise wait in the queue of the system, where
 /// no server can make room for them.
 pub fn connections_within_open_files(most: usize) -> usize {
-    use rustix::process::{Resource, getrlimit};
-    let files = getrlimit(Resource::Nofile)
-        .current
-        .and_then(|files| usize::try_from(files).ok());
-    files.map_or(most, |files| {
+    open_files_max().map_or(most, |files| {
         most.min((files - OTHER_FILES.min(files / 2)) / 2).max(1)
     })
+}
+
+/// How many connections a third port can have: `most`, unless the HTTP port and the Redis port, with
+/// up to `main_port_max` each, leave fewer files. It always gets a quarter of the files that they
+/// leave.
+pub fn connections_within_spare_files(most: usize, main_port_max: usize) -> usize {
+    open_files_max().map_or(most, |files| {
+        let left = files.saturating_sub(2 * connections_within_open_files(main_port_max));
+        left.saturating_sub(OTHER_FILES)
+            .max(left / 4)
+            .clamp(1, most)
+    })
+}
+
+fn open_files_max() -> Option<usize> {
+    use rustix::process::{Resource, getrlimit};
+    let files = getrlimit(Resource::Nofile).current?;
+    usize::try_from(files).ok()
 }
 
 /// Accepts the next connection as soon as a permit is free.
@@ -94,12 +115,15 @@ pub async fn accept(listener: &TcpListener) -> (TcpStream, SocketAddr) {
                 }
                 return (stream, address);
             }
-            Err(error) if is_connection_error(&error) => {}
-            Err(error) => {
-                tracing::warn!(%error, "cannot accept connections, retrying; hint: check the limit of open files");
-                tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
-            }
+            Err(error) => wait_after_accept_error(&error).await,
         }
+    }
+}
+
+async fn wait_after_accept_error(error: &io::Error) {
+    if !is_connection_error(error) {
+        tracing::warn!(%error, "cannot accept connections, retrying; hint: check the limit of open files");
+        tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
     }
 }
 

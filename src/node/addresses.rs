@@ -3,21 +3,21 @@
 //! A bound socket refuses connections until it listens. So a wrong address is found at once, and
 //! clients are not kept waiting.
 
+use std::fmt::Display;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 
 use tokio::net::{TcpListener, TcpSocket};
 
-use crate::config::Config;
+use crate::config::{Config, ListenAddress};
 use crate::error::{Error, Result};
-
-/// Connections that the system queues until they are accepted.
-pub const BACKLOG: u32 = 1024;
+use crate::listen::{BACKLOG, Port};
 
 /// The addresses of all servers.
 pub struct BoundAddresses {
     pub web: TcpSocket,
-    pub redis: Option<TcpSocket>,
+    pub redis: Option<Port>,
+    pub sentinel: Option<Port>,
     pub metrics: Option<TcpListener>,
     pub cluster: Option<TcpListener>,
 }
@@ -30,11 +30,11 @@ impl BoundAddresses {
     pub async fn bind(config: &Config) -> Result<Self> {
         Ok(Self {
             web: bind_socket("web.listen", config.web.listen)?,
-            redis: config
-                .redis
-                .listen
-                .map(|address| bind_socket("redis.listen", address))
-                .transpose()?,
+            redis: bind_port("redis.listen", config.redis.listen.as_ref())?,
+            sentinel: bind_port(
+                "redis.sentinel_listen",
+                config.redis.sentinel_listen.as_ref(),
+            )?,
             metrics: bind_optional("metrics.listen", config.metrics.listen).await?,
             cluster: bind_optional("cluster.listen", config.cluster.listen).await?,
         })
@@ -71,8 +71,28 @@ pub fn start_listening(setting: &str, socket: TcpSocket) -> Result<TcpListener> 
         .map_err(|e| bind_error(setting, address, &e))
 }
 
-fn bind_error(setting: &str, address: SocketAddr, e: &std::io::Error) -> Error {
+fn bind_port(setting: &str, address: Option<&ListenAddress>) -> Result<Option<Port>> {
+    let bind = |address| Port::bind(address).map_err(|e| bind_error(setting, address, &e));
+    address.map(bind).transpose()
+}
+
+/// Makes a bound port accept connections.
+///
+/// # Errors
+/// The system refuses; names the setting.
+pub fn open_port(setting: &str, mut port: Port) -> Result<Port> {
+    port.open()
+        .map_err(|e| bind_error(setting, port.address(), &e))?;
+    Ok(port)
+}
+
+fn bind_error(setting: &str, address: impl Display, e: &std::io::Error) -> Error {
+    let is_path = address.to_string().starts_with('/');
     let hint = match e.kind() {
+        ErrorKind::AddrInUse if is_path => {
+            "another program listens there, or the file is no socket"
+        }
+        _ if is_path => "the directory must exist, and this user must be allowed to write to it",
         ErrorKind::AddrInUse => "another program uses this address",
         ErrorKind::AddrNotAvailable => "this machine does not have this address",
         ErrorKind::PermissionDenied => "ports below 1024 need root or CAP_NET_BIND_SERVICE",

@@ -14,13 +14,14 @@
 //!
 //! # While it runs
 //! `backups` saves the cluster at the times that operators choose. `commands` executes what arrives at the control socket, and logs each command that changes who has
-//! access. `status` watches the cluster for operators. The servers for browsers and apps need nothing from this module.
+//! access. `status` watches the cluster for operators. `redis_topology` tells the Sentinel port which node
+//! to name. The servers for browsers and apps need nothing else from this module.
 //!
 //! # Stop
 //! The servers close before the log, so that accepted requests can still commit, and the last use
 //! of each session too. If a load balancer asks a node of a cluster whether it is ready, the node
 //! first serves on until the balancer knows that it stops. A single node skips this, because no
-//! other could answer.
+//! other could answer. A leader with a Sentinel port hands leadership over before all this.
 //!
 //! # Decisions
 //! - All addresses are bound first. The Redis port listens when the node is ready, and so does the
@@ -38,6 +39,7 @@ mod joining;
 pub mod memory_limit;
 mod ports;
 pub mod private_file;
+mod redis_topology;
 mod resources;
 mod restore;
 mod shared_settings;
@@ -50,12 +52,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
-use tokio::net::{TcpListener, TcpSocket};
+use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use crate::clock::{Clock, SystemClock};
-use crate::config::{Config, Origin};
+use crate::config::{Config, ListenAddress, Origin};
 use crate::control::ControlServer;
 use crate::error::{Error, Result};
 use crate::identity::{self, Identity, OneTimeLink, SessionEventBuffer, passwords::HashPool};
@@ -93,7 +95,9 @@ pub struct RunningNode {
     /// The address of the metrics, if enabled.
     pub metrics: Option<SocketAddr>,
     /// The Redis server's address, if enabled.
-    pub redis: Option<SocketAddr>,
+    pub redis: Option<ListenAddress>,
+    /// The address of the Sentinel port, if enabled.
+    pub sentinel: Option<ListenAddress>,
     pub public_url: Origin,
     pub data: PathBuf,
     /// The link that makes the first admin, while there is none.
@@ -173,6 +177,10 @@ impl RunningNode {
         if !self.has_ended && !self.log.is_single_node() {
             self.identity.start_draining();
             self.is_draining.store(true, Ordering::Relaxed);
+            if self.sentinel.is_some() {
+                // so that apps learn the next node while this one still serves them
+                self.log.step_down_early().await;
+            }
             self.readiness_probes.wait_until_informed().await;
             tokio::time::sleep(CONNECTION_NOTICE).await;
         }
@@ -231,10 +239,14 @@ pub async fn start_and_report(
     let BoundAddresses {
         web,
         redis,
+        sentinel,
         metrics,
         cluster,
     } = BoundAddresses::bind(&config).await?;
     config.derive_public_url(web.local_addr().map_err(address_error)?);
+    // with the actual port numbers
+    config.redis.listen = redis.as_ref().map(|port| port.address().clone());
+    config.redis.sentinel_listen = sentinel.as_ref().map(|port| port.address().clone());
     let peers = cluster
         .map(|listener| with_advertised_address(listener, &config))
         .transpose()?;
@@ -249,6 +261,7 @@ pub async fn start_and_report(
         web,
         tls,
         redis,
+        sentinel,
         redis_tls,
         metrics,
         mail,
@@ -345,12 +358,8 @@ impl Startup {
                 .map(TcpListener::local_addr)
                 .transpose()
                 .map_err(address_error)?,
-            redis: ports
-                .redis
-                .as_ref()
-                .map(TcpSocket::local_addr)
-                .transpose()
-                .map_err(address_error)?,
+            redis: config.redis.listen.clone(),
+            sentinel: config.redis.sentinel_listen.clone(),
             public_url: config.public_url.clone(),
             data: config.data.clone(),
             first_admin_link,

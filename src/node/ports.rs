@@ -5,21 +5,24 @@
 use std::sync::Arc;
 
 use tokio::net::{TcpListener, TcpSocket};
+use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
 use super::RunningNode;
-use super::addresses::start_listening;
+use super::addresses::{open_port, start_listening};
 use super::backups::BackupMaker;
 use super::commands::cluster;
+use super::redis_topology::{self, RedisEndpoints};
 use super::starting::StartingServers;
 use super::status::{self, StatusNote};
 use crate::config::Config;
 use crate::error::Result;
 use crate::identity;
 use crate::keyspace::Keyspace;
-use crate::listen::{PortTls, wait_for_stop};
+use crate::listen::{Port, PortTls, wait_for_stop};
 use crate::mail::{self, MailSettings};
-use crate::resp;
+use crate::resp::sentinel::{self, Topology};
+use crate::resp::{self, RedisContext, RedisListener};
 use crate::web::server::accept::HttpListener;
 use crate::web::{self, DoctorLog, WebContext, WebServer};
 
@@ -27,7 +30,9 @@ use crate::web::{self, DoctorLog, WebContext, WebServer};
 pub struct Ports {
     pub web: TcpSocket,
     pub tls: Option<PortTls>,
-    pub redis: Option<TcpSocket>,
+    pub redis: Option<Port>,
+    pub sentinel: Option<Port>,
+    /// Also for the Sentinel port.
     pub redis_tls: Option<PortTls>,
     pub metrics: Option<TcpListener>,
     pub mail: Option<MailSettings>,
@@ -51,8 +56,18 @@ impl RunningNode {
         self.measure_people();
         self.start_mail(ports.mail);
         self.start_openid_tasks();
-        if let Some(socket) = ports.redis {
-            self.open_redis(config, socket, ports.redis_tls, keyspace)?;
+        if let Some(port) = ports.redis {
+            let tls = ports
+                .redis_tls
+                .map(|tls| self.reload_after_renewals("Redis", tls));
+            let context = self.open_redis(config, port, tls.clone(), keyspace)?;
+            if let Some(endpoints) = RedisEndpoints::of_this_node(config) {
+                let note = StatusNote::RedisEndpoints(endpoints.clone());
+                StatusNote::publish(&self.log, move || vec![note.clone()]);
+                if let Some(port) = ports.sentinel {
+                    self.open_sentinel(port, tls, context, endpoints)?;
+                }
+            }
         }
         self.open_metrics(ports.metrics);
         starting.release_http();
@@ -148,30 +163,59 @@ impl RunningNode {
     fn open_redis(
         &mut self,
         config: &Config,
-        socket: TcpSocket,
-        tls: Option<PortTls>,
+        port: Port,
+        tls: Option<TlsAcceptor>,
         keyspace: Arc<Keyspace>,
-    ) -> Result<()> {
-        let tls = tls.map(|tls| self.reload_after_renewals("Redis", tls));
-        let listener = resp::RedisListener {
-            listener: start_listening("redis.listen", socket)?,
+    ) -> Result<Arc<RedisContext>> {
+        let listener = RedisListener {
+            port: open_port("redis.listen", port)?,
             tls,
         };
         let settings = resp::RedisSettings::new(config);
-        let context = Arc::new(resp::RedisContext::new(
-            self.identity.clone(),
-            keyspace,
-            settings,
-        ));
+        let context = Arc::new(RedisContext::new(self.identity.clone(), keyspace, settings));
         let id = self.log.node_id();
         let weak_context = Arc::downgrade(&context);
         StatusNote::publish(&self.log, move || {
             cluster::note_unauthenticated_clients(id, weak_context.upgrade())
         });
-        let stop = self.stop_signal.subscribe();
-        self.servers.spawn(async move {
-            resp::serve_listener(context, listener, wait_for_stop(stop)).await
+        self.run_until_stop(resp::watch_leader_contact(context.clone()));
+        let stop = wait_for_stop(self.stop_signal.subscribe());
+        self.servers
+            .spawn(resp::serve_listener(context.clone(), listener, stop));
+        Ok(context)
+    }
+
+    fn open_sentinel(
+        &mut self,
+        port: Port,
+        tls: Option<TlsAcceptor>,
+        context: Arc<RedisContext>,
+        own: RedisEndpoints,
+    ) -> Result<()> {
+        let listener = RedisListener {
+            port: open_port("redis.sentinel_listen", port)?,
+            tls,
+        };
+        // this node serves apps as well as any other, until it knows the address of the leader
+        let (sender, topology) = watch::channel(Topology {
+            master: own.redis,
+            other_sentinels: Vec::new(),
         });
+        self.run_until_stop(redis_topology::follow(self.log.clone(), sender));
+        let stop = wait_for_stop(self.stop_signal.subscribe());
+        self.servers
+            .spawn(sentinel::serve_sentinel(context, listener, topology, stop));
         Ok(())
+    }
+
+    /// Starts a task that has nothing to finish when the node stops.
+    fn run_until_stop(&mut self, task: impl Future<Output = ()> + Send + 'static) {
+        let stop = wait_for_stop(self.stop_signal.subscribe());
+        self.servers.spawn(async move {
+            tokio::select! {
+                () = task => {}
+                () = stop => {}
+            }
+        });
     }
 }

@@ -20,7 +20,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::addresses::{BACKLOG, address_error};
+use super::addresses::address_error;
 use super::commands::{self, ControlService};
 use super::status;
 use crate::config::Config;
@@ -29,7 +29,7 @@ use crate::control::protocol::{
 };
 use crate::control::{BackupScope, Caller, ControlHandler, ControlServer, ProgressSender};
 use crate::error::{Error, Result};
-use crate::listen::{PortTls, wait_for_stop};
+use crate::listen::{BACKLOG, PortTls, wait_for_stop};
 use crate::raft::RaftLog;
 use crate::replicated_log::{BoxFuture, ReplicatedLog as _};
 use crate::web;

@@ -193,19 +193,47 @@ impl RaftLog {
         }
     }
 
+    /// The leader, as far as this node knows.
+    pub fn current_leader(&self) -> Option<u64> {
+        self.context.current_leader()
+    }
+
+    /// Waits until [`current_leader`](Self::current_leader) is no longer `known`.
+    pub async fn wait_for_other_leader(&self, known: Option<u64>) {
+        let mut metrics = self.context.raft.server_metrics();
+        while self.current_leader() == known {
+            if metrics.changed().await.is_err() {
+                // the Raft task has ended
+                std::future::pending::<()>().await;
+            }
+        }
+    }
+
+    /// Hands leadership over ahead of [`shutdown`](Self::shutdown), if this node leads and another
+    /// voter can take over. It forwards all writes from then on.
+    pub async fn step_down_early(&self) {
+        if self.membership.controller.most_current_voter().is_some() {
+            self.step_down().await;
+        }
+    }
+
+    async fn step_down(&self) {
+        if !self.op_queues.may_propose() {
+            return;
+        }
+        let _ = tokio::time::timeout(LAST_STAMP_TIMEOUT, stamp::write_stamp(&self.context)).await;
+        self.op_queues.drain().await;
+        if let Err(e) = self.membership.controller.hand_over_leadership().await {
+            tracing::warn!(error = %e, "stopping without handing over leadership");
+        }
+    }
+
     /// Stops the log. Accepted writes are completed first, or answered "outcome unknown".
     ///
     /// A leader hands leadership over first, and forwards the writes that arrive meanwhile to the
     /// next leader.
     pub async fn shutdown(&self) {
-        if self.op_queues.may_propose() {
-            let _ =
-                tokio::time::timeout(LAST_STAMP_TIMEOUT, stamp::write_stamp(&self.context)).await;
-            self.op_queues.drain().await;
-            if let Err(e) = self.membership.controller.hand_over_leadership().await {
-                tracing::warn!(error = %e, "stopping without handing over leadership");
-            }
-        }
+        self.step_down().await;
         self.rpc_server.stop().await;
         self.tasks.lock().abort_all();
         if let Err(e) = self.context.raft.shutdown().await {

@@ -2,41 +2,43 @@
 //! unauthenticated clients.
 //!
 //! Several times a second it also checks whether apps have changed, and wakes idle clients if so.
+//! While the node is cut off, it keeps the port closed.
 
+use std::io;
 use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use socket2::{SockRef, TcpKeepalive};
-use tokio::net::{TcpListener, TcpStream};
+use socket2::TcpKeepalive;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_rustls::TlsAcceptor;
+use tokio_rustls::server::TlsStream;
 
-use super::RedisContext;
 use super::clients::Clients;
 use super::connection::{UnauthenticatedSlot, serve_client};
+use super::{RedisContext, cut_off};
 use crate::limits;
-use crate::listen::connection_limit::client_network;
 use crate::listen::slots::SlotPool;
-use crate::listen::{self, AcceptedConnection, PerAddressLimit, Permit};
+use crate::listen::{self, ClientStream, PerAddressLimit, Permit, Port};
 
 const APPS_CHECK_INTERVAL: Duration = Duration::from_millis(250);
-/// Probes after [`limits::REDIS_KEEP_ALIVE`], as Redis sends them: a client that vanished is
-/// noticed after ten minutes.
-const KEEP_ALIVE_PROBES: u32 = 3;
-const KEEP_ALIVE_PROBE_INTERVAL: Duration = Duration::from_secs(100);
+/// Probes as Redis sends them: a client that vanished is noticed after ten minutes.
+pub(super) const KEEP_ALIVE: TcpKeepalive = TcpKeepalive::new()
+    .with_time(limits::REDIS_KEEP_ALIVE)
+    .with_interval(Duration::from_secs(100))
+    .with_retries(3);
 
-/// The listener and its TLS settings.
+/// An open port and its TLS settings.
 pub struct RedisListener {
-    pub listener: TcpListener,
+    pub port: Port,
     pub tls: Option<TlsAcceptor>,
 }
 
 struct AcceptedClient {
-    stream: TcpStream,
+    stream: ClientStream,
     address: SocketAddr,
     slot: UnauthenticatedSlot,
     guard: ConnectionGuard,
@@ -55,6 +57,84 @@ impl Drop for ConnectionGuard {
     }
 }
 
+/// The open connections, and the limits for new ones.
+struct Connections {
+    context: Arc<RedisContext>,
+    tls: Option<TlsAcceptor>,
+    permits: Arc<Semaphore>,
+    per_address: Arc<PerAddressLimit>,
+    unauthenticated: Arc<SlotPool<SocketAddr>>,
+    tasks: JoinSet<()>,
+}
+
+impl Connections {
+    fn new(context: Arc<RedisContext>, tls: Option<TlsAcceptor>) -> Self {
+        let count_max = listen::connections_within_open_files(limits::CONNECTIONS_MAX);
+        Self {
+            tls,
+            permits: Arc::new(Semaphore::new(count_max)),
+            per_address: PerAddressLimit::new(
+                limits::CONNECTIONS_PER_ADDRESS_MAX,
+                context.settings.shared_networks.clone(),
+                "give it fewer connections, or a pool; add a balancer to redis.trusted_proxies",
+            ),
+            unauthenticated: SlotPool::new(
+                limits::REDIS_UNAUTHENTICATED_PER_ADDRESS_MAX,
+                limits::REDIS_UNAUTHENTICATED_CONNECTIONS_MAX,
+            ),
+            tasks: JoinSet::new(),
+            context,
+        }
+    }
+
+    /// Serves a connection, unless its address has too many.
+    fn admit(&mut self, stream: ClientStream, address: SocketAddr, permit: OwnedSemaphorePermit) {
+        let Some(address_permit) = self.per_address.acquire(address.ip()) else {
+            return;
+        };
+        let holder = self.context.settings.slot_holder(address);
+        let gauge = self.context.metrics.open_connections.clone();
+        gauge.increment(1.0);
+        let client = AcceptedClient {
+            stream,
+            address,
+            slot: self.unauthenticated.acquire(holder),
+            guard: ConnectionGuard {
+                _connection_permit: permit,
+                _address_permit: address_permit,
+                open_connections: gauge,
+            },
+        };
+        let served = serve_connection(self.context.clone(), self.tls.clone(), client);
+        self.tasks.spawn(served);
+    }
+
+    /// Closes the port, and makes all connections end after their last commands.
+    fn let_go(&mut self, port: &mut Port) {
+        // first, so that a client whose connection ends does not come back
+        let rest = port.close();
+        self.context.clients.stop();
+        // clients that have connected may have sent a command, too
+        for (stream, address) in rest {
+            let Ok(permit) = self.permits.clone().try_acquire_owned() else {
+                break;
+            };
+            self.admit(stream, address, permit);
+        }
+    }
+
+    async fn wait_until_closed(mut self) {
+        let all_ended = async { while self.tasks.join_next().await.is_some() {} };
+        if timeout(limits::DRAIN_TIMEOUT, all_ended).await.is_err() {
+            tracing::warn!(
+                connections = self.tasks.len(),
+                "closing Redis connections that did not finish in time"
+            );
+            self.tasks.shutdown().await;
+        }
+    }
+}
+
 /// Accepts connections until `stop` is ready, then waits until all have finished their current
 /// command.
 pub async fn serve_listener(
@@ -63,52 +143,20 @@ pub async fn serve_listener(
     stop: impl Future<Output = ()>,
 ) {
     context.warn_after_upgrade();
-    let RedisListener { listener, tls } = redis_listener;
-    let hint = "give it fewer connections, or a pool";
-    let per_address = PerAddressLimit::new(
-        limits::CONNECTIONS_PER_ADDRESS_MAX,
-        listen::loopback_networks(),
-        hint,
-    );
-    let connection_permits = Arc::new(Semaphore::new(listen::connections_within_open_files(
-        limits::CONNECTIONS_MAX,
-    )));
-    let unauthenticated = SlotPool::new(
-        limits::REDIS_UNAUTHENTICATED_PER_ADDRESS_MAX,
-        limits::REDIS_UNAUTHENTICATED_CONNECTIONS_MAX,
-    );
-    let admit = |(stream, address, permit): AcceptedConnection| {
-        let address_permit = per_address.acquire(address.ip())?;
-        let slot = unauthenticated.acquire(slot_holder(address));
-        let gauge = context.metrics.open_connections.clone();
-        gauge.increment(1.0);
-        let guard = ConnectionGuard {
-            _connection_permit: permit,
-            _address_permit: address_permit,
-            open_connections: gauge,
-        };
-        Some(AcceptedClient {
-            stream,
-            address,
-            slot,
-            guard,
-        })
-    };
-    let mut open = JoinSet::new();
+    let RedisListener { mut port, tls } = redis_listener;
+    let mut connections = Connections::new(context.clone(), tls);
     let mut apps_check = interval(APPS_CHECK_INTERVAL);
     apps_check.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut apps_version = context.identity.apps_version();
     let mut stop = pin!(stop);
     loop {
-        let accepted = tokio::select! {
+        tokio::select! {
             biased;
             () = &mut stop => break,
-            Some(ended) = open.join_next(), if !open.is_empty() => {
-                let ended: Result<(), tokio::task::JoinError> = ended;
+            Some(ended) = connections.tasks.join_next() => {
                 if ended.is_err_and(|error| error.is_panic()) {
                     tracing::error!("the task of a Redis connection panicked");
                 }
-                continue;
             }
             _ = apps_check.tick() => {
                 context.metrics.expired_keys.absolute(context.keyspace.expired_count());
@@ -116,35 +164,34 @@ pub async fn serve_listener(
                 if std::mem::replace(&mut apps_version, current) != current {
                     context.clients.wake_all();
                 }
-                continue;
             }
-            accepted = listen::accept_with_permit(&listener, &connection_permits) => accepted,
-        };
-        if let Some(client) = admit(accepted) {
-            open.spawn(serve_connection(context.clone(), tls.clone(), client));
+            () = context.wait_until_port_must_change(port.is_open()) => {
+                if port.is_open() {
+                    connections.let_go(&mut port);
+                } else {
+                    context.clients.resume();
+                    cut_off::reopen(&mut port).await;
+                }
+            }
+            (stream, address, permit) = accept_with_permit(&mut port, &connections.permits) => {
+                connections.admit(stream, address, permit);
+            }
         }
     }
-    context.clients.stop();
-    // clients that have connected may have sent a command, too
-    for (stream, address) in listen::close_and_accept_rest(listener) {
-        let Ok(permit) = connection_permits.clone().try_acquire_owned() else {
-            break;
-        };
-        if let Some(client) = admit((stream, address, permit)) {
-            open.spawn(serve_connection(context.clone(), tls.clone(), client));
-        }
-    }
-    let drained = timeout(limits::DRAIN_TIMEOUT, async {
-        while open.join_next().await.is_some() {}
-    })
-    .await;
-    if drained.is_err() {
-        tracing::warn!(
-            connections = open.len(),
-            "closing Redis connections that did not finish in time"
-        );
-        open.shutdown().await;
-    }
+    connections.let_go(&mut port);
+    drop(port);
+    connections.wait_until_closed().await;
+}
+
+/// Accepts the next connection as soon as a permit is free.
+async fn accept_with_permit(
+    port: &mut Port,
+    permits: &Arc<Semaphore>,
+) -> (ClientStream, SocketAddr, OwnedSemaphorePermit) {
+    let permit = permits.clone().acquire_owned().await;
+    let permit = permit.expect("the semaphore is never closed");
+    let (stream, address) = port.accept().await;
+    (stream, address, permit)
 }
 
 async fn serve_connection(
@@ -158,36 +205,27 @@ async fn serve_connection(
         slot,
         guard: _guard,
     } = client;
-    let keep_alive = TcpKeepalive::new()
-        .with_time(limits::REDIS_KEEP_ALIVE)
-        .with_interval(KEEP_ALIVE_PROBE_INTERVAL)
-        .with_retries(KEEP_ALIVE_PROBES);
-    if let Err(error) = SockRef::from(&stream).set_tcp_keepalive(&keep_alive) {
-        tracing::debug!(%error, "cannot enable TCP keep-alive");
-    }
-    let local = stream.local_addr().unwrap_or(address);
+    stream.set_tcp_options(&KEEP_ALIVE);
+    let local = stream.local_address().unwrap_or(address);
     let (client_info, _registration) = Clients::register(&context, address, local);
     let Some(tls) = tls else {
         return serve_client(stream, context, client_info, slot).await;
     };
     let handshake = tokio::select! {
-        handshake = timeout(limits::TLS_HANDSHAKE_TIMEOUT, tls.accept(stream)) => handshake,
+        handshake = shake_hands(&tls, stream) => handshake,
         () = slot.evicted() => return,
     };
     match handshake {
-        Ok(Ok(stream)) => serve_client(stream, context, client_info, slot).await,
+        Ok(stream) => serve_client(stream, context, client_info, slot).await,
         // only at debug level, because any port scanner causes these
-        Ok(Err(error)) => tracing::debug!(%address, %error, "TLS handshake failed"),
-        Err(_) => tracing::debug!(%address, "TLS handshake timed out"),
+        Err(error) => tracing::debug!(%address, %error, "TLS handshake failed"),
     }
 }
 
-/// The key by which unauthenticated connections are counted: the client's network. All apps may run
-/// on this machine, so each loopback connection has a key of its own.
-fn slot_holder(address: SocketAddr) -> SocketAddr {
-    let ip = address.ip().to_canonical();
-    SocketAddr::new(
-        client_network(ip),
-        if ip.is_loopback() { address.port() } else { 0 },
-    )
+/// Begins TLS, within a time limit.
+pub(super) async fn shake_hands(
+    tls: &TlsAcceptor,
+    stream: ClientStream,
+) -> io::Result<TlsStream<ClientStream>> {
+    timeout(limits::TLS_HANDSHAKE_TIMEOUT, tls.accept(stream)).await?
 }

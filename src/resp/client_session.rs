@@ -16,6 +16,7 @@ use super::commands::connection_commands::{self, Action, ConnectionCommand};
 use super::commands::subcommands;
 use super::decode::RequestLimits;
 use super::encode::Proto;
+use super::topology_hints;
 use super::transaction_queue::TransactionQueue;
 use super::unfinished_commands::UnfinishedCommands;
 use crate::identity::apps::AppPasswordDigest;
@@ -351,6 +352,9 @@ impl ClientSession {
             };
             if is(b"post") || is(b"host:") {
                 return Disposition::Disconnect;
+            }
+            if is(b"sentinel") {
+                return Disposition::Reject(topology_hints::refuse_sentinel_command());
             }
             // not in the table: `keyspace` replaces them by `EVAL`
             return if is(b"evalsha") || is(b"evalsha_ro") {

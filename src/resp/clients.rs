@@ -16,7 +16,7 @@ pub struct Clients {
     last_id: AtomicU64,
     /// Number of connections since the start.
     pub accepted_count: AtomicU64,
-    /// Whether the server stops.
+    /// Whether the port is closed.
     is_stopping: AtomicBool,
 }
 
@@ -173,7 +173,12 @@ impl Clients {
         self.wake_all();
     }
 
-    /// Whether the server stops.
+    /// Undoes [`stop`](Self::stop), when the port opens again.
+    pub fn resume(&self) {
+        self.is_stopping.store(false, Ordering::SeqCst);
+    }
+
+    /// Whether all connections have to end: the node stops, or is cut off.
     pub fn are_stopping(&self) -> bool {
         self.is_stopping.load(Ordering::SeqCst)
     }

@@ -1,4 +1,4 @@
-//! Last commands: how connections to the Redis port end when the node stops.
+//! Last commands: how connections to the Redis port end when the node stops or is cut off.
 //!
 //! A client cannot know whether a command was carried out if its connection closes before the
 //! reply. So a connection closes while its client is silent. A client that always has a command
@@ -24,6 +24,8 @@ const SERVED_ON: Duration = Duration::from_millis(500);
 const ANSWERED: Duration = Duration::from_secs(2);
 /// The first word is what clients look at.
 const STOPPING: &str = "LOADING this node is stopping; nothing was done, send the command again";
+const CUT_OFF: &str =
+    "LOADING this node has no leader; nothing was done, send the command to another node";
 
 impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
     /// Answers commands until the client is silent, and delivers the messages that wait for it.
@@ -44,7 +46,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
             if read? == 0 || !session.may_continue() {
                 return Ok(());
             }
-            if stopped.elapsed() < SERVED_ON {
+            if context.is_cut_off() {
+                self.refuse_received_commands(session, CUT_OFF).await?;
+            } else if stopped.elapsed() < SERVED_ON {
                 self.run_received_commands(session, context).await?;
             } else {
                 self.refuse_received_commands(session, STOPPING).await?;

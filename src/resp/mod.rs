@@ -13,7 +13,8 @@
 //! 5. `encode` writes the replies, and `connection` sends them together.
 //!
 //! `clients` lists all connections for `CLIENT LIST`, `CLIENT KILL` and `INFO`. `last_commands`
-//! ends them when the node stops.
+//! ends them when the node stops, or when it is `cut_off` from the leader. [`sentinel`] is a second
+//! port, which tells apps which node to use.
 //!
 //! # Decisions
 //! - **Compatible with Redis 7.0.15, including error texts**, because client libraries compare
@@ -34,13 +35,16 @@ mod client_session;
 mod clients;
 mod commands;
 mod connection;
+mod cut_off;
 pub mod decode;
 mod encode;
 mod inline;
 mod last_commands;
 mod metrics;
 mod password_throttle;
+pub mod sentinel;
 mod settings;
+mod topology_hints;
 mod transaction_queue;
 mod unfinished_commands;
 
@@ -48,6 +52,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::time::{Duration, Instant};
+
+use tokio::sync::watch;
 
 use crate::hex;
 use crate::identity::Identity;
@@ -58,6 +64,7 @@ use crate::random;
 pub use accept::{RedisListener, serve_listener};
 use clients::{Clients, OpsPerSecond};
 use commands::config::EncodingOptions;
+pub use cut_off::watch_leader_contact;
 use metrics::RedisMetrics;
 use password_throttle::PasswordThrottle;
 pub use settings::RedisSettings;
@@ -101,6 +108,8 @@ pub struct RedisContext {
     keyspace: Arc<Keyspace>,
     settings: RedisSettings,
     clients: Clients,
+    /// Whether no leader has answered for some seconds.
+    cut_off: watch::Sender<bool>,
     /// One shared pointer per app. Its reference count is the number of the app's connections.
     app_connections: PerApp<()>,
     /// Bytes of incomplete and queued commands, per app.
@@ -122,6 +131,7 @@ impl RedisContext {
             keyspace,
             settings,
             clients: Clients::default(),
+            cut_off: watch::Sender::new(false),
             app_connections: PerApp::default(),
             unfinished_bytes: PerApp::default(),
             ops_per_second: OpsPerSecond::new(),

@@ -1,10 +1,14 @@
 //! Settings: the part of the configuration that the Redis server needs.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::config::{Config, Secret};
+use ipnet::IpNet;
+
+use crate::config::{Config, ListenAddress, Secret};
 use crate::keyspace::Scope;
+use crate::listen::{self, connection_limit::client_network};
 
 #[derive(Debug, Clone)]
 pub struct RedisSettings {
@@ -13,21 +17,35 @@ pub struct RedisSettings {
     /// Whether clients need no credentials while there is no app: no password is set, and only this
     /// machine can connect.
     pub is_auth_optional: bool,
+    /// This machine and trusted proxies. Any number of apps may be behind such an address.
+    pub shared_networks: Vec<IpNet>,
     session_prefix: Arc<str>,
     delete_guard: Duration,
 }
 
 impl RedisSettings {
     pub fn new(config: &Config) -> Self {
-        let is_local = config
-            .redis
-            .listen
-            .is_some_and(|address| address.ip().to_canonical().is_loopback());
+        let listen = config.redis.listen.as_ref();
+        let is_local = listen.is_some_and(ListenAddress::is_local);
+        let mut shared_networks = listen::loopback_networks();
+        shared_networks.extend(&config.redis.trusted_proxies);
         Self {
             password: config.redis.password.clone(),
             is_auth_optional: config.redis.password.is_none() && is_local,
+            shared_networks,
             session_prefix: config.sessions.prefix.as_str().into(),
             delete_guard: config.redis.delete_guard,
+        }
+    }
+
+    /// The key by which connections without credentials are counted: the client's network. In a
+    /// shared network, each connection has a key of its own.
+    pub(super) fn slot_holder(&self, address: SocketAddr) -> SocketAddr {
+        let ip = address.ip().to_canonical();
+        if self.shared_networks.iter().any(|net| net.contains(&ip)) {
+            SocketAddr::new(ip, address.port())
+        } else {
+            SocketAddr::new(client_network(ip), 0)
         }
     }
 
@@ -40,5 +58,26 @@ impl RedisSettings {
             session_prefix: self.session_prefix.clone(),
             delete_guard_ms: guard_ms,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::{SettingsFile, SettingsSources};
+
+    #[test]
+    fn connections_of_a_balancer_count_separately() {
+        let directory = tempfile::tempdir().unwrap();
+        let sources = SettingsSources {
+            file: SettingsFile::Optional(directory.path().join("sojourn.toml")),
+            environment: Vec::new(),
+            flags: vec![("redis.trusted_proxies", "10.0.0.5".into(), "test")],
+        };
+        let settings = RedisSettings::new(&Config::load(&sources).unwrap());
+        let holder = |address: &str| settings.slot_holder(address.parse().unwrap());
+        assert_ne!(holder("10.0.0.5:1"), holder("10.0.0.5:2"));
+        assert_ne!(holder("127.0.0.1:1"), holder("127.0.0.1:2"));
+        assert_eq!(holder("10.0.0.6:1"), holder("10.0.0.6:2"));
     }
 }

@@ -229,8 +229,16 @@ impl TestNode {
     pub fn redis(&self) -> SocketAddr {
         self.running
             .as_ref()
-            .and_then(|node| node.redis)
+            .and_then(|node| node.redis.as_ref()?.tcp())
             .expect("find the address of the Redis server")
+    }
+
+    /// The address of the Sentinel port.
+    pub fn sentinel(&self) -> SocketAddr {
+        self.running
+            .as_ref()
+            .and_then(|node| node.sentinel.as_ref()?.tcp())
+            .expect("find the address of the Sentinel port")
     }
 
     /// The URL of its metrics.

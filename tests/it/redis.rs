@@ -1,5 +1,6 @@
 //! Redis: the Redis server as its clients see it.
 
+mod addresses;
 mod apps;
 mod bounds;
 mod channels;
@@ -8,6 +9,7 @@ mod keys;
 mod nodes;
 mod operators;
 mod scripts;
+mod sentinel;
 mod tls;
 mod transactions;
 

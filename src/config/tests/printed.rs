@@ -47,8 +47,14 @@ fn every_setting_is_printed_with_meaning_and_default() {
     stale_reads = "0s"
 
     [redis]
-    # address of the Redis port, where apps store their sessions; empty: off (default: "")
+    # address or Unix socket of the Redis port, where apps store their sessions; empty: off (default: "")
     listen = ""
+    # address of the Sentinel port, which tells apps which node to use; empty: off (default: "")
+    sentinel_listen = ""
+    # host:port that Sentinel ports name for this node; empty: redis.listen, or the host of the cluster port (default: "")
+    advertise = ""
+    # networks of balancers, to which the limits of connections from one address do not apply (default: [])
+    trusted_proxies = []
     # password of the Redis user "default", which can access all keys; empty: if the port accepts only clients on this machine, they need no password until the first app is added (default: "")
     password = ""
     # how long a late write cannot restore an Express session that an app deleted; 0s: off (default: "10s")

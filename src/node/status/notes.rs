@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::self_report::SelfReport;
 use crate::control::protocol::UnauthenticatedRedisClient;
+use crate::node::redis_topology::RedisEndpoints;
 use crate::raft::RaftLog;
 
 /// A note in a node's status. Its line does not name its kind: each kind has members that the others
@@ -15,6 +16,7 @@ use crate::raft::RaftLog;
 #[serde(untagged)]
 pub enum StatusNote {
     SelfReport(SelfReport),
+    RedisEndpoints(RedisEndpoints),
     /// A client of the node that is refused as soon as there is an app.
     UnauthenticatedClient(UnauthenticatedRedisClient),
 }
@@ -46,7 +48,17 @@ impl StatusNote {
             .into_iter()
             .find_map(|note| match note {
                 Self::SelfReport(report) => Some(report),
-                Self::UnauthenticatedClient(_) => None,
+                Self::RedisEndpoints(_) | Self::UnauthenticatedClient(_) => None,
+            })
+    }
+
+    /// Where apps reach a node, if it has a Redis port and its program reports that.
+    pub fn find_redis_endpoints(lines: &[String]) -> Option<RedisEndpoints> {
+        Self::decode_all(lines)
+            .into_iter()
+            .find_map(|note| match note {
+                Self::RedisEndpoints(endpoints) => Some(endpoints),
+                Self::SelfReport(_) | Self::UnauthenticatedClient(_) => None,
             })
     }
 }

@@ -116,7 +116,7 @@ impl ClientSession {
                 Reply::err("ERR timeout is not an integer or out of range")
             }
             Action::Wait => Reply::Int(0),
-            Action::Cluster => Reply::err("ERR This instance has cluster support disabled"),
+            Action::Cluster => self.refuse_cluster_command(call),
             Action::Monitor => {
                 Reply::err("ERR MONITOR is not supported: it would show the sessions of all users")
             }

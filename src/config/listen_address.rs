@@ -1,0 +1,72 @@
+//! Listen address: where the Redis port or the Sentinel port accepts connections.
+//!
+//! Redis listens on both addresses of `localhost` and on Unix sockets, and apps rely on that: some
+//! try only IPv6, and many PHP programs are set up with a path.
+
+use std::fmt;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
+
+use super::read::{Hint, parse_address};
+
+/// Longest path of a Unix socket that every system accepts.
+const SOCKET_PATH_BYTES_MAX: usize = 103;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ListenAddress {
+    Tcp(SocketAddr),
+    /// This port at 127.0.0.1, and at ::1 if the machine has IPv6.
+    Localhost(u16),
+    /// The path of a Unix socket.
+    Unix(PathBuf),
+}
+
+impl ListenAddress {
+    /// Reads an address with a port.
+    pub(super) fn parse_tcp(text: &str) -> Result<Self, Hint> {
+        let address = parse_address(text)?;
+        if text.starts_with("localhost:") {
+            Ok(Self::Localhost(address.port()))
+        } else {
+            Ok(Self::Tcp(address))
+        }
+    }
+
+    /// Reads an address with a port, or an absolute path.
+    pub(super) fn parse(text: &str) -> Result<Self, Hint> {
+        if !text.starts_with('/') {
+            return Self::parse_tcp(text);
+        }
+        if text.len() > SOCKET_PATH_BYTES_MAX {
+            return Err(format!(
+                "choose a path of at most {SOCKET_PATH_BYTES_MAX} bytes"
+            ));
+        }
+        Ok(Self::Unix(text.into()))
+    }
+
+    /// The address for TCP; of `localhost` the one for IPv4.
+    pub fn tcp(&self) -> Option<SocketAddr> {
+        match self {
+            Self::Tcp(address) => Some(*address),
+            Self::Localhost(port) => Some((Ipv4Addr::LOCALHOST, *port).into()),
+            Self::Unix(_) => None,
+        }
+    }
+
+    /// Whether only this machine can connect.
+    pub fn is_local(&self) -> bool {
+        self.tcp()
+            .is_none_or(|address| address.ip().to_canonical().is_loopback())
+    }
+}
+
+impl fmt::Display for ListenAddress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Tcp(address) => write!(f, "{address}"),
+            Self::Localhost(port) => write!(f, "localhost:{port}"),
+            Self::Unix(path) => write!(f, "{}", path.display()),
+        }
+    }
+}

@@ -1,0 +1,16 @@
+# Writes through the Sentinel client of redis-rb; see failover.py.
+require "redis"
+
+$stdout.sync = true
+prefix, password, *ports = ARGV
+sentinels = ports.map { |port| { host: "127.0.0.1", port: port.to_i } }
+store = Redis.new(url: "redis://mymaster", sentinels: sentinels, role: :master, username: "shop", password: password)
+(0..).each do |number|
+  begin
+    store.set("#{prefix}#{number}", number)
+    puts number
+  rescue Redis::BaseError
+    # the next write shows whether the client recovers
+  end
+  sleep 0.02
+end
