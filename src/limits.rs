@@ -205,6 +205,8 @@ pub const FAILED_MAILS_MAX: usize = 100;
 
 /// Most bytes of an app's name.
 pub const APP_NAME_BYTES_MAX: usize = 64;
+/// Most prefixes of one app. Each access to a key compares them. mod_auth_openidc has nine.
+pub const APP_PREFIXES_MAX: usize = 16;
 /// Most callback URLs of one app, and most URLs to which it returns after signing out: some for
 /// each environment. Each authorization compares them.
 pub const APP_URLS_MAX: usize = 20;
@@ -314,7 +316,7 @@ pub const REDIS_LOADED_SCRIPTS_MAX: usize = 100;
 pub const REDIS_LOADED_SCRIPT_BYTES_MAX: usize = 256 << 10;
 /// Most bytes of a client's name.
 pub const REDIS_CLIENT_NAME_BYTES_MAX: usize = 256;
-/// Wrong passwords from one address (IPv6: /64) before attempts are delayed.
+/// Different wrong passwords from one address (IPv6: /64) before attempts are delayed.
 pub const REDIS_PASSWORD_ATTEMPTS_FREE: u32 = 10;
 /// Delay of each further attempt. Attempts of one address are checked one after another.
 pub const REDIS_PASSWORD_ATTEMPT_DELAY: Duration = Duration::from_secs(1);

@@ -24,12 +24,12 @@ pub(super) enum AppCommand {
     #[command(after_help = "\
 Examples:
   sojourn app add shop --prefix shop:
-  sojourn app add cart --prefix cart: --share 10 --json
+  sojourn app add cart --prefix cart: --prefix rl: --share 10 --json
   sojourn app add wiki --callback https://wiki.example.com/callback
   sojourn app add grafana --callback https://grafana.example.com/login/generic_oauth
 
-With --prefix, the app authenticates at the Redis port with AUTH shop PASSWORD. It can use only the keys that begin \
-with its prefix. Apps may share a prefix, but prefixes must not partly overlap.
+With --prefix, the app authenticates at the Redis port with AUTH shop PASSWORD, or with the password alone. It can use \
+only the keys that begin with one of its prefixes. Apps may share a prefix, but prefixes must not partly overlap.
 
 An app with the prefix of user sessions (sess:) can read and change the data of every session. With --may-sign-in, a \
 user that the app writes into a session also counts as signed in, for /profile and forward-auth, but never for admins \
@@ -41,21 +41,23 @@ rejected. The command lists these clients and asks before it adds the app.
 With --callback, the app signs people in through OpenID Connect. The command prints settings to paste into the app. \
 Browsers return only to the callbacks that you name, so write them exactly as the app does.")]
     Add(AppAddArgs),
-    /// List apps with prefix, memory use, callbacks and rights
+    /// List apps with prefixes, memory use, callbacks and rights
     #[command(after_help = "Example:\n  sojourn app list --json")]
     List {
         /// Print JSON
         #[arg(long)]
         json: bool,
     },
-    /// Change the URLs of an app with --callback, or what it receives; its secret stays
+    /// Change the prefixes or URLs of an app, or what it receives; its password or secret stays
     #[command(after_help = "\
 Examples:
+  sojourn app set shop --prefix sess: --prefix rl:
   sojourn app set wiki --callback https://wiki.example.org/callback
   sojourn app set wiki --logout-url https://wiki.example.org/backchannel-logout
   sojourn app set wiki --groups always --preferred-username username
 
-The URLs of an option replace all earlier ones of that kind. The command prints what it has replaced.
+The values of an option replace all earlier ones of that kind. The command prints what it has replaced. After a change \
+of its prefixes, the connections of an app end, and it connects again. Keys with a former prefix stay until they expire.
 
 If the app finds its accounts by preferred_username instead of sub, rename them there at the same time.")]
     Set(AppSetArgs),
@@ -99,9 +101,9 @@ pub(super) struct AppAddArgs {
     /// Name of the app: letters, digits, dots, - and _; with --callback, it is the client id
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     name: String,
-    /// Prefix of the keys that the app may use at the Redis port
+    /// Prefix of the keys that the app may use at the Redis port; can be repeated
     #[arg(long, value_parser = NonEmptyStringValueParser::new(), required_unless_present = "callback")]
-    prefix: Option<String>,
+    prefix: Vec<String>,
     /// Accept the user that the app writes into a session as signed in
     #[arg(long, requires = "prefix")]
     may_sign_in: bool,
@@ -263,7 +265,7 @@ impl AppAddArgs {
         }
         AppRegistration {
             name: self.name,
-            prefix: self.prefix.unwrap_or_default(),
+            prefix: self.prefix.join("\n"),
             may_sign_in: self.may_sign_in,
             share: self.share,
             oauth: (oauth != OauthDetails::default()).then_some(oauth),
@@ -376,9 +378,9 @@ fn confirm_lockout(common: &CommonArgs) -> Result<(), Failure> {
 }
 
 /// Warns that the prefix of an app includes the sessions of all users.
-fn session_access_warning(app: &AppDetails) -> String {
+pub(super) fn session_access_warning(app: &AppDetails) -> String {
     let name = replace_control_chars(&app.name);
-    let prefix = replace_control_chars(&app.prefix);
+    let prefix = replace_control_chars(&app.prefix_list()).to_string();
     let claims = if app.may_sign_in {
         "; a user that it writes into a session counts as signed in, for /profile and forward-auth"
     } else {
@@ -422,6 +424,7 @@ fn print_apps(common: &CommonArgs, json: bool, out: &mut dyn Write) -> Result<()
 }
 
 fn app_row(app: AppDetails) -> Vec<String> {
+    let prefixes = app.prefix_list();
     let oauth = app.oauth.unwrap_or_default();
     let rights = [
         (app.may_sign_in, "may sign in"),
@@ -449,7 +452,7 @@ fn app_row(app: AppDetails) -> Vec<String> {
     };
     vec![
         app.name,
-        app.prefix,
+        prefixes,
         used,
         share,
         format_time(app.created_at),

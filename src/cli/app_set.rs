@@ -1,4 +1,4 @@
-//! `sojourn app set`: changes the URLs of an app that uses OpenID Connect, and what it receives.
+//! `sojourn app set`: changes the prefixes of an app, or its URLs and what it receives.
 //!
 //! The command prints each earlier value, so that the operator can go back to it.
 
@@ -7,6 +7,7 @@ use std::io::Write;
 use clap::builder::NonEmptyStringValueParser;
 use clap::{ArgGroup, Args, ValueEnum};
 
+use super::app::session_access_warning;
 use super::output::replace_control_chars;
 use super::{CommonArgs, Failure};
 use crate::control::AppRequest;
@@ -34,6 +35,14 @@ pub(super) struct AppSetArgs {
     /// Name of the app
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     name: String,
+    /// Prefix of the keys that the app may use at the Redis port; can be repeated
+    #[arg(
+        long,
+        value_parser = NonEmptyStringValueParser::new(),
+        group = "change",
+        conflicts_with_all = ["callback", "logout_url", "post_logout_url", "preferred_username", "groups"]
+    )]
+    prefix: Option<Vec<String>>,
     /// Where browsers return to the app after they signed in; can be repeated
     #[arg(long, value_name = "URL", group = "change")]
     callback: Option<Vec<String>>,
@@ -54,22 +63,36 @@ pub(super) struct AppSetArgs {
 impl AppSetArgs {
     pub(super) fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
         let name = self.name.clone();
-        let before = find_details(common, &name)?;
-        common.call_node::<()>(AppRequest::Set {
-            name: name.clone(),
-            change: self.into_change(),
-        })?;
-        let after = find_details(common, &name)?;
-        if before == after {
+        let before = find_app(common, &name)?;
+        common.call_node::<()>(self.into_request())?;
+        let after = find_app(common, &name)?;
+        let was = describe(before.as_ref());
+        let is = describe(after.as_ref());
+        if was == is {
             let name = replace_control_chars(&name);
             writeln!(out, "{name} has these settings already")?;
         }
-        for ((option, was), (_, is)) in describe(&before).into_iter().zip(describe(&after)) {
+        for ((option, was), (_, is)) in was.into_iter().zip(is) {
             if was != is {
                 writeln!(out, "{option}: {is} (was {was})")?;
             }
         }
+        let saw_sessions = before.is_some_and(|app| app.sees_sessions);
+        if let Some(app) = after.filter(|app| app.sees_sessions && !saw_sessions) {
+            eprintln!("{}", session_access_warning(&app));
+        }
         Ok(())
+    }
+
+    fn into_request(mut self) -> AppRequest {
+        let name = self.name.clone();
+        match self.prefix.take() {
+            Some(prefixes) => AppRequest::SetPrefixes { name, prefixes },
+            None => AppRequest::Set {
+                name,
+                change: self.into_change(),
+            },
+        }
     }
 
     fn into_change(mut self) -> OauthChange {
@@ -88,15 +111,15 @@ impl AppSetArgs {
     }
 }
 
-/// Empty for an unknown app: the node refuses to change it, and says why.
-fn find_details(common: &CommonArgs, name: &str) -> Result<OauthDetails, Failure> {
+/// `None` for an unknown app: the node refuses to change it, and says why.
+fn find_app(common: &CommonArgs, name: &str) -> Result<Option<AppDetails>, Failure> {
     let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
-    let app = apps.into_iter().find(|app| app.name == name);
-    Ok(app.and_then(|app| app.oauth).unwrap_or_default())
+    Ok(apps.into_iter().find(|app| app.name == name))
 }
 
 /// Each option with its value.
-fn describe(oauth: &OauthDetails) -> [(&'static str, String); 5] {
+fn describe(app: Option<&AppDetails>) -> [(&'static str, String); 6] {
+    let oauth: OauthDetails = app.and_then(|app| app.oauth.clone()).unwrap_or_default();
     let or_none = |text: String| if text.is_empty() { "none".into() } else { text };
     let preferred = if oauth.gets_usernames {
         "username"
@@ -109,6 +132,10 @@ fn describe(oauth: &OauthDetails) -> [(&'static str, String); 5] {
         "asked"
     };
     [
+        (
+            "prefix",
+            app.map(AppDetails::prefix_list).unwrap_or_default(),
+        ),
         ("callback", oauth.callbacks.join(" ")),
         ("logout-url", or_none(oauth.logout_url.clone())),
         ("post-logout-url", or_none(oauth.post_logout_urls.join(" "))),

@@ -298,9 +298,10 @@ impl StubCommandHandler {
             AppRequest::List => {
                 Response::Apps(vec![credentials::app(), credentials::rotating_app()])
             }
-            AppRequest::Set { .. } | AppRequest::Remove { .. } | AppRequest::RotateEnd { .. } => {
-                Response::Done
-            }
+            AppRequest::Set { .. }
+            | AppRequest::SetPrefixes { .. }
+            | AppRequest::Remove { .. }
+            | AppRequest::RotateEnd { .. } => Response::Done,
         }
     }
 

@@ -208,6 +208,9 @@ pub enum AppRequest {
     /// Changes the URLs of an app, or what it receives. Response: `Done`.
     #[serde(rename = "app_set")]
     Set { name: String, change: OauthChange },
+    /// Replaces the prefixes of an app. Response: `Done`.
+    #[serde(rename = "app_set_prefixes")]
+    SetPrefixes { name: String, prefixes: Vec<String> },
     /// The Redis clients on all nodes that connect without credentials. Response:
     /// `OpenClients`.
     #[serde(rename = "open_clients")]

@@ -8,7 +8,7 @@ use bytes::Bytes;
 
 use super::overlay::Overlay;
 use crate::limits::REDIS_CHANNEL_BYTES_MAX;
-use crate::state::{AppRecord, Effect, Entry, Key, Notification, key};
+use crate::state::{AppRecord, Effect, Entry, Key, KeyPrefixes, Notification, key};
 
 /// The setting that selects keyspace events for all keys, by Redis's flags.
 pub const KEYSPACE_EVENTS_SETTING: &str = "notify-keyspace-events";
@@ -16,7 +16,7 @@ pub const KEYSPACE_EVENTS_SETTING: &str = "notify-keyspace-events";
 pub const SESSION_EVENTS_SETTING: &str = "events";
 
 /// The setting that selects keyspace events for the keys of single apps. Each line contains flags,
-/// a space and an app's prefix.
+/// a space and one of an app's prefixes.
 pub const APP_KEYSPACE_EVENTS_SETTING: &str = "notify-keyspace-events-of-apps";
 
 #[derive(Debug, Clone, Copy)]
@@ -101,15 +101,17 @@ impl EnabledKeyspaceEvents {
     /// apps are dropped.
     pub fn updated_app_setting(
         current: &[u8],
-        prefix: &[u8],
+        prefixes: &KeyPrefixes,
         flags: &str,
         apps: &[AppRecord],
     ) -> Vec<u8> {
-        let is_kept = |other: &[u8]| other != prefix && apps.iter().any(|app| app.prefix == other);
-        let changed = (flags.as_bytes(), prefix);
+        let is_kept = |other: &[u8]| {
+            !prefixes.contains(other) && apps.iter().any(|app| app.prefixes.contains(other))
+        };
+        let changed = prefixes.iter().map(|prefix| (flags.as_bytes(), prefix));
         let lines = parse_app_lines(current)
             .filter(|(_, other)| is_kept(other))
-            .chain((!flags.is_empty()).then_some(changed));
+            .chain(changed.filter(|_| !flags.is_empty()));
         lines
             .map(|(flags, prefix)| [flags, b" ", prefix].concat())
             .collect::<Vec<_>>()

@@ -14,7 +14,7 @@ use crate::limits::{
 };
 use crate::state::format::NEWEST;
 use crate::state::memory_usage::MemoryOwner;
-use crate::state::{Effect, Entries, Entry, Key, SessionMeta, read_epoch};
+use crate::state::{Effect, Entries, Entry, Key, KeyPrefixes, SessionMeta, read_epoch};
 
 /// Returns how long the current decision has taken so far.
 pub type Stopwatch = Arc<dyn Fn() -> Duration + Send + Sync>;
@@ -218,9 +218,9 @@ impl<'a> Overlay<'a> {
     }
 
     /// Whether an app's entries use up its share (in percent) of the memory limit.
-    pub(crate) fn is_app_full(&self, prefix: &[u8], share: u64) -> bool {
+    pub(crate) fn is_app_full(&self, prefixes: &KeyPrefixes, share: u64) -> bool {
         // pending changes are not counted, because they may be another app's
-        self.entries.bytes_used_by_app(prefix) >= self.memory_percent(share)
+        self.entries.bytes_used_by_app(prefixes) >= self.memory_percent(share)
     }
 
     pub(crate) fn get(&self, key: &Key) -> Option<Entry> {

@@ -456,7 +456,7 @@ fn is_app_sign_in_allowed(generation: &Generation, session: &Entry, now: Millis)
         .get(&Key::app(&meta.client_label))
         .filter(|entry| entry.is_live(now));
     let app = entry.and_then(|entry| AppRecord::decode(entry.value()));
-    app.is_some_and(|app| app.may_sign_in && session.key().starts_with(&app.prefix))
+    app.is_some_and(|app| app.may_sign_in && app.prefixes.covers(session.key()))
 }
 
 /// The visitor that matches, if exactly one does.

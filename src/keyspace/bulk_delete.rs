@@ -1,7 +1,7 @@
 //! Bulk delete: removes more keys than fit into one step: `FLUSHDB`, `FLUSHALL`, and `DEL` with
 //! many keys.
 
-use super::{Call, DATABASES, Keyspace, Reply, Scope, errors};
+use super::{Call, DATABASES, Keyspace, Reply, Scope};
 use crate::decide::redis::{FLUSH_KEYS, check_flush_mode};
 use crate::decide::{Commands, Op, Outcome};
 use crate::error::{Error, Result};
@@ -59,8 +59,8 @@ impl Keyspace {
     /// `DEL` of more keys than one step removes; returns the number of removed keys.
     pub(super) async fn delete_many(&self, scope: &Scope, call: &Call) -> Result<Reply> {
         let keys = &call.0[1..];
-        if !keys.iter().all(|raw| scope.may_access(raw)) {
-            return Ok(errors::no_permission());
+        if let Err(refusal) = scope.check_access(keys) {
+            return Ok(refusal);
         }
         let _lock = self.slow_read_locks.lock(scope).await;
         self.remove_in_batches(scope, "del", keys).await

@@ -202,7 +202,14 @@ impl Keyspace {
         let enabled = EnabledKeyspaceEvents::from_settings(|name| {
             self.state.live_entry(&Key::setting(name), self.log.now())
         });
-        String::from_utf8_lossy(&enabled.flags_for(scope.key_prefix())).into_owned()
+        // only what holds for all prefixes, so that a client sets the flags for a new one, too
+        let mut flags_by_prefix = scope
+            .prefixes()
+            .iter()
+            .map(|prefix| enabled.flags_for(prefix));
+        let mut flags = flags_by_prefix.next().unwrap_or_default();
+        flags_by_prefix.for_each(|other| flags.retain(|flag| other.contains(flag)));
+        String::from_utf8_lossy(&flags).into_owned()
     }
 
     /// Sets the keyspace events that are published on every node: for all keys, or, as an addition,
@@ -221,7 +228,7 @@ impl Keyspace {
         let change = |old: Option<Bytes>| {
             let lines = EnabledKeyspaceEvents::updated_app_setting(
                 &old.unwrap_or_default(),
-                &app.prefix,
+                &app.prefixes,
                 letters,
                 &apps,
             );

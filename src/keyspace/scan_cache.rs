@@ -17,6 +17,7 @@ use crate::decide::redis::{
 };
 use crate::error::Result;
 use crate::limits::KEYS_WORK_MAX;
+use crate::state::KeyPrefixes;
 
 const CACHE_TIME: Duration = Duration::from_secs(10);
 /// Cached lists of one app: scans in two databases do not disturb each other.
@@ -31,14 +32,14 @@ type AllDatabaseStats = [DatabaseStats; DATABASES as usize];
 
 #[derive(Default)]
 pub struct ScanCache {
-    /// Key counts, by the app's prefix, with the time of the count.
-    stats: Mutex<Vec<(Vec<u8>, Instant, AllDatabaseStats)>>,
+    /// Key counts, by the app's prefixes, with the time of the count.
+    stats: Mutex<Vec<(KeyPrefixes, Instant, AllDatabaseStats)>>,
     lists: Mutex<Vec<CachedKeyList>>,
 }
 
 struct CachedKeyList {
     db: u8,
-    prefix: Vec<u8>,
+    prefixes: KeyPrefixes,
     created: Instant,
     keys: SortedKeys,
 }
@@ -54,7 +55,7 @@ impl ScanCache {
     /// A cached list that is recent enough.
     fn get(&self, scope: &Scope, freshness: ListFreshness<'_>) -> Option<SortedKeys> {
         let is_same_view =
-            |cached: &CachedKeyList| cached.db == scope.db && cached.prefix == scope.key_prefix();
+            |cached: &CachedKeyList| cached.db == scope.db && cached.prefixes == *scope.prefixes();
         let is_new = |cached: &CachedKeyList| match freshness {
             ListFreshness::CreatedSince(time) => cached.created >= time,
             ListFreshness::ForScan(scan) => {
@@ -80,9 +81,9 @@ impl ScanCache {
         let mut lists = self.lists.lock();
         lists.retain(|cached| {
             cached.created.elapsed() < CACHE_TIME
-                && (cached.db != scope.db || cached.prefix != scope.key_prefix())
+                && (cached.db != scope.db || cached.prefixes != *scope.prefixes())
         });
-        let is_of_app = |cached: &CachedKeyList| cached.prefix == scope.key_prefix();
+        let is_of_app = |cached: &CachedKeyList| cached.prefixes == *scope.prefixes();
         let count = lists.iter().filter(|cached| is_of_app(cached)).count();
         if count >= LISTS_PER_APP_MAX
             && let Some(oldest) = lists.iter().position(is_of_app)
@@ -91,7 +92,7 @@ impl ScanCache {
         }
         lists.push(CachedKeyList {
             db: scope.db,
-            prefix: scope.key_prefix().to_vec(),
+            prefixes: scope.prefixes().clone(),
             created,
             keys: list,
         });
@@ -182,7 +183,7 @@ impl Keyspace {
             all_stats.retain(|(_, at, _)| at.elapsed() < CACHE_TIME);
             all_stats
                 .iter()
-                .find(|(seen, _, _)| seen == scope.key_prefix())
+                .find(|(seen, _, _)| seen == scope.prefixes())
                 .map(|(_, _, counts)| *counts)
         };
         if let Some(counts) = cached_stats() {
@@ -200,7 +201,7 @@ impl Keyspace {
         if all_stats.len() >= CACHED_STATS_MAX {
             all_stats.remove(0);
         }
-        all_stats.push((scope.key_prefix().to_vec(), Instant::now(), counts));
+        all_stats.push((scope.prefixes().clone(), Instant::now(), counts));
         Ok(counts)
     }
 

@@ -199,9 +199,10 @@ impl ClientSession {
             .unwrap_or_default();
         let app = self.context.identity.app_by_digest(&name, digest);
         *apps_version = current;
-        let has_same_prefix =
-            app.as_ref().map(|app| &app.prefix) == self.scope.app.as_ref().map(|app| &app.prefix);
-        let is_valid = app.is_some() && has_same_prefix;
+        // subscriptions, watched keys and queued commands were checked against the old prefixes
+        let is_valid = app
+            .as_ref()
+            .is_some_and(|app| app.prefixes == *self.scope.prefixes());
         if is_valid {
             self.scope.app = app;
         }
@@ -372,15 +373,13 @@ impl ClientSession {
         if let Some(error) = subcommands::check_call(spec.name, &call.0) {
             return Disposition::Reject(error);
         }
-        match spec.keys_of(&call.0) {
-            Some(keys)
-                if self.is_authenticated()
-                    && !keys.iter().all(|raw| self.scope.may_access(raw)) =>
-            {
-                Disposition::Reject(errors::no_permission())
-            }
-            _ => self.classify_key_command(call, spec.name, is_subscribed),
+        if let Some(keys) = spec.keys_of(&call.0)
+            && self.is_authenticated()
+            && let Err(refusal) = self.scope.check_access(&keys)
+        {
+            return Disposition::Reject(refusal);
         }
+        self.classify_key_command(call, spec.name, is_subscribed)
     }
 
     fn classify_key_command(&self, call: &Call, name: &str, is_subscribed: bool) -> Disposition {

@@ -5,6 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::KeyPrefixes;
 use super::codec::{self, Framed};
 use crate::clock::Millis;
 
@@ -15,9 +16,8 @@ use crate::clock::Millis;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AppRecord {
     pub name: String,
-    /// The prefix of its keys; empty: it has no access to the Redis port.
-    #[serde(with = "serde_bytes")]
-    pub prefix: Vec<u8>,
+    /// The prefixes of its keys; empty: it has no access to the Redis port.
+    pub prefixes: KeyPrefixes,
     /// SHA-256 of its password.
     pub digest: [u8; 32],
     /// Whether its sessions can sign users in (`--may-sign-in`).
@@ -57,10 +57,10 @@ pub struct OauthClient {
 }
 
 impl AppRecord {
-    /// Whether the app may use the Redis port. Check this before its prefix: an empty one covers
+    /// Whether the app may use the Redis port. Check this before its prefixes: an empty one covers
     /// all keys.
     pub fn has_redis_access(&self) -> bool {
-        !self.prefix.is_empty()
+        !self.prefixes.is_empty()
     }
 
     pub fn decode(value: &[u8]) -> Option<Self> {
@@ -81,7 +81,7 @@ mod tests {
     fn stored_records_are_stable() {
         let record = AppRecord {
             name: "blog".into(),
-            prefix: b"sess:".to_vec(),
+            prefixes: "sess:".into(),
             digest: [1; 32],
             may_sign_in: true,
             share: 50,

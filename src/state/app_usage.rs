@@ -1,13 +1,14 @@
 //! App usage: how many bytes the entries of each app use.
 //!
 //! Sessions that Sojourn created count for users instead (`memory_usage`). The counts change with
-//! each entry. After an app is added or removed, the next query counts all entries again; an entry
+//! each entry. After the prefixes of apps have changed, the next query counts all entries again; an entry
 //! that moka removes meanwhile may be counted wrongly.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use parking_lot::RwLock;
 
+use super::KeyPrefixes;
 use super::entry::Entry;
 use super::key::split_database;
 
@@ -34,7 +35,7 @@ impl AppUsage {
         }
     }
 
-    /// Call when an app was added or removed: the next query counts all entries again.
+    /// Call when an app was added or removed, or has other prefixes: the next query counts all entries again.
     pub fn invalidate(&self) {
         self.is_stale.store(true, Ordering::Release);
         self.bump_version();
@@ -50,21 +51,22 @@ impl AppUsage {
         self.version_counter.load(Ordering::Acquire)
     }
 
-    /// Bytes of the entries with an app's prefix. If they must be counted again, `all` supplies the
+    /// Bytes of the entries with an app's prefixes. If they must be counted again, `all` supplies the
     /// prefixes of all apps, and all entries with their sizes.
     pub fn bytes_of<I: Iterator<Item = (Entry, u64)>>(
         &self,
-        prefix: &[u8],
+        prefixes: &KeyPrefixes,
         all: impl FnOnce() -> (Vec<Vec<u8>>, I),
     ) -> u64 {
         if self.is_stale.swap(false, Ordering::AcqRel) {
-            let (prefixes, entries) = all();
-            self.recount(prefixes, entries);
+            let (all_prefixes, entries) = all();
+            self.recount(all_prefixes, entries);
         }
         let rows = self.bytes_by_prefix.read();
         rows.iter()
-            .find(|(other, _)| other == prefix)
-            .map_or(0, |(_, bytes)| bytes.load(Ordering::Relaxed))
+            .filter(|(prefix, _)| prefixes.contains(prefix))
+            .map(|(_, bytes)| bytes.load(Ordering::Relaxed))
+            .sum()
     }
 
     fn recount(&self, mut prefixes: Vec<Vec<u8>>, entries: impl Iterator<Item = (Entry, u64)>) {

@@ -20,6 +20,7 @@ use moka::notification::RemovalCause;
 use moka::sync::Cache;
 use parking_lot::RwLock;
 
+use super::KeyPrefixes;
 use super::epochs::Epochs;
 use super::expiry_queue::ExpiryQueue;
 use super::key_hash::{KeyHash, NoOpHasher};
@@ -183,6 +184,10 @@ impl Entries {
             .key()
             .starts_with(key::APP_PREFIX.as_bytes())
             .then(|| Key::new(entry.key()));
+        let prefixes_of = |entry: &Entry| AppRecord::decode(entry.value()).map(|app| app.prefixes);
+        let keeps_prefixes = app.as_ref().is_some_and(|key| {
+            self.get(key).and_then(|old| prefixes_of(&old)) == prefixes_of(&entry)
+        });
         let epoch_entry = entry
             .key()
             .starts_with(key::EPOCH_PREFIX.as_bytes())
@@ -200,8 +205,8 @@ impl Entries {
             self.epochs.put(&entry);
         }
         if let Some(key) = app {
-            // the record of a known app was changed: its prefix is the same
-            if self.apps.write().insert(key) {
+            let is_new = self.apps.write().insert(key);
+            if is_new || !keeps_prefixes {
                 self.usage.by_app.invalidate()
             } else {
                 self.usage.by_app.bump_version()
@@ -324,15 +329,15 @@ impl Entries {
             .any(|key| self.get(key).as_ref().is_some_and(has_access))
     }
 
-    /// Bytes that the app with this prefix uses, as `memory_max` counts them, without the sessions
+    /// Bytes that the app with these prefixes uses, as `memory_max` counts them, without the sessions
     /// that Sojourn created; 0 if there is no such app.
-    pub fn bytes_used_by_app(&self, prefix: &[u8]) -> u64 {
-        self.usage.by_app.bytes_of(prefix, || {
+    pub fn bytes_used_by_app(&self, prefixes: &KeyPrefixes) -> u64 {
+        self.usage.by_app.bytes_of(prefixes, || {
             let prefixes = self
                 .apps()
-                .into_iter()
-                .filter(AppRecord::has_redis_access)
-                .map(|app| app.prefix)
+                .iter()
+                .filter(|app| app.has_redis_access())
+                .flat_map(|app| app.prefixes.iter().map(<[u8]>::to_vec))
                 .collect();
             let entries = self
                 .iter_entries()

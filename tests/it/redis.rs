@@ -8,6 +8,8 @@ mod handshake;
 mod keys;
 mod nodes;
 mod operators;
+mod passwords;
+mod prefixes;
 mod scripts;
 mod sentinel;
 mod tls;

@@ -13,6 +13,7 @@ pub fn app() -> AppDetails {
     AppDetails {
         name: "shop".into(),
         prefix: "shop:".into(),
+        prefixes: vec!["shop:".into()],
         may_sign_in: true,
         share: 50,
         used_bytes: 2_048,
@@ -33,6 +34,7 @@ pub fn added_app(new: AppRegistration) -> AppDetails {
     } = new;
     AppDetails {
         name,
+        prefixes: prefix.lines().map(str::to_owned).collect(),
         prefix,
         may_sign_in,
         share,
@@ -52,6 +54,7 @@ pub fn rotating_app() -> AppDetails {
     AppDetails {
         name,
         prefix,
+        prefixes: Vec::new(),
         may_sign_in: false,
         used_bytes: 0,
         oauth,

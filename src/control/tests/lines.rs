@@ -158,6 +158,13 @@ fn requests() -> Vec<(ControlRequest, &'static str)> {
         ),
         request(UserRequest::Attributes, r#"{"ask":"user_attributes"}"#),
         request(
+            AppRequest::SetPrefixes {
+                name: name(),
+                prefixes: vec!["sess:".into(), "rl:".into()],
+            },
+            r#"{"ask":"app_set_prefixes","name":"shop","prefixes":["sess:","rl:"]}"#,
+        ),
+        request(
             AppRequest::Set {
                 name: name(),
                 change: OauthChange {
@@ -339,6 +346,7 @@ fn app() -> AppDetails {
     AppDetails {
         name: name(),
         prefix: "shop:".into(),
+        prefixes: Vec::new(),
         may_sign_in: false,
         share: 50,
         used_bytes: 4_711,
@@ -535,11 +543,11 @@ fn answers() -> Vec<(ControlResponse, &'static str)> {
                 password: Password("secret".into()),
                 issuer: "https://a".into(),
             }),
-            r#"{"done":{"app_secret":{"app":{"name":"shop","prefix":"shop:","may_sign_in":false,"share":50,"used_bytes":4711,"sees_sessions":true,"created_at":1,"oauth":{"callbacks":["https://a/b"],"logout_url":"","post_logout_urls":[],"public":false,"native":true,"may_read_tokens":true},"rotating":true},"password":"secret","issuer":"https://a"}}}"#,
+            r#"{"done":{"app_secret":{"app":{"name":"shop","prefix":"shop:","prefixes":[],"may_sign_in":false,"share":50,"used_bytes":4711,"sees_sessions":true,"created_at":1,"oauth":{"callbacks":["https://a/b"],"logout_url":"","post_logout_urls":[],"public":false,"native":true,"may_read_tokens":true},"rotating":true},"password":"secret","issuer":"https://a"}}}"#,
         ),
         (
             ControlResponse::Apps(vec![app()]),
-            r#"{"done":{"apps":[{"name":"shop","prefix":"shop:","may_sign_in":false,"share":50,"used_bytes":4711,"sees_sessions":true,"created_at":1,"rotating":false}]}}"#,
+            r#"{"done":{"apps":[{"name":"shop","prefix":"shop:","prefixes":[],"may_sign_in":false,"share":50,"used_bytes":4711,"sees_sessions":true,"created_at":1,"rotating":false}]}}"#,
         ),
         (
             ControlResponse::OpenClients(vec![UnauthenticatedRedisClient {

@@ -170,7 +170,6 @@ pub mod errors {
         too_much_work: "ERR too much work for one step; split the command",
         too_many_keys: "ERR too many keys to scan in one step; send this command outside transactions and scripts, or \
                         use SCAN",
-        no_permission: "NOPERM this user has no permissions to access one of the keys used as arguments",
         undeclared_key: "ERR Script attempted to access a key that it did not declare",
         no_such_key: "ERR no such key",
         string_too_long: "ERR string exceeds maximum allowed size (proto-max-bulk-len)",

@@ -144,9 +144,7 @@ impl Txn<'_, '_> {
 
     /// Checks that the client, and the script that runs, may access these keys.
     fn check_keys(&self, keys: &[&Bytes]) -> Result<(), Reply> {
-        if !keys.iter().all(|raw| self.scope.may_access(raw)) {
-            return Err(errors::no_permission());
-        }
+        self.scope.check_access(keys)?;
         if keys.iter().any(|raw| raw.len() > REDIS_KEY_BYTES_MAX) {
             return Err(Reply::err("ERR key is too long"));
         }

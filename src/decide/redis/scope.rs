@@ -7,9 +7,13 @@ use serde::{Deserialize, Serialize};
 
 use super::number::parse_int;
 use super::reply::{Reply, errors};
+use crate::state::key_prefixes::{ALL_KEYS, KeyPrefixes};
 
 /// Number of databases: the default of Redis.
 pub const DATABASES: u8 = 16;
+
+/// Most bytes of a key that an error repeats.
+const SHOWN_KEY_BYTES_MAX: usize = 128;
 
 /// The client's view: its database, its app and the settings for sessions.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,9 +28,9 @@ pub struct Scope {
 }
 
 impl Scope {
-    /// Prefix of the keys that the client may access; empty if it may access all keys.
-    pub fn key_prefix(&self) -> &[u8] {
-        self.app.as_ref().map_or(&[], |app| &app.prefix)
+    /// Prefixes of the keys that the client may access.
+    pub fn prefixes(&self) -> &KeyPrefixes {
+        self.app.as_ref().map_or(&ALL_KEYS, |app| &app.prefixes)
     }
 
     /// Name of the client's app; `""` if it may access all keys.
@@ -40,7 +44,27 @@ impl Scope {
     }
 
     pub fn may_access(&self, raw: &[u8]) -> bool {
-        raw.starts_with(self.key_prefix())
+        self.app.as_ref().is_none_or(|app| app.prefixes.covers(raw))
+    }
+
+    /// Checks that the client may access all these keys.
+    ///
+    /// # Errors
+    /// `NOPERM` as in Redis, followed by the first refused key and the prefixes of the app. Libraries
+    /// add prefixes of their own, so developers often do not know the key.
+    pub fn check_access(&self, keys: &[impl AsRef<[u8]>]) -> Result<(), Reply> {
+        let mut keys = keys.iter().map(AsRef::as_ref);
+        let Some(refused) = keys.find(|raw| !self.may_access(raw)) else {
+            return Ok(());
+        };
+        let shown = refused[..refused.len().min(SHOWN_KEY_BYTES_MAX)].escape_ascii();
+        let quote = |prefix: &[u8]| format!("'{}'", prefix.escape_ascii());
+        let prefixes: Vec<String> = self.prefixes().iter().map(quote).collect();
+        Err(Reply::err(format!(
+            "NOPERM this user has no permissions to access one of the keys used as arguments: '{shown}' does not begin \
+             with {}",
+            prefixes.join(" or ")
+        )))
     }
 }
 
@@ -57,9 +81,8 @@ pub(super) fn is_import_name(app: &[u8]) -> bool {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AppScope {
     pub name: String,
-    /// Prefix of all keys that the app may access.
-    #[serde(with = "serde_bytes")]
-    pub prefix: Vec<u8>,
+    /// Prefixes of the keys that the app may access.
+    pub prefixes: KeyPrefixes,
     /// Whether forward-auth and profiles accept the user that the app writes into a session.
     pub may_sign_in: bool,
     /// Percent of `memory_max` that the app's entries may use.
@@ -77,7 +100,7 @@ impl AppScope {
         };
         Self {
             name: name.to_owned(),
-            prefix: Vec::new(),
+            prefixes: ALL_KEYS.clone(),
             may_sign_in,
             share: 100,
         }
@@ -117,7 +140,7 @@ impl Scope {
     pub fn of_app(name: &str, prefix: &str) -> Self {
         let app = AppScope {
             name: name.into(),
-            prefix: prefix.into(),
+            prefixes: prefix.into(),
             may_sign_in: false,
             share: 50,
         };

@@ -317,19 +317,21 @@ fn trusted_user(entry: &Entry) -> Option<String> {
 }
 
 fn is_express_session(txn: &Txn<'_, '_>, raw: &[u8], entry: &Entry) -> bool {
-    let prefix = match &txn.scope.app {
-        Some(app) => app.prefix.as_slice(),
-        None => txn.scope.session_prefix.as_bytes(),
-    };
     let is_sid = |sid: &[u8]| {
         sid.len() == EXPRESS_SID_CHARS
             && sid
                 .iter()
                 .all(|b| b.is_ascii_alphanumeric() || b"-_".contains(b))
     };
+    let rest = match &txn.scope.app {
+        Some(app) => app
+            .prefixes
+            .iter()
+            .find_map(|prefix| raw.strip_prefix(prefix)),
+        None => raw.strip_prefix(txn.scope.session_prefix.as_bytes()),
+    };
     matches!(entry.kind(), EntryKind::Plain | EntryKind::Session)
-        && raw
-            .strip_prefix(prefix)
+        && rest
             .or_else(|| raw.strip_prefix(b"sess:"))
             .is_some_and(is_sid)
         && has_cookie_member(entry.value())

@@ -107,8 +107,10 @@ impl<'v, 'e> Txn<'v, 'e> {
                 )
             })
         };
-        let is_share_used =
-            |app: &AppScope| self.overlay.is_app_full(&app.prefix, u64::from(app.share));
+        let is_share_used = |app: &AppScope| {
+            self.overlay
+                .is_app_full(&app.prefixes, u64::from(app.share))
+        };
         let has_room = self.overlay.has_room(MemoryClass::AppInSession)
             || self.overlay.has_room(MemoryClass::App) && !written.iter().any(is_session);
         !has_room || self.scope.app.as_ref().is_some_and(is_share_used)

@@ -11,11 +11,11 @@ fn app_can_fill_only_its_own_share() {
     let world = World::new();
     set_memory_max(&world, 200_000);
     let name = "blog".to_owned();
-    let prefix = b"sess:".to_vec();
+    let prefixes = "sess:".into();
     let digest = [0; 32];
     let record = AppRecord {
         name,
-        prefix,
+        prefixes,
         digest,
         may_sign_in: false,
         share: 50,
@@ -59,7 +59,7 @@ fn apps_without_redis_access_have_no_keys() {
     let add_app = |name: &str, prefix: &str| {
         let record = AppRecord {
             name: name.into(),
-            prefix: prefix.into(),
+            prefixes: prefix.into(),
             digest: [0; 32],
             may_sign_in: false,
             share: 50,
@@ -74,10 +74,10 @@ fn apps_without_redis_access_have_no_keys() {
     };
     add_app("wiki", "");
     world.command(&["SET", "sess:a", "v"]);
-    assert!(!world.entries.has_apps() && world.entries.bytes_used_by_app(b"") == 0);
+    assert!(!world.entries.has_apps() && world.entries.bytes_used_by_app(&"".into()) == 0);
     add_app("blog", "sess:");
-    assert!(world.entries.has_apps() && world.entries.bytes_used_by_app(b"sess:") > 0);
-    assert_eq!(world.entries.bytes_used_by_app(b""), 0);
+    assert!(world.entries.has_apps() && world.entries.bytes_used_by_app(&"sess:".into()) > 0);
+    assert_eq!(world.entries.bytes_used_by_app(&"".into()), 0);
 }
 
 #[test]

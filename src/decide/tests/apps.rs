@@ -10,7 +10,7 @@ pub const SECOND: i64 = 1_000;
 pub fn scope(may_sign_in: bool) -> Scope {
     let app = AppScope {
         name: "blog".into(),
-        prefix: b"sess:".to_vec(),
+        prefixes: "sess:".into(),
         may_sign_in,
         share: 50,
     };

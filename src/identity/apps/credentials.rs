@@ -51,6 +51,27 @@ impl Identity {
             .await
     }
 
+    /// The app that has this password, whatever its name. Asks the leader before it reports that there
+    /// is none.
+    ///
+    /// # Errors
+    /// `Unavailable` if this node cannot confirm that its data is current.
+    pub async fn find_app_by_digest_alone(
+        &self,
+        digest: &AppPasswordDigest,
+    ) -> Result<Option<AppScope>> {
+        self.read_fresh(|| ready(Ok(self.app_by_digest_alone(digest))))
+            .await
+    }
+
+    /// The app that has this password in the state of this node. Passwords are random, so there is at
+    /// most one.
+    pub fn app_by_digest_alone(&self, digest: &AppPasswordDigest) -> Option<AppScope> {
+        let apps = self.state.generation().entries.apps().into_iter();
+        apps.filter(|app| app.digest.ct_eq(digest).into())
+            .find_map(into_scope)
+    }
+
     /// The app with this name, if the password is correct.
     pub fn app_by_password(&self, name: &str, password: &[u8]) -> Option<AppScope> {
         self.app_by_digest(name, &digest_password(password))
@@ -219,14 +240,14 @@ fn into_scope(app: AppRecord) -> Option<AppScope> {
     let has_access = app.has_redis_access();
     let AppRecord {
         name,
-        prefix,
+        prefixes,
         may_sign_in,
         share,
         ..
     } = app;
     has_access.then_some(AppScope {
         name,
-        prefix,
+        prefixes,
         may_sign_in,
         share,
     })

@@ -2,14 +2,14 @@
 //! other node.
 //!
 //! - **Apps with a prefix** store entries at the Redis port, sessions among them. An app sees only
-//!   keys that begin with its prefix. Apps may share a prefix, but prefixes must not partly
-//!   overlap, so that no app sees another's keys by accident.
+//!   keys that begin with one of its `prefixes`.
 //! - **Apps with callback URLs** sign people in through OpenID Connect (`oauth_clients`). They have
 //!   no prefix, so they have no access to the Redis port or to the data of sessions.
 
 mod client_urls;
 mod credentials;
 mod oauth_clients;
+mod prefixes;
 pub(crate) mod token_format;
 pub(crate) mod tokens;
 
@@ -23,11 +23,12 @@ use crate::decide::redis::IMPORT_APP_NAME;
 use crate::decide::{CompareAndSet, Op, Outcome};
 use crate::error::{Error, Result};
 use crate::state::codec::Framed;
-use crate::state::{AppRecord, Key, OauthClient};
+use crate::state::{AppRecord, Key, OauthClient, format};
 use crate::{limits, random};
 pub(crate) use client_urls::web_origin;
 pub use credentials::{AppPasswordDigest, KeptSecret, digest_password};
 pub use oauth_clients::{OauthChange, OauthDetails};
+use prefixes::{check_prefixes, is_overlapping};
 
 /// The Redis user whose password gives access to all keys.
 const DEFAULT_USER_NAME: &str = "default";
@@ -36,7 +37,8 @@ const DEFAULT_USER_NAME: &str = "default";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AppRegistration {
     pub name: String,
-    /// The prefix of its keys; empty if it has no access to the Redis port.
+    /// The prefixes of its keys, one on each line; empty if it has no access to the Redis port. A
+    /// node of an older version refuses several lines, whereas it would ignore a further member.
     pub prefix: String,
     /// Whether its claims about who is signed in count.
     pub may_sign_in: bool,
@@ -51,14 +53,18 @@ pub struct AppRegistration {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AppDetails {
     pub name: String,
+    /// The first of `prefixes`, or empty.
     pub prefix: String,
+    /// The prefixes of its keys. A node of an older version reports only `prefix`.
+    #[serde(default)]
+    pub prefixes: Vec<String>,
     /// Whether the app may sign people in.
     pub may_sign_in: bool,
     /// Share of `memory_max` that its entries may use, in percent.
     pub share: u8,
     /// Bytes that its entries use, together with those of other apps with the same prefix.
     pub used_bytes: u64,
-    /// Whether its prefix covers people's sessions.
+    /// Whether a prefix covers people's sessions.
     pub sees_sessions: bool,
     pub created_at: Millis,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -68,16 +74,28 @@ pub struct AppDetails {
     pub rotating: bool,
 }
 
+impl AppDetails {
+    /// All prefixes for people to read, separated by blanks.
+    pub fn prefix_list(&self) -> String {
+        if self.prefixes.is_empty() {
+            self.prefix.clone()
+        } else {
+            self.prefixes.join(" ")
+        }
+    }
+}
+
 impl Identity {
     /// Adds an app and returns its password, which is not stored.
     ///
     /// # Errors
-    /// `Invalid`; `Conflict` if the name is taken or the prefix partly overlaps another app's.
+    /// `Invalid`; `Conflict` if the name is taken or a prefix partly overlaps another app's;
+    /// `Unavailable` for several prefixes until the cluster was upgraded.
     pub async fn add_app(&self, new: AppRegistration) -> Result<(AppDetails, String)> {
         if let Some(oauth) = new.oauth.clone() {
             return self.add_oauth_app(new, oauth, None).await;
         }
-        check_prefix(&new.prefix)?;
+        check_prefixes(&new.prefix)?;
         let password = random::token::<32>();
         let view = self
             .insert_app(new, digest_password(password.as_bytes()), None)
@@ -110,17 +128,19 @@ impl Identity {
     ) -> Result<AppDetails> {
         check_name_and_share(&new)?;
         self.log.refresh().await?;
-        self.check_prefix_overlap(&new.name, new.prefix.as_bytes())
-            .await?;
         let record = AppRecord {
             name: new.name,
-            prefix: new.prefix.into_bytes(),
+            prefixes: new.prefix.as_str().into(),
             digest,
             may_sign_in: new.may_sign_in,
             share: new.share,
             created_at: self.now(),
             oauth: oauth.map(Framed),
         };
+        if record.prefixes.iter().count() > 1 {
+            self.log.needs(format::LISTS)?;
+        }
+        self.check_prefix_overlap(&record).await?;
         if !self
             .compare_and_set_app(&record.name, None, Some(&record))
             .await?
@@ -131,10 +151,7 @@ impl Identity {
         }
         // another node may have added an overlapping app meanwhile: the one that comes second in
         // the log sees the first
-        if let Err(overlap) = self
-            .check_prefix_overlap(&record.name, &record.prefix)
-            .await
-        {
+        if let Err(overlap) = self.check_prefix_overlap(&record).await {
             self.compare_and_set_app(&record.name, Some(record.encode()), None)
                 .await?;
             return Err(overlap);
@@ -219,39 +236,31 @@ impl Identity {
         read.map_err(|e| Error::internal("listing apps", e))
     }
 
-    async fn check_prefix_overlap(&self, name: &str, prefix: &[u8]) -> Result<()> {
-        if prefix.is_empty() {
-            return Ok(());
-        }
-        let apps = self.load_app_records().await?.into_iter();
-        let mut others = apps.filter(|other| other.name != name && other.has_redis_access());
-        match others.find(|other| is_overlapping(&other.prefix, prefix) && other.prefix != prefix) {
-            Some(other) => Err(Error::Conflict(format!(
-                "the prefix partly overlaps that of the app {}, {:?}\nhint: use the same prefix to share all keys, or \
-                 one that does not overlap",
-                other.name,
-                String::from_utf8_lossy(&other.prefix)
-            ).into())),
-            None => Ok(()),
-        }
-    }
-
     fn describe_app(&self, record: AppRecord) -> AppDetails {
         let has_redis_access = record.has_redis_access();
         let used_bytes = if has_redis_access {
             let entries = &self.state.generation().entries;
-            entries.bytes_used_by_app(&record.prefix)
+            entries.bytes_used_by_app(&record.prefixes)
         } else {
             0
         };
         let sessions = self.settings.sessions.prefix.as_bytes();
         let client = record.oauth.as_deref();
+        let prefixes: Vec<String> = record
+            .prefixes
+            .iter()
+            .filter(|_| has_redis_access)
+            .map(|prefix| String::from_utf8_lossy(prefix).into_owned())
+            .collect();
         AppDetails {
-            prefix: String::from_utf8_lossy(&record.prefix).into_owned(),
+            prefix: prefixes.first().cloned().unwrap_or_default(),
             may_sign_in: record.may_sign_in,
             share: record.share,
             used_bytes,
-            sees_sessions: has_redis_access && is_overlapping(&record.prefix, sessions),
+            sees_sessions: prefixes
+                .iter()
+                .any(|prefix| is_overlapping(prefix.as_bytes(), sessions)),
+            prefixes,
             created_at: record.created_at,
             oauth: client.map(|client| OauthDetails::of(client, has_redis_access)),
             rotating: client.is_some_and(|client| client.secrets.len() > 1),
@@ -274,11 +283,6 @@ impl Identity {
     pub fn apps_version(&self) -> u64 {
         self.state.apps_version()
     }
-}
-
-/// Whether a key may begin with both prefixes.
-fn is_overlapping(a: &[u8], b: &[u8]) -> bool {
-    a.starts_with(b) || b.starts_with(a)
 }
 
 fn check_name_and_share(new: &AppRegistration) -> Result<()> {
@@ -324,21 +328,6 @@ fn check_name_and_share(new: &AppRegistration) -> Result<()> {
     Ok(())
 }
 
-fn check_prefix(prefix: &str) -> Result<()> {
-    let max = limits::SESSION_PREFIX_BYTES_MAX;
-    if prefix.is_empty()
-        || prefix.len() > max
-        || !prefix.bytes().all(|c| c.is_ascii_graphic() || c == b' ')
-    {
-        let message = format!("a prefix has 1 to {max} printable ASCII characters");
-        return Err(Error::Invalid {
-            field: "prefix",
-            message: message.into(),
-        });
-    }
-    Ok(())
-}
-
 fn concurrent_change_error() -> Error {
     Error::Conflict(
         "the app was changed by another command meanwhile\nhint: check it with `sojourn app list`, then try again"
@@ -378,8 +367,8 @@ mod tests {
             .app_by_password("shop", first.as_bytes())
             .expect("find the app");
         assert_eq!(
-            (scope.name.as_str(), scope.prefix.as_slice()),
-            ("shop", &b"shop:"[..])
+            (scope.name.as_str(), &scope.prefixes),
+            ("shop", &"shop:".into())
         );
         assert!(scope.may_sign_in && scope.share == 50);
         assert!(!is_valid("shop", "wrong") && !is_valid("other", &first));
@@ -421,7 +410,7 @@ mod tests {
             .add_app(new("c", "shelf:"))
             .await
             .expect("add an app with another prefix");
-        for overlap in ["shop:cart:", "shop", "s"] {
+        for overlap in ["shop:cart:", "shop", "s", "rl:\nshelf:top:"] {
             let refused = identity
                 .add_app(new("d", overlap))
                 .await
@@ -451,7 +440,21 @@ mod tests {
                 "{bad}"
             );
         }
-        for bad in ["", "tab\t", "ä:", &long] {
+        let many: Vec<String> = (0..=limits::APP_PREFIXES_MAX)
+            .map(|n| format!("{n}:"))
+            .collect();
+        // an empty line would open all keys
+        for bad in [
+            "",
+            "tab\t",
+            "ä:",
+            &long,
+            "a:\n",
+            "\na:",
+            "a:\na:",
+            "a:b\na:",
+            &many.join("\n"),
+        ] {
             let refused = identity.add_app(new("a", bad)).await;
             assert!(
                 matches!(
@@ -483,9 +486,24 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn further_prefixes_wait_for_the_upgrade() {
+        let (identity, log) = Identity::with_in_memory_log();
+        log.set_format(format::LISTS - 1);
+        identity.add_app(new("a", "a:")).await.expect("add the app");
+        let added = identity.add_app(new("b", "b:\nc:")).await;
+        assert!(matches!(added, Err(Error::Unavailable(_))));
+        let changed = identity.set_app_prefixes("a", &["d:".into()]).await;
+        assert!(matches!(changed, Err(Error::Unavailable(_))));
+    }
+
+    #[tokio::test]
     async fn session_access_depends_on_the_prefix() {
         let (identity, _) = Identity::with_in_memory_log();
-        for (name, prefix, reaches) in [("a", "sess:", true), ("b", "other:", false)] {
+        for (name, prefix, reaches) in [
+            ("a", "sess:", true),
+            ("b", "other:", false),
+            ("c", "rl:\nsess:", true),
+        ] {
             let (view, _) = identity
                 .add_app(new(name, prefix))
                 .await

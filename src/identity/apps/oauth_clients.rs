@@ -10,7 +10,9 @@ use std::future::ready;
 use serde::{Deserialize, Serialize};
 
 use super::client_urls::{check_redirect_uri, has_own_scheme, web_origin};
-use super::{AppDetails, AppRegistration, check_prefix, concurrent_change_error, digest_password};
+use super::{
+    AppDetails, AppRegistration, check_prefixes, concurrent_change_error, digest_password,
+};
 use crate::error::{Error, Result};
 use crate::identity::Identity;
 use crate::state::codec::Framed;
@@ -220,7 +222,7 @@ impl OauthDetails {
             {
                 return Err(no_callback_error());
             }
-            return check_prefix(&new.prefix);
+            return check_prefixes(&new.prefix);
         }
         if !new.prefix.is_empty() || new.may_sign_in {
             return refuse(

@@ -94,7 +94,7 @@ impl Identity {
     /// Refuses an app that could not access all sessions through Redis either.
     fn check_session_access(&self, app: &AppScope) -> Result<()> {
         let prefix = &self.settings.sessions.prefix;
-        if prefix.as_bytes().starts_with(&app.prefix) {
+        if app.prefixes.covers(prefix.as_bytes()) {
             return Ok(());
         }
         let why = format!(

@@ -637,10 +637,9 @@ fn app(may_read_tokens: bool) -> AppRecord {
         ..OauthClient::default()
     }));
     let name = "calendar".to_owned();
-    let prefix = Vec::new();
     AppRecord {
         name,
-        prefix,
+        prefixes: "".into(),
         digest: [0; 32],
         may_sign_in: false,
         share: 0,

@@ -88,7 +88,7 @@ impl AppSubscribers {
 
     /// Whether this set takes subscribers of `app`. A set that was disconnected takes no new ones.
     pub fn is_for_app(&self, app: Option<&AppScope>) -> bool {
-        let identity = |app: &AppScope| (app.name.clone(), app.prefix.clone());
+        let identity = |app: &AppScope| (app.name.clone(), app.prefixes.clone());
         self.inbox.is_open() && self.app.as_ref().map(identity) == app.map(identity)
     }
 
@@ -99,7 +99,7 @@ impl AppSubscribers {
             owner,
             notify::event_key(&message.channel, &message.payload),
         ) {
-            (Some(app), None, Some(key)) => key.starts_with(&app.prefix),
+            (Some(app), None, Some(key)) => app.prefixes.covers(key),
             (app, owner, _) => app.as_ref().map(|app| app.name.as_bytes()) == owner,
         }
     }

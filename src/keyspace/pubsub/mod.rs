@@ -280,7 +280,7 @@ mod tests {
     fn app(name: &str) -> AppScope {
         AppScope {
             name: name.into(),
-            prefix: format!("{name}:").into(),
+            prefixes: format!("{name}:").as_str().into(),
             may_sign_in: false,
             share: 50,
         }

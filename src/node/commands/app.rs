@@ -48,6 +48,10 @@ pub async fn execute(
             .change_oauth_app(&name, change)
             .await
             .map(|()| ControlResponse::Done),
+        AppRequest::SetPrefixes { name, prefixes } => identity
+            .set_app_prefixes(&name, &prefixes)
+            .await
+            .map(|_| ControlResponse::Done),
         AppRequest::OpenClients => Ok(ControlResponse::OpenClients(
             cluster::list_unauthenticated_clients(log).await,
         )),

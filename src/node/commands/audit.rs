@@ -127,6 +127,7 @@ impl AuditEntry {
             }
             AppRequest::Remove { name } => Self::named("app remove", name),
             AppRequest::Set { name, .. } => Self::named("app set", name),
+            AppRequest::SetPrefixes { name, .. } => Self::named("app set --prefix", name),
             AppRequest::Rotate { name } | AppRequest::RotateTo { name, .. } => {
                 Self::named("app rotate", name)
             }

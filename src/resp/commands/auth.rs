@@ -1,7 +1,7 @@
 //! Auth: `AUTH` and `HELLO`, which authenticate a client and choose the protocol version.
 //!
-//! The user `default` with `redis.password` sees everything. An app, with its name and password,
-//! sees its own keys.
+//! The user `default` with `redis.password` sees everything. An app sees its own keys. Its password
+//! is enough, because many libraries send no name, or `default`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +10,8 @@ use bytes::Bytes;
 use subtle::ConstantTimeEq as _;
 
 use super::client::parse_client_name;
-use crate::identity::{SECURITY, apps};
+use crate::identity::SECURITY;
+use crate::identity::apps::{self, AppPasswordDigest, AppScope};
 use crate::keyspace::{Reply, error_reply, errors, parse_int};
 use crate::limits::REDIS_APP_CONNECTIONS_MAX;
 use crate::logging::LogLimit;
@@ -61,7 +62,7 @@ impl ClientSession {
     /// `AUTH [username] password`.
     pub(crate) async fn auth(&mut self, args: &[Bytes]) -> Reply {
         let (name, password) = match args {
-            [_] if self.context.settings.password.is_none() => {
+            [_] if self.context.settings.password.is_none() && !self.may_be_app().await => {
                 // a client that needs no credentials keeps its permissions
                 if !matches!(self.principal, Principal::AuthOptional { .. }) {
                     self.deauthenticate();
@@ -81,6 +82,14 @@ impl ClientSession {
         }
     }
 
+    /// Whether there is any app. Asks the leader before it says no, because the first one may just have
+    /// been added on another node.
+    async fn may_be_app(&self) -> bool {
+        let identity = &self.context.identity;
+        identity.has_apps()
+            || self.context.keyspace.ensure_fresh().await.is_ok() && identity.has_apps()
+    }
+
     /// A failed attempt also withdraws the permissions that the client had.
     async fn authenticate(&mut self, name: &[u8], password: &[u8]) -> Result<(), Reply> {
         let result = self.check_credentials(name, password).await;
@@ -91,28 +100,73 @@ impl ClientSession {
     }
 
     async fn check_credentials(&mut self, name: &[u8], password: &[u8]) -> Result<(), Reply> {
-        if name == DEFAULT_USER {
-            self.authenticate_default_user(password).await
-        } else {
-            self.authenticate_app(name, password).await
-        }
-    }
-
-    async fn authenticate_app(&mut self, name: &[u8], password: &[u8]) -> Result<(), Reply> {
+        let identity = self.context.identity.clone();
         // before the check, so that a change of the apps meanwhile is noticed
-        let apps_version = self.context.identity.apps_version();
-        let app = match std::str::from_utf8(name) {
-            Ok(name) => {
-                self.context
-                    .identity
-                    .find_app_by_password(name, password)
-                    .await
+        let apps_version = identity.apps_version();
+        let digest = apps::digest_password(password);
+        let app = if name == DEFAULT_USER {
+            // the password of an app never waits, and is no guess
+            if identity.app_by_digest_alone(&digest).is_none()
+                && let Some(principal) = self.check_default_user(&digest).await?
+            {
+                self.become_default_user(principal);
+                return Ok(());
             }
-            Err(_) => Ok(None),
+            identity.find_app_by_digest_alone(&digest).await
+        } else {
+            match std::str::from_utf8(name) {
+                Ok(name) => identity.find_app_by_password(name, password).await,
+                Err(_) => Ok(None),
+            }
         };
         let Some(app) = app.map_err(|error| error_reply(&error))? else {
             return Err(self.reject_password());
         };
+        self.become_app(
+            app,
+            Principal::App {
+                digest,
+                apps_version,
+            },
+        )
+    }
+
+    /// The principal of the user `default`; `None` if the password is not that user's.
+    async fn check_default_user(
+        &self,
+        digest: &AppPasswordDigest,
+    ) -> Result<Option<Principal>, Reply> {
+        let Some(configured) = &self.context.settings.password else {
+            let is_open = self.context.settings.is_auth_optional && !self.may_be_app().await;
+            let principal = self.initial_principal();
+            return Ok(
+                (is_open && matches!(principal, Principal::AuthOptional { .. }))
+                    .then_some(principal),
+            );
+        };
+        let address = self.client_info.address.ip();
+        let throttle = &self.context.password_throttle;
+        if throttle.is_known_as_wrong(address, digest) {
+            return Ok(None);
+        }
+        self.wait_for_password_turn().await?;
+        let expected = apps::digest_password(configured.expose().as_bytes());
+        if digest.ct_eq(&expected).into() {
+            return Ok(Some(Principal::DefaultUser));
+        }
+        // before anything is awaited, so that guesses in parallel cannot outrun the count
+        throttle.record_failure(address, digest);
+        Ok(None)
+    }
+
+    fn become_default_user(&mut self, principal: Principal) {
+        self.principal = principal;
+        self.scope.app = None;
+        self.app_connection = None;
+        self.log_authenticated();
+    }
+
+    fn become_app(&mut self, app: AppScope, principal: Principal) -> Result<(), Reply> {
         self.scope.app = Some(app);
         self.subscriber = None;
         self.app_connection = None;
@@ -121,35 +175,8 @@ impl ClientSession {
         if Arc::strong_count(&app_connection) > REDIS_APP_CONNECTIONS_MAX + 1 {
             return Err(Reply::err("ERR max number of clients of this app reached"));
         }
-        self.principal = Principal::App {
-            digest: apps::digest_password(password),
-            apps_version,
-        };
-        self.app_connection = Some(app_connection);
-        self.log_authenticated();
-        Ok(())
-    }
-
-    async fn authenticate_default_user(&mut self, password: &[u8]) -> Result<(), Reply> {
-        let principal = match &self.context.settings.password {
-            None => self.initial_principal(),
-            Some(configured) => {
-                self.wait_for_password_turn().await?;
-                let expected = apps::digest_password(configured.expose().as_bytes());
-                let is_correct: bool = apps::digest_password(password).ct_eq(&expected).into();
-                if is_correct {
-                    Principal::DefaultUser
-                } else {
-                    Principal::Unauthenticated
-                }
-            }
-        };
-        if matches!(principal, Principal::Unauthenticated) {
-            return Err(self.reject_password());
-        }
         self.principal = principal;
-        self.scope.app = None;
-        self.app_connection = None;
+        self.app_connection = Some(app_connection);
         self.log_authenticated();
         Ok(())
     }
@@ -181,7 +208,6 @@ impl ClientSession {
 
     fn reject_password(&self) -> Reply {
         let address = self.client_info.address;
-        self.context.password_throttle.record_failure(address.ip());
         self.context.metrics.wrong_passwords.increment(1);
         if let Some(left_out) = self.context.log_limits.wrong_passwords.allow() {
             tracing::warn!(target: SECURITY, %address, left_out, "wrong password on the Redis port");

@@ -151,10 +151,10 @@ impl ClientSession {
 
     fn memory_command(&self, args: &[Bytes]) -> Reply {
         match (args[0].to_ascii_lowercase().as_slice(), &args[1..]) {
-            (b"usage", [raw] | [raw, _, _]) if !self.scope.may_access(raw) => {
-                errors::no_permission()
-            }
             (b"usage", [raw] | [raw, _, _]) => {
+                if let Err(refusal) = self.scope.check_access(&[raw]) {
+                    return refusal;
+                }
                 match self.context.keyspace.memory_usage(&self.scope, raw) {
                     Some(bytes) => Reply::Int(i64::try_from(bytes).unwrap_or(i64::MAX)),
                     None => Reply::Null,

@@ -49,8 +49,8 @@ impl ClientSession {
         if self.queue.is_some() {
             return Reply::err("ERR WATCH inside MULTI is not allowed");
         }
-        if !keys.iter().all(|raw| self.scope.may_access(raw)) {
-            return errors::no_permission();
+        if let Err(refusal) = self.scope.check_access(keys) {
+            return refusal;
         }
         let watched = self.watched_keys.iter().map(|watched| &watched.raw);
         let bytes = watched.chain(keys).map(Bytes::len).sum::<usize>();

@@ -152,7 +152,7 @@ pub struct InvitationRow {
 #[derive(Debug, Clone, Serialize)]
 pub struct AppRow {
     pub name: String,
-    /// The prefix of its keys; empty if it has a callback.
+    /// The prefixes of its keys; empty if it has a callback.
     pub prefix: String,
     /// Where browsers return to an app that uses OpenID Connect.
     pub callback: Option<String>,
@@ -210,10 +210,11 @@ impl InvitationRow {
 
 impl AppRow {
     pub fn of(app: AppDetails) -> Self {
+        let prefix = app.prefix_list();
         let callbacks = app.oauth.map(|oauth| oauth.callbacks).unwrap_or_default();
         Self {
             name: app.name,
-            prefix: app.prefix,
+            prefix,
             callback: callbacks.into_iter().next(),
             may_sign_in: app.may_sign_in,
         }

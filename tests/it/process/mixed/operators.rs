@@ -60,6 +60,7 @@ const COMMANDS: &[&str] = &[
     "app add wiki-NAME --callback https://wiki.example.com/callback",
     "app set wiki-NAME --preferred-username username",
     "app set wiki-NAME --callback https://wiki.example.org --groups always",
+    "app set NAME --prefix NAME: --prefix rl-NAME:",
     "app list",
     "app rotate NAME",
     "app remove NAME",
