@@ -4,6 +4,7 @@
 //! reply. So a connection closes while its client is silent. A client that always has a command
 //! under way is served on for a moment, and then each of its commands is refused with `LOADING`, as
 //! by a Redis server that starts: go-redis and redis-py repeat such a command, on a new connection.
+//! ioredis and redis-rb stay on theirs and fail each command, so it closes soon after the first refusal.
 
 use std::io;
 use std::time::Duration;
@@ -35,23 +36,21 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         context: &RedisContext,
     ) -> io::Result<()> {
         let stopped = Instant::now();
+        let mut closes_at = stopped + ANSWERED;
         let mut silent_since = session.last_active_at();
         // reads what has already arrived even if the client has been silent for long
-        while let Ok(read) = timeout_at(
-            (silent_since + SILENCE).min(stopped + ANSWERED),
-            self.read(),
-        )
-        .await
+        while let Ok(read) = timeout_at((silent_since + SILENCE).min(closes_at), self.read()).await
         {
             if read? == 0 || !session.may_continue() {
                 return Ok(());
             }
-            if context.is_cut_off() {
-                self.refuse_received_commands(session, CUT_OFF).await?;
-            } else if stopped.elapsed() < SERVED_ON {
+            let is_cut_off = context.is_cut_off();
+            if !is_cut_off && stopped.elapsed() < SERVED_ON {
                 self.run_received_commands(session, context).await?;
             } else {
-                self.refuse_received_commands(session, STOPPING).await?;
+                let why = if is_cut_off { CUT_OFF } else { STOPPING };
+                self.refuse_received_commands(session, why).await?;
+                closes_at = closes_at.min(Instant::now() + SILENCE);
             }
             if session.is_closing || !session.may_buffer(self.unfinished_bytes()) {
                 return Ok(());
