@@ -226,9 +226,11 @@ pub const TOKEN_LIFETIME_MAX: Duration = Duration::from_secs(3_650 * 86_400);
 
 /// Fewest bytes of `redis.password`. Shorter ones can be guessed even at one attempt a second.
 pub const REDIS_PASSWORD_BYTES_MIN: usize = 8;
-/// Most bytes of one value; a hash, a set or a sorted set counts as one. Larger values would delay
-/// the log for all clients.
+/// Most bytes of one value; a hash, a list, a set or a sorted set counts as one. Larger values would
+/// delay the log for all clients.
 pub const REDIS_VALUE_BYTES_MAX: usize = 1 << 20;
+/// Most keys for which one command such as `BLPOP` waits. All are looked up each time that it wakes.
+pub const REDIS_BLOCKING_KEYS_MAX: usize = 256;
 /// Most bytes of a key.
 pub const REDIS_KEY_BYTES_MAX: usize = 64 << 10;
 /// Most bytes of one argument; a longer one closes the connection. It is above the bound of a
@@ -372,6 +374,20 @@ pub const STEP_TIME_MAX: Duration = Duration::from_millis(100);
 /// Most work of one transaction, in units of about 4 ns (`decide/redis/work_limit.rs`): about 60 ms
 /// for the worst commands.
 pub const STEP_WORK_MAX: usize = 16_000_000;
+/// Longest run time of a script that walks many keys (`decide/long_step.rs`). The writes of its app
+/// wait meanwhile, and are refused after 2 s. A debug build is ten times slower, but callers wait
+/// only 5 s.
+pub const LONG_STEP_TIME_MAX: Duration =
+    Duration::from_secs(if cfg!(debug_assertions) { 4 } else { 1 });
+/// How many times the work and the instructions of an ordinary step it may use: enough to find its
+/// keys among a million entries.
+pub const LONG_STEP_FACTOR: usize = 8;
+/// Most keys that it reads or writes. All clients wait while these are compared and applied, which
+/// must not take longer than an ordinary step.
+pub const LONG_STEP_KEYS_MAX: usize = 50_000;
+/// Least work of its commands with which a stopped script runs again as a long step: about 30
+/// writes. One that only computes does not.
+pub const LONG_STEP_WORK_MIN: usize = 25_000;
 /// Work after which the leader interrupts a pipeline for other clients: about 6 ms.
 pub const PIPELINE_YIELD_WORK: usize = 1_500_000;
 /// Work after which local reads yield their thread, which many connections share: about 0.1 ms.

@@ -437,6 +437,7 @@ impl RedisImporter<'_> {
                 sorted.sort();
                 self.hasher.hash_one(sorted)
             }
+            ImportedValue::List(elements) => self.hasher.hash_one(elements),
             ImportedValue::Nothing => 0,
         }
     }

@@ -1,8 +1,8 @@
 //! Redis source: reads keys from another Redis server in batches, for `sojourn import`.
 //!
 //! It uses only commands that old and managed servers allow: `SCAN`, `TYPE`, `PTTL`, `GET`,
-//! `HGETALL`, and `PSUBSCRIBE` for keyspace events, which arrive only if the server has them
-//! enabled. No `KEYS`, `DUMP` or `CONFIG`.
+//! `HGETALL`, `LRANGE`, and `PSUBSCRIBE` for keyspace events, which arrive only if the server has
+//! them enabled. No `KEYS`, `DUMP` or `CONFIG`.
 
 use std::io;
 use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
@@ -19,6 +19,8 @@ use crate::limits;
 
 /// The `COUNT` of each `SCAN`.
 const SCAN_COUNT: usize = 500;
+/// Most elements of a list that is copied: as many as one command may add.
+const LIST_ELEMENTS_MAX: usize = limits::REDIS_ARGS_MAX;
 /// How long the server may take to respond.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Length of the queue of changed keys. Further events are dropped; the next scan of all keys finds
@@ -160,6 +162,11 @@ impl RedisSource {
             match key_type.as_str() {
                 "string" => pipe.cmd("GET").arg(key).cmd("PTTL").arg(key),
                 "hash" => pipe.cmd("HGETALL").arg(key).cmd("PTTL").arg(key),
+                // one element more than may be copied shows that the list is too long
+                "list" => {
+                    pipe.cmd("LRANGE").arg(key).arg(0).arg(LIST_ELEMENTS_MAX);
+                    pipe.cmd("PTTL").arg(key)
+                }
                 _ => &mut pipe,
             };
         }
@@ -198,8 +205,8 @@ impl RedisSource {
 fn parse_key(key_type: &str, pairs: &mut std::slice::ChunksExact<'_, Value>) -> SourceKey {
     match key_type {
         "none" => return SourceKey::Missing,
-        "string" | "hash" => {}
-        _ => return SourceKey::Unsupported("it is neither a string nor a hash"),
+        "string" | "hash" | "list" => {}
+        _ => return SourceKey::Unsupported("it is not a string, a hash or a list"),
     }
     let Some([value, ttl]) = pairs.next() else {
         return SourceKey::Missing;
@@ -217,6 +224,12 @@ fn parse_key(key_type: &str, pairs: &mut std::slice::ChunksExact<'_, Value>) -> 
         ("hash", Value::Map(pairs)) if !pairs.is_empty() => ImportedValue::Hash(parse_fields(
             pairs.iter().flat_map(|(name, value)| [name, value]),
         )),
+        ("list", Value::Array(items)) if items.len() > LIST_ELEMENTS_MAX => {
+            return SourceKey::Unsupported("it is too large");
+        }
+        ("list", Value::Array(items)) if !items.is_empty() => {
+            ImportedValue::List(items.iter().map(to_bytes).collect())
+        }
         _ => return SourceKey::Missing,
     };
     if value_bytes(&value) > limits::REDIS_VALUE_BYTES_MAX {
@@ -226,11 +239,14 @@ fn parse_key(key_type: &str, pairs: &mut std::slice::ChunksExact<'_, Value>) -> 
     }
 }
 
-fn parse_fields<'a>(items: impl Iterator<Item = &'a Value>) -> Vec<(Base64Bytes, Base64Bytes)> {
-    let to_bytes = |value: &Value| match value {
+fn to_bytes(value: &Value) -> Base64Bytes {
+    match value {
         Value::BulkString(bytes) => Base64Bytes(bytes.clone()),
         _ => Base64Bytes(Vec::new()),
-    };
+    }
+}
+
+fn parse_fields<'a>(items: impl Iterator<Item = &'a Value>) -> Vec<(Base64Bytes, Base64Bytes)> {
     let items: Vec<Base64Bytes> = items.map(to_bytes).collect();
     items
         .chunks_exact(2)
@@ -245,6 +261,8 @@ pub(super) fn value_bytes(value: &ImportedValue) -> usize {
             .iter()
             .map(|(name, value)| name.0.len() + value.0.len())
             .sum(),
+        // short elements take more room in a request than their bytes
+        ImportedValue::List(elements) => elements.iter().map(|element| element.0.len() + 4).sum(),
         ImportedValue::Nothing => 0,
     }
 }
@@ -297,7 +315,7 @@ fn command_error(e: &RedisError) -> Failure {
             hint,
         );
     }
-    let hint = "allow this user to run SCAN, TYPE, PTTL, GET and HGETALL";
+    let hint = "allow this user to run SCAN, TYPE, PTTL, GET, HGETALL and LRANGE";
     Failure::because("the Redis server refused a command", e, hint)
 }
 

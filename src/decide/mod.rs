@@ -19,6 +19,9 @@
 //!    (`notify`).
 //! 5. The caller gets an [`Outcome`]. A refusal is an outcome, not an error, and changes nothing.
 //!
+//! A script that needs more keys or more time than it has is dropped, and decided again in another
+//! [`RunMode`] (`run_mode`, `long_step`).
+//!
 //! Until the cluster is upgraded, `formats` keeps out of the log what older programs cannot read.
 //!
 //! # Decisions
@@ -45,6 +48,7 @@ pub(crate) mod foreign_session;
 mod formats;
 mod grants;
 mod locks;
+mod long_step;
 mod mails;
 mod merge_patch;
 pub mod notify;
@@ -53,6 +57,7 @@ mod op_notifications;
 mod overlay;
 mod postpone;
 pub mod redis;
+mod run_mode;
 mod sessions;
 #[cfg(test)]
 mod tests;
@@ -63,6 +68,7 @@ use bytes::Bytes;
 
 pub use self::formats::for_first_version;
 pub use self::locks::{Locks, required_locks};
+pub use self::long_step::LongStep;
 pub use self::merge_patch::{RESERVED_MEMBERS, apply_merge_patch};
 pub use self::op::{
     AttemptBudget, BeginSession, CompareAndSet, Condition, EditSession, EndUserSessions, Op,
@@ -71,6 +77,7 @@ pub use self::op::{
 pub use self::overlay::Overlay;
 pub use self::postpone::Postponement;
 pub use self::redis::{Call, Commands, Reply, Scope};
+pub use self::run_mode::RunMode;
 
 // `self::`, because a crate is called `redis`, too
 use self::attempts::{consume_attempts, refund_attempts};
@@ -87,6 +94,8 @@ use crate::state::{Change, Effect, Entry, Key, NEVER};
 /// Decides one `Op`, and adds its effects to the overlay. After a change to users, the caller adds
 /// SQLite's answer to the outcome ([`Outcome::with_user_answer`]). An `Op` whose change another
 /// node cannot read yet is refused.
+///
+/// A caller that sets a [`RunMode`] must ask [`Overlay::take_next_run_mode`] afterwards.
 pub fn decide(view: &mut Overlay<'_>, op: &Op) -> (Change, Outcome) {
     if formats::change_format(op) > view.format {
         return (Change::default(), Outcome::NeedsUpgrade);
@@ -183,7 +192,9 @@ fn decide_readable(view: &mut Overlay<'_>, op: &Op) -> (Change, Outcome) {
         }
     };
     op_notifications::add_notifications(view, op, &mut change.effects);
-    change.effects.iter().for_each(|effect| view.stage(effect));
+    for effect in &change.effects {
+        view.stage(effect);
+    }
     (change, outcome)
 }
 

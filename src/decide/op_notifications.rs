@@ -106,7 +106,9 @@ pub(crate) fn expire_keys(
         });
         notify_expired(view, key, &entry, effects);
     }
-    effects.iter().for_each(|effect| view.stage(effect));
+    for effect in effects.iter() {
+        view.stage(effect);
+    }
     Outcome::Ended(expired)
 }
 

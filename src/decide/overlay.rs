@@ -8,9 +8,11 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::RunMode;
 use crate::clock::Millis;
 use crate::limits::{
-    APPS_RESERVE_PERCENT, ATTEMPTS_RESERVE_PERCENT, CLIENT_SHARE_PERCENT, SIGN_IN_RESERVE_PERCENT,
+    APPS_RESERVE_PERCENT, ATTEMPTS_RESERVE_PERCENT, CLIENT_SHARE_PERCENT, LONG_STEP_KEYS_MAX,
+    SIGN_IN_RESERVE_PERCENT,
 };
 use crate::state::format::NEWEST;
 use crate::state::memory_usage::MemoryOwner;
@@ -78,6 +80,11 @@ pub struct Overlay<'a> {
     pub(super) requester: Option<Key>,
     /// Limits the time of scripts, if set.
     stopwatch: Option<Stopwatch>,
+    pub(super) run_mode: RunMode,
+    /// Set if the last `Op` was dropped, and must be decided again in this mode.
+    pub(super) next_run_mode: Option<RunMode>,
+    /// In a long step, each applied entry as it was first read.
+    reads: RefCell<HashMap<Key, Option<Entry>>>,
 }
 
 impl<'a> Overlay<'a> {
@@ -97,6 +104,9 @@ impl<'a> Overlay<'a> {
             format: NEWEST,
             requester: None,
             stopwatch: None,
+            run_mode: RunMode::Once,
+            next_run_mode: None,
+            reads: RefCell::default(),
         }
     }
 
@@ -123,6 +133,31 @@ impl<'a> Overlay<'a> {
             stopwatch: Some(stopwatch),
             ..self
         }
+    }
+
+    /// Sets how the next Ops are decided.
+    pub fn set_run_mode(&mut self, run_mode: RunMode) {
+        self.run_mode = run_mode;
+    }
+
+    /// The mode in which the last `Op` must be decided again, if any. It has changed nothing then,
+    /// and its outcome is not for its caller.
+    pub fn take_next_run_mode(&mut self) -> Option<RunMode> {
+        self.next_run_mode.take()
+    }
+
+    /// Whether a long step has read more keys than the leader compares afterwards.
+    pub(super) fn has_read_too_much(&self) -> bool {
+        self.reads.borrow().len() > LONG_STEP_KEYS_MAX
+    }
+
+    /// The entries on which the decision of a long step depends. One that has read too much is
+    /// refused, whatever they are.
+    pub(super) fn into_reads(self) -> Vec<(Key, Option<Entry>)> {
+        if self.has_read_too_much() {
+            return Vec::new();
+        }
+        self.reads.into_inner().into_iter().collect()
     }
 
     pub(crate) fn stopwatch(&self) -> Option<Stopwatch> {
@@ -231,11 +266,26 @@ impl<'a> Overlay<'a> {
     }
 
     fn applied(&self, key: &[u8]) -> Option<Entry> {
+        if self.run_mode == RunMode::Long {
+            return self.read_and_record(key);
+        }
         let mut last_read = self.last_read.borrow_mut();
         if last_read.as_ref().is_none_or(|entry| entry.key() != key) {
             *last_read = self.entries.get_raw(key);
         }
         last_read.clone()
+    }
+
+    fn read_and_record(&self, key: &[u8]) -> Option<Entry> {
+        let mut reads = self.reads.borrow_mut();
+        if let Some(read) = reads.get(key) {
+            return read.clone();
+        }
+        let entry = self.entries.get_raw(key);
+        if reads.len() <= LONG_STEP_KEYS_MAX {
+            reads.insert(Key::new(key), entry.clone());
+        }
+        entry
     }
 
     pub(crate) fn live(&self, key: &Key) -> Option<Entry> {
@@ -360,12 +410,13 @@ impl<'a> Overlay<'a> {
         self.grown
     }
 
-    /// Adds a decided effect, so that later Ops of the batch see it.
-    pub(crate) fn stage(&mut self, effect: &Effect) {
+    /// Adds a decided effect, so that later Ops of the batch see it. Returns the entry that it
+    /// replaces.
+    pub(crate) fn stage(&mut self, effect: &Effect) -> Option<Entry> {
         let (key, entry) = match effect {
             Effect::Put(key, entry) => (key, Some(entry)),
             Effect::Remove(key) => (key, None),
-            Effect::Notify(_) => return,
+            Effect::Notify(_) => return None,
         };
         let existing = self.get(key);
         for (entry, sign) in [(entry, 1), (existing.as_ref(), -1)] {
@@ -384,5 +435,6 @@ impl<'a> Overlay<'a> {
             }
         }
         self.pending.insert(key.clone(), entry.cloned());
+        existing
     }
 }

@@ -9,13 +9,14 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 
 use super::imported_key::{
-    ImportedKey, ImportedValue, KeyImportChunk, KeyImportResult, OverwriteCondition,
+    Base64Bytes, ImportedKey, ImportedValue, KeyImportChunk, KeyImportResult, OverwriteCondition,
 };
 use crate::clock::Millis;
 use crate::decide::redis::{AppScope, CommandReader, WatchedKey, WorkLimit};
 use crate::decide::{Call, Commands, Op, Outcome, Reply, Scope};
 use crate::error::{Error, Result};
 use crate::replicated_log::ReplicatedLog;
+use crate::state::format::LISTS;
 use crate::state::{Generation, NEVER, State};
 
 const KEYS_PER_OP: usize = 64;
@@ -154,6 +155,10 @@ impl KeyImporter {
         now: Millis,
         over: Option<u64>,
     ) -> Result<KeyImportResult> {
+        // otherwise the old value would be removed, and the list refused
+        if matches!(key.holds, ImportedValue::List(_)) && self.log.format() < LISTS {
+            return reject_key("it is a list, and the cluster is not upgraded yet");
+        }
         let watched = over
             .map(|index| WatchedKey {
                 db: scope.db,
@@ -229,25 +234,25 @@ impl KeyImporter {
     fn is_same(&self, scope: &Scope, key: &ImportedKey) -> bool {
         let generation = self.state.generation();
         let reader = self.reader(&generation, scope);
-        let read = |name: &str| {
-            reader.run(
-                &Call::new([name.as_bytes(), &key.key.0]).0,
-                &WorkLimit::default(),
-            )
-        };
+        let raw = key.key.0.as_slice();
+        let read = |words: &[&[u8]]| reader.run(&Call::new(words).0, &WorkLimit::default());
         match &key.holds {
             ImportedValue::Text(text) => {
-                bytes_of(&read("GET")).is_some_and(|existing| *existing == text.0)
+                bytes_of(&read(&[b"GET", raw])).is_some_and(|existing| *existing == text.0)
             }
             ImportedValue::Hash(fields) => {
                 let mut expected: Vec<_> = fields
                     .iter()
                     .map(|(name, value)| (name.0.clone(), value.0.clone()))
                     .collect();
-                let mut existing = pairs_of(&read("HGETALL"));
+                let mut existing = pairs_of(&read(&[b"HGETALL", raw]));
                 expected.sort();
                 existing.sort();
                 expected == existing
+            }
+            ImportedValue::List(elements) => {
+                let expected = elements.iter().map(|element| Reply::bulk(&element.0));
+                read(&[b"LRANGE", raw, b"0", b"-1"]) == Reply::Array(expected.collect())
             }
             ImportedValue::Nothing => false,
         }
@@ -295,23 +300,31 @@ fn overwrite_calls(key: &ImportedKey, today: Millis) -> Vec<Call> {
         ImportedValue::Text(_) => set_call(key, today, &[]).into_iter().collect(),
         ImportedValue::Nothing => vec![Call::new([b"DEL", raw])],
         ImportedValue::Hash(fields) => {
-            let mut arguments: Vec<&[u8]> = vec![b"HSET", raw];
-            arguments.extend(
-                fields
-                    .iter()
-                    .flat_map(|(name, value)| [name.0.as_slice(), value.0.as_slice()]),
-            );
-            let mut calls = vec![Call::new([b"DEL", raw]), Call::new(arguments)];
-            if key.ttl_ms.is_some() {
-                calls.push(Call::new([
-                    b"PEXPIREAT",
-                    raw,
-                    deadline(key, today).to_string().as_bytes(),
-                ]));
-            }
-            calls
+            let words = fields.iter().flat_map(|(name, value)| [name, value]);
+            collection_calls(key, today, b"HSET", words)
         }
+        ImportedValue::List(elements) => collection_calls(key, today, b"RPUSH", elements.iter()),
     }
+}
+
+/// The commands that replace the key by the collection that `command` creates from `words`.
+fn collection_calls<'k>(
+    key: &'k ImportedKey,
+    today: Millis,
+    command: &'k [u8],
+    words: impl Iterator<Item = &'k Base64Bytes>,
+) -> Vec<Call> {
+    let raw = key.key.0.as_slice();
+    let words = words.map(|word| word.0.as_slice());
+    let mut calls = vec![
+        Call::new([b"DEL", raw]),
+        Call::new([command, raw].into_iter().chain(words)),
+    ];
+    if key.ttl_ms.is_some() {
+        let date = deadline(key, today).to_string();
+        calls.push(Call::new([b"PEXPIREAT", raw, date.as_bytes()]));
+    }
+    calls
 }
 
 /// Reports a key that cannot be written. Out of memory ends the whole import.

@@ -60,6 +60,8 @@ pub enum ImportedValue {
     Text(Base64Bytes),
     /// Fields and their values.
     Hash(Vec<(Base64Bytes, Base64Bytes)>),
+    /// Elements, from the left.
+    List(Vec<Base64Bytes>),
     /// The key was removed at the source, and is removed here, too.
     Nothing,
 }

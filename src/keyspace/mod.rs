@@ -16,6 +16,7 @@
 //! 4. `scan_cache` runs commands that read all keys, such as `SCAN`; `bulk_delete` those that
 //!    remove many.
 //! 5. `unread_replies` counts the replies until the client has read them.
+//! 6. `waiters` holds the clients whose `BLPOP` has found no element yet.
 //!
 //! `pubsub` delivers messages and keyspace events to the subscribers on this node. `import` copies
 //! keys from another Redis server. `fairness` holds what the clients of an app share.
@@ -42,6 +43,7 @@ pub mod pubsub;
 mod scan_cache;
 mod script_cache;
 mod unread_replies;
+mod waiters;
 
 use std::sync::Arc;
 
@@ -53,14 +55,15 @@ pub use crate::decide::notify::KEYSPACE_EVENTS_SETTING as EVENTS;
 use crate::decide::notify::{APP_KEYSPACE_EVENTS_SETTING, EnabledKeyspaceEvents};
 use crate::decide::redis::CommandReader;
 pub use crate::decide::redis::{
-    Access, AppScope, Call, CommandSpec, DATABASES, DatabaseStats, Glob, KeySpec, NameTable, Reply,
-    Scope, WatchedKey, accepts_arity, all_commands, errors, find_command, format_double, parse_int,
-    parse_select, unknown_command,
+    Access, AppScope, BlockingCall, Call, CommandSpec, DATABASES, DatabaseStats, Glob, KeySpec,
+    NameTable, Reply, Scope, WatchedKey, accepts_arity, all_commands, errors, find_command,
+    format_double, parse_int, parse_select, unknown_command,
 };
 use crate::decide::{Commands, CompareAndSet, Op, Outcome};
 use crate::error::{Error, Result};
 use crate::limits::REDIS_REQUEST_BYTES_MAX;
 use crate::replicated_log::ReplicatedLog;
+use crate::state::format::OLDEST;
 use crate::state::{Generation, Key, State};
 pub use fairness::PerApp;
 use fairness::{ReadySlots, SlowReadLocks};
@@ -69,6 +72,7 @@ use pubsub::Broker;
 use scan_cache::ScanCache;
 use script_cache::ScriptCache;
 pub use unread_replies::UnreadReplies;
+pub use waiters::{Waiter, Waiters};
 
 /// Keys that `WATCH` reads before it yields to other clients on the thread.
 const WATCHES_PER_TURN: usize = 200;
@@ -90,6 +94,7 @@ pub struct Keyspace {
     ready_slots: PerApp<ReadySlots>,
     unread_limits: PerApp<unread_replies::UnreadReplyLimit>,
     broker: Arc<Broker>,
+    waiters: Arc<Waiters>,
 }
 
 impl Keyspace {
@@ -105,6 +110,7 @@ impl Keyspace {
             ready_slots: PerApp::default(),
             unread_limits: PerApp::default(),
             broker: Arc::default(),
+            waiters: Arc::default(),
         }
     }
 
@@ -121,6 +127,12 @@ impl Keyspace {
     /// The pub/sub broker. The caller must register it as a receiver of the state's notifications.
     pub fn broker(&self) -> &Arc<Broker> {
         &self.broker
+    }
+
+    /// The clients that wait for elements. The caller must register them as a receiver of the
+    /// state's notifications.
+    pub fn waiters(&self) -> &Arc<Waiters> {
+        &self.waiters
     }
 
     /// Yields to clients of other apps during long work.
@@ -267,6 +279,13 @@ impl Keyspace {
         calls: Vec<Call>,
         watched: Vec<WatchedKey>,
     ) -> Result<Option<Vec<Reply>>> {
+        // an older leader would refuse the commands that it does not know, and run the others
+        let formats = calls
+            .iter()
+            .filter_map(|call| Some(call.spec()?.since_format));
+        if let Some(format) = formats.max().filter(|format| *format > OLDEST) {
+            self.log.needs(format)?;
+        }
         let mut calls = calls;
         let rejected = self.resolve_evalsha(scope, &mut calls).await;
         // replaced by a command without effect, so that the positions of the replies stay the same

@@ -21,7 +21,7 @@ use super::transaction_queue::TransactionQueue;
 use super::unfinished_commands::UnfinishedCommands;
 use crate::identity::apps::AppPasswordDigest;
 use crate::keyspace::pubsub::{Message, Subscriber};
-use crate::keyspace::{self, Call, Reply, Scope, UnreadReplies, WatchedKey, errors};
+use crate::keyspace::{self, BlockingCall, Call, Reply, Scope, UnreadReplies, WatchedKey, errors};
 use crate::limits;
 
 /// Who the client is.
@@ -72,6 +72,8 @@ enum Disposition {
     RunInBatch,
     /// It runs alone, now.
     RunNow(&'static ConnectionCommand),
+    /// It may wait for an element. The connection runs it, because it must read meanwhile.
+    Wait(BlockingCall),
     /// It is queued until `EXEC`.
     Queue,
     Reject(Reply),
@@ -212,32 +214,39 @@ impl ClientSession {
     /// Runs commands in order, until none is left or the replies have to be sent.
     ///
     /// A command that changes the protocol version runs alone, because earlier replies must be
-    /// encoded in the old version.
-    pub async fn run_pipeline(&mut self, calls: &mut VecDeque<Call>, replies: &mut UnreadReplies) {
+    /// encoded in the old version. A command that may wait is taken from `calls` and returned: the
+    /// caller must run it next.
+    pub async fn run_pipeline(
+        &mut self,
+        calls: &mut VecDeque<Call>,
+        replies: &mut UnreadReplies,
+    ) -> Option<BlockingCall> {
         if !self.revalidate() {
             self.is_closing = true;
-            return;
+            return None;
         }
         while !calls.is_empty() {
             let (batch_len, next) = self.next_batch(calls);
             self.run_key_commands(calls, batch_len, replies).await;
             if self.is_closing || replies.is_full() {
-                return;
+                return None;
             }
             let Some(disposition) = next else { continue };
             let is_last =
                 matches!(disposition, Disposition::RunNow(command) if changes_protocol(command));
             if is_last && !replies.is_empty() {
-                return;
+                return None;
             }
-            let Some(call) = calls.pop_front() else {
-                return;
-            };
+            let call = calls.pop_front()?;
+            if let Disposition::Wait(command) = disposition {
+                return Some(command);
+            }
             self.run_unbatched(disposition, call, replies).await;
             if self.is_closing || is_last || replies.is_full() {
-                return;
+                return None;
             }
         }
+        None
     }
 
     /// The number of commands on keys at the start of `calls` that run as one batch, and what
@@ -307,8 +316,8 @@ impl ClientSession {
                 }
                 self.is_closing = true;
             }
-            // `run_pipeline` adds these commands to the batch instead
-            Disposition::RunInBatch => self.is_closing = true,
+            // `run_pipeline` handles these commands itself
+            Disposition::RunInBatch | Disposition::Wait(_) => self.is_closing = true,
         }
     }
 
@@ -365,7 +374,8 @@ impl ClientSession {
             };
         };
         if self.queue.is_none() && !is_subscribed && self.is_authenticated() {
-            return Disposition::RunInBatch;
+            let blocking = self.context.keyspace.blocking_call(&self.scope, call);
+            return blocking.map_or(Disposition::RunInBatch, Disposition::Wait);
         }
         if !spec.accepts_arity(call.0.len()) {
             return Disposition::Reject(errors::wrong_arity(spec.name));
@@ -474,6 +484,14 @@ impl ClientSession {
             .last_active_at
             .unwrap_or(self.client_info.connected_at)
             .into()
+    }
+
+    /// Counts a command on keys that runs outside a batch, and shows it in `CLIENT LIST`.
+    pub fn count_key_command(&mut self, call: &Call) {
+        self.context.metrics.key_commands.increment(1);
+        self.counts.commands += 1;
+        self.last_command = command_name(call);
+        self.record_activity();
     }
 
     pub fn count_error(&mut self) {

@@ -88,6 +88,8 @@ pub struct ClientInfo {
     pub is_closing: AtomicBool,
     /// Wakes the connection, to close it or to check its credentials.
     pub wake: Notify,
+    /// The same, while a command of the connection waits for an element.
+    pub wake_blocked: Notify,
 }
 
 /// The status that a connection last published.
@@ -136,6 +138,7 @@ impl Clients {
             unread_bytes: AtomicUsize::new(0),
             is_closing: AtomicBool::new(false),
             wake: Notify::new(),
+            wake_blocked: Notify::new(),
         });
         clients.table.lock().connected.insert(id, client.clone());
         (
@@ -189,7 +192,7 @@ impl Clients {
             .lock()
             .connected
             .values()
-            .for_each(|client| client.wake.notify_one());
+            .for_each(|client| client.wake_up());
     }
 }
 
@@ -215,7 +218,12 @@ impl ClientInfo {
     /// Closes the connection after its current command.
     pub fn close(&self) {
         self.is_closing.store(true, Ordering::Relaxed);
+        self.wake_up();
+    }
+
+    fn wake_up(&self) {
         self.wake.notify_one();
+        self.wake_blocked.notify_one();
     }
 
     /// The line in `CLIENT LIST`, in the format of Redis 7.0.

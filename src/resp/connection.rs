@@ -24,7 +24,7 @@ use super::commands::pubsub;
 use super::decode::{Decoder, ProtocolError};
 use super::encode::ReplyEncoder;
 use crate::keyspace::pubsub::Message;
-use crate::keyspace::{Call, Reply, UnreadReplies};
+use crate::keyspace::{BlockingCall, Call, Reply, UnreadReplies};
 use crate::limits;
 use crate::listen::slots::Slot;
 
@@ -226,7 +226,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
                 1
             };
             let decoded = self.decode_commands(session, count_max);
-            let has_more = self.calls.len() >= count_max;
+            let mut has_more = self.calls.len() >= count_max;
             let bytes = self.calls.iter().map(Call::approx_bytes).sum::<usize>();
             if !session.may_buffer(self.read_buffer.len() + bytes) {
                 return self
@@ -237,10 +237,16 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
                 context.keyspace.yield_fairly(&session.scope).await;
             }
             while !self.calls.is_empty() && !session.is_closing {
-                session
+                let blocking = session
                     .run_pipeline(&mut self.calls, &mut self.replies)
                     .await;
                 self.encode_replies(session).await?;
+                if let Some(command) = blocking {
+                    self.answer_blocking_command(session, context, command)
+                        .await?;
+                    // commands may have arrived while it waited
+                    has_more = true;
+                }
             }
             if !session.is_closing
                 && let Err(ProtocolError(detail)) = decoded
@@ -255,6 +261,28 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
             }
             tokio::task::yield_now().await;
         }
+    }
+
+    /// Sends the replies so far, runs a command that may wait, and encodes its reply.
+    async fn answer_blocking_command(
+        &mut self,
+        session: &mut ClientSession,
+        context: &RedisContext,
+        command: BlockingCall,
+    ) -> io::Result<()> {
+        self.flush().await?;
+        let queued_bytes = self.calls.iter().map(Call::approx_bytes).sum();
+        // boxed, so that connections that never wait need no memory for it
+        let run = Box::pin(self.run_blocking_command(session, context, command, queued_bytes));
+        if let Some(reply) = run.await? {
+            self.replies.push(reply);
+            let reserved =
+                context
+                    .keyspace
+                    .reserve_for_completed(&session.scope, 0, &mut self.replies);
+            session.is_closing |= reserved.is_err();
+        }
+        self.encode_replies(session).await
     }
 
     /// Sends an error as the last reply.

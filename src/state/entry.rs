@@ -33,7 +33,7 @@ const HEADER_BYTES: usize = 27;
 const KEY_START: usize = HEADER_BYTES + 4;
 
 /// The type of an entry, and its number in the header.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[repr(u8)]
 pub enum EntryKind {
     Plain = 0,
@@ -47,6 +47,8 @@ pub enum EntryKind {
     Set = 4,
     /// Members with scores.
     SortedSet = 5,
+    /// Elements in order. Written from `format::LISTS` on.
+    List = 6,
 }
 
 /// An entry. Cheap to clone, and immutable.
@@ -102,7 +104,7 @@ impl Entry {
         self.is_tombstone() && self.meta_len() > 0
     }
 
-    /// A hash, a set or a sorted set with these packed members, written at `stamp`.
+    /// A hash, a list, a set or a sorted set with these packed members, written at `stamp`.
     pub fn collection(kind: EntryKind, packed: &[u8], deadline: Millis, stamp: Millis) -> Self {
         Self::pack(kind, &[], packed, deadline, stamp)
     }
@@ -171,6 +173,7 @@ impl Entry {
             3 => EntryKind::Hash,
             4 => EntryKind::Set,
             5 => EntryKind::SortedSet,
+            6 => EntryKind::List,
             _ => EntryKind::Plain,
         }
     }
@@ -267,7 +270,7 @@ impl Entry {
         let (header, rest) = bytes
             .split_first_chunk::<HEADER_BYTES>()
             .ok_or("entry shorter than its header")?;
-        if header[24] > EntryKind::SortedSet as u8 {
+        if header[24] > EntryKind::List as u8 {
             return Err("entry of unknown type");
         }
         if rest.len() < usize::from(u16::from_le_bytes([header[25], header[26]])) {

@@ -137,6 +137,10 @@ pub trait NotificationReceiver: Send + Sync + 'static {
     /// the decision. Must not block.
     fn receive(&self, index: u64, stamp: Millis, notification: &Notification);
 
+    /// Called for each entry that a record stores, once readers see the whole record. Must not
+    /// block.
+    fn entry_stored(&self, _key: &Key, _entry: &Entry) {}
+
     /// Called after a snapshot was loaded: notifications of records up to `index` were not
     /// delivered.
     fn missed_up_to(&self, _index: u64) {}
@@ -265,10 +269,15 @@ impl State {
                 }
             }
             drop(write_guard);
+            let receivers = self.receivers.load();
             for effect in effects() {
-                if let Effect::Notify(notification) = effect {
-                    for receiver in self.receivers.load().iter() {
-                        receiver.receive(*index, record.stamp, notification);
+                for receiver in receivers.iter() {
+                    match effect {
+                        Effect::Put(key, entry) => receiver.entry_stored(key, entry),
+                        Effect::Remove(_) => {}
+                        Effect::Notify(notification) => {
+                            receiver.receive(*index, record.stamp, notification)
+                        }
                     }
                 }
             }

@@ -2,6 +2,7 @@
 
 mod addresses;
 mod apps;
+mod blocking;
 mod bounds;
 mod channels;
 mod handshake;

@@ -7,14 +7,19 @@ use bytes::Bytes;
 use smallvec::SmallVec;
 
 use super::keys::ExpireFrom::{Now, UnixEpoch};
+use super::list::ListEnd::{Left, Right};
 use super::name_table::NameTable;
 use super::number::parse_int;
 use super::reply::{CommandResult, Reply};
 use super::set::SetOperation::{Diff, Inter, Union};
 use super::sorted_set::PopEnd;
+use super::sorted_set_combine::Membership::{InAll, InAny};
 use super::sorted_set_range::{RangeBy, count_range, remove_range, reply_range, zrange};
 use super::txn::Txn;
-use super::{hash, keys, scan, scripts, set, sorted_set, strings};
+use super::{
+    blocking, hash, keys, list, scan, scripts, set, sorted_set, sorted_set_combine, strings,
+};
+use crate::state::format::{LISTS, OLDEST};
 
 /// Whether a command may write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,10 +48,14 @@ pub enum KeySpec {
     At(usize),
     FirstTwo,
     All,
+    /// The last argument is a timeout.
+    AllButLast,
     /// Every other argument, from the first.
     Pairs,
     /// The arguments after this position, which holds their number.
     NumKeysAt(usize),
+    /// A destination, then a number and as many sources.
+    FirstAndNumKeys,
     /// Possibly all keys.
     Any,
 }
@@ -63,10 +72,20 @@ pub struct CommandSpec {
     /// Whether the command is refused when memory is full.
     pub deny_oom: bool,
     pub keys: KeySpec,
+    /// The first format in which every node knows the command, and can read what it writes.
+    pub since_format: u32,
     pub(super) run: CommandFn,
 }
 
 impl CommandSpec {
+    /// This command, refused until the cluster writes the format.
+    const fn since(self, since_format: u32) -> Self {
+        Self {
+            since_format,
+            ..self
+        }
+    }
+
     /// Whether the command accepts this number of words.
     pub fn accepts_arity(&self, words: usize) -> bool {
         accepts_arity(self.arity, words)
@@ -82,20 +101,30 @@ impl CommandSpec {
             KeySpec::At(position) => call.get(position).into_iter().collect(),
             KeySpec::FirstTwo => call[1..3].iter().collect(),
             KeySpec::All => call[1..].iter().collect(),
+            KeySpec::AllButLast => call[1..call.len() - 1].iter().collect(),
             KeySpec::Pairs => call[1..].iter().step_by(2).collect(),
             KeySpec::NumKeysAt(position) => {
-                let count = parse_int(&call[position])
-                    .and_then(|n| usize::try_from(n).ok())
-                    .unwrap_or(0);
+                let count = key_count(&call[position]);
                 // a script that declares no key may access all keys
                 if count == 0 {
                     return None;
                 }
                 call[position + 1..].iter().take(count).collect()
             }
+            KeySpec::FirstAndNumKeys => {
+                let sources = call[3..].iter().take(key_count(&call[2]));
+                std::iter::once(&call[1]).chain(sources).collect()
+            }
             KeySpec::Any => return None,
         })
     }
+}
+
+/// The number of keys that an argument announces; 0 if it is invalid.
+fn key_count(word: &[u8]) -> usize {
+    parse_int(word)
+        .and_then(|count| usize::try_from(count).ok())
+        .unwrap_or(0)
 }
 
 /// Whether a command of this arity accepts this number of words.
@@ -116,6 +145,7 @@ const fn read(name: &'static str, arity: i16, keys: KeySpec, run: CommandFn) -> 
         runs_on: RunsOn::Receiver,
         deny_oom: false,
         keys,
+        since_format: OLDEST,
         run,
     }
 }
@@ -129,6 +159,7 @@ const fn write(name: &'static str, arity: i16, keys: KeySpec, run: CommandFn) ->
         runs_on: RunsOn::Leader,
         deny_oom: false,
         keys,
+        since_format: OLDEST,
         run,
     }
 }
@@ -165,6 +196,18 @@ const fn read_script(name: &'static str, arity: i16, keys: KeySpec, run: Command
 /// All commands, sorted by name.
 static COMMANDS: &[CommandSpec] = &[
     write_deny_oom("append", 3, KeySpec::At(1), strings::append),
+    write_deny_oom("blmove", 6, KeySpec::FirstTwo, blocking::blmove).since(LISTS),
+    write("blpop", -3, KeySpec::AllButLast, |txn, args| {
+        blocking::pop_element(txn, args, Left)
+    })
+    .since(LISTS),
+    write("brpop", -3, KeySpec::AllButLast, |txn, args| {
+        blocking::pop_element(txn, args, Right)
+    })
+    .since(LISTS),
+    write_deny_oom("brpoplpush", 4, KeySpec::FirstTwo, blocking::brpoplpush).since(LISTS),
+    write("bzpopmax", -3, KeySpec::AllButLast, blocking::bzpopmax).since(LISTS),
+    write("bzpopmin", -3, KeySpec::AllButLast, blocking::bzpopmin).since(LISTS),
     write_deny_oom("copy", -3, KeySpec::FirstTwo, keys::copy),
     read("dbsize", 1, KeySpec::Any, scan::dbsize),
     write_deny_oom("decr", 2, KeySpec::At(1), |txn, args| {
@@ -220,6 +263,27 @@ static COMMANDS: &[CommandSpec] = &[
     write_deny_oom("incrby", 3, KeySpec::At(1), strings::incrby),
     write_deny_oom("incrbyfloat", 3, KeySpec::At(1), strings::incrbyfloat),
     read("keys", 2, KeySpec::Any, scan::keys),
+    read("lindex", 3, KeySpec::At(1), list::lindex).since(LISTS),
+    write_deny_oom("linsert", 5, KeySpec::At(1), list::linsert).since(LISTS),
+    read("llen", 2, KeySpec::At(1), list::llen).since(LISTS),
+    write_deny_oom("lmove", 5, KeySpec::FirstTwo, list::lmove).since(LISTS),
+    write("lpop", -2, KeySpec::At(1), |txn, args| {
+        list::pop(txn, args, Left)
+    })
+    .since(LISTS),
+    read("lpos", -3, KeySpec::At(1), list::lpos).since(LISTS),
+    write_deny_oom("lpush", -3, KeySpec::At(1), |txn, args| {
+        list::push(txn, args, Left)
+    })
+    .since(LISTS),
+    write_deny_oom("lpushx", -3, KeySpec::At(1), |txn, args| {
+        list::push_if_exists(txn, args, Left)
+    })
+    .since(LISTS),
+    read("lrange", 4, KeySpec::At(1), list::lrange).since(LISTS),
+    write("lrem", 4, KeySpec::At(1), list::lrem).since(LISTS),
+    write_deny_oom("lset", 4, KeySpec::At(1), list::lset).since(LISTS),
+    write("ltrim", 4, KeySpec::At(1), list::ltrim).since(LISTS),
     read("mget", -2, KeySpec::All, strings::mget),
     write_deny_oom("mset", -3, KeySpec::Pairs, |txn, args| {
         strings::set_pairs(txn, args, "mset")
@@ -243,6 +307,19 @@ static COMMANDS: &[CommandSpec] = &[
     read("randomkey", 1, KeySpec::Any, scan::randomkey),
     write("rename", 3, KeySpec::FirstTwo, keys::rename),
     write("renamenx", 3, KeySpec::FirstTwo, keys::renamenx),
+    write("rpop", -2, KeySpec::At(1), |txn, args| {
+        list::pop(txn, args, Right)
+    })
+    .since(LISTS),
+    write_deny_oom("rpoplpush", 3, KeySpec::FirstTwo, list::rpoplpush).since(LISTS),
+    write_deny_oom("rpush", -3, KeySpec::At(1), |txn, args| {
+        list::push(txn, args, Right)
+    })
+    .since(LISTS),
+    write_deny_oom("rpushx", -3, KeySpec::At(1), |txn, args| {
+        list::push_if_exists(txn, args, Right)
+    })
+    .since(LISTS),
     write_deny_oom("sadd", -3, KeySpec::At(1), set::sadd),
     read("scan", -2, KeySpec::Any, scan::scan),
     read("scard", 2, KeySpec::At(1), set::scard),
@@ -292,6 +369,10 @@ static COMMANDS: &[CommandSpec] = &[
         count_range(txn, args, RangeBy::Score)
     }),
     write_deny_oom("zincrby", 4, KeySpec::At(1), sorted_set::zincrby),
+    write_deny_oom("zinterstore", -4, KeySpec::FirstAndNumKeys, |txn, args| {
+        sorted_set_combine::store_combined(txn, args, InAll, "zinterstore")
+    })
+    .since(LISTS),
     read("zlexcount", 4, KeySpec::At(1), |txn, args| {
         count_range(txn, args, RangeBy::Lex)
     }),
@@ -332,6 +413,10 @@ static COMMANDS: &[CommandSpec] = &[
     read("zrevrank", 3, KeySpec::At(1), sorted_set::zrevrank),
     read("zscan", -3, KeySpec::At(1), sorted_set::zscan),
     read("zscore", 3, KeySpec::At(1), sorted_set::zscore),
+    write_deny_oom("zunionstore", -4, KeySpec::FirstAndNumKeys, |txn, args| {
+        sorted_set_combine::store_combined(txn, args, InAny, "zunionstore")
+    })
+    .since(LISTS),
 ];
 
 /// Removes one batch of keys of a `FLUSHDB`. It is not in the table, so clients cannot call it.
@@ -347,56 +432,9 @@ pub fn all_commands() -> impl Iterator<Item = &'static CommandSpec> {
     COMMANDS.iter()
 }
 
-/// Redis's commands for lists, streams and bits, which Sojourn does not offer.
-const UNSUPPORTED: &str = "\
-    bitcount bitfield bitfield_ro bitop bitpos blmove blmpop blpop brpop brpoplpush getbit lindex linsert llen lmove \
-    lmpop lpop lpos lpush lpushx lrange lrem lset ltrim rpop rpoplpush rpush rpushx setbit xack xadd xautoclaim \
-    xclaim xdel xgroup xinfo xlen xpending xrange xread xreadgroup xrevrange xsetid xtrim";
-
-pub fn unknown_command(call: &[Bytes]) -> Reply {
-    let shorten = |word: &Bytes| String::from_utf8_lossy(&word[..word.len().min(128)]).into_owned();
-    let name = call.first().map(shorten).unwrap_or_default();
-    let mut args = String::new();
-    for word in call.iter().skip(1) {
-        if args.len() >= 128 {
-            break;
-        }
-        args += &format!("'{}' ", shorten(word));
-    }
-    let is_unsupported = UNSUPPORTED
-        .split(' ')
-        .any(|unsupported| unsupported.eq_ignore_ascii_case(&name));
-    let hint = if is_unsupported {
-        "(this is a session store without lists, streams and bit operations)"
-    } else {
-        ""
-    };
-    let text = format!("ERR unknown command '{name}', with args beginning with: {args}{hint}");
-    Reply::err(text.replace(['\r', '\n'], " "))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn unsupported_commands_are_explained() {
-        let got = |name: &'static str| {
-            format!(
-                "{:?}",
-                unknown_command(&[Bytes::from_static(name.as_bytes())])
-            )
-        };
-        assert!(got("LPUSH").starts_with(
-            "-ERR unknown command 'LPUSH', with args beginning with: (this is a session"
-        ));
-        assert!(!got("NOSUCH").contains("session store"));
-        assert!(
-            UNSUPPORTED
-                .split(' ')
-                .all(|name| find_command(name.as_bytes()).is_none())
-        );
-    }
 
     #[test]
     fn commands_are_sorted_and_found_in_any_case() {

@@ -36,6 +36,7 @@ pub(super) fn type_name(kind: EntryKind) -> &'static str {
     match kind {
         EntryKind::Plain | EntryKind::Session => "string",
         EntryKind::Hash => "hash",
+        EntryKind::List => "list",
         EntryKind::Set => "set",
         EntryKind::SortedSet => "zset",
         EntryKind::Tombstone => "none",
@@ -354,6 +355,7 @@ fn encoding(entry: &Entry) -> &'static str {
             "intset"
         }
         EntryKind::Set => "hashtable",
+        EntryKind::List => "quicklist",
         _ if parse_int(entry.value()).is_some() => "int",
         _ if entry.value().len() <= 44 => "embstr",
         _ => "raw",

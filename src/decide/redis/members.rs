@@ -1,8 +1,8 @@
-//! Members: how hashes, sets and sorted sets are encoded in an entry.
+//! Members: how hashes, lists, sets and sorted sets are encoded in an entry.
 //!
 //! Members follow one another: the name with its length in front (LEB128), then its value: a hash's
-//! value in the same form, a score as eight bytes, nothing in a set. Hashes and sets keep insertion
-//! order; sorted sets are ordered by score, then name.
+//! value in the same form, a score as eight bytes, nothing in a set or a list. Hashes and sets
+//! keep insertion order; sorted sets are ordered by score, then name.
 
 use crate::state::varint::{read_string, write_string};
 use crate::state::{Entry, EntryKind};
@@ -88,7 +88,7 @@ pub(super) fn members_of<'a, V: CollectionValue<'a>>(
 pub(super) fn read_steps(entry: &Entry) -> usize {
     let members = match entry.kind() {
         EntryKind::Hash => members_of::<&[u8]>(Some(entry)).count(),
-        EntryKind::Set => members_of::<()>(Some(entry)).count(),
+        EntryKind::Set | EntryKind::List => members_of::<()>(Some(entry)).count(),
         EntryKind::SortedSet => members_of::<f64>(Some(entry)).count(),
         EntryKind::Plain | EntryKind::Session | EntryKind::Tombstone => 0,
     };

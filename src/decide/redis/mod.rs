@@ -7,22 +7,27 @@
 //!    access. Only the leader runs commands that write (`run`), and only their effects enter the
 //!    log. Any node runs commands that read (`reader`).
 //! 3. `run` checks a call, and calls its function, which is in the file of its type: `strings`,
-//!    `hash`, `set`, `sorted_set`, `keys`, `scan`, `scripts`.
+//!    `hash`, `list`, `set`, `sorted_set`, `keys`, `scan`, `scripts`. `absent` explains the commands
+//!    that are left out.
 //! 4. The function reads and writes through a [`Txn`], the entries as one app sees them. `sessions`
-//!    has the rules for entries that are sessions.
+//!    has the rules for entries that are sessions, and `effects` collects what is written.
 //!
 //! The semantics are those of Redis 7.0, except for sessions.
 //!
 //! `EVAL` is a command that calls others. Therefore `scripts`, `call` and `command_table` import each
 //! other.
 
+mod absent;
+mod blocking;
 mod call;
 mod collection;
 mod command_table;
 mod commands;
+mod effects;
 mod glob;
 mod hash;
 mod keys;
+mod list;
 mod members;
 mod name_table;
 mod number;
@@ -37,15 +42,17 @@ mod sessions;
 mod set;
 mod sorted_keys;
 mod sorted_set;
+mod sorted_set_combine;
 mod sorted_set_range;
 mod strings;
 mod txn;
 mod work_limit;
 
+pub use absent::unknown_command;
+pub use blocking::BlockingCall;
 pub use call::Call;
 pub use command_table::{
     Access, CommandSpec, FLUSH_KEYS, KeySpec, RunsOn, accepts_arity, all_commands, find_command,
-    unknown_command,
 };
 pub use commands::{Commands, WatchedKey};
 pub use glob::Glob;

@@ -150,7 +150,8 @@ impl std::fmt::Debug for Reply {
 /// Error replies, with Redis's texts where Redis has one.
 pub mod errors {
     use super::Reply;
-    use crate::limits::REDIS_CHANNEL_BYTES_MAX;
+    use crate::limits::{LONG_STEP_KEYS_MAX, REDIS_CHANNEL_BYTES_MAX};
+    use crate::state::format::UPGRADE_NEEDED;
 
     /// Defines a function for each of these texts.
     macro_rules! fixed_texts {
@@ -170,7 +171,6 @@ pub mod errors {
         too_much_work: "ERR too much work for one step; split the command",
         too_many_keys: "ERR too many keys to scan in one step; send this command outside transactions and scripts, or \
                         use SCAN",
-        undeclared_key: "ERR Script attempted to access a key that it did not declare",
         no_such_key: "ERR no such key",
         string_too_long: "ERR string exceeds maximum allowed size (proto-max-bulk-len)",
         collection_too_large: "ERR collection exceeds maximum allowed size",
@@ -179,6 +179,16 @@ pub mod errors {
         out_of_range: "ERR value is out of range",
         not_positive: "ERR value is out of range, must be positive",
         out_of_memory: "OOM command not allowed when used memory > 'maxmemory'.",
+    }
+
+    pub fn too_many_keys_in_long_step() -> Reply {
+        Reply::err(format!(
+            "ERR a script may use at most {LONG_STEP_KEYS_MAX} keys; nothing was changed. Use SCAN outside a script"
+        ))
+    }
+
+    pub fn upgrade_needed() -> Reply {
+        Reply::error_from_bytes(format!("ERR this command is {UPGRADE_NEEDED}").as_bytes())
     }
 
     pub fn pattern_too_long() -> Reply {

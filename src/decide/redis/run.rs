@@ -5,15 +5,16 @@
 
 use bytes::Bytes;
 
+use super::absent::unknown_command;
 use super::call::Call;
-use super::command_table::{Access, CommandSpec, unknown_command};
+use super::command_table::{Access, CommandSpec};
 use super::commands::Commands;
 use super::reply::{Reply, errors};
 use super::scope::parse_select;
 use super::txn::Txn;
 use super::work_limit::{self, KEY_STEPS, WorkLimit};
-use crate::decide::Outcome;
 use crate::decide::overlay::Overlay;
+use crate::decide::{Outcome, RunMode};
 use crate::limits::{
     PIPELINE_YIELD_WORK, REDIS_KEY_BYTES_MAX, STEP_REPLY_BYTES_MAX, STEP_WRITE_BYTES_MAX,
 };
@@ -31,7 +32,7 @@ pub(crate) fn run_commands(
     commands: &Commands,
     change: &mut Change,
 ) -> Outcome {
-    let work = WorkLimit::default();
+    let work = WorkLimit::new(overlay.run_mode.work_max());
     let mut txn = Txn::new(overlay, &commands.scope, &work);
     if commands
         .watched
@@ -46,8 +47,9 @@ pub(crate) fn run_commands(
         let is_over = reply_bytes > STEP_REPLY_BYTES_MAX || txn.has_timed_out();
         if !replies.is_empty() && !commands.is_atomic {
             if is_over
-                || txn.effect_bytes() > STEP_WRITE_BYTES_MAX
+                || txn.effects.bytes() > STEP_WRITE_BYTES_MAX
                 || work.done() > PIPELINE_YIELD_WORK
+                || txn.run_mode() == RunMode::Long
             {
                 break;
             }
@@ -58,6 +60,23 @@ pub(crate) fn run_commands(
         } else {
             txn.run_or_select(call)
         };
+        if txn.overlay.next_run_mode.is_some() {
+            if commands.is_atomic || replies.is_empty() {
+                txn.effects.undo_all(txn.overlay);
+                return Outcome::Aborted;
+            }
+            // the script begins the client's next batch
+            txn.overlay.next_run_mode = None;
+            break;
+        }
+        if txn.overlay.has_read_too_much() {
+            let refused = if commands.is_atomic {
+                commands.calls.len()
+            } else {
+                1
+            };
+            return Outcome::Replies(vec![errors::too_many_keys_in_long_step(); refused]);
+        }
         reply_bytes += reply.approx_bytes();
         replies.push(reply);
     }
@@ -123,17 +142,16 @@ impl Txn<'_, '_> {
     }
 
     fn check_call(&self, spec: &CommandSpec, call: &[Bytes]) -> Result<(), Reply> {
-        let keys = spec.keys_of(call);
-        match &keys {
-            Some(keys) => {
-                self.work
-                    .charge(call_steps(spec.access, call.len(), keys.len()))?;
-                self.check_keys(keys)?;
-            }
-            None if self.declared_keys.is_some() => return Err(errors::undeclared_key()),
-            None => {}
+        if spec.since_format > self.overlay.format {
+            return Err(errors::upgrade_needed());
         }
-        if spec.access == Access::Write && self.effect_bytes > STEP_WRITE_BYTES_MAX {
+        let keys = spec.keys_of(call);
+        if let Some(keys) = &keys {
+            self.work
+                .charge(call_steps(spec.access, call.len(), keys.len()))?;
+            self.check_keys(keys)?;
+        }
+        if spec.access == Access::Write && self.effects.bytes() > STEP_WRITE_BYTES_MAX {
             return Err(Reply::err("ERR too much is written in one step"));
         }
         if spec.deny_oom && self.is_out_of_memory(&keys.unwrap_or_default()) {
@@ -142,16 +160,11 @@ impl Txn<'_, '_> {
         Ok(())
     }
 
-    /// Checks that the client, and the script that runs, may access these keys.
+    /// Checks that the client may access these keys.
     fn check_keys(&self, keys: &[&Bytes]) -> Result<(), Reply> {
         self.scope.check_access(keys)?;
         if keys.iter().any(|raw| raw.len() > REDIS_KEY_BYTES_MAX) {
             return Err(Reply::err("ERR key is too long"));
-        }
-        if let Some(declared) = &self.declared_keys
-            && !keys.iter().all(|raw| declared.contains(&self.key(raw)))
-        {
-            return Err(errors::undeclared_key());
         }
         Ok(())
     }

@@ -203,7 +203,7 @@ pub(super) fn zrevrank(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     Ok(rank.map_or(Reply::Null, Reply::count))
 }
 
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) enum PopEnd {
     Min,
     Max,

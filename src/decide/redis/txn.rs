@@ -5,22 +5,23 @@
 //! tombstone changes nothing, but gets the reply that it would have got just before the session
 //! ended.
 
-use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::effects::{Effects, effect_bytes};
 use super::members::read_steps;
 use super::reply::{Reply, errors};
 use super::scope::{AppScope, Scope};
 use super::sorted_keys::SortedKeys;
 use super::work_limit::{self, WorkLimit};
 use crate::clock::Millis;
+use crate::decide::RunMode;
 use crate::decide::notify::{self, KeyspaceEvent};
 use crate::decide::overlay::{MemoryClass, Overlay, Stopwatch};
-use crate::limits::{REDIS_REPLY_BYTES_MAX, STEP_TIME_MAX};
+use crate::limits::REDIS_REPLY_BYTES_MAX;
 use crate::state::memory_usage::MemoryOwner;
-use crate::state::{Effect, Entry, EntryKind, Key, NEVER, Notification};
+use crate::state::{Effect, Entry, EntryKind, Key, NEVER};
 
 #[derive(Debug, Clone)]
 pub enum KeyState {
@@ -44,16 +45,9 @@ pub struct Txn<'v, 'e> {
     pub(super) scope: &'v Scope,
     pub(super) work: &'v WorkLimit,
     pub(super) db: u8,
-    pub(super) effects: Vec<Effect>,
-    /// Position in `effects` of each key's last effect.
-    effect_positions: HashMap<Key, usize>,
-    /// Approximate size of `effects`.
-    pub(super) effect_bytes: usize,
+    pub(super) effects: Effects,
     /// The stopwatch at the start of the step.
     started_at: Duration,
-    /// The keys that the running script declared; it may access no others. `None` outside scripts,
-    /// and in scripts that declare none.
-    pub(super) declared_keys: Option<HashSet<Key>>,
     /// The enabled keyspace events, read on first use.
     enabled_events: Option<notify::EnabledKeyspaceEvents>,
     /// The sorted keys of a database, kept between the `SCAN` pages of a script.
@@ -71,31 +65,19 @@ impl<'v, 'e> Txn<'v, 'e> {
             scope,
             work,
             db: scope.db,
-            effects: Vec::new(),
-            effect_positions: HashMap::new(),
-            effect_bytes: 0,
+            effects: Effects::default(),
             started_at,
-            declared_keys: None,
             enabled_events: None,
             scan_list: None,
         }
     }
 
     pub(super) fn into_effects(self) -> Vec<Effect> {
-        self.effects
+        self.effects.into_vec()
     }
 
-    /// Runs `body` as a script that declared these keys.
-    pub(super) fn with_declared_keys<T>(
-        &mut self,
-        keys: Option<Vec<Key>>,
-        body: impl FnOnce(&mut Self) -> T,
-    ) -> T {
-        let keys = keys.map(HashSet::from_iter);
-        let outer = std::mem::replace(&mut self.declared_keys, keys);
-        let result = body(self);
-        self.declared_keys = outer;
-        result
+    pub(super) fn run_mode(&self) -> RunMode {
+        self.overlay.run_mode
     }
 
     pub(super) fn is_out_of_memory(&self, written: &[&Bytes]) -> bool {
@@ -365,13 +347,10 @@ impl<'v, 'e> Txn<'v, 'e> {
         }
     }
 
-    pub(super) fn effect_bytes(&self) -> usize {
-        self.effect_bytes
-    }
-
-    /// The stopwatch, if the overlay has one, and its value at the start of the step.
-    pub(super) fn stopwatch(&self) -> (Option<Stopwatch>, Duration) {
-        (self.overlay.stopwatch(), self.started_at)
+    /// The stopwatch, if the overlay has one, and its value when the time of the step is over.
+    pub(super) fn time_limit(&self) -> Option<(Stopwatch, Duration)> {
+        let ends_at = self.started_at + self.run_mode().time_max();
+        Some((self.overlay.stopwatch()?, ends_at))
     }
 
     /// Does work that does not count towards the time of the step.
@@ -387,37 +366,13 @@ impl<'v, 'e> Txn<'v, 'e> {
 
     /// Whether the step has used up its time.
     pub(super) fn has_timed_out(&self) -> bool {
-        self.overlay
-            .stopwatch()
-            .is_some_and(|stopwatch| stopwatch() - self.started_at > STEP_TIME_MAX)
+        self.time_limit()
+            .is_some_and(|(stopwatch, ends_at)| stopwatch() > ends_at)
     }
 
     /// Records an effect. It replaces an earlier effect on the same key.
     pub(super) fn add_effect(&mut self, effect: Effect) {
-        self.overlay.stage(&effect);
-        self.effect_bytes += effect_bytes(&effect);
         self.work.count(effect_bytes(&effect) / 64);
-        let (Effect::Put(key, _) | Effect::Remove(key)) = &effect else {
-            return self.effects.push(effect);
-        };
-        match self.effect_positions.get(key) {
-            Some(&at) => {
-                self.effect_bytes -= effect_bytes(&std::mem::replace(&mut self.effects[at], effect))
-            }
-            None => {
-                self.effect_positions
-                    .insert(key.clone(), self.effects.len());
-                self.effects.push(effect);
-            }
-        }
-    }
-}
-
-fn effect_bytes(effect: &Effect) -> usize {
-    match effect {
-        Effect::Put(key, entry) => key.as_bytes().len() + entry.len(),
-        Effect::Remove(key) => key.as_bytes().len(),
-        Effect::Notify(Notification::Message { channel, payload }) => channel.len() + payload.len(),
-        Effect::Notify(Notification::Session { key, .. }) => key.as_bytes().len(),
+        self.effects.add(self.overlay, effect);
     }
 }

@@ -325,23 +325,8 @@ fn script_effects_become_one_change() {
 }
 
 #[test]
-fn scripts_access_only_declared_keys() {
+fn scripts_lock_the_keys_that_they_declare() {
     let world = World::new();
-    let undeclared = "ERR Script attempted to access a key that it did not declare";
-    for call in [
-        "'GET', 'other'",
-        "'SET', 'other', 'v'",
-        "'MGET', KEYS[1], 'other'",
-        "'KEYS', '*'",
-        "'FLUSHALL'",
-    ] {
-        let got = text(&world.eval(&format!("return redis.call({call})"), &["k"], &[]));
-        assert!(got.starts_with(undeclared), "{got}");
-    }
-    assert_eq!(
-        world.eval("return redis.call('SET', 'other', 'v')", &[], &[]),
-        Reply::OK
-    );
     let locks =
         |args: &[&str]| required_locks(&commands(Scope::of_admin(), &[args]), &world.entries, NOW);
     assert_eq!(
@@ -420,7 +405,7 @@ fn scripts_leave_nothing_to_later_ones() {
     let visible_state = || {
         text(&world.eval(
             "local seen = {}
-            for _, library in ipairs({'redis', 'string', 'table', 'math', 'cjson'}) do
+            for _, library in ipairs({'redis', 'string', 'table', 'math', 'cjson', 'struct'}) do
                 for name in pairs(_G[library]) do seen[#seen + 1] = library .. '.' .. tostring(name) end
             end
             table.sort(seen)
@@ -446,6 +431,7 @@ fn scripts_leave_nothing_to_later_ones() {
         "rawset(string, 'rep', function() return 'left' end)",
         "table.insert(cjson, 'left')",
         "redis.call = nil",
+        "struct.pack = nil",
         "math.left = 1",
         "setmetatable(string, {})",
         "getmetatable('').left = 1",

@@ -264,11 +264,7 @@ fn script_writes_are_limited_to_one_record() {
     let script = "for i = 1, 100 do redis.call('SET', 'k' .. i, string.rep('x', 1000000)) end";
     let (change, outcome) = world.decide(&commands(Scope::of_admin(), &[&["EVAL", script, "0"]]));
     assert!(text(&replies(outcome)[0]).starts_with("ERR too much is written in one step"));
-    assert!(
-        (4..=6).contains(&change.effects.len()),
-        "{}",
-        change.effects.len()
-    );
+    assert!(change.is_empty());
     let script =
         "for i = 1, 20 do redis.call('SET', KEYS[1], string.rep('x', 1000000) .. i) end return 1";
     let (change, outcome) =

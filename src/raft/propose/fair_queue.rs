@@ -7,14 +7,15 @@
 //! arrived before it ended go before the next such Op.
 //!
 //! An app with a slow Op is paused for as long as the Op took, and twice as long after each further
-//! slow Op. So an app that would keep the leader busy gets about a hundredth of its time.
+//! slow Op. So an app that would keep the leader busy gets about a hundredth of its time. While an
+//! app's long step runs on another thread, only the Ops of that app wait.
 
 use std::collections::{HashSet, VecDeque};
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::pending_op::{LEADER_TIMEOUT, PendingOp, QUEUE_MAX, queue_full_error};
+use super::pending_op::{PendingOp, QUEUE_MAX, queue_full_error};
 use crate::decide::{Locks, Op};
 use crate::error::Error;
 use crate::state::Key;
@@ -57,6 +58,8 @@ struct OpLane {
     /// The time that deciding its Ops has taken.
     time_used: Duration,
     pause: Option<Pause>,
+    /// Whether a long step of the app is running.
+    is_held: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -68,6 +71,12 @@ struct Pause {
 impl OpLane {
     fn is_paused(&self, now: Instant) -> bool {
         self.pause.is_some_and(|pause| now < pause.until)
+    }
+
+    /// Whether a long step of the app runs or waits to be confirmed. Other Ops of the app could
+    /// change what it has read.
+    fn has_long_step(&self) -> bool {
+        self.is_held || self.exclusive.front().is_some_and(PendingOp::has_long_step)
     }
 
     fn is_empty(&self) -> bool {
@@ -128,6 +137,10 @@ impl ReadyOps {
                 ready.time_used += took;
             }
         }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.lanes.iter().all(|lane| lane.ops.is_empty())
     }
 
     /// Whether several lanes share the record.
@@ -200,6 +213,7 @@ impl FairQueue {
                     bytes: 0,
                     time_used: Duration::ZERO,
                     pause: None,
+                    is_held: false,
                 });
                 self.lanes.len() - 1
             });
@@ -249,7 +263,7 @@ impl FairQueue {
             .lanes
             .iter()
             .enumerate()
-            .filter(|(_, lane)| !lane.is_paused(now));
+            .filter(|(_, lane)| !lane.is_paused(now) && !lane.is_held);
         let waiting = lanes.filter_map(|(at, lane)| {
             Some((
                 lane.time_used.max(self.virtual_time),
@@ -287,7 +301,8 @@ impl FairQueue {
         locks: &KeyLocks,
         required_locks: impl Fn(&Op) -> Locks,
     ) -> ReadyOps {
-        let is_eligible = |lane: &OpLane| !lane.ops.is_empty() && !lane.is_paused(now);
+        let is_eligible =
+            |lane: &OpLane| !lane.ops.is_empty() && !lane.is_paused(now) && !lane.has_long_step();
         let share = BATCH_MAX
             / self
                 .lanes
@@ -342,6 +357,11 @@ impl FairQueue {
         }
     }
 
+    /// Holds back all Ops of an app while its long step runs, or lets them go on.
+    pub fn set_held(&mut self, app: Option<&str>, is_held: bool) {
+        self.lane_of(app).is_held = is_held;
+    }
+
     /// Pauses the app of this lane if its Op was slow.
     pub fn pause_if_slow(&mut self, lane: usize, took: Duration) {
         if took < SLOW_OP {
@@ -378,7 +398,7 @@ impl FairQueue {
         waiting.filter_map(|lane| Some(lane.pause?.until)).min()
     }
 
-    /// Refuses the Ops that have waited for longer than [`LEADER_TIMEOUT`], and drops unused lanes.
+    /// Refuses the Ops that have waited too long, and drops unused lanes.
     pub fn expire(&mut self) {
         let now = Instant::now();
         for lane in &mut self.lanes {
@@ -392,7 +412,7 @@ impl FairQueue {
                     let Some(pending) = queue.pop_front() else {
                         break;
                     };
-                    if now.duration_since(pending.queued_at()) > LEADER_TIMEOUT {
+                    if now.duration_since(pending.queued_at()) > pending.wait_max() {
                         lane.bytes -= pending.approx_bytes();
                         pending.fail(Error::Unavailable(reason.into()));
                     } else {
@@ -406,7 +426,7 @@ impl FairQueue {
                 .is_none_or(|pause| pause.until + PAUSE_RESET_AFTER < now)
         };
         self.lanes
-            .retain(|lane| !lane.is_empty() || !may_drop(lane));
+            .retain(|lane| !lane.is_empty() || lane.is_held || !may_drop(lane));
     }
 }
 

@@ -6,8 +6,9 @@ use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
-use crate::decide::{Locks, Op, Outcome};
+use crate::decide::{Locks, LongStep, Op, Outcome, RunMode};
 use crate::error::{Error, Result};
+use crate::limits::LONG_STEP_TIME_MAX;
 
 /// How many Ops may wait in one queue.
 pub const QUEUE_MAX: usize = 8_192;
@@ -32,8 +33,9 @@ pub struct PendingOp {
     is_forwarded: bool,
     /// The locks that an app's commands need, once computed. They do not depend on the state.
     locks: Option<Locks>,
-    /// Whether `locks` are all keys.
-    locks_all: bool,
+    run_mode: RunMode,
+    /// The decision of a long step, until it is confirmed.
+    long_step: Option<Box<LongStep>>,
 }
 
 impl PendingOp {
@@ -47,7 +49,8 @@ impl PendingOp {
                 queued_at: Instant::now(),
                 is_forwarded: false,
                 locks: None,
-                locks_all: false,
+                run_mode: RunMode::Shared,
+                long_step: None,
             },
             answer,
         )
@@ -97,9 +100,12 @@ impl PendingOp {
     pub fn precompute_command_locks(&mut self) {
         if let Op::RunCommands(commands) = &self.op
             && self.locks.is_none()
+            && !self.locks_all()
         {
             let locks = commands.required_locks();
-            self.locks_all = locks == Locks::All;
+            if locks == Locks::All {
+                self.run_mode = RunMode::Alone;
+            }
             self.locks = Some(locks);
         }
     }
@@ -116,7 +122,36 @@ impl PendingOp {
 
     /// Whether the Op locks all keys, and so runs alone.
     pub fn locks_all(&self) -> bool {
-        self.locks_all
+        self.run_mode != RunMode::Shared
+    }
+
+    pub fn run_mode(&self) -> RunMode {
+        self.run_mode
+    }
+
+    pub fn set_run_mode(&mut self, run_mode: RunMode) {
+        self.run_mode = run_mode;
+    }
+
+    pub fn has_long_step(&self) -> bool {
+        self.long_step.is_some()
+    }
+
+    pub fn set_long_step(&mut self, long_step: LongStep) {
+        self.long_step = Some(Box::new(long_step));
+    }
+
+    pub fn take_long_step(&mut self) -> Option<Box<LongStep>> {
+        self.long_step.take()
+    }
+
+    /// How long after its arrival the Op is refused if it still waits.
+    pub fn wait_max(&self) -> Duration {
+        if self.has_long_step() {
+            LEADER_TIMEOUT + LONG_STEP_TIME_MAX
+        } else {
+            LEADER_TIMEOUT
+        }
     }
 
     pub fn waited(&self) -> Duration {

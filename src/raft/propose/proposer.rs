@@ -6,6 +6,9 @@
 //!
 //! Ops of a record that was not appended are decided again. If the record may have been appended,
 //! their callers get "outcome unknown", and nothing is retried.
+//!
+//! A script that needs more keys or more time is put back with another `RunMode`. A long step runs
+//! on another thread, and returns to the queue to be confirmed.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -19,12 +22,13 @@ use openraft::errors::ClientWriteError;
 use openraft::impls::ProgressResponder;
 use openraft::raft::ClientWriteResult;
 use tokio::sync::{mpsc, watch};
+use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use super::fair_queue::{BATCH_MAX, FairQueue, KeyLocks, ReadyOp, SLOW_OP};
 use super::pending_op::{IndexedOutcome, LEADER_TIMEOUT, PendingOp, QUEUE_MAX, stopped_error};
 use crate::clock::{Millis, thread_cpu_time};
-use crate::decide::{Locks, Outcome, Overlay, decide, required_locks};
+use crate::decide::{Locks, LongStep, Outcome, Overlay, RunMode, decide, required_locks};
 use crate::error::Error;
 use crate::fault_injection::{self, Fault};
 use crate::limits::STEP_TIME_MAX;
@@ -108,6 +112,8 @@ pub struct Proposer {
     in_flight_max: usize,
     /// When [`run_checks`](Self::run_checks) last did anything.
     last_check: Instant,
+    /// The long steps that are running, at most one for each app. `None` if one has panicked.
+    long_steps: JoinSet<(PendingOp, Option<LongStep>)>,
 }
 
 impl Proposer {
@@ -127,6 +133,7 @@ impl Proposer {
             backoff_until: None,
             in_flight_max: 1,
             last_check: Instant::now(),
+            long_steps: JoinSet::new(),
         }
     }
 
@@ -139,12 +146,14 @@ impl Proposer {
         let mut received = Vec::new();
         let mut is_open = true;
         let mut is_running = true;
-        while is_open || !waiting.is_empty() || !in_flight.is_empty() {
+        while is_open || !waiting.is_empty() || !in_flight.is_empty() || !self.long_steps.is_empty()
+        {
             let next_wait = self.next_wait(&waiting);
             let may_propose = in_flight.len() < self.in_flight_max;
             tokio::select! {
                 biased;
                 Some(ended) = in_flight.next() => self.complete(ended, &mut locks, &mut waiting),
+                Some(Ok((pending, step))) = self.long_steps.join_next() => end_long_step(pending, step, &mut waiting),
                 count = local_ops.recv_many(&mut received, BATCH_MAX), if is_open && may_propose => {
                     is_open = count > 0;
                 }
@@ -216,13 +225,16 @@ impl Proposer {
         }
     }
 
-    /// What the Ops of a record see. The time of scripts counts from `started`.
-    fn overlay<'a>(&self, entries: &'a Entries, stamp: Millis, started: Instant) -> Overlay<'a> {
-        Overlay::new(entries, stamp)
-            .with_stopwatch(Arc::new(move || started.elapsed()))
-            .with_unix_epoch(self.context.clock.unix_epoch())
-            .with_format(self.context.state.format().number)
-            .with_in_flight(self.in_flight_bytes as u64)
+    /// Runs an Op as a long step. All earlier writes of its app must be applied.
+    fn begin_long_step(&mut self, pending: PendingOp, stamp: Millis, waiting: &mut FairQueue) {
+        waiting.set_held(pending.app(), true);
+        let context = self.context.clone();
+        self.long_steps.spawn_blocking(move || {
+            let generation = context.state.generation();
+            let overlay = new_overlay(&context, &generation.entries, stamp, Instant::now());
+            let step = catch_unwind(AssertUnwindSafe(|| LongStep::run(overlay, pending.op())));
+            (pending, step.ok())
+        });
     }
 
     /// Decides Ops whose keys are free, and proposes one record. `None` if there is nothing to
@@ -259,6 +271,7 @@ impl Proposer {
         let stamp = self.context.clock.stamp();
         let mut ready =
             waiting.take_ready(locks, |op| required_locks(op, &generation.entries, stamp));
+        let has_taken_ops = !ready.is_empty();
         let (time_max, bytes_max) = if ready.is_shared() {
             (DECIDE_TIME_MAX_SHARED, RECORD_BYTES_MAX_SHARED)
         } else {
@@ -266,21 +279,36 @@ impl Proposer {
         };
         let started = Instant::now();
         let cpu_before = thread_cpu_time();
-        let mut overlay = self.overlay(&generation.entries, stamp, started);
+        let mut overlay = new_overlay(&self.context, &generation.entries, stamp, started)
+            .with_in_flight(self.in_flight_bytes as u64);
         let mut elapsed = Duration::ZERO;
         let mut bytes = 0;
         let mut ops = Vec::<DecidedOp>::new();
+        // Ops whose scripts need another mode
+        let mut dropped = Vec::new();
         let mut record = Record {
             stamp,
             changes: Vec::new(),
         };
         while let Some(ReadyOp {
             lane,
-            pending,
+            mut pending,
             locks,
         }) = ready.next()
         {
-            let decided = catch_unwind(AssertUnwindSafe(|| decide(&mut overlay, pending.op())));
+            let decided = match pending.take_long_step() {
+                Some(step) => Ok(step.confirm(&overlay)),
+                None if pending.run_mode() == RunMode::Long => {
+                    self.begin_long_step(pending, stamp, waiting);
+                    break;
+                }
+                None => {
+                    overlay.set_run_mode(pending.run_mode());
+                    catch_unwind(AssertUnwindSafe(|| {
+                        Some(decide(&mut overlay, pending.op()))
+                    }))
+                }
+            };
             let took = started.elapsed() - elapsed;
             elapsed += took;
             if took >= SLOW_OP {
@@ -290,34 +318,44 @@ impl Proposer {
                 waiting.pause_if_slow(lane, took.min(cpu_time));
             }
             let change_bytes = match &decided {
-                Ok((change, _)) => approx_change_bytes(change),
+                Ok(Some((change, _))) => approx_change_bytes(change),
+                Ok(None) => 0,
                 Err(_) => usize::MAX,
             };
             ready.charge(lane, took + time_to_write(change_bytes));
             let (change, outcome) = match decided {
-                Ok(decided) if change_bytes <= CHANGE_BYTES_MAX => decided,
+                Ok(Some(decided)) if change_bytes <= CHANGE_BYTES_MAX => decided,
+                Ok(None) => {
+                    pending.fail(Error::Unavailable(
+                        "other clients changed keys of this script while it ran".into(),
+                    ));
+                    break;
+                }
                 // a command that panics is a bug in this program, and must not stop the writes of
                 // other clients
                 _ => {
                     waiting.pause_if_slow(lane, STEP_TIME_MAX);
-                    pending.fail(Error::Unavailable(
-                        "it writes too much at once, or failed while it ran".into(),
-                    ));
+                    pending.fail(failed_error());
                     // the overlay contains its partial effects, so the other Ops are decided again
                     // at once
                     waiting.put_back_ready(ready);
-                    waiting.put_back(ops.into_iter().map(|op| op.pending).rev());
+                    waiting.put_back(ops.into_iter().map(|op| op.pending).chain(dropped).rev());
                     self.backoff_until = Some(Instant::now());
                     return None;
                 }
             };
-            bytes += change_bytes;
-            ops.push(DecidedOp {
-                pending,
-                outcome,
-                has_change: !change.is_empty(),
-                locks,
-            });
+            if let Some(run_mode) = overlay.take_next_run_mode() {
+                pending.set_run_mode(run_mode);
+                dropped.push(pending);
+            } else {
+                bytes += change_bytes;
+                ops.push(DecidedOp {
+                    pending,
+                    outcome,
+                    has_change: !change.is_empty(),
+                    locks,
+                });
+            }
             if !change.is_empty() {
                 record.changes.push(change);
             }
@@ -327,6 +365,11 @@ impl Proposer {
         }
         // the remaining Ops go into the next record
         waiting.put_back_ready(ready);
+        if has_taken_ops && ops.is_empty() {
+            // other Ops may be ready, and no record will end and wake this task
+            self.backoff_until = Some(Instant::now());
+        }
+        waiting.put_back(dropped.into_iter().rev());
         (!ops.is_empty()).then_some(DecidedRecord { record, ops, bytes })
     }
 
@@ -428,6 +471,33 @@ impl Proposer {
                 .for_each(|op| op.pending.fail(Error::OutcomeUnknown)),
         }
     }
+}
+
+/// What the Ops of a record see. The time of scripts counts from `started`.
+fn new_overlay<'a>(
+    context: &RaftContext,
+    entries: &'a Entries,
+    stamp: Millis,
+    started: Instant,
+) -> Overlay<'a> {
+    Overlay::new(entries, stamp)
+        .with_stopwatch(Arc::new(move || started.elapsed()))
+        .with_unix_epoch(context.clock.unix_epoch())
+        .with_format(context.state.format().number)
+}
+
+/// Returns an Op whose long step has run to the front of its lane.
+fn end_long_step(mut pending: PendingOp, step: Option<LongStep>, waiting: &mut FairQueue) {
+    waiting.set_held(pending.app(), false);
+    let Some(step) = step else {
+        return pending.fail(failed_error());
+    };
+    pending.set_long_step(step);
+    waiting.put_back(std::iter::once(pending));
+}
+
+fn failed_error() -> Error {
+    Error::Unavailable("it writes too much at once, or failed while it ran".into())
 }
 
 /// About how long the disk takes for a change of this size.

@@ -86,6 +86,8 @@ fn key_command_info(spec: &keyspace::CommandSpec) -> Reply {
         KeySpec::At(at) => [position(at), position(at), 1],
         KeySpec::FirstTwo => [1, 2, 1],
         KeySpec::All => [1, -1, 1],
+        KeySpec::AllButLast => [1, -2, 1],
+        KeySpec::FirstAndNumKeys => [1, 1, 1],
         KeySpec::Pairs => [1, -1, 2],
     };
     command_info_reply(spec.name, spec.arity, flag, keys)

@@ -47,7 +47,10 @@ impl ClientSession {
                     self.context.clients.count().to_string(),
                 ),
                 ("maxclients", crate::limits::CONNECTIONS_MAX.to_string()),
-                ("blocked_clients", "0".into()),
+                (
+                    "blocked_clients",
+                    self.context.keyspace.waiters().count().to_string(),
+                ),
             ],
             "memory" => self.memory_section(),
             "persistence" => [

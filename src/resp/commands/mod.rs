@@ -1,6 +1,7 @@
 //! Commands: runs the commands without keys, on the connection or the server.
 
 pub(crate) mod auth;
+mod blocking;
 mod client;
 pub(crate) mod config;
 pub(crate) mod connection_commands;

@@ -111,8 +111,8 @@ fn first_format_contains_only_what_first_version_reads() {
         "a new effect needs a format"
     );
     assert_eq!(
-        EntryKind::SortedSet as u8,
-        5,
+        EntryKind::List as u8,
+        6,
         "a new kind of entry needs a format"
     );
 }

@@ -92,6 +92,15 @@ const SCRIPTS: &[(&str, &str)] = &[
         "local t = {} for i = 1, 1e6 do t[i] = i end return t",
     ),
     ("json", "return cjson.decode(('['):rep(1e5))"),
+    (
+        "long script that writes",
+        "for i = 1, 45000 do redis.call('SET', 'hostile:' .. i, 'x') end",
+    ),
+    (
+        "long script that deletes",
+        "for _, key in ipairs(redis.call('KEYS', '*')) do redis.call('DEL', key) end",
+    ),
+    ("struct", "return struct.pack(('x'):rep(1e6))"),
     ("script without keys, which runs alone", "return 1"),
 ];
 
@@ -100,7 +109,7 @@ fn pick_attack(rng: &mut SeededRng) -> (&'static str, Vec<AttackCommand>) {
     let pattern = |length: usize| [b"*".to_vec(), vec![b'a'; length], b"b".to_vec()].concat();
     let many = |line: &str, count: usize| vec![words(line); count];
     let over = |line: &str, args: Vec<Vec<u8>>| [words(line), args].concat();
-    match rng.below(28) {
+    match rng.below(33) {
         0..8 => {
             let (name, script) = SCRIPTS[rng.below(SCRIPTS.len() as u64) as usize];
             (name, vec![eval(script, [])])
@@ -217,6 +226,34 @@ fn pick_attack(rng: &mut SeededRng) -> (&'static str, Vec<AttackCommand>) {
                 over("PUBSUB CHANNELS", vec![pattern(1_000)]),
             ],
         ),
+        27 => {
+            let keys = members(250).map(|m| [&b"hostile:"[..], &m].concat());
+            let wait = over("BLPOP", keys.chain([b"0.01".to_vec()]).collect());
+            ("BLPOP of many keys", vec![wait; 20])
+        }
+        // the attacker gives up and leaves, while others add elements
+        28 => ("BLPOP without a limit", many("BLPOP hostile:queue 0", 100)),
+        29 => (
+            "elements for waiters",
+            [
+                many("RPUSH hostile:queue x", 50),
+                many("BRPOPLPUSH hostile:queue hostile:queue 0.01", 50),
+            ]
+            .concat(),
+        ),
+        30 => (
+            "long list",
+            [
+                vec![over("RPUSH hostile:list", vec![Vec::new(); 90_000])],
+                many("LMOVE hostile:list hostile:list LEFT RIGHT", 100),
+            ]
+            .concat(),
+        ),
+        31 => {
+            let script = "return(redis.call('INCR','hostile:undeclared'))";
+            let eval = format!("EVAL {script} 1 hostile:x");
+            ("undeclared keys", many(&eval, 100))
+        }
         _ => ("SETRANGE", many("SETRANGE hostile:range 1048575 x", 200)),
     }
 }

@@ -148,7 +148,12 @@ fn import_copies_keys_with_their_ttl() {
     let setup = NodeSetup::new();
     let node = setup.start();
     redis.run(&["SET sess:a one PX 3600000", "SET sess:b two", "SET other 1"]);
-    redis.run(&["RPUSH sess:list 1", "SELECT 3", "SET sess:three 3"]);
+    redis.run(&[
+        "RPUSH sess:list 1 2 1",
+        "SADD sess:set 1",
+        "SELECT 3",
+        "SET sess:three 3",
+    ]);
     for n in 0..30 {
         let keys: Vec<String> = (0..100)
             .map(|k| format!("SET sess:{n}-{k} value-{n}-{k} EX 600"))
@@ -161,11 +166,11 @@ fn import_copies_keys_with_their_ttl() {
     let summary = parse_summary(&done.out);
     assert_eq!(
         (&summary["copied"], &summary["skipped"], &summary["kept"]),
-        (&json!(3_003), &json!(1), &json!(0))
+        (&json!(3_004), &json!(1), &json!(0))
     );
     assert!(
         done.err
-            .contains("skipped sess:list: it is neither a string nor a hash"),
+            .contains("skipped sess:set: it is not a string, a hash or a list"),
         "{}",
         done.err
     );
@@ -182,7 +187,7 @@ fn import_copies_keys_with_their_ttl() {
         parse_summary(&setup.done(&["import", &redis.url(0), "--prefix", "sess:", "--json"]));
     assert_eq!(
         (&summary["copied"], &summary["same"], &summary["kept"]),
-        (&json!(0), &json!(3_001), &json!(1))
+        (&json!(0), &json!(3_002), &json!(1))
     );
     assert!(has_value(&setup, (0, "sess:b"), "two"));
     let summary = parse_summary(&setup.done(&[

@@ -178,3 +178,37 @@ async fn apps_have_separate_scripts() {
         "[:1, :0]"
     );
 }
+
+#[tokio::test]
+async fn script_uses_undeclared_keys_of_its_app_once() {
+    let cluster = start_three_nodes().await;
+    let follower = &cluster.nodes[(cluster.leader().await + 1) % 3];
+    let mut blog = connect_new_app(follower, "blog").await.1;
+    let count = "return{redis.call('incr',KEYS[1]),redis.call('incr',ARGV[1])}";
+    let eval = format!("EVAL {count} 1 blog:a blog:b");
+    assert_eq!(
+        blog.pipeline(&["INCR blog:a", &eval, &eval, "INCR blog:b"])
+            .await,
+        [":1", "[:2, :1]", "[:3, :2]", ":3"]
+    );
+    let replies = blog
+        .pipeline(&["MULTI", "INCR blog:a", &eval, "EXEC"])
+        .await;
+    assert_eq!(replies[3], "[:4, [:5, :4]]");
+    let foreign = blog
+        .run_line(&format!("EVAL {count} 1 blog:a shop:b"))
+        .await;
+    assert!(foreign.starts_with("-NOPERM"), "{foreign}");
+}
+
+/// The commands of this script are more work than one step may do, but take little time.
+#[tokio::test]
+async fn script_beyond_one_step_finishes() {
+    let node = start_open_node().await;
+    let mut client = connect(&node).await;
+    let script = "local keys = {} for i = 1, 500 do keys[i] = 'none' end \
+                  local runs = redis.call('INCR', KEYS[1]) \
+                  for _ = 1, 42 do redis.call('DEL', unpack(keys)) end return runs";
+    assert_eq!(client.run(&["EVAL", script, "1", "runs"]).await, ":1");
+    assert_eq!(client.run_line("INCR runs").await, ":2");
+}

@@ -13,9 +13,7 @@ use mlua::Lua;
 use mlua::ffi::{self, lua_Debug, lua_State};
 
 use crate::decide::overlay::Stopwatch;
-use crate::limits::{
-    SCRIPT_MEMORY_BYTES_MAX, SCRIPT_STEPS_MAX, SCRIPT_TABLE_BYTES_MAX, STEP_TIME_MAX,
-};
+use crate::limits::{SCRIPT_MEMORY_BYTES_MAX, SCRIPT_TABLE_BYTES_MAX};
 
 /// Steps between two checks of the time. One step may take some milliseconds.
 const STEPS_PER_CLOCK_CHECK: u64 = 8;
@@ -28,8 +26,8 @@ const MEMORY_MAX_KIB: c_int = (SCRIPT_MEMORY_BYTES_MAX >> 10) as c_int;
 thread_local! {
     /// Steps left for the script on this thread.
     static STEPS_LEFT: Cell<u64> = const { Cell::new(0) };
-    /// The stopwatch, and its value when the step began.
-    static CLOCK: RefCell<(Option<Stopwatch>, Duration)> = const { RefCell::new((None, Duration::ZERO)) };
+    /// The stopwatch, and its value when the time is over.
+    static TIME_LIMIT: RefCell<Option<(Stopwatch, Duration)>> = const { RefCell::new(None) };
     /// Memory use that triggers a garbage collection, KiB.
     static COLLECT_AT_KIB: Cell<c_int> = const { Cell::new(0) };
 }
@@ -44,11 +42,11 @@ impl From<BudgetExceeded> for mlua::Error {
     }
 }
 
-/// Resets the budget of this thread for the next script. `clock`: the stopwatch, and its value when
-/// the step began.
-pub(super) fn reset(clock: (Option<Stopwatch>, Duration)) {
-    STEPS_LEFT.set(SCRIPT_STEPS_MAX);
-    CLOCK.replace(clock);
+/// Resets the budget of this thread for the next script. `time_limit`: the stopwatch, and its value
+/// when the time is over.
+pub(super) fn reset(steps: u64, time_limit: Option<(Stopwatch, Duration)>) {
+    STEPS_LEFT.set(steps);
+    TIME_LIMIT.replace(time_limit);
     COLLECT_AT_KIB.set(MEMORY_MAX_KIB / 2);
 }
 
@@ -83,11 +81,17 @@ pub(super) fn is_exceeded() -> bool {
     STEPS_LEFT.get() == 0
 }
 
+/// Ends the script, also if it catches the returned error.
+pub(super) fn exhaust() -> BudgetExceeded {
+    STEPS_LEFT.set(0);
+    BudgetExceeded
+}
+
 fn check_time() {
-    CLOCK.with_borrow(|(stopwatch, started_at)| {
-        if stopwatch
+    TIME_LIMIT.with_borrow(|limit| {
+        if limit
             .as_ref()
-            .is_some_and(|stopwatch| stopwatch() - *started_at > STEP_TIME_MAX)
+            .is_some_and(|(stopwatch, ends_at)| stopwatch() > *ends_at)
         {
             STEPS_LEFT.set(0);
         }

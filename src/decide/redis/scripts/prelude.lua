@@ -133,7 +133,7 @@ math_.random = function(first, second)
 end
 
 local globals = {
-  redis = redis, server = redis, string = string_, table = table_, math = math_,
+  redis = redis, server = redis, string = string_, table = table_, math = math_, struct = struct,
   cjson = {encode = raising(rust.encode), decode = raising(rust.decode), null = rust.null, _NAME = 'cjson'},
   assert = assert, error = error, getmetatable = getmetatable, ipairs = ipairs, next = next, pairs = pairs,
   rawequal = rawequal, rawget = rawget, rawset = rawset, select = select, setmetatable = setmetatable,
@@ -152,7 +152,7 @@ local globals = {
   end,
 }
 -- frozen, because scripts of different apps share them
-for _, name in {'redis', 'string', 'table', 'math', 'cjson'} do freeze(globals[name]) end
+for _, name in {'redis', 'string', 'table', 'math', 'cjson', 'struct'} do freeze(globals[name]) end
 local strings = getmetatable('')
 strings.__index = string_
 freeze(strings)
@@ -163,9 +163,14 @@ globals._G = env
 access.__newindex = function() error('Attempt to modify a readonly table', 2) end
 freeze(setmetatable(env, access))
 access.__metatable = false
+-- libraries that Redis has
+local absent = {
+  bit = ' (Sojourn has no bit operations)',
+  cmsgpack = ' (Sojourn lacks this library; job queues such as BullMQ do not work here, keep them in Redis)',
+}
 setmetatable(globals, {
   __index = function(_, name)
-    error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)
+    error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'" .. (absent[name] or ''), 2)
   end,
 })
 

@@ -20,6 +20,9 @@ use crate::limits::{
     SCRIPT_ARGS_MAX, SCRIPT_DISTINCT_TOKENS_MAX, SCRIPT_MEMORY_BYTES_MAX, SCRIPT_SEARCH_WORK_MAX,
 };
 
+/// The chunk that creates the globals of scripts.
+const PRELUDE_TEXT: &str = concat!(include_str!("struct.lua"), include_str!("prelude.lua"));
+
 /// Most memory of a sandbox that is used again. An empty one uses about 700 KiB.
 const REUSED_BYTES_MAX: usize = 2 << 20;
 
@@ -71,7 +74,7 @@ impl Sandbox {
         let code = match PRELUDE.get() {
             Some(code) => code,
             None => {
-                let code = Compiler::new().compile(include_str!("prelude.lua"))?;
+                let code = Compiler::new().compile(PRELUDE_TEXT)?;
                 PRELUDE.get_or_init(|| code)
             }
         };
