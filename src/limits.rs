@@ -309,6 +309,23 @@ pub const REDIS_SUBSCRIBER_QUEUE_MESSAGES_MAX: usize = 10_000;
 pub const REDIS_SUBSCRIBER_QUEUE_BYTES_MAX: usize = 8 << 20;
 /// Bytes of messages that wait for all subscribers of an app.
 pub const REDIS_APP_SUBSCRIBER_QUEUE_BYTES_MAX: usize = 64 << 20;
+/// Time that another node has to answer `PUBSUB`. Socket.IO waits five seconds for the whole request.
+pub const REDIS_PEER_ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
+/// Time for a node that has not answered the last time, so that it does not delay every `PUBSUB`.
+pub const REDIS_SILENT_PEER_ANSWER_TIMEOUT: Duration = Duration::from_millis(100);
+/// Approximate bytes of the subscriptions of one app that a node reports to the others, for the
+/// replies of `PUBLISH`: about 15,000 channels.
+pub const REDIS_APP_REPORT_BYTES_MAX: usize = 1 << 20;
+/// Approximate bytes of the keys that a node tracks for the caches of one app: about 150,000 keys.
+/// Beyond them, the oldest key is invalidated.
+pub const REDIS_APP_TRACKED_BYTES_MAX: usize = 32 << 20;
+/// Approximate bytes of invalidations that wait for all clients of an app, and for one client.
+/// Beyond them, one invalidation of all keys replaces them.
+pub const REDIS_APP_INVALIDATION_BYTES_MAX: usize = 8 << 20;
+pub const REDIS_INVALIDATION_BYTES_MAX: usize = 128 << 10;
+/// Most prefixes that a connection tracks, and bytes of one. Each changed key is compared with all.
+pub const REDIS_TRACKED_PREFIXES_MAX: usize = 100;
+pub const REDIS_TRACKED_PREFIX_BYTES_MAX: usize = 256;
 /// Most scripts that a node caches, and bytes of them. The oldest is dropped; clients send it again
 /// with `EVAL`.
 pub const REDIS_SCRIPT_CACHE_MAX: usize = 1_000;
@@ -316,7 +333,7 @@ pub const REDIS_SCRIPT_CACHE_BYTES_MAX: usize = 8 << 20;
 /// Most scripts that `SCRIPT LOAD` stores on all nodes, and bytes of them.
 pub const REDIS_LOADED_SCRIPTS_MAX: usize = 100;
 pub const REDIS_LOADED_SCRIPT_BYTES_MAX: usize = 256 << 10;
-/// Most bytes of a client's name.
+/// Most bytes of a client's name, and of the name and the version of its library.
 pub const REDIS_CLIENT_NAME_BYTES_MAX: usize = 256;
 /// Different wrong passwords from one address (IPv6: /64) before attempts are delayed.
 pub const REDIS_PASSWORD_ATTEMPTS_FREE: u32 = 10;

@@ -5,6 +5,9 @@
 //! majority has the entry on disk and this node has applied it.
 
 use std::pin::Pin;
+use std::sync::Arc;
+
+use bytes::Bytes;
 
 use crate::clock::Millis;
 use crate::decide::{Op, Outcome};
@@ -33,6 +36,12 @@ pub struct Confirmation {
     pub boot_us: i64,
     /// The wall clock minus the boot clock.
     pub wall_offset_us: i64,
+}
+
+/// Answers what other nodes ask this one ([`ReplicatedLog::ask_node`]).
+pub trait QuestionHandler: Send + Sync + 'static {
+    /// The answer to a question; `None` if this program does not understand it.
+    fn answer(&self, question: Bytes) -> BoxFuture<'_, Option<Bytes>>;
 }
 
 /// The replicated log.
@@ -124,6 +133,20 @@ pub trait ReplicatedLog: Send + Sync + 'static {
 
     /// Whether this node is the only one. Then every read is fresh.
     fn is_single_node(&self) -> bool;
+
+    /// The ids of all other nodes, with or without a vote.
+    fn other_nodes(&self) -> Vec<u64>;
+
+    /// Asks another node what only that node knows. Nothing is written to the log, and no leader
+    /// is needed. The caller limits the time.
+    ///
+    /// # Errors
+    /// `Unavailable` if the node is down, still starts, or runs a program that does not understand
+    /// the question.
+    fn ask_node(&self, node: u64, question: Bytes) -> BoxFuture<'_, Result<Bytes>>;
+
+    /// Lets `handler` answer the questions of other nodes from now on. Only the first call counts.
+    fn answer_questions(&self, handler: Arc<dyn QuestionHandler>);
 
     /// The number of the format that the cluster writes (`state::format`).
     fn format(&self) -> u32;

@@ -129,6 +129,7 @@ const LAYERS: &[(&str, &[&str])] = &[
             "replicated_log",
             "config",
             "clock",
+            "random",
             "limits",
             "error",
             "logging",

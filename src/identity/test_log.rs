@@ -244,6 +244,16 @@ impl ReplicatedLog for InMemoryLog {
         true
     }
 
+    fn other_nodes(&self) -> Vec<u64> {
+        Vec::new()
+    }
+
+    fn ask_node(&self, _: u64, _: bytes::Bytes) -> BoxFuture<'_, Result<bytes::Bytes>> {
+        Box::pin(async { Err(Error::Unavailable("there is no other node".into())) })
+    }
+
+    fn answer_questions(&self, _: Arc<dyn crate::replicated_log::QuestionHandler>) {}
+
     fn format(&self) -> u32 {
         self.format.load(Ordering::Relaxed)
     }

@@ -18,8 +18,9 @@
 //! 5. `unread_replies` counts the replies until the client has read them.
 //! 6. `waiters` holds the clients whose `BLPOP` has found no element yet.
 //!
-//! `pubsub` delivers messages and keyspace events to the subscribers on this node. `import` copies
-//! keys from another Redis server. `fairness` holds what the clients of an app share.
+//! `pubsub` delivers messages and keyspace events to the subscribers on this node. `tracking` tells
+//! clients with a cache which keys have changed. `import` copies keys from another Redis server.
+//! `fairness` holds what the clients of an app share.
 //!
 //! # Decisions
 //!
@@ -31,8 +32,8 @@
 //! - **Each app pays for its own load.** Its expensive reads run one after another, off the async
 //!   threads, and its clients share limits for unread replies and subscriptions. A busy app waits
 //!   for itself.
-//! - **`PUBLISH` returns the number of receivers on this node only.** Nodes do not know the
-//!   subscribers of others.
+//! - **`PUBLISH` waits for no other node's count.** It adds the receivers that the others last
+//!   reported, so its reply can miss the changes of the last quarter of a second.
 
 mod bulk_delete;
 mod fairness;
@@ -42,6 +43,7 @@ mod pipeline;
 pub mod pubsub;
 mod scan_cache;
 mod script_cache;
+pub mod tracking;
 mod unread_replies;
 mod waiters;
 
@@ -57,11 +59,11 @@ use crate::decide::redis::CommandReader;
 pub use crate::decide::redis::{
     Access, AppScope, BlockingCall, Call, CommandSpec, DATABASES, DatabaseStats, Glob, KeySpec,
     NameTable, Reply, Scope, WatchedKey, accepts_arity, all_commands, errors, find_command,
-    format_double, parse_int, parse_select, unknown_command,
+    format_double, parse_int, parse_select, sha1_hex, unknown_command,
 };
 use crate::decide::{Commands, CompareAndSet, Op, Outcome};
 use crate::error::{Error, Result};
-use crate::limits::REDIS_REQUEST_BYTES_MAX;
+use crate::limits::{REDIS_REQUEST_BYTES_MAX, SIGN_IN_RESERVE_PERCENT};
 use crate::replicated_log::ReplicatedLog;
 use crate::state::format::OLDEST;
 use crate::state::{Generation, Key, State};
@@ -69,8 +71,10 @@ pub use fairness::PerApp;
 use fairness::{ReadySlots, SlowReadLocks};
 pub use pipeline::{CloseConnection, error_reply};
 use pubsub::Broker;
+use pubsub::reports::Reports;
 use scan_cache::ScanCache;
 use script_cache::ScriptCache;
+use tracking::Tracking;
 pub use unread_replies::UnreadReplies;
 pub use waiters::{Waiter, Waiters};
 
@@ -94,12 +98,21 @@ pub struct Keyspace {
     ready_slots: PerApp<ReadySlots>,
     unread_limits: PerApp<unread_replies::UnreadReplyLimit>,
     broker: Arc<Broker>,
+    reports: Reports,
+    tracking: Arc<Tracking>,
     waiters: Arc<Waiters>,
 }
 
 impl Keyspace {
     /// Creates the keyspace over a state and the log that feeds it.
     pub fn open(state: Arc<State>, log: Arc<dyn ReplicatedLog>, reads: RedisReadMode) -> Self {
+        let broker = Arc::new(Broker::default());
+        let tracking = Arc::new(Tracking::default());
+        let waiters = Arc::new(Waiters::default());
+        state.subscribe(broker.clone());
+        state.subscribe(waiters.clone());
+        state.subscribe(tracking.clone());
+        log.answer_questions(broker.clone());
         Self {
             state,
             log,
@@ -109,9 +122,25 @@ impl Keyspace {
             slow_read_locks: SlowReadLocks::default(),
             ready_slots: PerApp::default(),
             unread_limits: PerApp::default(),
-            broker: Arc::default(),
-            waiters: Arc::default(),
+            broker,
+            reports: Reports::default(),
+            tracking,
+            waiters,
         }
+    }
+
+    /// Does the periodic work for Redis clients, until `stop` is ready.
+    pub async fn run_tasks(self: Arc<Self>, stop: impl Future<Output = ()>) {
+        tokio::select! {
+            () = stop => {}
+            () = self.reports.collect(&*self.log) => {}
+            () = self.watch_tracked_keys() => {}
+        }
+    }
+
+    /// Whether this node is the only one.
+    pub fn is_single_node(&self) -> bool {
+        self.log.is_single_node()
     }
 
     /// A reader of this node's entries, with the rights of `scope`.
@@ -124,13 +153,12 @@ impl Keyspace {
         }
     }
 
-    /// The pub/sub broker. The caller must register it as a receiver of the state's notifications.
+    /// The pub/sub broker of this node.
     pub fn broker(&self) -> &Arc<Broker> {
         &self.broker
     }
 
-    /// The clients that wait for elements. The caller must register them as a receiver of the
-    /// state's notifications.
+    /// The clients that wait for elements.
     pub fn waiters(&self) -> &Arc<Waiters> {
         &self.waiters
     }
@@ -138,13 +166,6 @@ impl Keyspace {
     /// Yields to clients of other apps during long work.
     pub async fn yield_fairly(&self, scope: &Scope) {
         self.ready_slots.yield_fairly(scope).await;
-    }
-
-    /// The app's channels with subscribers on this node that match `pattern`. An app runs one such
-    /// query at a time.
-    pub async fn channels(&self, scope: &Scope, pattern: Option<&Glob>) -> Vec<Bytes> {
-        let _lock = self.slow_read_locks.lock(scope).await;
-        self.broker.channels(scope.app.as_ref(), pattern).await
     }
 
     pub fn now(&self) -> Millis {
@@ -163,6 +184,13 @@ impl Keyspace {
 
     pub fn memory_max(&self) -> u64 {
         self.state.current().entries.memory_max()
+    }
+
+    /// The bytes in use from which on writes of apps are refused. The rest of `memory_max` is
+    /// reserved for sign-ins.
+    pub fn memory_max_for_apps(&self) -> u64 {
+        let percent = u128::from(100 - SIGN_IN_RESERVE_PERCENT);
+        u64::try_from(u128::from(self.memory_max()) * percent / 100).unwrap_or(u64::MAX)
     }
 
     /// Bytes that a key uses, as `memory_max` counts them; `None` if it does not exist.

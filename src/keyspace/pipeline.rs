@@ -17,9 +17,6 @@ use crate::error::{Error, Result};
 use crate::limits::{READ_YIELD_WORK, REDIS_OP_BYTES_MAX, REDIS_OP_COMMANDS_MAX};
 use crate::replicated_log::Consistency;
 
-/// Published messages whose receivers are counted before the thread is yielded to other clients.
-const COUNTS_PER_TURN: usize = 4;
-
 /// How many of the given reads were answered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum LocalReadProgress {
@@ -87,7 +84,6 @@ impl Keyspace {
             .position(|call| !is_local_read(call) && !is_deadline_change(call))
             .unwrap_or(calls.len());
         let calls = &calls[..count];
-        let before = out.len();
         if count > 0 && !self.is_up_to_date() {
             // a touch that must be written goes to the leader anyway, without a read index first
             if is_deadline_change(&calls[0])
@@ -100,8 +96,22 @@ impl Keyspace {
                 && let Err(error) = self.log.refresh().await
             {
                 calls.iter().for_each(|_| out.push(error_reply(&error)));
+                return;
             }
         }
+        self.answer_reads(scope, calls, out).await;
+    }
+
+    /// Answers reads, up to the first touch that would write. The caller has asked for a read index
+    /// if the read mode demands it.
+    pub(super) async fn answer_reads(
+        &self,
+        scope: &Scope,
+        calls: &[Call],
+        out: &mut UnreadReplies,
+    ) {
+        let before = out.len();
+        let count = calls.len();
         while out.len() < before + count && !out.is_full() {
             match self
                 .answer_some_reads(scope, &calls[out.len() - before..], out)
@@ -262,35 +272,6 @@ impl Keyspace {
             }
         }
         Ok(())
-    }
-
-    /// The `PUBLISH` commands among `calls`: their positions and channels.
-    pub(super) fn find_published(&self, calls: &[Call]) -> Vec<(usize, Bytes)> {
-        let is_message =
-            |call: &Call| call.0.len() == 3 && call.0[0].eq_ignore_ascii_case(b"publish");
-        let all = calls
-            .iter()
-            .enumerate()
-            .filter(|(_, call)| is_message(call));
-        all.map(|(at, call)| (at, call.0[1].clone())).collect()
-    }
-
-    /// Sets the replies of `PUBLISH` to the number of receivers on this node. Those on other nodes
-    /// are unknown.
-    pub(super) async fn count_receivers(
-        &self,
-        scope: &Scope,
-        published: Vec<(usize, Bytes)>,
-        replies: &mut [Reply],
-    ) {
-        for (counted, (at, channel)) in published.into_iter().enumerate() {
-            if let Some(reply @ Reply::Int(_)) = replies.get_mut(at) {
-                *reply = Reply::count(self.broker.receiver_count(scope.app.as_ref(), &channel));
-            }
-            if counted % COUNTS_PER_TURN == COUNTS_PER_TURN - 1 {
-                tokio::task::yield_now().await;
-            }
-        }
     }
 
     /// Runs a command that needs more than one read or `Op`.

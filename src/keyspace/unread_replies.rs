@@ -77,6 +77,11 @@ impl UnreadReplies {
         self.replies.len()
     }
 
+    /// The replies from this position on.
+    pub fn starting_at(&self, first: usize) -> &[Reply] {
+        &self.replies[first..]
+    }
+
     pub fn is_empty(&self) -> bool {
         self.replies.is_empty()
     }

@@ -18,7 +18,10 @@ use crate::clock::Millis;
 use crate::decide::redis::WorkLimit;
 use crate::error::Result;
 use crate::limits::REDIS_KEY_BYTES_MAX;
-use crate::state::{Entry, EntryKind, Key, NEVER, Notification, NotificationReceiver, format};
+use crate::state::{
+    Effect, Entries, Entry, EntryKind, Key, NEVER, Notification, NotificationReceiver, Record,
+    format,
+};
 
 /// A key, and the type that its waiters need. A list does not serve those that need a sorted set.
 type QueueName = (Key, EntryKind);
@@ -51,12 +54,14 @@ fn wake_first(queue: &BTreeMap<u64, Arc<Notify>>) {
 impl NotificationReceiver for Waiters {
     fn receive(&self, _: u64, _: Millis, _: &Notification) {}
 
-    fn entry_stored(&self, key: &Key, entry: &Entry) {
-        let kind = entry.kind();
-        if matches!(kind, EntryKind::List | EntryKind::SortedSet)
-            && let Some(queue) = self.0.lock().by_name.get(&(key.clone(), kind))
-        {
-            wake_first(queue);
+    fn record_applied(&self, record: &Record, _: &Entries) {
+        for effect in record.changes.iter().flat_map(|change| &change.effects) {
+            if let Effect::Put(key, entry) = effect
+                && matches!(entry.kind(), EntryKind::List | EntryKind::SortedSet)
+                && let Some(queue) = self.0.lock().by_name.get(&(key.clone(), entry.kind()))
+            {
+                wake_first(queue);
+            }
         }
     }
 

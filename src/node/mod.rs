@@ -343,8 +343,6 @@ impl Startup {
             log.clone(),
             config.redis.reads,
         ));
-        state.subscribe(keyspace.broker().clone());
-        state.subscribe(keyspace.waiters().clone());
         let first_admin_link = if log.is_single_node() {
             first_admin::get_or_create_link(&identity, &config.data, &config.public_url).await?
         } else {

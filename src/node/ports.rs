@@ -171,6 +171,8 @@ impl RunningNode {
             port: open_port("redis.listen", port)?,
             tls,
         };
+        let stop = wait_for_stop(self.stop_signal.subscribe());
+        self.servers.spawn(keyspace.clone().run_tasks(stop));
         let settings = resp::RedisSettings::new(config);
         let context = Arc::new(RedisContext::new(self.identity.clone(), keyspace, settings));
         let id = self.log.node_id();

@@ -1,6 +1,6 @@
 //! Context: what the tasks and services of the log share.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use openraft::async_runtime::WatchReceiver as _;
@@ -16,6 +16,7 @@ use super::transport::format_headers::FormatHeaders;
 use super::transport::pool::ConnectionPool;
 use super::types::{Member, NodeId};
 use crate::error::{Error, Result};
+use crate::replicated_log::QuestionHandler;
 use crate::state::State;
 
 /// This node, and what it knows about its cluster. It contains no queue of Ops: the tasks that
@@ -34,6 +35,8 @@ pub struct RaftContext {
     pub state: Arc<State>,
     pub cluster_secret: Arc<ClusterSecret>,
     pub store: LogStore,
+    /// Answers the questions of other nodes; empty while this node starts.
+    pub question_handler: OnceLock<Arc<dyn QuestionHandler>>,
 }
 
 impl RaftContext {

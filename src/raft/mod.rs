@@ -73,6 +73,7 @@ mod upgrade;
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use openraft::async_runtime::WatchReceiver as _;
 use tokio::task::JoinSet;
 
@@ -80,7 +81,7 @@ use crate::clock::Millis;
 use crate::decide::{Op, Outcome};
 use crate::error::{Error, Result};
 use crate::hex;
-use crate::replicated_log::{BoxFuture, Confirmation, Consistency, ReplicatedLog};
+use crate::replicated_log::{BoxFuture, Confirmation, Consistency, QuestionHandler, ReplicatedLog};
 pub use admin::MemberStatus;
 use context::RaftContext;
 use membership::LocalMembership;
@@ -301,6 +302,19 @@ impl ReplicatedLog for RaftLog {
 
     fn is_single_node(&self) -> bool {
         self.context.members.count() == 1
+    }
+
+    fn other_nodes(&self) -> Vec<u64> {
+        let all = self.context.members.all().into_iter().map(|(id, ..)| id);
+        all.filter(|id| *id != self.context.id).collect()
+    }
+
+    fn ask_node(&self, node: u64, question: Bytes) -> BoxFuture<'_, Result<Bytes>> {
+        Box::pin(rpc::questions::ask(&self.context, node, question))
+    }
+
+    fn answer_questions(&self, handler: Arc<dyn QuestionHandler>) {
+        self.context.question_handler.get_or_init(|| handler);
     }
 
     fn format(&self) -> u32 {

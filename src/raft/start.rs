@@ -267,6 +267,7 @@ async fn start_raft(
         state,
         cluster_secret,
         store: store.clone(),
+        question_handler: std::sync::OnceLock::new(),
     }))
 }
 

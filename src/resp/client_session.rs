@@ -14,6 +14,7 @@ use super::RedisContext;
 use super::clients::{ClientInfo, ClientStatus, CommandCounts};
 use super::commands::connection_commands::{self, Action, ConnectionCommand};
 use super::commands::subcommands;
+use super::commands::tracking::ClientTracking;
 use super::decode::RequestLimits;
 use super::encode::Proto;
 use super::topology_hints;
@@ -55,6 +56,8 @@ pub struct ClientSession {
     pub(super) watched_bytes: usize,
     unfinished_commands: UnfinishedCommands,
     pub(super) subscriber: Option<Subscriber>,
+    /// Boxed, because few clients track keys.
+    pub(super) tracking: Option<Box<ClientTracking>>,
     /// Whether the connection closes after the pending replies.
     pub is_closing: bool,
     /// Whether the authentication was logged. Clients of a pool authenticate on each connection,
@@ -62,7 +65,7 @@ pub struct ClientSession {
     pub(super) is_auth_logged: bool,
     /// Commands that remain before authentication.
     unauthenticated_commands_left: u32,
-    counts: CommandCounts,
+    pub(super) counts: CommandCounts,
     pub(super) last_command: &'static str,
 }
 
@@ -97,6 +100,7 @@ impl ClientSession {
             watched_bytes: 0,
             unfinished_commands: UnfinishedCommands::default(),
             subscriber: None,
+            tracking: None,
             is_closing: false,
             is_auth_logged: false,
             unauthenticated_commands_left: limits::REDIS_UNAUTHENTICATED_COMMANDS_MAX,
@@ -108,12 +112,14 @@ impl ClientSession {
     }
 
     pub(super) fn reset(&mut self) {
+        self.tracking = None;
         self.deauthenticate();
         self.principal = self.initial_principal();
         self.proto = Proto::Resp2;
         self.client_info.update_status(|status| {
             *status = ClientStatus {
                 counts: status.counts,
+                library: std::mem::take(&mut status.library),
                 user: "default".into(),
                 proto: 2,
                 ..ClientStatus::default()
@@ -140,6 +146,7 @@ impl ClientSession {
         self.app_connection = None;
         self.queue = None;
         self.subscriber = None;
+        self.end_tracking_of_user();
         self.watched_keys.clear();
     }
 
@@ -169,19 +176,19 @@ impl ClientSession {
     /// continue.
     ///
     /// A client without credentials loses its permissions as soon as there is an app. If it has
-    /// subscriptions, its connection closes: it sends no commands, so it would not notice
+    /// subscriptions or a cache, its connection closes: it sends no commands, so it would not notice
     /// otherwise.
     pub fn revalidate(&mut self) -> bool {
         let current = self.context.identity.apps_version();
         if let Principal::AuthOptional { apps_version } = self.principal
             && apps_version != current
         {
-            let is_subscribed = self.subscriber.is_some();
+            let is_listening = self.subscriber.is_some() || self.tracking.is_some();
             match self.initial_principal() {
                 Principal::Unauthenticated => self.deauthenticate(),
                 principal => self.principal = principal,
             }
-            return self.is_authenticated() || !is_subscribed;
+            return self.is_authenticated() || !is_listening;
         }
         let Principal::App {
             digest,
@@ -253,7 +260,11 @@ impl ClientSession {
     /// happens with the command that ends the batch, if there is one.
     fn next_batch(&self, calls: &VecDeque<Call>) -> (usize, Option<Disposition>) {
         let mut batch_len = 0;
-        for call in calls.iter().take(limits::REDIS_BATCH_COMMANDS_MAX) {
+        let len_max = match &self.tracking {
+            Some(tracking) if tracking.has_exception() => 1,
+            _ => limits::REDIS_BATCH_COMMANDS_MAX,
+        };
+        for call in calls.iter().take(len_max) {
             match self.classify(call) {
                 Disposition::RunInBatch => batch_len += 1,
                 other => return (batch_len, Some(other)),
@@ -269,8 +280,13 @@ impl ClientSession {
         replies: &mut UnreadReplies,
     ) {
         let mut new_replies = Vec::new();
+        let is_client_command =
+            matches!(disposition, Disposition::RunNow(command) if command.action == Action::Client);
         self.apply_disposition(disposition, call, &mut new_replies)
             .await;
+        if !is_client_command {
+            self.end_caching_exception();
+        }
         let first = replies.len();
         new_replies
             .into_iter()
@@ -334,7 +350,18 @@ impl ClientSession {
         }
         let before = replies.len();
         let batch = &calls.make_contiguous()[..batch_len];
-        let result = self.context.keyspace.run(&self.scope, batch, replies).await;
+        let keyspace = &self.context.keyspace;
+        let result = match &self.tracking {
+            // boxed, so that the tasks of other clients stay small
+            Some(tracking) => {
+                Box::pin(keyspace.run_tracked(tracking.client(), &self.scope, batch, replies)).await
+            }
+            None => keyspace.run(&self.scope, batch, replies).await,
+        };
+        self.end_caching_exception();
+        for (call, reply) in batch.iter().zip(replies.starting_at(before)) {
+            self.observe_reply(call, reply);
+        }
         let done = replies.len() - before;
         self.context.metrics.key_commands.increment(done as u64);
         self.counts.commands += done as u64;
@@ -528,6 +555,8 @@ impl ClientSession {
                 .map_or_else(|| "default".to_owned(), |app| app.name.clone());
             status.channels = count(keyspace::pubsub::TopicKind::Channel);
             status.patterns = count(keyspace::pubsub::TopicKind::Pattern);
+            status.shard_channels = count(keyspace::pubsub::TopicKind::ShardChannel);
+            status.tracking = self.tracking.as_ref().map(|tracking| tracking.status());
             status.queued_commands = self.queue.as_ref().map(TransactionQueue::len);
         });
         self.record_activity();

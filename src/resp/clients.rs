@@ -10,6 +10,9 @@ use std::time::Instant;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
+use super::invalidations::InvalidationQueue;
+use crate::random;
+
 #[derive(Default)]
 pub struct Clients {
     table: Mutex<ClientTable>,
@@ -32,12 +35,17 @@ struct ClientTable {
 pub struct CommandCounts {
     pub commands: u64,
     pub errors: u64,
+    /// Reads that found their key, and reads that did not.
+    pub hits: u64,
+    pub misses: u64,
 }
 
 impl CommandCounts {
     fn add(&mut self, other: Self) {
         self.commands += other.commands;
         self.errors += other.errors;
+        self.hits += other.hits;
+        self.misses += other.misses;
     }
 }
 
@@ -86,21 +94,26 @@ pub struct ClientInfo {
     pub unread_bytes: AtomicUsize,
     /// Whether it closes after its current command.
     pub is_closing: AtomicBool,
-    /// Wakes the connection, to close it or to check its credentials.
+    /// Wakes the connection, to close it, to check its credentials or to send invalidations.
     pub wake: Notify,
     /// The same, while a command of the connection waits for an element.
     pub wake_blocked: Notify,
+    pub invalidations: InvalidationQueue,
 }
 
 /// The status that a connection last published.
 #[derive(Debug, Clone, Default)]
 pub struct ClientStatus {
     pub name: String,
+    pub library: Library,
     pub user: String,
     pub db: u8,
     pub proto: i64,
     pub channels: usize,
     pub patterns: usize,
+    pub shard_channels: usize,
+    /// `None` while the client tracks no keys.
+    pub tracking: Option<TrackingStatus>,
     /// Number of queued commands; `None` outside `MULTI`.
     pub queued_commands: Option<usize>,
     pub last_command: &'static str,
@@ -108,9 +121,47 @@ pub struct ClientStatus {
     pub counts: CommandCounts,
 }
 
+/// The client's library, as `CLIENT SETINFO` has named it.
+#[derive(Debug, Clone, Default)]
+pub struct Library {
+    pub name: String,
+    pub version: String,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub struct TrackingStatus {
+    /// The id of the connection that gets the invalidations; 0 for the client's own.
+    pub redirect: i64,
+    pub is_broadcast: bool,
+    /// Whether that connection has ended.
+    pub is_broken: bool,
+}
+
 impl ClientStatus {
     pub fn is_subscribed(&self) -> bool {
-        self.channels + self.patterns > 0
+        self.channels + self.patterns + self.shard_channels > 0
+    }
+
+    /// The letters of Redis for this status.
+    fn flags(&self) -> String {
+        let all = [
+            ('P', self.is_subscribed()),
+            ('x', self.queued_commands.is_some()),
+            ('t', self.tracking.is_some()),
+            (
+                'R',
+                self.tracking.is_some_and(|tracking| tracking.is_broken),
+            ),
+            (
+                'B',
+                self.tracking.is_some_and(|tracking| tracking.is_broadcast),
+            ),
+        ];
+        let set = all
+            .into_iter()
+            .filter_map(|(letter, is_set)| is_set.then_some(letter));
+        let flags: String = set.collect();
+        if flags.is_empty() { "N".into() } else { flags }
     }
 }
 
@@ -121,6 +172,17 @@ pub struct ClientRegistration {
 }
 
 impl Clients {
+    /// An empty list. In a cluster, its ids begin at a random number: behind a balancer, a client
+    /// may name the id of a connection to another node, which must not mean one of this node.
+    pub fn new(is_single_node: bool) -> Self {
+        // far below 2^53, up to which JavaScript counts exactly
+        let first_id = u64::from_le_bytes(random::bytes()) >> 16;
+        Self {
+            last_id: AtomicU64::new(if is_single_node { 0 } else { first_id }),
+            ..Self::default()
+        }
+    }
+
     pub fn register(
         context: &Arc<super::RedisContext>,
         address: SocketAddr,
@@ -139,6 +201,7 @@ impl Clients {
             is_closing: AtomicBool::new(false),
             wake: Notify::new(),
             wake_blocked: Notify::new(),
+            invalidations: InvalidationQueue::default(),
         });
         clients.table.lock().connected.insert(id, client.clone());
         (
@@ -153,6 +216,18 @@ impl Clients {
     /// All connections, the oldest first.
     pub fn all(&self) -> Vec<Arc<ClientInfo>> {
         self.table.lock().connected.values().cloned().collect()
+    }
+
+    pub fn find(&self, id: u64) -> Option<Arc<ClientInfo>> {
+        self.table.lock().connected.get(&id).cloned()
+    }
+
+    /// Number of connections that track keys.
+    pub fn tracking_count(&self) -> usize {
+        let table = self.table.lock();
+        let all = table.connected.values();
+        all.filter(|client| client.status.lock().tracking.is_some())
+            .count()
     }
 
     pub fn count(&self) -> usize {
@@ -202,6 +277,7 @@ impl Drop for ClientRegistration {
         if let Some(client) = table.connected.remove(&self.id) {
             let counts = client.status.lock().counts;
             table.closed_counts.add(counts);
+            client.invalidations.break_routes();
         }
     }
 }
@@ -221,26 +297,22 @@ impl ClientInfo {
         self.wake_up();
     }
 
-    fn wake_up(&self) {
+    pub fn wake_up(&self) {
         self.wake.notify_one();
         self.wake_blocked.notify_one();
     }
 
-    /// The line in `CLIENT LIST`, in the format of Redis 7.0.
+    /// The line in `CLIENT LIST`, in the format of Redis 7.0, with the library as in Redis 7.2.
     pub fn list_line(&self) -> String {
         let status = self.status();
         let queued = status
             .queued_commands
             .map_or(-1, |queued| i64::try_from(queued).unwrap_or(i64::MAX));
-        let flags = match (status.is_subscribed(), status.queued_commands.is_some()) {
-            (true, _) => "P",
-            (false, true) => "x",
-            (false, false) => "N",
-        };
+        let flags = status.flags();
         format!(
-            "id={} addr={} laddr={} fd=0 name={} age={} idle={} flags={flags} db={} sub={} psub={} ssub=0 multi={queued} \
+            "id={} addr={} laddr={} fd=0 name={} age={} idle={} flags={flags} db={} sub={} psub={} ssub={} multi={queued} \
              qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem={} tot-mem=0 events=r cmd={} user={} \
-             redir=-1 resp={}",
+             redir={} resp={} lib-name={} lib-ver={}",
             self.id,
             self.address,
             self.local_address,
@@ -254,6 +326,7 @@ impl ClientInfo {
             status.db,
             status.channels,
             status.patterns,
+            status.shard_channels,
             self.unread_bytes.load(Ordering::Relaxed),
             if status.last_command.is_empty() {
                 "NULL"
@@ -261,7 +334,10 @@ impl ClientInfo {
                 status.last_command
             },
             status.user,
+            status.tracking.map_or(-1, |tracking| tracking.redirect),
             status.proto,
+            status.library.name,
+            status.library.version,
         )
     }
 }

@@ -21,7 +21,7 @@ use super::RedisContext;
 use super::client_session::ClientSession;
 use super::clients::ClientInfo;
 use super::commands::pubsub;
-use super::decode::{Decoder, ProtocolError};
+use super::decode::{BULK_LENGTH_ERROR, Decoder, ProtocolError};
 use super::encode::ReplyEncoder;
 use crate::keyspace::pubsub::Message;
 use crate::keyspace::{BlockingCall, Call, Reply, UnreadReplies};
@@ -119,7 +119,7 @@ pub async fn serve_client<S>(
                     .await
             }
             ConnectionEvent::Woken if !session.may_continue() => break,
-            ConnectionEvent::Woken => continue,
+            ConnectionEvent::Woken => connection.send_invalidations(&mut session).await,
             ConnectionEvent::Read(Ok(_)) => {
                 connection
                     .run_received_commands(&mut session, &context)
@@ -248,9 +248,15 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
                     has_more = true;
                 }
             }
+            self.encode_invalidations(session).await?;
             if !session.is_closing
                 && let Err(ProtocolError(detail)) = decoded
             {
+                if detail == BULK_LENGTH_ERROR
+                    && let Some(key) = self.decoder.first_argument(&self.read_buffer)
+                {
+                    session.log_too_large(key);
+                }
                 self.close_with_error(session, context, format!("ERR Protocol error: {detail}"))
                     .await?;
             }
@@ -354,6 +360,27 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         self.replies.clear(replies);
         session.set_unread_bytes(0);
         Ok(())
+    }
+
+    /// Encodes the invalidations that wait. They follow the replies, so that none overtakes the value
+    /// that it invalidates.
+    async fn encode_invalidations(&mut self, session: &mut ClientSession) -> io::Result<()> {
+        let invalidations = session.take_invalidations().await;
+        if invalidations.is_empty() {
+            return Ok(());
+        }
+        invalidations
+            .into_iter()
+            .for_each(|reply| self.replies.push(reply));
+        self.encode_replies(session).await
+    }
+
+    pub(super) async fn send_invalidations(
+        &mut self,
+        session: &mut ClientSession,
+    ) -> io::Result<()> {
+        self.encode_invalidations(session).await?;
+        self.flush().await
     }
 
     async fn flush(&mut self) -> io::Result<()> {

@@ -30,7 +30,7 @@ impl RequestLimits {
         args_max: limits::REDIS_ARGS_MAX as i64,
         args_error: "invalid multibulk length",
         bulk_bytes_max: limits::REDIS_BULK_BYTES_MAX as i64,
-        bulk_error: "invalid bulk length",
+        bulk_error: BULK_LENGTH_ERROR,
         inline_bytes_max: limits::REDIS_INLINE_BYTES_MAX,
     };
     pub const UNAUTHENTICATED: Self = Self {
@@ -51,6 +51,9 @@ impl From<&str> for ProtocolError {
         Self(what.to_owned())
     }
 }
+
+/// The error if an argument is longer than an authenticated client may send.
+pub const BULK_LENGTH_ERROR: &str = "invalid bulk length";
 
 /// Most characters of a length, including its sign.
 const LENGTH_CHARS_MAX: usize = 24;
@@ -109,6 +112,11 @@ impl Decoder {
     /// Whether part of a command has arrived, so that more bytes will follow.
     pub fn is_partial(&self) -> bool {
         self.args_left > 0
+    }
+
+    /// The first argument of a partial command: the key of most writes.
+    pub fn first_argument<'i>(&self, input: &'i [u8]) -> Option<&'i [u8]> {
+        input.get(self.args.get(1)?.clone())
     }
 
     /// Bytes that a partial command takes in addition to the input. With short arguments, they

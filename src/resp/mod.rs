@@ -14,7 +14,8 @@
 //!
 //! `clients` lists all connections for `CLIENT LIST`, `CLIENT KILL` and `INFO`. `last_commands`
 //! ends them when the node stops, or when it is `cut_off` from the leader. [`sentinel`] is a second
-//! port, which tells apps which node to use.
+//! port, which tells apps which node to use. `invalidations` wait for clients with a cache, and
+//! `observed_replies` counts hits and logs values that are too large.
 //!
 //! # Decisions
 //! - **Compatible with Redis 7.0.15, including error texts**, because client libraries compare
@@ -39,8 +40,10 @@ mod cut_off;
 pub mod decode;
 mod encode;
 mod inline;
+mod invalidations;
 mod last_commands;
 mod metrics;
+mod observed_replies;
 mod password_throttle;
 pub mod sentinel;
 mod settings;
@@ -88,6 +91,7 @@ struct LogLimits {
     wrong_passwords: LogLimit,
     throttled_passwords: LogLimit,
     http_requests: LogLimit,
+    large_values: LogLimit,
 }
 
 impl LogLimits {
@@ -98,6 +102,7 @@ impl LogLimits {
             wrong_passwords: limit(),
             throttled_passwords: limit(),
             http_requests: limit(),
+            large_values: LogLimit::with_lines(10, Duration::from_secs(60)),
         }
     }
 }
@@ -128,9 +133,9 @@ impl RedisContext {
     pub fn new(identity: Arc<Identity>, keyspace: Arc<Keyspace>, settings: RedisSettings) -> Self {
         Self {
             identity,
+            clients: Clients::new(keyspace.is_single_node()),
             keyspace,
             settings,
-            clients: Clients::default(),
             cut_off: watch::Sender::new(false),
             app_connections: PerApp::default(),
             unfinished_bytes: PerApp::default(),

@@ -51,6 +51,11 @@ impl Key {
         Self::with_prefix(EPOCH_PREFIX, user)
     }
 
+    /// The user whose session epoch this key stores; `None` for other keys.
+    pub fn epoch_user(&self) -> Option<&str> {
+        std::str::from_utf8(self.0.strip_prefix(EPOCH_PREFIX.as_bytes())?).ok()
+    }
+
     pub fn setting(name: &str) -> Self {
         Self::with_prefix("\0setting:", name)
     }

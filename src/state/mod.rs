@@ -137,9 +137,8 @@ pub trait NotificationReceiver: Send + Sync + 'static {
     /// the decision. Must not block.
     fn receive(&self, index: u64, stamp: Millis, notification: &Notification);
 
-    /// Called for each entry that a record stores, once readers see the whole record. Must not
-    /// block.
-    fn entry_stored(&self, _key: &Key, _entry: &Entry) {}
+    /// Called when the effects of a record are in `entries`, in log order. Must not block.
+    fn record_applied(&self, _record: &Record, _entries: &Entries) {}
 
     /// Called after a snapshot was loaded: notifications of records up to `index` were not
     /// delivered.
@@ -270,14 +269,13 @@ impl State {
             }
             drop(write_guard);
             let receivers = self.receivers.load();
+            for receiver in receivers.iter() {
+                receiver.record_applied(record, &generation.entries);
+            }
             for effect in effects() {
-                for receiver in receivers.iter() {
-                    match effect {
-                        Effect::Put(key, entry) => receiver.entry_stored(key, entry),
-                        Effect::Remove(_) => {}
-                        Effect::Notify(notification) => {
-                            receiver.receive(*index, record.stamp, notification)
-                        }
+                if let Effect::Notify(notification) = effect {
+                    for receiver in receivers.iter() {
+                        receiver.receive(*index, record.stamp, notification);
                     }
                 }
             }

@@ -20,6 +20,16 @@ pub enum Notification {
         user: String,
         key: Key,
     },
+    /// A message of `SPUBLISH`. Needs `format::LISTS`.
+    ShardMessage {
+        channel: Bytes,
+        payload: Bytes,
+    },
+    /// Names the client that made this change, because it wants no invalidation for it
+    /// (`CLIENT TRACKING … NOLOOP`). Needs `format::LISTS`.
+    Origin {
+        tracker: u64,
+    },
 }
 
 /// What happened to a user's session.
@@ -40,6 +50,10 @@ impl fmt::Debug for Notification {
         match self {
             Self::Message { payload, .. } => write!(f, "Message({} bytes)", payload.len()),
             Self::Session { what, .. } => write!(f, "Session({what:?})"),
+            Self::ShardMessage { payload, .. } => {
+                write!(f, "ShardMessage({} bytes)", payload.len())
+            }
+            Self::Origin { .. } => f.write_str("Origin"),
         }
     }
 }

@@ -5,6 +5,7 @@ mod apps;
 mod blocking;
 mod bounds;
 mod channels;
+mod dialogue;
 mod handshake;
 mod keys;
 mod nodes;
@@ -13,7 +14,9 @@ mod passwords;
 mod prefixes;
 mod scripts;
 mod sentinel;
+mod subscribers;
 mod tls;
+mod tracking;
 mod transactions;
 
 use crate::harness::{TestCluster, TestNode};

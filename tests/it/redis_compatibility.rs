@@ -18,14 +18,15 @@ use crate::wire::{RespClient, encode_command};
 /// Commands that each comparison sends.
 const COMMANDS_PER_RUN: usize = 4_000;
 
-struct ReferenceRedis {
+/// A redis-server of this test.
+pub struct ReferenceRedis {
     process: Child,
-    address: SocketAddr,
+    pub address: SocketAddr,
     _dir: TempDir,
 }
 
 impl ReferenceRedis {
-    async fn start() -> Self {
+    pub async fn start() -> Self {
         let dir = tempfile::tempdir().expect("create a directory");
         let address = crate::harness::free_address();
         let process = Command::new("redis-server")

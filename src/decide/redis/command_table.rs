@@ -17,7 +17,8 @@ use super::sorted_set_combine::Membership::{InAll, InAny};
 use super::sorted_set_range::{RangeBy, count_range, remove_range, reply_range, zrange};
 use super::txn::Txn;
 use super::{
-    blocking, hash, keys, list, scan, scripts, set, sorted_set, sorted_set_combine, strings,
+    blocking, hash, keys, list, messages, scan, scripts, set, sorted_set, sorted_set_combine,
+    strings,
 };
 use crate::state::format::{LISTS, OLDEST};
 
@@ -303,7 +304,7 @@ static COMMANDS: &[CommandSpec] = &[
         strings::set_with_ttl(txn, args, b"PX", "psetex")
     }),
     read("pttl", 2, KeySpec::At(1), keys::pttl),
-    write("publish", 3, KeySpec::None, keys::publish),
+    write("publish", 3, KeySpec::None, messages::publish),
     read("randomkey", 1, KeySpec::Any, scan::randomkey),
     write("rename", 3, KeySpec::FirstTwo, keys::rename),
     write("renamenx", 3, KeySpec::FirstTwo, keys::renamenx),
@@ -347,6 +348,7 @@ static COMMANDS: &[CommandSpec] = &[
     read("smismember", -3, KeySpec::At(1), set::smismember),
     write("smove", 4, KeySpec::FirstTwo, set::smove),
     write("spop", -2, KeySpec::At(1), set::spop),
+    write("spublish", 3, KeySpec::None, messages::spublish).since(LISTS),
     read("srandmember", -2, KeySpec::At(1), set::srandmember),
     write("srem", -3, KeySpec::At(1), set::srem),
     read("sscan", -3, KeySpec::At(1), set::sscan),
@@ -421,6 +423,10 @@ static COMMANDS: &[CommandSpec] = &[
 
 /// Removes one batch of keys of a `FLUSHDB`. It is not in the table, so clients cannot call it.
 pub static FLUSH_KEYS: CommandSpec = write("flushed", -2, KeySpec::All, keys::flush_keys);
+
+/// Ends a step of a client that tracks keys with `NOLOOP`. Clients cannot call it either.
+pub static NAME_ORIGIN: CommandSpec =
+    write("origin", 2, KeySpec::None, messages::name_origin).since(LISTS);
 
 /// Finds a command by name, in any letter case.
 pub fn find_command(name: &[u8]) -> Option<&'static CommandSpec> {

@@ -87,7 +87,11 @@ pub(super) fn effect_bytes(effect: &Effect) -> usize {
     match effect {
         Effect::Put(key, entry) => key.as_bytes().len() + entry.len(),
         Effect::Remove(key) => key.as_bytes().len(),
-        Effect::Notify(Notification::Message { channel, payload }) => channel.len() + payload.len(),
+        Effect::Notify(
+            Notification::Message { channel, payload }
+            | Notification::ShardMessage { channel, payload },
+        ) => channel.len() + payload.len(),
+        Effect::Notify(Notification::Origin { .. }) => 0,
         Effect::Notify(Notification::Session { key, .. }) => key.as_bytes().len(),
     }
 }

@@ -8,7 +8,7 @@ use super::txn::RequestedDeadline;
 use super::{CommandResult, KeyState, Reply, Txn, errors, parse_int, sessions};
 use crate::clock::Millis;
 use crate::decide::notify::KeyspaceEvent;
-use crate::limits::{FLUSHED_KEYS_MAX, REDIS_CHANNEL_BYTES_MAX};
+use crate::limits::FLUSHED_KEYS_MAX;
 use crate::state::{Effect, Entry, EntryKind, NEVER};
 
 pub(super) fn del(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
@@ -386,14 +386,4 @@ pub(super) fn time(txn: &mut Txn<'_, '_>, _: &[Bytes]) -> CommandResult {
         Reply::bulk((now / 1_000).to_string()),
         Reply::bulk((now % 1_000 * 1_000).to_string()),
     ]))
-}
-
-/// Publishes a message. The reply is 0: the node that received the command fills in its number of
-/// subscribers.
-pub(super) fn publish(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    if args[0].len() > REDIS_CHANNEL_BYTES_MAX {
-        return Err(Reply::err("ERR channel name is too long"));
-    }
-    txn.publish(&args[0], &args[1]);
-    Ok(Reply::Int(0))
 }

@@ -29,6 +29,7 @@ mod hash;
 mod keys;
 mod list;
 mod members;
+mod messages;
 mod name_table;
 mod number;
 mod reader;
@@ -52,7 +53,8 @@ pub use absent::unknown_command;
 pub use blocking::BlockingCall;
 pub use call::Call;
 pub use command_table::{
-    Access, CommandSpec, FLUSH_KEYS, KeySpec, RunsOn, accepts_arity, all_commands, find_command,
+    Access, CommandSpec, FLUSH_KEYS, KeySpec, NAME_ORIGIN, RunsOn, accepts_arity, all_commands,
+    find_command,
 };
 pub use commands::{Commands, WatchedKey};
 pub use glob::Glob;

@@ -322,16 +322,6 @@ impl<'v, 'e> Txn<'v, 'e> {
         }
     }
 
-    /// Publishes a message in a channel of this app, on every node.
-    pub fn publish(&mut self, channel: &[u8], payload: &[u8]) {
-        let app = self.scope.app.as_ref();
-        let channel = app.map_or_else(
-            || channel.to_vec(),
-            |app| notify::app_channel(&app.name, channel),
-        );
-        self.add_effect(notify::message_effect(channel, payload));
-    }
-
     /// Publishes a keyspace event if events of its class are enabled.
     pub fn notify_keyspace_event(&mut self, event: KeyspaceEvent<'_>, raw: &[u8]) {
         if event.name.is_empty() {

@@ -11,14 +11,21 @@ use bytes::Bytes;
 use parking_lot::RwLock;
 
 use super::message_queue::{AppQueuedBytes, MessageQueue, MessageReader, Overflow, message_queue};
+use super::questions::ReportedTopic;
 use super::{Message, TopicKind};
 use crate::decide::notify;
 use crate::keyspace::{AppScope, Glob, Reply};
-use crate::limits::{READ_YIELD_WORK, REDIS_APP_PATTERNS_MAX, REDIS_APP_SUBSCRIPTION_BYTES_MAX};
+use crate::limits::{
+    READ_YIELD_WORK, REDIS_APP_PATTERNS_MAX, REDIS_APP_REPORT_BYTES_MAX,
+    REDIS_APP_SUBSCRIPTION_BYTES_MAX,
+};
 use crate::logging::LogLimit;
+use crate::random;
 
 /// Approximate memory of a subscription, without its name.
 const SUBSCRIPTION_BYTES: usize = 128;
+/// Approximate memory of a topic in a report, without its name.
+const REPORTED_TOPIC_BYTES: usize = 48;
 /// Work to deliver a message to a subscriber, in steps of
 /// [`WorkLimit`](crate::decide::redis::WorkLimit).
 const DELIVERY_STEPS: usize = 32;
@@ -43,6 +50,9 @@ pub struct AppSubscribers {
     /// Messages received so far: a subscription gets only later ones.
     received_count: AtomicU64,
     subscriptions: RwLock<Subscriptions>,
+    /// Changes with the subscriptions. It begins at a random number, so that other nodes do not
+    /// mistake it for that of an earlier set.
+    version: AtomicU64,
     queued_bytes: AppQueuedBytes,
 }
 
@@ -50,6 +60,7 @@ pub struct AppSubscribers {
 struct Subscriptions {
     channels: BTreeMap<Bytes, Topic>,
     patterns: BTreeMap<Bytes, Topic>,
+    shard_channels: BTreeMap<Bytes, Topic>,
     /// Steps to match all patterns with one byte of a channel's name.
     pattern_words: usize,
     /// Approximate memory of all subscriptions.
@@ -80,6 +91,7 @@ impl AppSubscribers {
             inbox,
             received_count: AtomicU64::new(0),
             subscriptions: RwLock::default(),
+            version: AtomicU64::new(u64::from_le_bytes(random::bytes())),
             queued_bytes,
         });
         tokio::spawn(app_subscribers.clone().deliver_messages(messages));
@@ -90,6 +102,16 @@ impl AppSubscribers {
     pub fn is_for_app(&self, app: Option<&AppScope>) -> bool {
         let identity = |app: &AppScope| (app.name.clone(), app.prefixes.clone());
         self.inbox.is_open() && self.app.as_ref().map(identity) == app.map(identity)
+    }
+
+    /// The name of the app; `""` for clients with access to all keys.
+    pub fn app_name(&self) -> &str {
+        self.app.as_ref().map_or("", |app| &app.name)
+    }
+
+    /// Whether the subscribers still get messages.
+    pub fn is_open(&self) -> bool {
+        self.inbox.is_open()
     }
 
     /// Whether the app may receive a message that `owner` published.
@@ -127,10 +149,7 @@ impl AppSubscribers {
         let mut work = 0;
         while let Some(message) = messages.next().await {
             number += 1;
-            let recipients = self
-                .subscriptions
-                .read()
-                .recipients(&message.channel, number);
+            let recipients = self.subscriptions.read().recipients(&message, number);
             work += self.subscriptions.read().match_steps(&message.channel);
             for (queue, pattern) in recipients {
                 if queue
@@ -148,11 +167,15 @@ impl AppSubscribers {
             yield_after(&mut work).await;
         }
         let Subscriptions {
-            channels, patterns, ..
+            channels,
+            patterns,
+            shard_channels,
+            ..
         } = std::mem::take(&mut *self.subscriptions.write());
         let all_subscriptions = channels
             .into_values()
             .chain(patterns.into_values())
+            .chain(shard_channels.into_values())
             .flat_map(|topic| topic.subscriptions);
         all_subscriptions.for_each(|(_, subscription)| subscription.queue.close());
     }
@@ -201,6 +224,7 @@ impl AppSubscribers {
                 subscriptions: HashMap::new(),
             });
         topic.subscriptions.insert(id, subscription);
+        self.version.fetch_add(1, Ordering::SeqCst);
         Ok(())
     }
 
@@ -212,6 +236,7 @@ impl AppSubscribers {
         if topic.subscriptions.remove(&id).is_none() {
             return;
         }
+        self.version.fetch_add(1, Ordering::SeqCst);
         let is_unused = topic.subscriptions.is_empty();
         subscriptions.bytes -= name.len() + SUBSCRIPTION_BYTES;
         if is_unused
@@ -223,45 +248,65 @@ impl AppSubscribers {
         }
     }
 
-    /// Number of subscriptions that receive messages of a channel.
-    pub fn receiver_count(&self, channel: &[u8]) -> usize {
+    /// Number of subscriptions that receive messages of a channel, and the steps to count them.
+    pub fn receiver_count(&self, by: TopicKind, channel: &[u8]) -> (usize, usize) {
         let subscriptions = self.subscriptions.read();
-        subscriptions
-            .matching_patterns(channel)
+        let by_pattern: usize = subscriptions
+            .matching_patterns(by, channel)
             .map(|(_, topic)| topic.subscriptions.len())
-            .sum::<usize>()
-            + subscriptions.subscriber_count(channel)
+            .sum();
+        let count = by_pattern + subscriptions.subscriber_count(by, channel);
+        (count, subscriptions.match_steps(channel))
     }
 
     /// Number of subscribers of each channel, without patterns.
-    pub fn subscriber_counts(&self, channels: &[Bytes]) -> Vec<usize> {
+    pub fn subscriber_counts(&self, by: TopicKind, channels: &[Bytes]) -> Vec<usize> {
         let subscriptions = self.subscriptions.read();
         channels
             .iter()
-            .map(|channel| subscriptions.subscriber_count(channel))
+            .map(|channel| subscriptions.subscriber_count(by, channel))
             .collect()
     }
 
-    /// The next channels with subscribers after `last`, in order, at most `max`.
-    pub fn channels_after(&self, last: Option<&Bytes>, max: usize) -> Vec<Bytes> {
+    /// The names of the next topics after `last`, in order, at most `max`.
+    pub fn names_after(&self, by: TopicKind, last: Option<&Bytes>, max: usize) -> Vec<Bytes> {
         let from = last.map_or(Bound::Unbounded, Bound::Excluded);
         let subscriptions = self.subscriptions.read();
         subscriptions
-            .channels
+            .topics(by)
             .range::<Bytes, _>((from, Bound::Unbounded))
             .take(max)
             .map(|(name, _)| name.clone())
             .collect()
     }
 
-    /// Number of channels or patterns with subscribers.
+    /// Number of topics of this kind with subscribers.
     pub fn topic_count(&self, by: TopicKind) -> usize {
+        self.subscriptions.read().topics(by).len()
+    }
+
+    /// A number that changes with the subscriptions. Read it before them.
+    pub fn version(&self) -> u64 {
+        self.version.load(Ordering::SeqCst)
+    }
+
+    /// The topics with their numbers of subscribers, as many as fit into a report; patterns first.
+    pub fn reported_topics(&self) -> Vec<ReportedTopic> {
         let subscriptions = self.subscriptions.read();
-        if by == TopicKind::Channel {
-            subscriptions.channels.len()
-        } else {
-            subscriptions.patterns.len()
-        }
+        let all = TopicKind::ALL.into_iter().flat_map(|kind| {
+            let topics = subscriptions.topics(kind).iter();
+            topics.map(move |(name, topic)| ReportedTopic {
+                kind,
+                name: name.clone(),
+                subscribers: topic.subscriptions.len(),
+            })
+        });
+        let mut bytes = 0;
+        let fits = |topic: &ReportedTopic| {
+            bytes += topic.name.len() + REPORTED_TOPIC_BYTES;
+            bytes <= REDIS_APP_REPORT_BYTES_MAX
+        };
+        all.take_while(fits).collect()
     }
 }
 
@@ -270,12 +315,26 @@ impl Subscriptions {
         match by {
             TopicKind::Channel => &mut self.channels,
             TopicKind::Pattern => &mut self.patterns,
+            TopicKind::ShardChannel => &mut self.shard_channels,
         }
     }
 
-    /// The patterns that match a channel.
-    fn matching_patterns(&self, channel: &[u8]) -> impl Iterator<Item = (&Bytes, &Topic)> {
-        self.patterns.iter().filter(|(_, topic)| {
+    fn topics(&self, by: TopicKind) -> &BTreeMap<Bytes, Topic> {
+        match by {
+            TopicKind::Channel => &self.channels,
+            TopicKind::Pattern => &self.patterns,
+            TopicKind::ShardChannel => &self.shard_channels,
+        }
+    }
+
+    /// The patterns that match a channel of this kind.
+    fn matching_patterns(
+        &self,
+        by: TopicKind,
+        channel: &[u8],
+    ) -> impl Iterator<Item = (&Bytes, &Topic)> {
+        let patterns = (by == TopicKind::Channel).then_some(&self.patterns);
+        patterns.into_iter().flatten().filter(|(_, topic)| {
             topic
                 .glob
                 .as_ref()
@@ -283,8 +342,8 @@ impl Subscriptions {
         })
     }
 
-    fn subscriber_count(&self, channel: &[u8]) -> usize {
-        self.channels
+    fn subscriber_count(&self, by: TopicKind, channel: &[u8]) -> usize {
+        self.topics(by)
             .get(channel)
             .map_or(0, |topic| topic.subscriptions.len())
     }
@@ -295,10 +354,20 @@ impl Subscriptions {
     }
 
     /// The queues that get the message with this number, each with the pattern that matched.
-    fn recipients(&self, channel: &Bytes, number: u64) -> Vec<(Arc<MessageQueue>, Option<Bytes>)> {
-        let by_name = self.channels.get(channel).map(|topic| (None, topic));
+    fn recipients(
+        &self,
+        message: &Message,
+        number: u64,
+    ) -> Vec<(Arc<MessageQueue>, Option<Bytes>)> {
+        let by = if message.is_sharded {
+            TopicKind::ShardChannel
+        } else {
+            TopicKind::Channel
+        };
+        let channel = &message.channel;
+        let by_name = self.topics(by).get(channel).map(|topic| (None, topic));
         let by_pattern = self
-            .matching_patterns(channel)
+            .matching_patterns(by, channel)
             .map(|(pattern, topic)| (Some(pattern), topic));
         let recipients = by_name
             .into_iter()
@@ -315,7 +384,7 @@ impl Subscriptions {
 }
 
 /// Yields to other clients after a certain amount of work.
-async fn yield_after(work: &mut usize) {
+pub async fn yield_after(work: &mut usize) {
     if *work > READ_YIELD_WORK {
         *work = 0;
         tokio::task::yield_now().await;

@@ -7,9 +7,15 @@
 //! task that matches messages with its subscriptions (`app_subscribers`), so its patterns delay
 //! neither the log nor other apps. Every queue is limited; subscribers that do not keep up are
 //! disconnected, as in Redis.
+//!
+//! Subscriptions are not in the log: they end with their node. `counts` adds up those of all nodes.
+//! For `PUBSUB`, it asks the others (`questions`); for `PUBLISH`, it uses their last `reports`.
 
 pub(crate) mod app_subscribers;
+mod counts;
 pub(crate) mod message_queue;
+mod questions;
+pub(super) mod reports;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,13 +23,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use parking_lot::RwLock;
+use serde::{Deserialize, Serialize};
 
 use super::{AppScope, Glob, Reply};
 use crate::clock::Millis;
 use crate::decide::notify;
 use crate::limits::READ_YIELD_WORK;
 use crate::state::{Notification, NotificationReceiver};
-use app_subscribers::{AppSubscribers, warn_slow_subscribers};
+use app_subscribers::{AppSubscribers, warn_slow_subscribers, yield_after};
 use message_queue::{MessageQueue, MessageReader};
 
 /// Work to list a channel, in steps of [`WorkLimit`](crate::decide::redis::WorkLimit), and channels
@@ -35,6 +42,8 @@ const CHANNELS_PER_PAGE: usize = READ_YIELD_WORK / CHANNEL_STEPS;
 pub struct Message {
     /// The pattern that matched, if the subscription is a pattern.
     pub pattern: Option<Bytes>,
+    /// Whether it was published by `SPUBLISH`.
+    pub is_sharded: bool,
     pub channel: Bytes,
     pub payload: Bytes,
 }
@@ -55,13 +64,20 @@ pub struct Subscriber {
     messages: MessageReader,
     channels: BTreeSet<Bytes>,
     patterns: BTreeSet<Bytes>,
+    shard_channels: BTreeSet<Bytes>,
 }
 
-/// Whether a subscription is for a channel or a pattern.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// What a subscription is for. Nodes send it to each other: add new kinds at the end.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum TopicKind {
     Channel,
     Pattern,
+    /// A channel of `SSUBSCRIBE` and `SPUBLISH`. These have names of their own, and no patterns.
+    ShardChannel,
+}
+
+impl TopicKind {
+    pub const ALL: [Self; 3] = [Self::Pattern, Self::Channel, Self::ShardChannel];
 }
 
 impl Broker {
@@ -94,69 +110,74 @@ impl Broker {
             messages,
             channels: BTreeSet::new(),
             patterns: BTreeSet::new(),
+            shard_channels: BTreeSet::new(),
         }
     }
 
-    fn subscribers_of(&self, app: Option<&AppScope>) -> Option<Arc<AppSubscribers>> {
-        self.apps
-            .read()
-            .iter()
-            .find(|(subscribers, _)| subscribers.is_for_app(app))
-            .map(|(subscribers, _)| subscribers.clone())
+    /// The subscribers of the app with this name; `""` for clients with access to all keys.
+    fn subscribers_of(&self, app: &str) -> Option<Arc<AppSubscribers>> {
+        self.all_subscribers()
+            .into_iter()
+            .rfind(|subscribers| subscribers.app_name() == app)
     }
 
-    /// Number of subscriptions on this node that receive what the app publishes in a channel.
-    pub fn receiver_count(&self, app: Option<&AppScope>, channel: &[u8]) -> usize {
-        self.subscribers_of(app)
-            .map_or(0, |subscribers| subscribers.receiver_count(channel))
+    /// The subscribers of each app, without those that were disconnected.
+    fn all_subscribers(&self) -> Vec<Arc<AppSubscribers>> {
+        let apps = self.apps.read();
+        let all = apps.iter().map(|(subscribers, _)| subscribers);
+        all.filter(|subscribers| subscribers.is_open())
+            .cloned()
+            .collect()
     }
 
-    /// Number of subscribers of each channel, without patterns.
-    pub fn subscriber_counts(&self, app: Option<&AppScope>, channels: &[Bytes]) -> Vec<usize> {
+    /// Number of subscriptions on this node that receive what the app publishes in a channel, and
+    /// the steps that it took to count them.
+    fn receiver_count(&self, app: &str, by: TopicKind, channel: &[u8]) -> (usize, usize) {
+        self.subscribers_of(app).map_or((0, 0), |subscribers| {
+            subscribers.receiver_count(by, channel)
+        })
+    }
+
+    /// Number of subscribers of each channel on this node, without patterns.
+    fn subscriber_counts(&self, app: &str, by: TopicKind, channels: &[Bytes]) -> Vec<usize> {
         self.subscribers_of(app).map_or_else(
             || vec![0; channels.len()],
-            |subscribers| subscribers.subscriber_counts(channels),
+            |subscribers| subscribers.subscriber_counts(by, channels),
         )
     }
 
-    /// The app's channels with subscribers that match `pattern`.
-    pub async fn channels(&self, app: Option<&AppScope>, pattern: Option<&Glob>) -> Vec<Bytes> {
+    /// The app's topics with subscribers on this node whose names match `pattern`.
+    async fn topic_names(&self, app: &str, by: TopicKind, pattern: Option<&Glob>) -> Vec<Bytes> {
         let Some(subscribers) = self.subscribers_of(app) else {
             return Vec::new();
         };
-        let mut matching_channels = Vec::new();
-        let mut last_channel = None;
-        let mut steps = 0;
+        let mut names = Vec::new();
+        let mut last_name = None;
         loop {
-            let page = subscribers.channels_after(last_channel.as_ref(), CHANNELS_PER_PAGE);
+            let page = subscribers.names_after(by, last_name.as_ref(), CHANNELS_PER_PAGE);
             let Some(end) = page.last().cloned() else {
-                return matching_channels;
+                return matching_names(names, pattern).await;
             };
-            last_channel = Some(end);
-            for name in page {
-                if pattern.is_none_or(|pattern| pattern.matches(&name)) {
-                    matching_channels.push(name.clone());
-                }
-                steps += CHANNEL_STEPS + pattern.map_or(0, |pattern| pattern.steps(name.len()) / 4);
-                if steps > READ_YIELD_WORK {
-                    steps = 0;
-                    // other clients share the thread
-                    tokio::task::yield_now().await;
-                }
+            last_name = Some(end);
+            if page.len() == CHANNELS_PER_PAGE {
+                // other clients share the thread
+                tokio::task::yield_now().await;
             }
+            names.extend(page);
         }
     }
 
-    /// Number of the app's channels or patterns with subscribers.
-    pub fn topic_count(&self, app: Option<&AppScope>, by: TopicKind) -> usize {
+    /// Number of the app's topics of this kind with subscribers on this node.
+    pub fn topic_count(&self, app: &str, by: TopicKind) -> usize {
         self.subscribers_of(app)
             .map_or(0, |subscribers| subscribers.topic_count(by))
     }
 
-    fn deliver(&self, channel: &Bytes, payload: &Bytes) {
+    fn deliver(&self, channel: &Bytes, payload: &Bytes, is_sharded: bool) {
         let (owner, plain) = notify::split_app_channel(channel);
         let message = Message {
             pattern: None,
+            is_sharded,
             channel: channel.slice_ref(plain),
             payload: payload.clone(),
         };
@@ -188,10 +209,29 @@ impl Broker {
     }
 }
 
+/// The names that match `pattern`; all without one.
+async fn matching_names(names: Vec<Bytes>, pattern: Option<&Glob>) -> Vec<Bytes> {
+    let Some(pattern) = pattern else {
+        return names;
+    };
+    let mut matching = Vec::new();
+    let mut steps = 0;
+    for name in names {
+        steps += CHANNEL_STEPS + pattern.steps(name.len()) / 4;
+        if pattern.matches(&name) {
+            matching.push(name);
+        }
+        yield_after(&mut steps).await;
+    }
+    matching
+}
+
 impl NotificationReceiver for Broker {
     fn receive(&self, _: u64, _: Millis, notification: &Notification) {
-        if let Notification::Message { channel, payload } = notification {
-            self.deliver(channel, payload);
+        match notification {
+            Notification::Message { channel, payload } => self.deliver(channel, payload, false),
+            Notification::ShardMessage { channel, payload } => self.deliver(channel, payload, true),
+            Notification::Session { .. } | Notification::Origin { .. } => {}
         }
     }
 }
@@ -234,6 +274,7 @@ impl Subscriber {
         match by {
             TopicKind::Channel => &mut self.channels,
             TopicKind::Pattern => &mut self.patterns,
+            TopicKind::ShardChannel => &mut self.shard_channels,
         }
     }
 
@@ -241,21 +282,28 @@ impl Subscriber {
         match by {
             TopicKind::Channel => &self.channels,
             TopicKind::Pattern => &self.patterns,
+            TopicKind::ShardChannel => &self.shard_channels,
         }
     }
 
-    pub fn topic_count(&self) -> usize {
-        self.channels.len() + self.patterns.len()
+    /// The number of subscriptions that Redis tells a client after a change of this kind: channels
+    /// and patterns count together, shard channels alone.
+    pub fn topic_count(&self, by: TopicKind) -> usize {
+        match by {
+            TopicKind::Channel | TopicKind::Pattern => self.channels.len() + self.patterns.len(),
+            TopicKind::ShardChannel => self.shard_channels.len(),
+        }
+    }
+
+    pub fn has_subscriptions(&self) -> bool {
+        TopicKind::ALL.iter().any(|by| !self.topics(*by).is_empty())
     }
 }
 
 impl Drop for Subscriber {
     fn drop(&mut self) {
-        for (by, names) in [
-            (TopicKind::Channel, &self.channels),
-            (TopicKind::Pattern, &self.patterns),
-        ] {
-            names
+        for by in TopicKind::ALL {
+            self.topics(by)
                 .iter()
                 .for_each(|name| self.app_subscribers.unsubscribe(by, name, self.id));
         }
@@ -334,15 +382,21 @@ mod tests {
         );
         let counted = || {
             let topics =
-                [TopicKind::Channel, TopicKind::Pattern].map(|kind| broker.topic_count(None, kind));
-            (broker.receiver_count(None, b"news"), topics)
+                [TopicKind::Channel, TopicKind::Pattern].map(|kind| broker.topic_count("", kind));
+            (
+                broker.receiver_count("", TopicKind::Channel, b"news").0,
+                topics,
+            )
         };
         assert_eq!(counted(), (2, [1, 1]));
         assert_eq!(
-            broker.subscriber_counts(None, &["news".into(), "other".into()]),
+            broker.subscriber_counts("", TopicKind::Channel, &["news".into(), "other".into()]),
             [1, 0]
         );
-        assert_eq!(broker.receiver_count(Some(&app("blog")), b"news"), 0);
+        assert_eq!(
+            broker.receiver_count("blog", TopicKind::Channel, b"news").0,
+            0
+        );
         drop(one);
         assert_eq!(counted(), (0, [0, 0]));
         assert!(broker.apps.read().is_empty());
@@ -446,7 +500,8 @@ mod tests {
         let pattern =
             Glob::new(format!("{}1", "*a".repeat(500)).as_bytes()).expect("compile the pattern");
         let steps = 2_000 * pattern.steps(1_004) / 4;
-        let mut listing = std::pin::pin!(broker.channels(None, Some(&pattern)));
+        let mut listing =
+            std::pin::pin!(broker.topic_names("", TopicKind::Channel, Some(&pattern)));
         let mut polls = 1;
         while listing.as_mut().now_or_never().is_none() {
             polls += 1;
@@ -457,8 +512,9 @@ mod tests {
         );
         assert_eq!(
             broker
-                .channels(
-                    None,
+                .topic_names(
+                    "",
+                    TopicKind::Channel,
                     Some(&Glob::new(b"*9a*").expect("compile the pattern"))
                 )
                 .await

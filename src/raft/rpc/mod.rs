@@ -5,7 +5,8 @@
 //! `access` decides which keys may connect or join, and `body` reads requests within limits.
 //! `status` tells how a node is. `elections` and `heartbeat` answer in time on slow disks.
 //! `round_trip` measures how far away the followers are. A distant one gets entries through
-//! `pipeline`, and `append_order` keeps their order there.
+//! `pipeline`, and `append_order` keeps their order there. `questions` carries what the modules
+//! above the log ask other nodes.
 
 pub(crate) mod access;
 mod append_order;
@@ -16,6 +17,7 @@ mod heartbeat;
 pub mod messages;
 pub(crate) mod network;
 mod pipeline;
+pub(crate) mod questions;
 pub(crate) mod round_trip;
 pub mod routes;
 pub(crate) mod server;

@@ -37,6 +37,8 @@ pub const FIND_KEY: &str = "/knows";
 pub const TRUST_STATUS: &str = "/keys";
 /// Asks which formats the node can read, and how long it has run.
 pub const FORMAT: &str = "/format";
+/// Carries a question of the modules above the log, for example about subscribers.
+pub const QUESTION: &str = "/question";
 /// Returns the cluster's id to the holder of a join token.
 pub const CLUSTER_ID: &str = "/cluster-id";
 /// Binds one use of a join token to the key of the joining node.
@@ -51,7 +53,14 @@ pub const JOIN: &str = "/join";
 pub fn requires_member(route: &str) -> bool {
     matches!(
         route,
-        READ_INDEX | FORWARD | MEMBERSHIP | REMOVED | TRUST_STATUS | FIND_KEY | LOST_ENTRIES
+        READ_INDEX
+            | FORWARD
+            | MEMBERSHIP
+            | REMOVED
+            | TRUST_STATUS
+            | FIND_KEY
+            | LOST_ENTRIES
+            | QUESTION
     )
 }
 

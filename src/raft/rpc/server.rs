@@ -26,7 +26,7 @@ use super::access::PeerAccess;
 use super::append_order::AppendOrder;
 use super::body::{TempFile, decode_body, receive_snapshot};
 use super::messages::{ForwardedOpResult, ReadIndexRequest, ReadIndexResponse};
-use super::{elections, heartbeat, routes, status};
+use super::{elections, heartbeat, questions, routes, status};
 use crate::decide::redis::errors;
 use crate::decide::{Op, Outcome, Reply};
 use crate::error::{Error, Result};
@@ -198,6 +198,11 @@ impl listener::PeerRequestHandler for PeerService {
                 routes::TRUST_STATUS => Ok(encode(&self.context.cluster_secret.trust_status())),
                 routes::STATUS => Ok(encode(&status::status_for_peer(&self.context))),
                 routes::FORMAT => Ok(encode(&upgrade::report_format(&self.context))),
+                routes::QUESTION => {
+                    let question = decode_body(body, REQUEST_BYTES_MAX).await?;
+                    let answer = questions::answer(&self.context, question).await;
+                    Ok(encode(&answer))
+                }
                 other => Err(RpcRefusal {
                     status: StatusCode::NOT_FOUND,
                     reason: format!("unknown route {other}"),

@@ -207,9 +207,11 @@ pub fn approx_change_bytes(change: &Change) -> usize {
     let effects = change.effects.iter().map(|effect| match effect {
         Effect::Put(key, entry) => EFFECT + key.as_bytes().len() + entry.len(),
         Effect::Remove(key) => EFFECT + key.as_bytes().len(),
-        Effect::Notify(Notification::Message { channel, payload }) => {
-            EFFECT + channel.len() + payload.len()
-        }
+        Effect::Notify(Notification::Origin { .. }) => EFFECT,
+        Effect::Notify(
+            Notification::Message { channel, payload }
+            | Notification::ShardMessage { channel, payload },
+        ) => EFFECT + channel.len() + payload.len(),
         Effect::Notify(Notification::Session { user, key, .. }) => {
             EFFECT + user.len() + key.as_bytes().len()
         }

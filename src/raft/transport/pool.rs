@@ -30,6 +30,8 @@ pub enum Priority {
     Log,
     /// Snapshots.
     Bulk,
+    /// Questions of the modules above the log. Clients cause them, so they must delay nothing else.
+    Questions,
 }
 
 /// All connections of this node.

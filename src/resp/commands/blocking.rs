@@ -50,6 +50,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         let timeout = command.timeout;
         let bytes = queued_bytes + command.call().approx_bytes() * WAITING_MEMORY_FACTOR;
         session.count_key_command(command.call());
+        session.end_caching_exception();
         let mut waiter = context.keyspace.add_waiter(&session.scope, command);
         let end = match waiter.try_at_once().await.transpose() {
             Some(reply) => WaitEnd::Answered(reply),
@@ -102,6 +103,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
             if unfinished > REDIS_REQUEST_BYTES_MAX || !session.may_buffer(bytes + unfinished) {
                 return Ok(WaitEnd::Overflow);
             }
+            self.send_invalidations(session).await?;
             let taken = tokio::select! {
                 biased;
                 read = self.read() => match read {

@@ -1,4 +1,4 @@
-//! Client: `CLIENT`, which names, lists and closes connections.
+//! Client: `CLIENT`, which names, lists and closes the connections of this node.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -42,9 +42,38 @@ impl ClientSession {
             {
                 Reply::err("ERR CLIENT REPLY OFF and SKIP are not supported")
             }
-            (b"getredir", []) => Reply::Int(-1),
+            (b"setinfo", [attribute, value]) => self.client_setinfo(attribute, value),
+            (b"tracking", [switch, options @ ..]) => self.client_tracking(switch, options),
+            (b"caching", [choice]) => self.client_caching(choice),
+            (b"trackinginfo", []) => self.client_trackinginfo(),
+            (b"getredir", []) => self.client_getredir(),
             _ => errors::syntax(),
         }
+    }
+
+    /// `CLIENT SETINFO LIB-NAME name | LIB-VER version`, as in Redis 7.2.
+    fn client_setinfo(&self, attribute: &[u8], value: &[u8]) -> Reply {
+        let attribute = String::from_utf8_lossy(&attribute[..attribute.len().min(128)]);
+        let is_name = attribute.eq_ignore_ascii_case("lib-name");
+        if !is_name && !attribute.eq_ignore_ascii_case("lib-ver") {
+            return Reply::err(format!("ERR Unrecognized option '{attribute}'"));
+        }
+        if !value.iter().all(u8::is_ascii_graphic) {
+            return Reply::err(format!(
+                "ERR {attribute} cannot contain spaces, newlines or special characters."
+            ));
+        }
+        // shortened instead of refused: some clients reconnect after any error
+        let value = &value[..value.len().min(REDIS_CLIENT_NAME_BYTES_MAX)];
+        let value = String::from_utf8_lossy(value).into_owned();
+        self.client_info.update_status(|status| {
+            if is_name {
+                status.library.name = value;
+            } else {
+                status.library.version = value;
+            }
+        });
+        Reply::OK
     }
 
     /// The connections that this client may see: those of its own app, or all.

@@ -140,7 +140,10 @@ impl ClientSession {
             ("databases", DATABASES.to_string()),
             ("lua-time-limit", "5000".into()),
             ("maxclients", limits::CONNECTIONS_MAX.to_string()),
-            ("maxmemory", self.context.keyspace.memory_max().to_string()),
+            (
+                "maxmemory",
+                self.context.keyspace.memory_max_for_apps().to_string(),
+            ),
             ("maxmemory-policy", "noeviction".into()),
             (EVENTS, events),
             ("port", self.client_info.local_address.port().to_string()),

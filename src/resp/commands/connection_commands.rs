@@ -47,6 +47,7 @@ pub enum Action {
     Memory,
     Monitor,
     Multi,
+    ObjectHelp,
     Ping,
     Psubscribe,
     Pubsub,
@@ -57,7 +58,9 @@ pub enum Action {
     Script,
     Select,
     Slowlog,
+    Ssubscribe,
     Subscribe,
+    Sunsubscribe,
     Unsubscribe,
     Unwatch,
     Wait,
@@ -119,7 +122,19 @@ pub static CONNECTION_COMMANDS: &[ConnectionCommand] = &[
     command("script", -2, Action::Script, AllowedWhen::Queued),
     command("select", 2, Action::Select, AllowedWhen::Queued),
     command("slowlog", -2, Action::Slowlog, AllowedWhen::Queued),
+    command(
+        "ssubscribe",
+        -2,
+        Action::Ssubscribe,
+        AllowedWhen::Subscribed,
+    ),
     command("subscribe", -2, Action::Subscribe, AllowedWhen::Subscribed),
+    command(
+        "sunsubscribe",
+        -1,
+        Action::Sunsubscribe,
+        AllowedWhen::Subscribed,
+    ),
     command(
         "unsubscribe",
         -1,
@@ -131,6 +146,10 @@ pub static CONNECTION_COMMANDS: &[ConnectionCommand] = &[
     command("watch", -2, Action::Watch, AllowedWhen::Immediate),
 ];
 
+/// `OBJECT HELP`. The other subcommands of `OBJECT` work on keys.
+static OBJECT_HELP: ConnectionCommand =
+    command("object", -2, Action::ObjectHelp, AllowedWhen::Queued);
+
 /// Finds a command by name, ignoring case.
 pub fn find(name: &[u8]) -> Option<&'static ConnectionCommand> {
     static NAMES: NameTable<ConnectionCommand> =
@@ -141,10 +160,14 @@ pub fn find(name: &[u8]) -> Option<&'static ConnectionCommand> {
 /// Finds the connection command that a client has called. Its name was looked up among the commands
 /// on keys before, and only those that name no key, such as `PING`, can be in both tables.
 pub fn find_called(call: &Call) -> Option<&'static ConnectionCommand> {
-    if call.spec().is_some_and(|spec| spec.keys != KeySpec::None) {
-        return None;
+    match call.spec() {
+        Some(spec) if spec.name == "object" => {
+            let is_help = call.0.get(1)?.eq_ignore_ascii_case(b"help");
+            is_help.then_some(&OBJECT_HELP)
+        }
+        Some(spec) if spec.keys != KeySpec::None => None,
+        _ => find(call.0.first()?),
     }
-    find(call.0.first()?)
 }
 
 impl ConnectionCommand {

@@ -3,10 +3,13 @@
 use bytes::Bytes;
 
 use super::connection_commands::{self, CONNECTION_COMMANDS, ConnectionCommand};
-use crate::keyspace::{self, Access, KeySpec, Reply, errors};
+use crate::keyspace::{self, Access, CommandSpec, KeySpec, Reply, errors};
 
 /// One line per command: name, group, arguments, summary.
 const COMMAND_DOCS: &str = include_str!("../../../data/redis-commands.txt");
+
+/// The commands that name a script by its hash, and those as which they run.
+const SCRIPTS_BY_HASH: [(&str, &str); 2] = [("evalsha", "eval"), ("evalsha_ro", "eval_ro")];
 
 /// Most names in one `COMMAND DOCS` or `COMMAND INFO`. There are fewer commands.
 const DOCS_NAMES_MAX: usize = 500;
@@ -15,8 +18,8 @@ const DOCS_NAMES_MAX: usize = 500;
 pub(super) fn describe_commands(args: &[Bytes]) -> Reply {
     let all = || {
         Reply::Array(
-            keyspace::all_commands()
-                .map(key_command_info)
+            key_commands()
+                .map(|(name, spec)| key_command_info(name, spec))
                 .chain(CONNECTION_COMMANDS.iter().map(connection_command_info))
                 .collect(),
         )
@@ -25,12 +28,10 @@ pub(super) fn describe_commands(args: &[Bytes]) -> Reply {
         return all();
     };
     match (subcommand.to_ascii_lowercase().as_slice(), &args[1..]) {
-        (b"count", []) => {
-            Reply::count(keyspace::all_commands().count() + CONNECTION_COMMANDS.len())
-        }
+        (b"count", []) => Reply::count(key_commands().count() + CONNECTION_COMMANDS.len()),
         (b"list", []) => {
-            let names = keyspace::all_commands()
-                .map(|spec| spec.name)
+            let names = key_commands()
+                .map(|(name, _)| name)
                 .chain(CONNECTION_COMMANDS.iter().map(|command| command.name));
             Reply::Array(names.map(Reply::bulk).collect())
         }
@@ -40,8 +41,7 @@ pub(super) fn describe_commands(args: &[Bytes]) -> Reply {
             Reply::Array(names.iter().map(|name| command_info(name)).collect())
         }
         (b"getkeys", [name, _, ..]) => {
-            match keyspace::find_command(name)
-                .map(|spec| (spec, spec.accepts_arity(args.len() - 1)))
+            match find_key_command(name).map(|(_, spec)| (spec, spec.accepts_arity(args.len() - 1)))
             {
                 Some((spec, true)) => match spec.keys_of(&args[1..]) {
                     Some(keys) if !keys.is_empty() => {
@@ -59,13 +59,24 @@ pub(super) fn describe_commands(args: &[Bytes]) -> Reply {
     }
 }
 
+/// The commands on keys, by the names under which clients call them.
+fn key_commands() -> impl Iterator<Item = (&'static str, &'static CommandSpec)> {
+    let by_hash = SCRIPTS_BY_HASH.into_iter();
+    keyspace::all_commands()
+        .map(|spec| (spec.name, spec))
+        .chain(by_hash.filter_map(|(name, runs_as)| {
+            Some((name, keyspace::find_command(runs_as.as_bytes())?))
+        }))
+}
+
+fn find_key_command(name: &[u8]) -> Option<(&'static str, &'static CommandSpec)> {
+    key_commands().find(|(known, _)| name.eq_ignore_ascii_case(known.as_bytes()))
+}
+
 fn command_info(name: &[u8]) -> Reply {
-    match (
-        connection_commands::find(name),
-        keyspace::find_command(name),
-    ) {
+    match (connection_commands::find(name), find_key_command(name)) {
         (Some(command), _) => connection_command_info(command),
-        (None, Some(spec)) => key_command_info(spec),
+        (None, Some((name, spec))) => key_command_info(name, spec),
         (None, None) => Reply::Null,
     }
 }
@@ -74,7 +85,7 @@ fn connection_command_info(command: &ConnectionCommand) -> Reply {
     command_info_reply(command.name, command.arity, "fast", [0, 0, 0])
 }
 
-fn key_command_info(spec: &keyspace::CommandSpec) -> Reply {
+fn key_command_info(name: &str, spec: &CommandSpec) -> Reply {
     let flag = if spec.access == Access::Read {
         "readonly"
     } else {
@@ -90,7 +101,7 @@ fn key_command_info(spec: &keyspace::CommandSpec) -> Reply {
         KeySpec::FirstAndNumKeys => [1, 1, 1],
         KeySpec::Pairs => [1, -1, 2],
     };
-    command_info_reply(spec.name, spec.arity, flag, keys)
+    command_info_reply(name, spec.arity, flag, keys)
 }
 
 /// `keys` are the positions of the first and the last key, and the step between keys.
@@ -202,8 +213,8 @@ mod tests {
 
     #[test]
     fn every_command_has_docs() {
-        let mut known: Vec<&str> = keyspace::all_commands()
-            .map(|spec| spec.name)
+        let mut known: Vec<&str> = key_commands()
+            .map(|(name, _)| name)
             .chain(CONNECTION_COMMANDS.iter().map(|w| w.name))
             .collect();
         known.sort_unstable();

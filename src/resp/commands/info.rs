@@ -51,6 +51,10 @@ impl ClientSession {
                     "blocked_clients",
                     self.context.keyspace.waiters().count().to_string(),
                 ),
+                (
+                    "tracking_clients",
+                    self.context.clients.tracking_count().to_string(),
+                ),
             ],
             "memory" => self.memory_section(),
             "persistence" => [
@@ -107,9 +111,9 @@ impl ClientSession {
         ]
     }
 
-    /// Counts of this node. Values that are not counted, such as `keyspace_hits`, are left out.
+    /// Counts of this node. Values that are not counted are left out.
     fn stats_section(&self) -> Vec<(&'static str, String)> {
-        let app = self.scope.app.as_ref();
+        let app = self.scope.app_name();
         let broker = self.context.keyspace.broker();
         let counts = self.context.clients.total_counts();
         vec![
@@ -139,6 +143,19 @@ impl ClientSession {
                 broker.topic_count(app, TopicKind::Pattern).to_string(),
             ),
             (
+                "pubsubshard_channels",
+                broker.topic_count(app, TopicKind::ShardChannel).to_string(),
+            ),
+            (
+                "tracking_total_keys",
+                self.context
+                    .keyspace
+                    .tracked_key_count(&self.scope)
+                    .to_string(),
+            ),
+            ("keyspace_hits", counts.hits.to_string()),
+            ("keyspace_misses", counts.misses.to_string()),
+            (
                 "expired_keys",
                 self.context.keyspace.expired_count().to_string(),
             ),
@@ -154,8 +171,15 @@ impl ClientSession {
                 "used_memory_human",
                 format!("{:.2}M", used as f64 / 1_048_576.0),
             ),
-            ("maxmemory", self.context.keyspace.memory_max().to_string()),
+            (
+                "maxmemory",
+                self.context.keyspace.memory_max_for_apps().to_string(),
+            ),
             ("maxmemory_policy", "noeviction".into()),
+            (
+                "sojourn_memory_max",
+                self.context.keyspace.memory_max().to_string(),
+            ),
         ]
     }
 

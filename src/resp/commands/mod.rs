@@ -10,6 +10,7 @@ pub(crate) mod info;
 pub(crate) mod pubsub;
 pub(crate) mod scripts;
 pub(crate) mod subcommands;
+pub(crate) mod tracking;
 pub(crate) mod transaction;
 
 use bytes::Bytes;
@@ -42,7 +43,14 @@ impl ClientSession {
         if matches!(command.action, Action::Client | Action::Info) {
             self.update_client_info(command_name(call));
         }
+        let former_app = matches!(command.action, Action::Auth | Action::Hello)
+            .then(|| self.scope.app_name().to_owned());
         match command.action {
+            Action::Ssubscribe => self.subscribe(TopicKind::ShardChannel, args, replies).await,
+            Action::Sunsubscribe => {
+                self.unsubscribe(TopicKind::ShardChannel, args, replies)
+                    .await
+            }
             Action::Subscribe => self.subscribe(TopicKind::Channel, args, replies).await,
             Action::Psubscribe => self.subscribe(TopicKind::Pattern, args, replies).await,
             Action::Unsubscribe => self.unsubscribe(TopicKind::Channel, args, replies).await,
@@ -51,6 +59,9 @@ impl ClientSession {
                 let reply = self.run_with_single_reply(command, call).await;
                 replies.push(reply);
             }
+        }
+        if former_app.is_some_and(|app| app != self.scope.app_name()) {
+            self.end_tracking_of_user();
         }
         match command.action {
             Action::Ping | Action::Echo => self.last_command = command.name,
@@ -68,12 +79,19 @@ impl ClientSession {
         command: &'static ConnectionCommand,
         call: &Call,
     ) -> Reply {
+        if let Some(help) = subcommands::help(command.name, &call.0) {
+            return help;
+        }
         let args = &call.0[1..];
         match command.action {
-            // handled by the caller
-            Action::Subscribe | Action::Psubscribe | Action::Unsubscribe | Action::Punsubscribe => {
-                errors::syntax()
-            }
+            // handled by the caller, or above
+            Action::Subscribe
+            | Action::Psubscribe
+            | Action::Ssubscribe
+            | Action::Unsubscribe
+            | Action::Punsubscribe
+            | Action::Sunsubscribe
+            | Action::ObjectHelp => errors::syntax(),
             Action::Auth => self.auth(args).await,
             Action::Hello => self.hello(args).await,
             Action::Ping => self.ping(args),

@@ -1,10 +1,10 @@
-//! Pubsub: `SUBSCRIBE`, `PSUBSCRIBE`, their counterparts, and `PUBSUB`, whose counts cover only
-//! this node.
+//! Pubsub: `SUBSCRIBE`, `PSUBSCRIBE`, `SSUBSCRIBE`, their counterparts, and `PUBSUB`, which covers
+//! the app's subscribers on all nodes.
 
 use bytes::Bytes;
 
+use crate::keyspace::Reply;
 use crate::keyspace::pubsub::{Message, TopicKind};
-use crate::keyspace::{Glob, Reply};
 use crate::limits::{REDIS_CHANNEL_BYTES_MAX, REDIS_CHANNELS_MAX, REDIS_PATTERNS_MAX};
 use crate::resp::client_session::ClientSession;
 
@@ -22,10 +22,9 @@ impl ClientSession {
             .subscriber
             .as_ref()
             .map_or(0, |subscriber| subscriber.topics(kind).len());
-        let count_max = if kind == TopicKind::Channel {
-            REDIS_CHANNELS_MAX
-        } else {
-            REDIS_PATTERNS_MAX
+        let count_max = match kind {
+            TopicKind::Channel | TopicKind::ShardChannel => REDIS_CHANNELS_MAX,
+            TopicKind::Pattern => REDIS_PATTERNS_MAX,
         };
         if existing + names.len() > count_max
             || names
@@ -42,10 +41,10 @@ impl ClientSession {
         let subscriber = self
             .subscriber
             .get_or_insert_with(|| broker.add_subscriber(app.clone()));
-        let word = if kind == TopicKind::Channel {
-            "subscribe"
-        } else {
-            "psubscribe"
+        let word = match kind {
+            TopicKind::Channel => "subscribe",
+            TopicKind::Pattern => "psubscribe",
+            TopicKind::ShardChannel => "ssubscribe",
         };
         for chunk in names.chunks(NAMES_PER_TURN) {
             for name in chunk {
@@ -53,14 +52,14 @@ impl ClientSession {
                     Ok(()) => subscription_reply(
                         word,
                         Reply::Bulk(name.clone()),
-                        subscriber.topic_count(),
+                        subscriber.topic_count(kind),
                     ),
                     Err(error) => error,
                 });
             }
             tokio::task::yield_now().await;
         }
-        if subscriber.topic_count() == 0 {
+        if !subscriber.has_subscriptions() {
             self.subscriber = None;
         }
     }
@@ -71,10 +70,10 @@ impl ClientSession {
         names: &[Bytes],
         replies: &mut Vec<Reply>,
     ) {
-        let word = if kind == TopicKind::Channel {
-            "unsubscribe"
-        } else {
-            "punsubscribe"
+        let word = match kind {
+            TopicKind::Channel => "unsubscribe",
+            TopicKind::Pattern => "punsubscribe",
+            TopicKind::ShardChannel => "sunsubscribe",
         };
         let existing: Vec<Bytes> = self
             .subscriber
@@ -86,7 +85,7 @@ impl ClientSession {
         let mut count = self
             .subscriber
             .as_ref()
-            .map_or(0, |subscriber| subscriber.topic_count());
+            .map_or(0, |subscriber| subscriber.topic_count(kind));
         if names.is_empty() {
             replies.push(subscription_reply(word, Reply::Null, count));
         }
@@ -94,51 +93,58 @@ impl ClientSession {
             for name in chunk {
                 if let Some(subscriber) = &mut self.subscriber {
                     subscriber.unsubscribe(kind, name);
-                    count = subscriber.topic_count();
+                    count = subscriber.topic_count(kind);
                 }
                 replies.push(subscription_reply(word, Reply::Bulk(name.clone()), count));
             }
             tokio::task::yield_now().await;
         }
-        if count == 0 {
-            self.subscriber = None;
-        }
+        self.subscriber
+            .take_if(|subscriber| !subscriber.has_subscriptions());
     }
 
     pub(crate) async fn pubsub(&self, args: &[Bytes]) -> Reply {
-        let broker = self.context.keyspace.broker();
-        let app = self.scope.app.as_ref();
         match (args[0].to_ascii_lowercase().as_slice(), &args[1..]) {
-            (b"channels", [] | [_]) => {
-                match args.get(1).map(|pattern| Glob::new(pattern)).transpose() {
-                    Ok(pattern) => {
-                        let channels = self
-                            .context
-                            .keyspace
-                            .channels(&self.scope, pattern.as_ref())
-                            .await;
-                        Reply::Array(channels.into_iter().map(Reply::Bulk).collect())
-                    }
+            (b"channels", [] | [_]) => self.list_channels(TopicKind::Channel, args.get(1)).await,
+            (b"shardchannels", [] | [_]) => {
+                self.list_channels(TopicKind::ShardChannel, args.get(1))
+                    .await
+            }
+            (b"numsub", channels) => self.count_subscribers(TopicKind::Channel, channels).await,
+            (b"shardnumsub", channels) => {
+                self.count_subscribers(TopicKind::ShardChannel, channels)
+                    .await
+            }
+            (b"numpat", []) => {
+                let keyspace = &self.context.keyspace;
+                match keyspace
+                    .topic_names(&self.scope, TopicKind::Pattern, None)
+                    .await
+                {
+                    Ok(patterns) => Reply::count(patterns.len()),
                     Err(error) => error,
                 }
             }
-            (b"numsub", channels) => {
-                let counts = broker
-                    .subscriber_counts(app, channels)
-                    .into_iter()
-                    .map(Reply::count);
-                let names = channels.iter().cloned().map(Reply::Bulk);
-                Reply::Array(
-                    names
-                        .zip(counts)
-                        .flat_map(|(name, count)| [name, count])
-                        .collect(),
-                )
-            }
-            (b"numpat", []) => Reply::count(broker.topic_count(app, TopicKind::Pattern)),
-            (b"shardchannels" | b"shardnumsub", _) => Reply::Array(Vec::new()),
             _ => super::subcommands::subcommand_error("pubsub", &args[0]),
         }
+    }
+
+    async fn list_channels(&self, kind: TopicKind, pattern: Option<&Bytes>) -> Reply {
+        let keyspace = &self.context.keyspace;
+        match keyspace.topic_names(&self.scope, kind, pattern).await {
+            Ok(channels) => Reply::Array(channels.into_iter().map(Reply::Bulk).collect()),
+            Err(error) => error,
+        }
+    }
+
+    async fn count_subscribers(&self, kind: TopicKind, channels: &[Bytes]) -> Reply {
+        let keyspace = &self.context.keyspace;
+        let counts = keyspace
+            .subscriber_counts(&self.scope, kind, channels)
+            .await;
+        let pairs = channels.iter().cloned().zip(counts);
+        let items = pairs.flat_map(|(name, count)| [Reply::Bulk(name), Reply::count(count)]);
+        Reply::Array(items.collect())
     }
 }
 
@@ -156,6 +162,7 @@ pub fn message_reply(message: Message) -> Reply {
     let payload = Reply::Bulk(message.payload);
     Reply::Push(match message.pattern {
         Some(pattern) => vec![word(b"pmessage"), Reply::Bulk(pattern), channel, payload],
+        None if message.is_sharded => vec![word(b"smessage"), channel, payload],
         None => vec![word(b"message"), channel, payload],
     })
 }

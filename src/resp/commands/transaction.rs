@@ -106,10 +106,7 @@ impl ClientSession {
         let replies = if key_calls.is_empty() && watched.is_empty() {
             Ok(Some(Vec::new()))
         } else {
-            self.context
-                .keyspace
-                .transact(&self.scope, key_calls, watched)
-                .await
+            self.transact(key_calls, watched).await
         };
         let mut replies = match replies {
             Ok(Some(replies)) => replies.into_iter(),
@@ -136,8 +133,10 @@ impl ClientSession {
             {
                 self.scope.db = db;
             }
+            self.observe_reply(call, &reply);
             all.push(reply);
         }
+        self.invalidate_if_tracked_late(&queue.calls);
         Reply::Array(all)
     }
 

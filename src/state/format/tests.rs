@@ -92,7 +92,8 @@ fn first_format_contains_only_what_first_version_reads() {
     );
     assert_eq!(
         encodings(&zero_variants::<Notification>()),
-        ["000000", "01000000"]
+        // only commands of the format `LISTS` write the last two
+        ["000000", "01000000", "020000", "0300"]
     );
     assert_eq!(
         codec::encode(&Record {

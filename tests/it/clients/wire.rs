@@ -133,8 +133,10 @@ enum ReplyComparison {
     Kind,
     /// Both are errors with the same code, or neither is an error.
     Error,
+    /// The reply is `OK`, but a Redis before 7.2 does not know the subcommand.
+    Newer,
 }
-use ReplyComparison::{Error, Kind, Same};
+use ReplyComparison::{Error, Kind, Newer, Same};
 
 /// The part of a reply that must be the same on both servers.
 fn comparable(comparison: ReplyComparison, reply: &Value) -> String {
@@ -145,6 +147,8 @@ fn comparable(comparison: ReplyComparison, reply: &Value) -> String {
             Value::ServerError(e) => format!("error {}", e.code()),
             _ => "no error".to_owned(),
         },
+        Newer if content(reply).contains("unknown subcommand") => content(&Value::Okay),
+        Newer => content(reply),
     }
 }
 
@@ -265,7 +269,7 @@ fn lettuce_and_spring_session_get_redis_replies() {
         &[
             (Kind, &hello),
             (Same, "SELECT 0"),
-            (Error, "CLIENT SETINFO lib-name Lettuce"),
+            (Newer, "CLIENT SETINFO lib-name Lettuce"),
         ],
         &[(
             Error,
@@ -384,8 +388,8 @@ fn stackexchange_redis_and_aspnet_get_redis_replies() {
         (Same, &auth),
         (Kind, "HELLO 2"),
         (Same, "CLIENT SETNAME WEB01"),
-        (Error, "CLIENT SETINFO LIB-NAME SE.Redis"),
-        (Error, "CLIENT SETINFO LIB-VER 2.9.17"),
+        (Newer, "CLIENT SETINFO LIB-NAME SE.Redis"),
+        (Newer, "CLIENT SETINFO LIB-VER 2.9.17"),
         (Kind, "CLIENT ID"),
         (Kind, "CONFIG GET timeout"),
         (Kind, "CONFIG GET replica-read-only"),
@@ -491,7 +495,7 @@ fn redis_rb_go_redis_and_fred_connect() {
         &[
             (Kind, &hello()),
             (Same, "SELECT 1"),
-            (Error, "CLIENT SETINFO LIB-NAME redis-rb"),
+            (Newer, "CLIENT SETINFO LIB-NAME redis-rb"),
             (Same, "SELECT 0"),
         ],
         &[
@@ -500,7 +504,7 @@ fn redis_rb_go_redis_and_fred_connect() {
             (Same, "client setname blog"),
             (Same, "client getname"),
             (Error, "client maint_notifications on"),
-            (Error, "client setinfo LIB-NAME go-redis"),
+            (Newer, "client setinfo LIB-NAME go-redis"),
         ],
         &[
             (Same, "set scs:1 value ex 60"),

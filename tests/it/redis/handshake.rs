@@ -126,10 +126,7 @@ async fn pipelined_handshake_is_answered_in_order() {
     );
     assert!(client.read_reply().await.starts_with("{$server"));
     assert_eq!(client.read_reply().await, "+OK");
-    assert_eq!(
-        client.read_reply().await,
-        "-ERR unknown subcommand 'SETINFO'. Try CLIENT HELP."
-    );
+    assert_eq!(client.read_reply().await, "+OK");
     assert_eq!(
         (client.read_reply().await, client.read_reply().await),
         ("+PONG".into(), "_".into())

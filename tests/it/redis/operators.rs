@@ -1,7 +1,9 @@
 //! Operators: `INFO`, `CLIENT`, `CONFIG` and `COMMAND`, which people and monitoring tools use.
 
 use super::{connect, start_open_node};
-use crate::harness::eventually;
+use crate::harness::{TestNode, eventually, free_address};
+use crate::program::NodeSetup;
+use crate::redis_compatibility::ReferenceRedis;
 use crate::wire::RespClient;
 
 /// Reads a number from a section of `INFO`.
@@ -151,6 +153,161 @@ async fn client_list_shows_last_command() {
             .await
             .contains(" cmd=client|info ")
     );
+}
+
+#[tokio::test]
+async fn client_list_shows_the_library() {
+    let node = start_open_node().await;
+    let mut client = connect(&node).await;
+    let replies = client
+        .pipeline(&[
+            "CLIENT SETINFO LIB-NAME ioredis",
+            "client setinfo lib-ver 5.8.1",
+            "CLIENT SETINFO colour red",
+            "RESET",
+        ])
+        .await;
+    assert_eq!(
+        replies,
+        ["+OK", "+OK", "-ERR Unrecognized option 'colour'", "+RESET"]
+    );
+    assert_eq!(
+        client.run(&["CLIENT", "SETINFO", "lib-name", "a b"]).await,
+        "-ERR lib-name cannot contain spaces, newlines or special characters."
+    );
+    let line = client.run_line("CLIENT INFO").await;
+    assert!(
+        line.ends_with(" lib-name=ioredis lib-ver=5.8.1\n"),
+        "{line}"
+    );
+}
+
+/// The replies of `INFO stats` and `COMMAND` that must be those of Redis, and the frame of `HELP`.
+async fn check_help_and_counts(client: &mut RespClient) {
+    for command in
+        "ACL CLIENT COMMAND CONFIG LATENCY MEMORY OBJECT PUBSUB SCRIPT SLOWLOG".split(' ')
+    {
+        let help = client.run(&[command, "help"]).await;
+        assert!(
+            help.starts_with(&format!("[+{command} <subcommand> ")),
+            "{help}"
+        );
+        assert!(help.contains(", +HELP, +    Print"), "{help}");
+        let name = command.to_lowercase();
+        assert_eq!(
+            client.run(&[command, "HELP", "me"]).await,
+            format!("-ERR wrong number of arguments for '{name}|help' command")
+        );
+    }
+    let replies = client.pipeline(&["MULTI", "OBJECT HELP", "EXEC"]).await;
+    assert!(
+        replies[2].starts_with("[[+OBJECT <subcommand> "),
+        "{replies:?}"
+    );
+
+    assert!(
+        client
+            .run_line("COMMAND INFO EVALSHA")
+            .await
+            .starts_with("[[$evalsha, :-3, ")
+    );
+    assert!(
+        client
+            .run_line("COMMAND LIST")
+            .await
+            .contains("$evalsha_ro")
+    );
+    assert_eq!(
+        client.run_line("COMMAND GETKEYS EVALSHA abc 1 k v").await,
+        "[$k]"
+    );
+
+    let reads = [
+        "SET a 1",
+        "HSET h f v",
+        "GET a",
+        "GET x",
+        "MGET a x y",
+        "EXISTS a h x",
+        "HGET h other",
+        "HGETALL x",
+        "TTL a",
+        "MULTI",
+        "GET a",
+        "EXEC",
+    ];
+    client.pipeline(&reads).await;
+    assert_eq!(info_number(client, "stats", "keyspace_hits").await, 7);
+    assert_eq!(info_number(client, "stats", "keyspace_misses").await, 5);
+}
+
+#[tokio::test]
+async fn help_and_hit_counts_match_redis() {
+    if std::env::var_os("TEST_REDIS").is_some() {
+        let redis = ReferenceRedis::start().await;
+        check_help_and_counts(&mut RespClient::connect(redis.address).await).await;
+    }
+    let node = start_open_node().await;
+    check_help_and_counts(&mut connect(&node).await).await;
+}
+
+#[tokio::test]
+async fn writes_are_refused_at_maxmemory() {
+    let node = TestNode::with(&[
+        ("redis.listen", "127.0.0.1:0"),
+        ("sessions.memory_max", "16MiB"),
+    ])
+    .await;
+    let mut client = connect(&node).await;
+    let maxmemory = info_number(&mut client, "memory", "maxmemory").await;
+    assert_eq!(
+        client.run_line("CONFIG GET maxmemory").await,
+        format!("[$maxmemory, ${maxmemory}]")
+    );
+    for number in 0.. {
+        let reply = client
+            .run_line(&format!("SETRANGE k{number} 499999 x"))
+            .await;
+        if reply != ":500000" {
+            assert!(reply.starts_with("-OOM"), "{reply}");
+            break;
+        }
+    }
+    let used = info_number(&mut client, "memory", "used_memory").await;
+    assert!(
+        used.abs_diff(maxmemory) < 1_100_000,
+        "{used} of {maxmemory}"
+    );
+}
+
+#[tokio::test]
+async fn log_names_large_session_without_its_id() {
+    const ID: &str = "Zq7secretOfTheVisitor";
+    let address = free_address();
+    let setup = NodeSetup::new().with("SOJOURN_REDIS_LISTEN", &address.to_string());
+    let node = setup.start();
+    let mut client = RespClient::connect(address).await;
+    let key = format!("sess:{ID}");
+    let digest = client
+        .run(&["EVAL", "return redis.sha1hex(ARGV[1])", "0", &key])
+        .await;
+    let reply = client.run(&["SET", &key, &"x".repeat(1_100_000)]).await;
+    assert!(reply.starts_with("-ERR string exceeds"), "{reply}");
+    // so large that its length alone ends the connection
+    let start = format!("*3\r\n$3\r\nSET\r\n${}\r\n{key}\r\n$3000000\r\n", key.len());
+    client.send_bytes(start.as_bytes()).await;
+    assert!(
+        client
+            .read_until_closed()
+            .await
+            .contains("invalid bulk length")
+    );
+    eventually("both writes are logged", async || {
+        node.log().matches(&digest[1..13]).count() == 2
+    })
+    .await;
+    let log = node.log();
+    assert!(log.contains("sess:…") && !log.contains(&ID[..6]), "{log}");
 }
 
 #[tokio::test]

@@ -1,0 +1,121 @@
+//! Subscribers: every node counts those of all nodes, and shard channels work like channels.
+
+use super::dialogue::play_on_cluster_and_redis;
+use super::{connect, start_three_nodes};
+use crate::harness::{TestNode, eventually};
+use crate::wire::RespClient;
+
+async fn connect_app(node: &TestNode, name: &str, password: &str) -> RespClient {
+    let mut client = connect(node).await;
+    assert_eq!(client.run(&["AUTH", name, password]).await, "+OK");
+    client
+}
+
+#[tokio::test]
+async fn pubsub_and_shard_channels_answer_like_redis() {
+    let cluster = start_three_nodes().await;
+    let steps = [
+        (0, "SUBSCRIBE news", "[$subscribe, $news, :1]"),
+        (0, "PSUBSCRIBE n*", "[$psubscribe, $n*, :2]"),
+        (1, "SUBSCRIBE news", "[$subscribe, $news, :1]"),
+        (1, "PSUBSCRIBE n*", "[$psubscribe, $n*, :2]"),
+        (1, "PSUBSCRIBE x*", "[$psubscribe, $x*, :3]"),
+        (3, "PUBSUB NUMSUB news other", "[$news, :2, $other, :0]"),
+        (2, "PUBSUB NUMSUB news", "[$news, :2]"),
+        (2, "PUBSUB NUMSUB", "[]"),
+        (3, "PUBSUB NUMPAT", ":2"),
+        (3, "PUBSUB CHANNELS", "[$news]"),
+        (1, "SUBSCRIBE sport", "[$subscribe, $sport, :4]"),
+        (2, "PUBSUB CHANNELS s*", "[$sport]"),
+        // shard channels have names and counts of their own
+        (3, "PUBSUB SHARDNUMSUB news", "[$news, :0]"),
+        (0, "SSUBSCRIBE news", "[$ssubscribe, $news, :1]"),
+        (2, "HELLO 3", "{…"),
+        (2, "SSUBSCRIBE news", ">[$ssubscribe, $news, :1]"),
+        (
+            3,
+            "PUBSUB SHARDNUMSUB news sport",
+            "[$news, :2, $sport, :0]",
+        ),
+        (3, "PUBSUB SHARDCHANNELS", "[$news]"),
+        (3, "PUBSUB SHARDCHANNELS s*", "[]"),
+        (3, "SPUBLISH news first", ":…"),
+        (0, "", "[$smessage, $news, $first]"),
+        (2, "", ">[$smessage, $news, $first]"),
+        (3, "PUBLISH news second", ":…"),
+        (0, "", "[$message, $news, $second]"),
+        (0, "", "[$pmessage, $n*, $news, $second]"),
+        (1, "", "[$message, $news, $second]"),
+        (
+            3,
+            "EVAL return(redis.call('spublish','news','third')) 0",
+            ":…",
+        ),
+        (2, "", ">[$smessage, $news, $third]"),
+        (0, "", "[$smessage, $news, $third]"),
+        (2, "SPUBLISH nobody x", ":0"),
+        (0, "UNSUBSCRIBE", "[$unsubscribe, $news, :1]"),
+        (0, "PUNSUBSCRIBE", "[$punsubscribe, $n*, :0]"),
+        (0, "GET k", "-ERR Can't execute 'get': only (P|S)SUBSCRIBE…"),
+        (0, "SUNSUBSCRIBE", "[$sunsubscribe, $news, :0]"),
+        (0, "SUNSUBSCRIBE", "[$sunsubscribe, _, :0]"),
+        (0, "PUBSUB NUMSUB news", "[$news, :1]"),
+        (3, "PUBSUB SHARDNUMSUB news", "[$news, :1]"),
+        (
+            3,
+            "SPUBLISH news",
+            "-ERR wrong number of arguments for 'spublish' command",
+        ),
+    ];
+    play_on_cluster_and_redis(&cluster, &steps).await;
+}
+
+#[tokio::test]
+async fn counts_cover_one_app_on_running_nodes() {
+    let mut cluster = start_three_nodes().await;
+    let blog = cluster.nodes[0].app("blog", "blog:").await;
+    let shop = cluster.nodes[0].app("shop", "shop:").await;
+    let mut subscribers = Vec::new();
+    for node in &cluster.nodes {
+        let mut subscriber = connect_app(node, "blog", &blog).await;
+        subscriber
+            .pipeline(&["SUBSCRIBE chat", "PSUBSCRIBE c*", "SSUBSCRIBE chat"])
+            .await;
+        subscribers.push(subscriber);
+    }
+    let leader = cluster.leader().await;
+    let mut client = connect_app(&cluster.nodes[leader], "blog", &blog).await;
+    let publish = ["PUBLISH chat x", "SPUBLISH chat x", "PUBLISH cats x"];
+    eventually("the other nodes have reported", async || {
+        client.pipeline(&publish).await == [":6", ":3", ":3"]
+    })
+    .await;
+
+    let mut other = connect_app(&cluster.nodes[leader], "shop", &shop).await;
+    assert_eq!(other.pipeline(&publish).await, [":0", ":0", ":0"]);
+    let questions = [
+        "PUBSUB CHANNELS",
+        "PUBSUB NUMPAT",
+        "PUBSUB NUMSUB chat",
+        "PUBSUB SHARDCHANNELS",
+    ];
+    assert_eq!(
+        other.pipeline(&questions).await,
+        ["[]", ":0", "[$chat, :0]", "[]"]
+    );
+
+    cluster.nodes[(leader + 1) % 3].stop().await;
+    assert_eq!(
+        client.pipeline(&questions).await,
+        ["[$chat]", ":1", "[$chat, :2]", "[$chat]"]
+    );
+    eventually("the stopped node counts no more", async || {
+        client.pipeline(&publish).await == [":4", ":2", ":2"]
+    })
+    .await;
+    drop(subscribers);
+    eventually("no subscriber is left", async || {
+        client.pipeline(&publish).await == [":0", ":0", ":0"]
+    })
+    .await;
+}
