@@ -207,12 +207,12 @@ impl ClientSession {
             .map(|app| app.name.clone())
             .unwrap_or_default();
         let app = self.context.identity.app_by_digest(&name, digest);
-        *apps_version = current;
         // subscriptions, watched keys and queued commands were checked against the old prefixes
         let is_valid = app
             .as_ref()
             .is_some_and(|app| app.prefixes == *self.scope.prefixes());
         if is_valid {
+            *apps_version = current;
             self.scope.app = app;
         }
         is_valid

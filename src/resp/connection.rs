@@ -424,9 +424,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         let mut next = Some(first);
         let mut count = 0;
         while let Some(message) = next {
-            if ReplyEncoder::new(pubsub::message_reply(message), session.proto())
-                .encode(&mut self.write_buffer, SEND_BYTES)
-            {
+            let mut reply = ReplyEncoder::new(pubsub::message_reply(message), session.proto());
+            while reply.encode(&mut self.write_buffer, SEND_BYTES) {
                 self.flush().await?;
             }
             count += 1;

@@ -1,7 +1,7 @@
 //! Subscribers: every node counts those of all nodes, and shard channels work like channels.
 
 use super::dialogue::play_on_cluster_and_redis;
-use super::{connect, start_three_nodes};
+use super::{connect, start_open_node, start_three_nodes};
 use crate::harness::{TestNode, eventually};
 use crate::wire::RespClient;
 
@@ -118,4 +118,22 @@ async fn counts_cover_one_app_on_running_nodes() {
         client.pipeline(&publish).await == [":0", ":0", ":0"]
     })
     .await;
+}
+
+#[tokio::test]
+async fn burst_of_messages_arrives_whole() {
+    let node = start_open_node().await;
+    let mut subscriber = connect(&node).await;
+    subscriber.run_line("SUBSCRIBE chan").await;
+    let mut publisher = connect(&node).await;
+    // with some of these lengths, the buffer for sending is full in the middle of a message
+    for bytes in 1_040..1_072 {
+        let payload = "x".repeat(bytes);
+        let script = "for _ = 1, 100 do redis.call('publish', 'chan', ARGV[1]) end";
+        publisher.run(&["EVAL", script, "0", &payload]).await;
+        for _ in 0..100 {
+            let expected = format!("[$message, $chan, ${payload}]");
+            assert_eq!(subscriber.read_reply().await, expected);
+        }
+    }
 }
