@@ -17,7 +17,7 @@ use serde::Serialize;
 use super::wording::Wording;
 use crate::config::{AccentShades, BrandingConfig, MailConfig, Theme};
 use crate::error::{Error, Result};
-use crate::identity::RenderableMail;
+use crate::identity::{MailKind, RenderableMail};
 use crate::languages::{Language, template_functions};
 use crate::text::{Text, text};
 
@@ -51,6 +51,8 @@ struct MailView<'a> {
     lifetime: Option<Text>,
     /// What people can type instead of opening the link.
     code: Option<&'a str>,
+    /// Whether it confirms a passkey or an app. No page may have asked for its code.
+    is_for_factor: bool,
 }
 
 /// A mail in words.
@@ -129,6 +131,7 @@ impl Sender {
             link: &mail.link,
             lifetime: mail.lifetime.map(format_lifetime),
             code: mail.code.as_deref(),
+            is_for_factor: mail.kind == MailKind::ConfirmFactor,
         }
     }
 }
@@ -210,7 +213,6 @@ fn format_lifetime(lifetime: Duration) -> Text {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::identity::MailKind;
     use crate::languages::english;
 
     const KINDS: [MailKind; 18] = [

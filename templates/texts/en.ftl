@@ -227,7 +227,7 @@ second-step-app-code = Code from your authenticator app
 second-step-recovery-code = Recovery code
 second-step-recovery-hint = You saved these codes when you set up the second step. Each one works once.
 second-step-passkey = This account has a passkey. Your device asks for your fingerprint, your face or its PIN.
-second-step-use-device = Use your device instead
+second-step-use-app = Use your authenticator app instead
 second-step-no-codes = No codes left? An administrator can reset this step.
 second-step-lost = Lost your device? <recovery>Use a recovery code</recovery>
 second-step-lost-without-codes = Lost your device? An administrator can reset this step.
@@ -321,7 +321,7 @@ lost-replace = Replace it with a new passkey
 lost-remove = Only remove it
 lost-remove-hint = { $required ->
     [true] One passkey or app must stay. You can also <app>set up a new authenticator app</app>.
-   *[false] With your last passkey or app, the second step ends. You can also <app>set up a new authenticator app</app>.
+   *[false] If you only remove your last passkey or app, the second step ends. You can also <app>set up a new authenticator app</app>.
 }
 lost-nothing-chosen = First choose what you lost.
 lost-nothing = I lost nothing, continue
@@ -345,7 +345,7 @@ security-mail-title = One step is left
 security-mail-passkey = Your new passkey signs you in already. To keep it when your password changes, and to use it as a second step, open the link in the mail to { $email }.
 security-mail-second-step = Open the link in the mail that we have sent to { $email }. What you added counts from then on, and your password alone is no longer enough.
 security-mail-again = Send the mail again
-security-mail-missing = If no mail arrives, ask for a link to set a new password. After that, no mail is needed.
+security-mail-missing = If no mail arrives, ask an administrator for a link that sets a new password. What you add right afterwards counts at once.
 security-next-title = Your next sign-in
 security-next-plain = { $password ->
     [true] Your password is enough.
@@ -1141,7 +1141,10 @@ time-seconds = { $count ->
 # its link, which the HTML part shows as a button, and may end with notes.
 mail-link-lifetime = It works once, within { $lifetime }.
 mail-link-address = If the button does not work, copy this address into your browser:
-mail-code-lead = Or enter this code on the page that asked for it:
+mail-code-lead = { $for_factor ->
+    [true] Or enter this code on the page Security of your account, in the browser where you added it:
+   *[false] Or enter this code on the page that asked for it:
+}
 mail-code-line = Code: { $code }
 mail-code-note = The code works for ten minutes, and only on that page. Do not give it to anyone.
 mail-help = Help: { $contact }
@@ -1207,7 +1210,7 @@ mail-factor-removed-event = An authenticator app, a passkey or an account at ano
 mail-factor-removed-lead = If you did not do this, and did not ask an administrator for it, change your password here:
 mail-factor-removed-button = Check my account
 
-mail-confirm-factor-subject = Confirm the second step of your sign-in at { $name }
+mail-confirm-factor-subject = Confirm your new passkey or app at { $name }
 mail-confirm-factor-lead = An authenticator app or a passkey was added to your account at { $name }. It counts as a second factor, and stays when your password changes, only after you confirm it:
 mail-confirm-factor-button = Confirm it
 mail-confirm-factor-note = If you did not add anything, do not open the link. Someone else knows your password: change it at once.

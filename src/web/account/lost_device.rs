@@ -119,13 +119,15 @@ impl LostDevicePage {
             Err(Error::ProofRequired) => None,
             challenge => Some(challenge?).filter(|_| session.meta().proof().exceeds_password()),
         };
-        let is_only_device = devices.len() == 1;
+        // people who go back to this page must not find the replacement ticked
+        let signed_in_at = session.meta().started_at;
+        let is_lost = matches!(&devices[..], [only] if only.created_at <= signed_in_at);
         let devices = devices.into_iter().map(|factor| DeviceRow {
             created: DisplayTime::date(factor.created_at),
             id: factor.id,
             kind: factor.kind,
             name: factor.name,
-            is_lost: is_only_device,
+            is_lost,
         });
         Ok(Self {
             devices: devices.collect(),

@@ -127,8 +127,8 @@ async fn add_app(ada: &BrowserWindow, mailbox: &TestMailbox) -> (AuthenticatorAp
         .map(str::to_owned)
         .collect();
     assert_eq!(codes.len(), 10, "{codes:?}");
-    ada.open(mailbox.receive(ADA, "Confirm the second step").await.path())
-        .await;
+    let mail = mailbox.receive(ADA, "Confirm your new passkey").await;
+    ada.open(mail.path()).await;
     ada.fill("#confirm-code", &codes[1]).await;
     ada.press(SUBMIT).await;
     assert_eq!(ada.path().await, "/account/security?did=confirmed");

@@ -190,13 +190,13 @@ async fn thief_with_password_adds_no_factor() {
         thief.post("/api/v1/confirm", &code).await.status(),
         StatusCode::UNAUTHORIZED
     );
-    let thiefs_mail = mailbox.receive(ADA, "Confirm the second step").await;
+    let thiefs_mail = mailbox.receive(ADA, "Confirm your new passkey").await;
 
     // the owner is not locked out, and adds a factor, too
     node.pass(1);
     let mut ada = node.person_again(ADA).await;
     let (app, _) = AuthenticatorApp::add(&mut ada, node.wall_ms()).await;
-    let mail = mailbox.receive(ADA, "Confirm the second step").await;
+    let mail = mailbox.receive(ADA, "Confirm your new passkey").await;
     assert_eq!(
         ada.get(thiefs_mail.path()).await.status(),
         StatusCode::NOT_FOUND,
@@ -226,11 +226,11 @@ async fn mailed_link_confirms_no_replaced_factor() {
     node.visitor().sign_up_by_mail(&mailbox, ADA).await;
     let mut ada = node.person_again(ADA).await;
     let (app, added) = AuthenticatorApp::add(&mut ada, node.wall_ms()).await;
-    mailbox.receive(ADA, "Confirm the second step").await;
+    mailbox.receive(ADA, "Confirm your new passkey").await;
     // a thief replaces the owner's app, and the owner opens the mail about the thief's passkey
     node.pass(1);
     let (passkey, _) = Passkey::add(&mut node.person_again(ADA).await).await;
-    let mail = mailbox.receive(ADA, "Confirm the second step").await;
+    let mail = mailbox.receive(ADA, "Confirm your new passkey").await;
     let mut ada = node.person_again(ADA).await;
     let (_, page) = ada.page(mail.path()).await;
     assert!(page.contains("name=\"code\""), "{page}");
@@ -248,7 +248,7 @@ async fn new_password_removes_unconfirmed_factors() {
     let (node, mailbox) = node_with_mail().await;
     node.visitor().sign_up_by_mail(&mailbox, ADA).await;
     Passkey::add(&mut node.person_again(ADA).await).await;
-    let mail = mailbox.receive(ADA, "Confirm the second step").await;
+    let mail = mailbox.receive(ADA, "Confirm your new passkey").await;
     let mut ada = node.person_again(ADA).await;
     let (_, page) = ada.page("/account/security").await;
     assert!(

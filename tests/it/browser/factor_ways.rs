@@ -195,8 +195,11 @@ async fn passkey_and_lost_phone_lead_back_quickly() {
     way.tap("#use-recovery-code").await;
     ada.fill("#verify-code", &code).await;
     way.tap(MAIN).await;
+    site.cluster.pass(1_000);
     way.tap(MAIN).await;
     assert_eq!(way.finish().await, (4, 4), "replace a lost phone");
+    ada.open("/account/security?did=recovery").await;
+    assert_eq!(ada.count("#lost-devices input:not(:checked)").await, 1);
 
     clear_cookies(&ada).await;
     ada.open("/account/security").await;

@@ -133,11 +133,11 @@ async fn mailed_links_end_with_a_new_password() {
     for (to, subject) in [
         // first, while the browser is signed in by a mailed link, which this needs
         ("ada@example.net", "Confirm your new e-mail address"),
-        (ADA, "Confirm the second step"),
+        (ADA, "Confirm your new passkey"),
         (ADA, "Choose a new password"),
     ] {
         match subject {
-            "Confirm the second step" => drop(Passkey::add(&mut ada).await),
+            "Confirm your new passkey" => drop(Passkey::add(&mut ada).await),
             "Choose a new password" => drop(ada.form("/recover", &[("email", ADA)]).await),
             _ => drop(ada.post("/api/v1/email", &json!({"email": to})).await),
         }
