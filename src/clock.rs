@@ -37,6 +37,27 @@ pub fn format_rfc3339(at: Millis) -> String {
     out
 }
 
+/// Writes and reads a time as RFC 3339, for `#[serde(with = "rfc3339")]`.
+pub mod rfc3339 {
+    use serde::de::Error as _;
+    use serde::{Deserialize as _, Deserializer, Serializer};
+
+    use super::{Millis, Timestamp, format_rfc3339};
+
+    /// # Errors
+    /// Those of the serializer.
+    pub fn serialize<S: Serializer>(at: &Millis, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&format_rfc3339(*at))
+    }
+
+    /// # Errors
+    /// The text is no time.
+    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Millis, D::Error> {
+        let time = String::deserialize(deserializer)?.parse::<Timestamp>();
+        Ok(time.map_err(D::Error::custom)?.as_millisecond())
+    }
+}
+
 /// A source of time. Implementations are shared between threads and must not block.
 pub trait Clock: Send + Sync + 'static {
     /// The wall clock: milliseconds since the Unix epoch, UTC. May jump either way.

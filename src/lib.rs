@@ -41,7 +41,7 @@
 //! | command line | [`cli`]; [`account_files`] reads the files that it imports |
 //! | wiring | [`node`] opens and closes everything below |
 //! | protocols | [`web`]: HTTP; [`resp`]: the Redis protocol; [`control`]: the Unix socket that commands use |
-//! | services | [`identity`]: accounts, sessions, access rules; [`keyspace`]: Redis commands across the cluster |
+//! | services | [`identity`]: accounts, sessions, access rules, shared settings; [`keyspace`]: Redis commands across the cluster |
 //! | delivery | [`mail`] sends by SMTP what `identity` has queued |
 //! | words | [`languages`] has the words for each [`text`] that people read |
 //! | consensus | [`replicated_log`]: the interface; [`raft`]: the implementation |

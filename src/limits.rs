@@ -52,6 +52,24 @@ pub const LOGO_BYTES_MAX: usize = 256 << 10;
 /// Most characters of the operator's name (`branding.name`): more do not fit beside the menu on a
 /// phone.
 pub const BRAND_NAME_CHARS_MAX: usize = 40;
+/// Characters of the name that people see of an app. It must fit on a tile.
+pub const APP_TITLE_CHARS_MAX: usize = 60;
+/// Characters of the description of an app or a group: one line on a wide screen.
+pub const DESCRIPTION_CHARS_MAX: usize = 160;
+/// Bytes of the settings in the cluster, without logos: about 100,000 access rules. Each change
+/// writes all of them.
+pub const SETTINGS_BYTES_MAX: usize = 8 << 20;
+/// Bytes of all logos in use. Every node keeps them in memory.
+pub const LOGOS_BYTES_MAX: usize = 16 << 20;
+/// Changes of the settings that can be seen and undone.
+pub const SETTINGS_HISTORY_MAX: usize = 50;
+/// Bytes of these changes. The newest one stays, whatever its size.
+pub const SETTINGS_HISTORY_BYTES_MAX: usize = 256 << 10;
+/// How long a change that can lock everyone out waits for its confirmation: long enough for a
+/// sign-in, and short enough to wait for.
+pub const SETTINGS_TRIAL: Duration = Duration::from_secs(600);
+/// Bytes of the body with which an admin uploads a logo: the logo, and the rest of its form.
+pub const UPLOAD_BYTES_MAX: usize = LOGO_BYTES_MAX + (8 << 10);
 /// Time that a client has to send a request head.
 pub const HEADER_READ_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time to answer a request once it is read. Then the answer is 504, because its effect may still
@@ -489,8 +507,8 @@ pub const SECRET_BYTES_MIN: usize = 32;
 
 /// Most connections at once. The next one waits.
 pub const CONTROL_CONNECTIONS_MAX: usize = 16;
-/// Most bytes of one request line.
-pub const CONTROL_REQUEST_BYTES_MAX: usize = 2 << 20;
+/// Most bytes of one request line. It may contain a settings file with its logos.
+pub const CONTROL_REQUEST_BYTES_MAX: usize = 16 << 20;
 /// Most bytes of one response line that the command line accepts.
 pub const CONTROL_RESPONSE_BYTES_MAX: usize = 16 << 20;
 /// Time that a connection may be silent between requests.

@@ -128,6 +128,9 @@ pub trait ReplicatedLog: Send + Sync + 'static {
     /// upgraded; `Internal` if it was encrypted with a secret that is lost.
     fn data_key(&self) -> BoxFuture<'_, Result<[u8; 32]>>;
 
+    /// The [`data_key`](Self::data_key), if this node has it now. Asks no other node.
+    fn known_data_key(&self) -> Option<[u8; 32]>;
+
     /// Whether this node leads the cluster and may decide Ops.
     fn is_leader(&self) -> bool;
 

@@ -94,9 +94,13 @@ impl fmt::Display for Text {
 }
 
 fn to_sentence(fragment: &str) -> String {
+    let first_word = fragment.split(' ').next().unwrap_or_default();
+    // a setting or a host keeps its spelling
+    let is_name = first_word.trim_end_matches('.').contains(['.', '_']);
     let mut letters = fragment.chars();
-    let first = letters.next().into_iter().flat_map(char::to_uppercase);
-    let mut sentence: String = first.chain(letters).collect();
+    let first = letters.by_ref().take(usize::from(!is_name));
+    let mut sentence: String = first.flat_map(char::to_uppercase).collect();
+    sentence.extend(letters);
     // other scripts have other full stops
     if sentence.ends_with(|last: char| last.is_ascii() && !".!?".contains(last)) {
         sentence.push('.');

@@ -159,7 +159,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("state", &["clock", "error", "limits", "fault_injection"]),
     ("listen", &["config", "error", "logging"]),
     ("logging", &["error"]),
-    ("config", &["limits", "error", "text"]),
+    ("config", &["hex", "limits", "error", "text"]),
     ("limits", &[]),
     ("musl", &[]),
     ("random", &[]),
@@ -173,12 +173,14 @@ const LAYERS: &[(&str, &[&str])] = &[
 /// The parts of `identity`, from the top. Each may use those after it, and what `mod.rs` defines.
 const IDENTITY_LAYERS: &[&str] = &[
     // what people, admins and operators do
+    "settings",
     "accounts",
     "providers",
     "signin",
     "factors",
     "oauth",
     "apps",
+    "settings_store",
     // mails and their links
     "outbox",
     "invitation_epoch",

@@ -1,21 +1,25 @@
-//! `sojourn app`: services that share sessions through the Redis port, or sign people in through
-//! OpenID Connect.
+//! `sojourn app`: services behind a proxy, and those that share sessions through the Redis port or sign
+//! people in through OpenID Connect.
 
+use std::collections::BTreeMap;
 use std::io::{self, IsTerminal as _, Write};
 
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand, ValueEnum as _};
 use serde::Serialize;
 
+use super::app_profile::{self, AppProfileArgs, describe_entry, list_views};
 use super::app_set::{AppSetArgs, GroupsDelivery, PreferredUsername};
 use super::client_settings::{ClientLibrary, ClientSettings};
 use super::confirmation::confirm;
 use super::output::{self, Table, format_time, replace_control_chars};
 use super::password_input::read_secret;
+use super::settings::print_change;
 use super::{CommonArgs, Failure};
 use crate::control::AppRequest;
 use crate::control::protocol::{
-    AppDetails, AppRegistration, AppWithSecret, OauthDetails, UnauthenticatedRedisClient,
+    AppChange, AppDetails, AppRegistration, AppView, AppWithSecret, ChangedApp, OauthDetails,
+    Password, UnauthenticatedRedisClient,
 };
 
 #[derive(Debug, Subcommand)]
@@ -23,10 +27,13 @@ pub(super) enum AppCommand {
     /// Add an app and print its password or client secret; it is shown only once
     #[command(after_help = "\
 Examples:
+  sojourn app add intranet --url https://intranet.example.com --title Intranet --allow staff
   sojourn app add shop --prefix shop:
   sojourn app add cart --prefix cart: --prefix rl: --share 10 --json
   sojourn app add wiki --callback https://wiki.example.com/callback
   sojourn app add grafana --callback https://grafana.example.com/login/generic_oauth
+
+With only --url, the app stands behind a proxy and has no secret. --allow writes the access rule for its host.
 
 With --prefix, the app authenticates at the Redis port with AUTH shop PASSWORD, or with the password alone. It can use \
 only the keys that begin with one of its prefixes. Apps may share a prefix, but prefixes must not partly overlap.
@@ -48,9 +55,19 @@ Browsers return only to the callbacks that you name, so write them exactly as th
         #[arg(long)]
         json: bool,
     },
-    /// Change the prefixes or URLs of an app, or what it receives; its password or secret stays
+    /// Show an app, and who may enter it
+    #[command(after_help = "Example:\n  sojourn app show wiki")]
+    Show {
+        /// Name of the app
+        name: String,
+        /// Print JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Change an app, or who may enter it; its password or secret stays
     #[command(after_help = "\
 Examples:
+  sojourn app set wiki --title Wiki --logo wiki.svg --allow staff,guests
   sojourn app set shop --prefix sess: --prefix rl:
   sojourn app set wiki --callback https://wiki.example.org/callback
   sojourn app set wiki --logout-url https://wiki.example.org/backchannel-logout
@@ -102,7 +119,7 @@ pub(super) struct AppAddArgs {
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     name: String,
     /// Prefix of the keys that the app may use at the Redis port; can be repeated
-    #[arg(long, value_parser = NonEmptyStringValueParser::new(), required_unless_present = "callback")]
+    #[arg(long, value_parser = NonEmptyStringValueParser::new(), required_unless_present_any = ["callback", "url"])]
     prefix: Vec<String>,
     /// Accept the user that the app writes into a session as signed in
     #[arg(long, requires = "prefix")]
@@ -150,6 +167,8 @@ pub(super) struct AppAddArgs {
         conflicts_with = "json"
     )]
     library: Option<ClientLibrary>,
+    #[command(flatten)]
+    profile: AppProfileArgs,
     /// Print JSON
     #[arg(long)]
     json: bool,
@@ -171,6 +190,7 @@ impl AppCommand {
         match self {
             Self::Add(add) => add.run(common, out),
             Self::List { json } => print_apps(common, json, out),
+            Self::Show { name, json } => app_profile::print_app(common, &name, json, out),
             Self::Set(set) => set.run(common, out),
             Self::Remove { name } => remove_app(common, &name, out),
             Self::Rotate {
@@ -213,7 +233,8 @@ impl AppCommand {
 }
 
 impl AppAddArgs {
-    fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
+    fn run(mut self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
+        let profile = std::mem::take(&mut self.profile);
         let yes = self.yes;
         let library = self.library;
         let json = self.json;
@@ -231,10 +252,24 @@ impl AppAddArgs {
         if !yes && !new.prefix.is_empty() {
             confirm_lockout(common)?;
         }
-        let added: AppWithSecret = common.call_node(match secret {
-            Some(secret) => AppRequest::AddWithSecret { app: new, secret },
-            None => AppRequest::Add(new),
-        })?;
+        let added: AppWithSecret = match secret {
+            _ if profile.is_given() => {
+                let change = to_app_change(&profile, new, secret.as_ref())?;
+                let changed: ChangedApp = common.call_node(AppRequest::Change(change))?;
+                let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
+                let Some(app) = apps.into_iter().find(|app| app.name == changed.app.name) else {
+                    return print_app_behind_proxy(&changed, json, out);
+                };
+                let password = changed.secret.map(Password).or(secret);
+                AppWithSecret {
+                    app,
+                    password: password.unwrap_or(Password(String::new())),
+                    issuer: changed.issuer,
+                }
+            }
+            Some(secret) => common.call_node(AppRequest::AddWithSecret { app: new, secret })?,
+            None => common.call_node(AppRequest::Add(new))?,
+        };
         match (client_settings(&added), library) {
             _ if json => print_with_secret(&added, out)?,
             (Some(settings), Some(library)) => write!(out, "{}", settings.text(library))?,
@@ -271,6 +306,60 @@ impl AppAddArgs {
             oauth: (oauth != OauthDetails::default()).then_some(oauth),
         }
     }
+}
+
+/// The new app as one change of the settings, so that it never exists without its access rule.
+fn to_app_change(
+    profile: &AppProfileArgs,
+    new: AppRegistration,
+    secret: Option<&Password>,
+) -> Result<AppChange, Failure> {
+    let oauth = new.oauth.unwrap_or_default();
+    let has_own_pages = oauth.post_logout_urls != oauth.start_pages();
+    let gets_address = !oauth.callbacks.is_empty() && !oauth.gets_usernames;
+    let members = [
+        ("prefixes", Some(new.prefix.lines().collect())),
+        ("may_sign_in", Some(new.may_sign_in.into())),
+        ("share", Some(new.share.into())),
+        (
+            "callbacks",
+            (!oauth.callbacks.is_empty()).then(|| oauth.callbacks.into()),
+        ),
+        ("logout_url", Some(oauth.logout_url.into())),
+        (
+            "post_logout_urls",
+            has_own_pages.then(|| oauth.post_logout_urls.into()),
+        ),
+        ("public", Some((oauth.public && !oauth.native).into())),
+        ("native", Some(oauth.native.into())),
+        ("may_read_tokens", Some(oauth.may_read_tokens.into())),
+        ("preferred_username", gets_address.then(|| "email".into())),
+        (
+            "groups_claim",
+            oauth.always_gets_groups.then(|| "always".into()),
+        ),
+        ("secret", secret.map(|secret| secret.0.as_str().into())),
+    ];
+    Ok(AppChange {
+        is_new: Some(true),
+        ..profile.to_change(&new.name, members)?
+    })
+}
+
+fn print_app_behind_proxy(
+    added: &ChangedApp,
+    json: bool,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    if json {
+        return Ok(output::print_json(out, &added.app)?);
+    }
+    print_change(&added.change, out)?;
+    eprintln!(
+        "  hint: the app is protected once its proxy asks Sojourn; `sojourn doctor {}` tests that",
+        replace_control_chars(added.app.text("url"))
+    );
+    Ok(())
 }
 
 /// `None` if the app does not use OpenID Connect.
@@ -393,14 +482,11 @@ pub(super) fn session_access_warning(app: &AppDetails) -> String {
 
 fn remove_app(common: &CommonArgs, name: &str, out: &mut dyn Write) -> Result<(), Failure> {
     let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
-    let oauth = apps
-        .into_iter()
-        .find(|app| app.name == name)
-        .and_then(|app| app.oauth);
-    let consequence = if oauth.is_some_and(|oauth| !oauth.callbacks.is_empty()) {
-        "people can no longer sign in to it"
-    } else {
-        "its keys stay until they expire"
+    let app = apps.into_iter().find(|app| app.name == name);
+    let consequence = match app.map(|app| app.oauth.unwrap_or_default()) {
+        None => "the access rules for its host stay",
+        Some(oauth) if oauth.callbacks.is_empty() => "its keys stay until they expire",
+        Some(_) => "people can no longer sign in to it",
     };
     common.call_node::<()>(AppRequest::Remove {
         name: name.to_owned(),
@@ -412,15 +498,68 @@ fn remove_app(common: &CommonArgs, name: &str, out: &mut dyn Write) -> Result<()
     )?)
 }
 
+/// An app in a list. One behind a proxy has no details.
+#[derive(Serialize)]
+struct AppInList {
+    #[serde(flatten)]
+    details: Option<AppDetails>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<String>,
+    title: String,
+    url: String,
+    #[serde(skip)]
+    entry: String,
+}
+
+impl AppInList {
+    fn new(details: Option<AppDetails>, view: Option<&AppView>) -> Self {
+        let text = |member| view.map_or("", |view| view.text(member)).to_owned();
+        Self {
+            name: view.filter(|_| details.is_none()).map(|it| it.name.clone()),
+            details,
+            title: text("title"),
+            url: text("url"),
+            entry: view.map(describe_entry).unwrap_or_default(),
+        }
+    }
+
+    fn into_row(self) -> Vec<String> {
+        let mut row = self.details.map_or_else(
+            || {
+                let mut row = vec![self.name.unwrap_or_default()];
+                row.resize(6, String::new());
+                row.push("behind a proxy".to_owned());
+                row
+            },
+            app_row,
+        );
+        row.splice(6..6, [self.url, self.entry]);
+        row
+    }
+}
+
 fn print_apps(common: &CommonArgs, json: bool, out: &mut dyn Write) -> Result<(), Failure> {
-    let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
-    output::print_list(
-        out,
-        json,
-        [Ok(apps)],
-        &["NAME", "PREFIX", "USES", "OF", "CREATED", "CALLBACKS", ""],
-        app_row,
-    )
+    let connected: Vec<AppDetails> = common.call_node(AppRequest::List)?;
+    let views = list_views(common)?.into_iter();
+    let mut views: BTreeMap<String, AppView> = views.map(|app| (app.name.clone(), app)).collect();
+    let mut apps: Vec<AppInList> = Vec::new();
+    for details in connected {
+        let view = views.remove(&details.name);
+        apps.push(AppInList::new(Some(details), view.as_ref()));
+    }
+    apps.extend(views.values().map(|view| AppInList::new(None, Some(view))));
+    let header = [
+        "NAME",
+        "PREFIX",
+        "USES",
+        "OF",
+        "CREATED",
+        "CALLBACKS",
+        "URL",
+        "MAY ENTER",
+        "",
+    ];
+    output::print_list(out, json, [Ok(apps)], &header, AppInList::into_row)
 }
 
 fn app_row(app: AppDetails) -> Vec<String> {

@@ -1,4 +1,5 @@
-//! `sojourn app set`: changes the prefixes of an app, or its URLs and what it receives.
+//! `sojourn app set`: changes what people see of an app, who may enter, its prefixes, its URLs, and
+//! what it receives.
 //!
 //! The command prints each earlier value, so that the operator can go back to it.
 
@@ -8,10 +9,14 @@ use clap::builder::NonEmptyStringValueParser;
 use clap::{ArgGroup, Args, ValueEnum};
 
 use super::app::session_access_warning;
+use super::app_profile::{AppProfileArgs, OPTIONS, are_in_cluster, list_views};
 use super::output::replace_control_chars;
+use super::settings::print_change;
 use super::{CommonArgs, Failure};
 use crate::control::AppRequest;
-use crate::control::protocol::{AppDetails, OauthChange, OauthDetails};
+use crate::control::protocol::{
+    AppChange, AppDetails, AppView, ChangedApp, OauthChange, OauthDetails,
+};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(super) enum PreferredUsername {
@@ -30,7 +35,7 @@ pub(super) enum GroupsDelivery {
 }
 
 #[derive(Debug, Args)]
-#[command(group = ArgGroup::new("change").required(true).multiple(true))]
+#[command(group = ArgGroup::new("change").args(OPTIONS).required(true).multiple(true))]
 pub(super) struct AppSetArgs {
     /// Name of the app
     #[arg(value_parser = NonEmptyStringValueParser::new())]
@@ -58,30 +63,73 @@ pub(super) struct AppSetArgs {
     /// When the app receives the user's groups
     #[arg(long, value_enum, value_name = "WHEN", group = "change")]
     groups: Option<GroupsDelivery>,
+    #[command(flatten)]
+    profile: AppProfileArgs,
 }
 
 impl AppSetArgs {
     pub(super) fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
         let name = self.name.clone();
         let before = find_app(common, &name)?;
-        common.call_node::<()>(self.into_request())?;
-        let after = find_app(common, &name)?;
-        let was = describe(before.as_ref());
-        let is = describe(after.as_ref());
-        if was == is {
-            let name = replace_control_chars(&name);
-            writeln!(out, "{name} has these settings already")?;
-        }
-        for ((option, was), (_, is)) in was.into_iter().zip(is) {
-            if was != is {
-                writeln!(out, "{option}: {is} (was {was})")?;
+        // only the settings know an app behind a proxy, and take its groups along to another host
+        let has_groups = |app: &AppView| app.groups.as_ref().is_some_and(|it| !it.is_empty());
+        let view = list_views(common)?.into_iter().find(|app| app.name == name);
+        let is_described = view.is_some_and(|app| {
+            before.is_none()
+                || has_groups(&app) && self.callback.is_some() && are_in_cluster(common)
+        });
+        let is_of_settings = self.profile.is_given() || is_described;
+        if is_of_settings {
+            let changed: ChangedApp =
+                common.call_node(AppRequest::Change(self.into_app_change()?))?;
+            print_change(&changed.change, out)?;
+            if let Some(secret) = changed.secret {
+                writeln!(out, "secret: {secret}")?;
             }
+        } else {
+            common.call_node::<()>(self.into_request())?;
+        }
+        let after = find_app(common, &name)?;
+        if !is_of_settings {
+            print_differences(&name, before.as_ref(), after.as_ref(), out)?;
         }
         let saw_sessions = before.is_some_and(|app| app.sees_sessions);
         if let Some(app) = after.filter(|app| app.sees_sessions && !saw_sessions) {
             eprintln!("{}", session_access_warning(&app));
         }
         Ok(())
+    }
+
+    fn into_app_change(mut self) -> Result<AppChange, Failure> {
+        let name = self.name.clone();
+        let profile = std::mem::take(&mut self.profile);
+        let prefixes = self.prefix.take();
+        let oauth = self.into_change();
+        let choose = |is_second: bool, first: &str, second: &str| {
+            if is_second { second } else { first }.into()
+        };
+        let members = [
+            ("prefixes", prefixes.map(Into::into)),
+            ("callbacks", oauth.callbacks.map(Into::into)),
+            ("logout_url", oauth.logout_url.map(Into::into)),
+            ("post_logout_urls", oauth.post_logout_urls.map(Into::into)),
+            (
+                "preferred_username",
+                oauth
+                    .gets_usernames
+                    .map(|it| choose(it, "email", "username")),
+            ),
+            (
+                "groups_claim",
+                oauth
+                    .always_gets_groups
+                    .map(|it| choose(it, "asked", "always")),
+            ),
+        ];
+        Ok(AppChange {
+            is_new: Some(false),
+            ..profile.to_change(&name, members)?
+        })
     }
 
     fn into_request(mut self) -> AppRequest {
@@ -109,6 +157,26 @@ impl AppSetArgs {
             always_gets_groups: self.groups.map(|when| when == GroupsDelivery::Always),
         }
     }
+}
+
+fn print_differences(
+    name: &str,
+    before: Option<&AppDetails>,
+    after: Option<&AppDetails>,
+    out: &mut dyn Write,
+) -> std::io::Result<()> {
+    let was = describe(before);
+    let is = describe(after);
+    if was == is {
+        let name = replace_control_chars(name);
+        writeln!(out, "{name} has these settings already")?;
+    }
+    for ((option, was), (_, is)) in was.into_iter().zip(is) {
+        if was != is {
+            writeln!(out, "{option}: {is} (was {was})")?;
+        }
+    }
+    Ok(())
 }
 
 /// `None` for an unknown app: the node refuses to change it, and says why.

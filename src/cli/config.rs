@@ -1,6 +1,6 @@
 //! `sojourn config`: prints and checks settings. Needs no running node.
 
-use std::io::Write;
+use std::io::{self, IsTerminal as _, Write};
 
 use clap::Subcommand;
 
@@ -16,7 +16,8 @@ Examples:
   sojourn config print --config sojourn.toml > all.toml
   sojourn config print --defaults > sojourn.toml
 
-Secrets are never printed.")]
+Secrets are never printed. These are the values of the file and the variables; `sojourn settings show` prints those that \
+count in the cluster.")]
     Print {
         /// Print JSON instead, with the source of each value
         #[arg(long)]
@@ -36,12 +37,18 @@ impl ConfigCommand {
             return Ok(out.write_all(Settings::defaults_to_toml().as_bytes())?);
         }
         let settings = common.load_settings()?;
+        if matches!(self, Self::Print { .. }) && io::stderr().is_terminal() {
+            eprintln!(
+                "note: this is what the file and the variables say; `sojourn settings show` prints what counts"
+            );
+        }
         match self {
             Self::Print { json: true, .. } => output::print_json(out, &settings.to_rows()?)?,
             Self::Print { json: false, .. } => out.write_all(settings.to_toml()?.as_bytes())?,
             Self::Check => {
                 let config = settings.validate()?;
                 node::check_tls_files(&config)?;
+                node::check_apps(&config).map_err(|e| Failure::Usage(e.to_string()))?;
                 if let Some(problem) = config.check_public_suffix() {
                     return Err(Failure::Usage(problem.to_string()));
                 }
@@ -52,6 +59,7 @@ impl ConfigCommand {
                 config
                     .notes()
                     .iter()
+                    .chain(&config.check_way_back())
                     .try_for_each(|note| writeln!(out, "note: {note}"))?;
                 writeln!(out, "the settings are valid")?;
             }

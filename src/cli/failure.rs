@@ -101,6 +101,24 @@ impl Failure {
             "not_found" if self.to_string().starts_with("app") => {
                 "`sojourn app list` shows all apps"
             }
+            "not_found" if self.to_string().starts_with("group") => {
+                "`sojourn group list` shows all groups, `sojourn group add NAME` adds one"
+            }
+            "not_found" if self.to_string().starts_with("rule") => {
+                "`sojourn settings show access` shows all rules"
+            }
+            "not_found" if self.to_string().starts_with("change") => {
+                "`sojourn settings history` shows the last changes"
+            }
+            "conflict" if self.to_string().contains("settings files") => {
+                "`sojourn status` says why; `sojourn settings apply FILE` chooses one file for all nodes"
+            }
+            "conflict" if self.to_string().contains(" group") => {
+                "`sojourn group show NAME` shows its members and rules; nothing was changed"
+            }
+            "conflict" if self.to_string().contains(" setting") => {
+                "`sojourn settings history` shows the last changes; nothing was changed"
+            }
             "not_found" if self.to_string().starts_with("token") => {
                 "`sojourn token list EMAIL` shows the tokens of an account"
             }

@@ -7,8 +7,8 @@
 //! 2. `CommonArgs` (`--config`, `--data`) loads the settings. Commands find a node by its data
 //!    directory, so the same settings that start a node also lead to it. If nothing names a node,
 //!    commands use the one that systemd runs (`installed_node`).
-//! 3. `status`, `user`, `session`, `app`, `token`, `cluster`, `import`, `backup` and `healthcheck`
-//!    connect to the control socket of the node and send [`ControlRequest`]s.
+//! 3. `status`, `user`, `session`, `group`, `app`, `token`, `settings`, `cluster`, `import`, `backup`
+//!    and `healthcheck` connect to the control socket of the node and send [`ControlRequest`]s.
 //! 4. `output` prints the answer as a table or as JSON. `failure` prints an error with a hint, and
 //!    chooses the exit status.
 //!
@@ -30,6 +30,7 @@ mod account_import;
 mod account_links;
 mod account_output;
 mod app;
+mod app_profile;
 mod app_set;
 mod backup;
 mod client_settings;
@@ -38,6 +39,7 @@ mod config;
 mod confirmation;
 mod doctor;
 mod failure;
+mod group;
 mod installed_node;
 mod output;
 mod password_input;
@@ -45,6 +47,7 @@ mod redis_import;
 mod redis_source;
 mod serve;
 mod session;
+mod settings;
 mod shell;
 mod status;
 #[cfg(test)]
@@ -146,8 +149,10 @@ Exit status: 0 all is well, 1 there is a problem, or no node answers.")]
         after_help = "Example:\n  sojourn session list --user ada@example.com"
     )]
     Session(session::SessionCommand),
-    /// Manage apps, the services that share sessions or sign people in here: add, list, remove,
-    /// rotate
+    /// Manage groups, their members and what they may open: add, list, join, allow …
+    #[command(subcommand, after_help = "Example:\n  sojourn group list")]
+    Group(group::GroupCommand),
+    /// Manage apps, the services that people open or that share sessions: add, list, set, remove …
     #[command(subcommand, after_help = "Example:\n  sojourn app list")]
     App(app::AppCommand),
     /// Manage personal access tokens, with which programs act for a user: add, list, remove
@@ -156,6 +161,9 @@ Exit status: 0 all is well, 1 there is a problem, or no node answers.")]
         after_help = "Example:\n  sojourn token list ada@example.com"
     )]
     Token(token::TokenCommand),
+    /// Show and change the settings of all nodes while they run: show, set, allow, apply, undo …
+    #[command(subcommand, after_help = "Example:\n  sojourn settings show")]
+    Settings(settings::SettingsCommand),
     /// Manage the nodes of the cluster: status, token, promote, remove, transfer, leave …
     #[command(subcommand, after_help = "Example:\n  sojourn cluster status")]
     Cluster(cluster::ClusterCommand),
@@ -179,7 +187,7 @@ removes here what is deleted there.
 --follow compares all keys every few seconds. It copies changes at once if the Redis server has \
 notify-keyspace-events set to KA.")]
     Import(redis_import::RedisImportArgs),
-    /// Print or check settings
+    /// Print or check the settings file of this node
     #[command(
         subcommand,
         after_help = "Example:\n  sojourn config check --config sojourn.toml"
@@ -280,6 +288,8 @@ impl Cli {
             Some(Command::User(command)) => command.run(&common, out),
             Some(Command::Session(command)) => command.run(&common, out),
             Some(Command::App(command)) => command.run(&common, out),
+            Some(Command::Group(command)) => command.run(&common, out),
+            Some(Command::Settings(command)) => command.run(&common, out),
             Some(Command::Token(command)) => command.run(&common, out),
             Some(Command::Import(import)) => import.run(&common, out),
             Some(Command::Cluster(command)) => command.run(&common, out),

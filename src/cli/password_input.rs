@@ -33,6 +33,22 @@ pub(super) fn read_secret() -> Result<Password, Failure> {
     parse_password(io::stdin().lock()).map_err(|_| usage())
 }
 
+/// Reads the value of a setting from standard input. It may have several lines, and the node checks it.
+pub(super) fn read_secret_lines() -> Result<String, Failure> {
+    const BYTES_MAX: u64 = 1 << 20;
+    let mut bytes = Vec::new();
+    let is_piped = !io::stdin().is_terminal();
+    let read = is_piped.then(|| io::stdin().take(BYTES_MAX).read_to_end(&mut bytes));
+    let text = read.and_then(|read| read.and_then(|_| decode_text(bytes)).ok());
+    let text = text.map(|text| text.trim_end_matches(['\r', '\n']).to_owned());
+    text.filter(|text| !text.trim().is_empty()).ok_or_else(|| {
+        let hint = "printf %s \"$SECRET\" | sojourn settings set --stdin KEY";
+        Failure::Usage(format!(
+            "--stdin needs text from a pipe or a file\n  hint: {hint}"
+        ))
+    })
+}
+
 /// Reads a password, with or without line ends after it. Blanks belong to it.
 fn parse_password(input: impl Read) -> Result<Password, Failure> {
     let mut bytes = Vec::new();

@@ -143,6 +143,9 @@ impl ControlHandler for StubCommandHandler {
             self.requests.lock().push(request.clone());
         }
         let answer = match request {
+            ControlRequest::Settings(_) | ControlRequest::Group(_) => {
+                unreachable!("tests/it/settings has these")
+            }
             ControlRequest::Node(request) => Ok(self.answer_node(request)),
             ControlRequest::User(request) => self.answer_user(request),
             ControlRequest::Session(request) => Ok(answer_session(request)),
@@ -286,6 +289,8 @@ impl StubCommandHandler {
 
     fn answer_app(&self, request: AppRequest) -> Response {
         match request {
+            AppRequest::ShowAll => Response::AppViews(Vec::new()),
+            AppRequest::Change(_) => unreachable!("tests/it/settings has it"),
             AppRequest::Add(new) => credentials::secret_of(credentials::added_app(new)),
             AppRequest::Rotate { name } if name == "wiki" => {
                 credentials::secret_of(credentials::rotating_app())

@@ -20,8 +20,8 @@ Examples:
   sojourn token add ada@example.com --name ci
   sojourn token add ada@example.com --name phone --scope profile,sessions --expires 90d
 
-Scopes: profile (read the user's profile), sessions (list and end the user's sessions), admin (administer; only for \
-accounts of admins). Programs send the token in the header Authorization: Bearer sjt_…")]
+Scopes: profile (read the user's profile), sessions (list and end the user's sessions), admin (administer accounts), \
+settings (change settings, groups and apps); the last two only for accounts of admins. Programs send the token in the header Authorization: Bearer sjt_…")]
     Add(TokenAddArgs),
     /// List the tokens of an account
     #[command(after_help = "Example:\n  sojourn token list ada@example.com --json")]

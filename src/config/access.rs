@@ -10,12 +10,16 @@ use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 
 use figment::value::{Dict, Value};
+use serde_json::{Map, Value as Json};
 
+use super::layers::{MergedSettings, source_name};
 use super::origin::{self, HostPattern};
 use super::problem::{SettingsProblem, hide_unusual_names};
 use super::schema;
+use super::value::json_to_value;
 
 const RULE_KEYS: [&str; 6] = ["host", "path", "methods", "groups", "public", "send_groups"];
+const DOOR_KEYS: [&str; 3] = ["host", "path", "methods"];
 const GROUP_NAME_MAX: usize = 64;
 
 /// One rule: which users may send which requests.
@@ -50,6 +54,95 @@ impl fmt::Display for AccessRule {
 }
 
 impl AccessRule {
+    /// The requests that the rule is about: `GET,POST wiki.example.com/admin`. No two rules have the
+    /// same door, so it is also the rule's name.
+    pub fn door(&self) -> String {
+        let methods = sorted(&self.methods).join(",");
+        let door = format!("{methods} {}{}", self.host, self.path);
+        door.trim_start().to_owned()
+    }
+
+    /// The rule that lets every approved user pass a door. People paste URLs, so a scheme and a port
+    /// are ignored.
+    ///
+    /// # Errors
+    /// The text is no door.
+    pub fn at_door(door: &str) -> Result<Self, SettingsProblem> {
+        Self::from_value(door, &Map::new().into())
+    }
+
+    /// Who may pass, as a shared value: the rule's table without its door.
+    pub fn to_value(&self) -> Json {
+        let mut value = Map::new();
+        if self.is_public {
+            value.insert("public".into(), true.into());
+        }
+        if !self.groups.is_empty() {
+            value.insert("groups".into(), sorted(&self.groups).into());
+        }
+        if let Some(sent) = &self.send_groups {
+            value.insert("send_groups".into(), sorted(sent).into());
+        }
+        value.into()
+    }
+
+    /// Reverses [`door`](Self::door) and [`to_value`](Self::to_value).
+    ///
+    /// # Errors
+    /// The first defect of the rule.
+    pub fn from_value(door: &str, value: &Json) -> Result<Self, SettingsProblem> {
+        if let Some(part) = DOOR_KEYS.iter().find(|key| value.get(key).is_some()) {
+            let message = format!("{part} belongs into the key of a rule, not into its value");
+            let hint = "write the key as access.\"GET,POST wiki.example.com/admin\"";
+            return Err(SettingsProblem::new(message, hint));
+        }
+        parse_rule(&json_to_value(&Self::table_at(door, value))).map_err(|mut defects| {
+            let (what, hint) = defects.swap_remove(0);
+            let hint = Some(hint).filter(|hint| !hint.is_empty());
+            let hint = hint.unwrap_or_else(|| "write a host such as wiki.example.com".into());
+            SettingsProblem::new(what, hint)
+        })
+    }
+
+    /// The table of a rule, as a file has it.
+    pub(super) fn table_at(door: &str, value: &Json) -> Json {
+        let Some(mut table) = value.as_object().cloned() else {
+            return value.clone();
+        };
+        let door = door.trim_start();
+        let has_methods = |(methods, _): &(&str, &str)| !methods.contains('/');
+        let (methods, place) = door
+            .split_once(' ')
+            .filter(has_methods)
+            .unwrap_or(("", door));
+        let has_scheme = |(scheme, _): &(&str, &str)| !scheme.contains('/');
+        let place = place
+            .split_once("://")
+            .filter(has_scheme)
+            .map_or(place, |it| it.1);
+        let (host, path) = place.split_at(place.find('/').unwrap_or(place.len()));
+        let has_port = |(_, port): &(&str, &str)| port.parse::<u16>().is_ok();
+        let host = host
+            .rsplit_once(':')
+            .filter(has_port)
+            .map_or(host, |it| it.0);
+        table.insert("host".into(), host.into());
+        table.insert(
+            "path".into(),
+            if path.is_empty() { "/" } else { path }.into(),
+        );
+        table.insert("methods".into(), split_groups(methods).collect());
+        table.into()
+    }
+
+    /// Whether both are about the same path and share a method, so that only one of them can decide.
+    pub fn competes_with(&self, other: &Self) -> bool {
+        let shares_method = self.methods.iter().any(|it| other.methods.contains(it));
+        self.host == other.host
+            && self.path.eq_ignore_ascii_case(&other.path)
+            && (shares_method || self.methods.is_empty() && other.methods.is_empty())
+    }
+
     /// The group of this rule that differs from one of these only in capital letters. They are two
     /// groups, so the rule does not let its members pass.
     pub fn find_similar_group(&self, groups: &[String]) -> Option<&str> {
@@ -60,6 +153,11 @@ impl AccessRule {
         };
         self.groups.iter().find(is_similar).map(String::as_str)
     }
+}
+
+fn sorted(names: &[String]) -> Vec<&str> {
+    let names: BTreeSet<&str> = names.iter().map(String::as_str).collect();
+    names.into_iter().collect()
 }
 
 /// The names in a list of groups, which are separated by commas. A name may contain spaces.
@@ -83,15 +181,20 @@ pub fn group_name_error(name: &str) -> Option<Text> {
     None
 }
 
-/// Parses the value of `access`, and returns the valid rules and all problems.
-pub(super) fn parse_rules(value: &Value, source: &str) -> (Vec<AccessRule>, Vec<SettingsProblem>) {
-    let Some(rows) = value.as_array() else {
+/// Reads the valid rules of `access`, and adds those of the apps.
+pub(super) fn read_rules(
+    merged: &MergedSettings,
+    rules_of_apps: Vec<AccessRule>,
+    problems: &mut Vec<SettingsProblem>,
+) -> Vec<AccessRule> {
+    let source = source_name(merged, "access");
+    let Some(rows) = merged.find("access").and_then(Value::as_array) else {
         let message = format!("access (from {source}) is not a list of rules");
         let hint = "write [[access]] and, below it, host = \"app.example.com\"";
-        return (Vec::new(), vec![SettingsProblem::new(message, hint)]);
+        problems.push(SettingsProblem::new(message, hint));
+        return Vec::new();
     };
     let mut rules = Vec::new();
-    let mut problems = Vec::new();
     for (at, row) in rows.iter().enumerate() {
         match parse_rule(row) {
             Ok(rule) => rules.push(rule),
@@ -103,10 +206,11 @@ pub(super) fn parse_rules(value: &Value, source: &str) -> (Vec<AccessRule>, Vec<
             })),
         }
     }
-    if problems.is_empty() {
-        problems = find_contradictions(&rules);
+    if rules.len() == rows.len() {
+        rules.extend(rules_of_apps);
+        problems.extend(find_contradictions(&rules));
     }
-    (rules, problems)
+    rules
 }
 
 /// Finds rules that match the same requests but grant different access. Compares each rule only with

@@ -6,13 +6,32 @@
 
 use figment::value::{Dict, Value};
 
+use super::member::{Member, ValueKind, names_of};
 use super::problem::{SettingsProblem, hide_unusual_names};
 use super::schema::{self, SettingKind};
 use super::value::parse_text_value;
 use crate::limits;
 
 /// The values of an attribute.
-const KEYS: [&str; 4] = ["label", "claim", "header", "editable"];
+pub(super) const MEMBERS: [Member; 4] = [
+    Member::new("label", ValueKind::Text, "its name on pages"),
+    Member::new(
+        "claim",
+        ValueKind::Text,
+        "the claim in which apps with the scope profile receive it; empty: none",
+    ),
+    Member::new(
+        "header",
+        ValueKind::Text,
+        "the header in which proxies receive it, such as Remote-Department; empty: none",
+    ),
+    Member::new(
+        "editable",
+        ValueKind::Flag,
+        "whether people can change their own",
+    ),
+];
+const KEYS: [&str; 4] = names_of(&MEMBERS);
 
 const VARIABLE_PREFIX: &str = "SOJOURN_ATTRIBUTES_";
 

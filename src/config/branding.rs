@@ -7,19 +7,26 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
 use hyper::Uri;
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use sha2::{Digest as _, Sha256};
 
 use super::color::Color;
 use super::mail;
 use super::problem::SettingsProblem;
-use crate::limits;
+use crate::text::{Text, text};
+use crate::{hex, limits};
 
 #[derive(Debug, Clone)]
 pub struct BrandingConfig {
     pub name: String,
-    pub logo: Option<PathBuf>,
+    pub logo: Option<LogoSource>,
     /// The logo for dark pages.
-    pub logo_dark: Option<PathBuf>,
+    pub logo_dark: Option<LogoSource>,
     /// The colour of buttons and links; `None`: the default.
     pub accent: Option<Color>,
     /// An e-mail address or a URL.
@@ -28,11 +35,30 @@ pub struct BrandingConfig {
     pub terms: Option<String>,
 }
 
-/// The content of a logo file.
+/// Where the settings have a logo.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum LogoSource {
+    File(PathBuf),
+    /// In the cluster.
+    Stored(Logo),
+}
+
+impl LogoSource {
+    /// # Errors
+    /// Those of [`Logo::read`].
+    pub fn load(&self) -> Result<Logo, SettingsProblem> {
+        match self {
+            Self::File(path) => Logo::read(path),
+            Self::Stored(logo) => Ok(logo.clone()),
+        }
+    }
+}
+
+/// The content of a logo file. In JSON, it is base64.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Logo {
     pub content_type: &'static str,
-    pub content: Vec<u8>,
+    pub content: Bytes,
 }
 
 impl Logo {
@@ -62,13 +88,45 @@ impl Logo {
         match find_image_type(&content) {
             Some(content_type) => Ok(Self {
                 content_type,
-                content,
+                content: content.into(),
             }),
             None => Err(problem(
                 "has an unknown format".to_owned(),
                 "use an SVG, PNG, WebP or JPEG file",
             )),
         }
+    }
+
+    /// A logo that someone has uploaded.
+    ///
+    /// # Errors
+    /// It is too large, or no image for browsers.
+    pub fn from_content(content: Bytes) -> Result<Self, Text> {
+        let content_type = find_image_type(&content);
+        let content_type = content_type.filter(|_| content.len() <= limits::LOGO_BYTES_MAX);
+        let refusal = || text!("refusal-logo", size = limits::LOGO_BYTES_MAX >> 10);
+        Ok(Self {
+            content_type: content_type.ok_or_else(refusal)?,
+            content,
+        })
+    }
+
+    /// Names the content: 128 bits of its digest.
+    pub fn id(&self) -> String {
+        hex::encode(&Sha256::digest(&self.content)[..16])
+    }
+}
+
+impl Serialize for Logo {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&STANDARD.encode(&self.content))
+    }
+}
+
+impl<'de> Deserialize<'de> for Logo {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let content = STANDARD.decode(String::deserialize(deserializer)?);
+        Self::from_content(content.map_err(D::Error::custom)?.into()).map_err(D::Error::custom)
     }
 }
 

@@ -10,15 +10,14 @@ use public_suffix::EffectiveTLDProvider as _;
 use super::certificate::check_chain;
 use super::pem::read_certificates;
 use super::problem::SettingsProblem;
+use super::schema::SETTINGS;
 use super::secret::find_weakness;
 use super::text_file::BYTE_ORDER_MARK;
 use super::units::format_duration;
-use super::{
-    AccessRule, BrandingConfig, Color, Config, Logo, MailConfig, ProviderKind, Theme, TlsFiles,
-};
+use super::{AccessRule, BrandingConfig, Color, Config, MailConfig, ProviderKind, Theme, TlsFiles};
 
-/// Finds contradictions between settings.
-pub(super) fn check_settings(config: &Config) -> Vec<SettingsProblem> {
+/// Finds contradictions in which a shared setting takes part.
+pub(super) fn check_shared_settings(config: &Config) -> Vec<SettingsProblem> {
     let mut problems = Vec::new();
     check_lifetimes(config, &mut problems);
     check_cookie_name(config, &mut problems);
@@ -33,6 +32,12 @@ pub(super) fn check_settings(config: &Config) -> Vec<SettingsProblem> {
             "change public_url to https",
         ));
     }
+    problems
+}
+
+/// Finds contradictions between settings.
+pub(super) fn check_settings(config: &Config) -> Vec<SettingsProblem> {
+    let mut problems = check_shared_settings(config);
     check_cluster_listener(config, &mut problems);
     if config
         .metrics
@@ -127,6 +132,8 @@ impl Config {
         }
         warnings.extend(check_group_names(&self.access));
         check_branding(&self.branding, &mut warnings);
+        let logos = self.apps.iter().filter_map(|app| app.logo.as_ref());
+        warnings.extend(logos.filter_map(|logo| logo.load().err()));
         warnings
     }
 
@@ -137,6 +144,23 @@ impl Config {
             .into_iter()
             .filter_map(|theme| check_accent(self.branding.accent?, theme));
         accents.collect()
+    }
+
+    /// Names the settings that stand in the way back to the first release of 0.2.
+    pub fn check_way_back(&self) -> Option<SettingsProblem> {
+        let is_set = |key: &&str| match self.sources.find(key) {
+            Some(figment::value::Value::Dict(_, tables)) => !tables.is_empty(),
+            value => value.is_some_and(|value| !self.sources.is_default(value)),
+        };
+        let new = SETTINGS.iter().filter(|setting| setting.is_new());
+        let keys: Vec<&str> = new.map(|setting| setting.key).filter(is_set).collect();
+        let message = format!(
+            "the first release of 0.2 (2a1733b) does not start with these settings: {}",
+            keys.join(", ")
+        );
+        let hint = "before a node goes back to it, remove them, and each setting that ends with _file except \
+                    outbound.ca_file";
+        (!keys.is_empty()).then(|| SettingsProblem::new(message, hint))
     }
 }
 
@@ -249,7 +273,7 @@ fn check_group_names(rules: &[AccessRule]) -> Vec<SettingsProblem> {
 
 fn check_branding(branding: &BrandingConfig, warnings: &mut Vec<SettingsProblem>) {
     let logos = branding.logo.iter().chain(&branding.logo_dark);
-    warnings.extend(logos.filter_map(|path| Logo::read(path).err()));
+    warnings.extend(logos.filter_map(|logo| logo.load().err()));
     if branding.logo.is_none() && branding.logo_dark.is_some() {
         let message = "branding.logo_dark has no effect without branding.logo";
         warnings.push(SettingsProblem::new(

@@ -91,12 +91,7 @@ enum VariableContent {
 }
 
 fn find_setting_by_variable(name: &str) -> Option<(&'static Setting, VariableContent)> {
-    let has_name = |s: &&Setting| {
-        !matches!(
-            s.kind,
-            SettingKind::AccessRules | SettingKind::Providers | SettingKind::Attributes
-        ) && schema::variable_name(s) == name
-    };
+    let has_name = |s: &&Setting| !s.kind.is_collection() && schema::variable_name(s) == name;
     if providers::find_variable_key(name).is_some() {
         return schema::find_setting("providers").map(|setting| (setting, VariableContent::Value));
     }

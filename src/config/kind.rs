@@ -62,6 +62,10 @@ pub enum SettingKind {
     Providers,
     /// The tables of attributes. Their variables have names of their own.
     Attributes,
+    /// The tables of groups. Only the settings file can contain them.
+    Groups,
+    /// The tables of apps. Only the settings file can contain them.
+    Apps,
     Choice(&'static [&'static str]),
 }
 
@@ -71,6 +75,14 @@ impl SettingKind {
         matches!(
             self,
             Self::Secret | Self::Secrets | Self::Password | Self::SmtpUrl
+        )
+    }
+
+    /// Whether the setting consists of rules or tables, each of which is a value of its own.
+    pub fn is_collection(self) -> bool {
+        matches!(
+            self,
+            Self::AccessRules | Self::Providers | Self::Attributes | Self::Groups | Self::Apps
         )
     }
 
@@ -140,6 +152,8 @@ impl SettingKind {
             Self::AccessRules => "a list of rules".into(),
             Self::Providers => "a table of providers".into(),
             Self::Attributes => "a table of attributes".into(),
+            Self::Groups => "a table of groups".into(),
+            Self::Apps => "a table of apps".into(),
             Self::Boolean => "true or false".into(),
             Self::BooleanOrAuto => r#""auto", true or false"#.into(),
             Self::SmtpUrl => {

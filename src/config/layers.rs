@@ -5,13 +5,16 @@
 //! the schema, so that a misspelled key is an error instead of a setting that silently keeps its
 //! default.
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::fmt;
+use std::path::{Path, PathBuf};
 
 use figment::Figment;
 use figment::providers::{Format as _, Toml};
 use figment::value::{Dict, Value};
 
+use super::branding::{Logo, LogoSource};
 use super::layer::SettingsLayer;
 use super::problem::SettingsProblems;
 use super::schema::{self, SETTINGS, Setting};
@@ -21,6 +24,8 @@ use super::{environment, settings_file};
 
 /// Name of the lowest layer.
 pub(super) const DEFAULTS: &str = "the defaults";
+/// Name of the layer with the values of a cluster.
+pub(super) const CLUSTER: &str = "the cluster";
 
 /// The sources of settings, in rising priority.
 #[derive(Debug, Clone)]
@@ -53,7 +58,9 @@ impl SettingsSources {
     pub(super) fn merge(&self) -> Result<MergedSettings, SettingsProblems> {
         let mut problems = Vec::new();
         let mut merged = Figment::from(default_layer());
-        merged = merged.merge(settings_file::read_layer(&self.file, &mut problems));
+        let file = settings_file::read_layer(&self.file, &mut problems);
+        let file_name = file.source.clone();
+        merged = merged.merge(file);
         for layer in environment::read_layers(&self.environment, &mut problems) {
             merged = merged.merge(layer);
         }
@@ -68,13 +75,7 @@ impl SettingsSources {
         if !problems.is_empty() {
             return Err(SettingsProblems(problems));
         }
-        let values = merged
-            .find_value("")
-            .expect("merge the values of the layers");
-        Ok(MergedSettings {
-            figment: merged,
-            values,
-        })
+        Ok(MergedSettings::new(merged, MainSource::File(file_name)))
     }
 }
 
@@ -83,6 +84,78 @@ pub(super) struct MergedSettings {
     figment: Figment,
     /// Taken out of `figment` once, which would copy all access rules for each value that it finds.
     values: Value,
+    main_source: MainSource,
+}
+
+enum MainSource {
+    /// The settings file with this name. Logos are paths.
+    File(String),
+    /// The values of a cluster. Logos are the ids of these.
+    Cluster(BTreeMap<String, Logo>),
+}
+
+/// Prints no values: some are secrets.
+impl fmt::Debug for MergedSettings {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("MergedSettings")
+    }
+}
+
+impl MergedSettings {
+    fn new(figment: Figment, main_source: MainSource) -> Self {
+        let values = figment
+            .find_value("")
+            .expect("merge the values of the layers");
+        Self {
+            figment,
+            values,
+            main_source,
+        }
+    }
+
+    /// The values of a cluster on top of the defaults.
+    pub fn of_cluster(layer: SettingsLayer, logos: BTreeMap<String, Logo>) -> Self {
+        let figment = Figment::from(default_layer()).merge(layer);
+        Self::new(figment, MainSource::Cluster(logos))
+    }
+
+    pub fn find(&self, key: &str) -> Option<&Value> {
+        self.values.find_ref(key)
+    }
+
+    /// The logo that a setting names. A value of the cluster never names a file.
+    pub fn find_logo(&self, value: PathBuf) -> Option<LogoSource> {
+        match &self.main_source {
+            _ if value.as_os_str().is_empty() => None,
+            MainSource::File(_) => Some(LogoSource::File(value)),
+            MainSource::Cluster(logos) => {
+                let logo = logos.get(value.to_str()?)?;
+                Some(LogoSource::Stored(logo.clone()))
+            }
+        }
+    }
+
+    /// The name of the source of one of these values.
+    pub fn source_of_value(&self, value: &Value) -> &str {
+        let metadata = self.figment.get_metadata(value.tag());
+        metadata.map_or(DEFAULTS, |metadata| &metadata.name)
+    }
+
+    pub fn is_default(&self, value: &Value) -> bool {
+        self.source_of_value(value) == DEFAULTS
+    }
+
+    pub fn is_from_file(&self, value: &Value) -> bool {
+        matches!(&self.main_source, MainSource::File(name) if name == self.source_of_value(value))
+    }
+
+    /// The path of the settings file, whether or not it exists.
+    pub fn file(&self) -> Option<&Path> {
+        match &self.main_source {
+            MainSource::File(name) => Some(Path::new(name)),
+            MainSource::Cluster(_) => None,
+        }
+    }
 }
 
 fn default_layer() -> SettingsLayer {
@@ -112,9 +185,7 @@ pub(super) fn setting_value(merged: &MergedSettings, setting: &Setting) -> Value
 
 /// The name of the source of a value: a file, a variable, a flag or the defaults.
 pub(super) fn source_name(merged: &MergedSettings, key: &str) -> String {
-    let metadata = merged
-        .values
-        .find_ref(key)
-        .and_then(|value| merged.figment.get_metadata(value.tag()));
-    metadata.map_or_else(|| DEFAULTS.into(), |metadata| metadata.name.to_string())
+    let value = merged.find(key);
+    let source = value.map_or(DEFAULTS, |value| merged.source_of_value(value));
+    source.to_owned()
 }

@@ -1,6 +1,7 @@
 //! Mail: the server and the sender of mails to users.
 //!
-//! All about the server is in one URL, so that each node can have its own, from one secret file.
+//! All about the server is in one URL. So it can come from one secret file, and nobody can name another
+//! server without entering the password again.
 
 use std::fmt;
 use std::net::IpAddr;

@@ -8,19 +8,24 @@
 //! 2. `read` converts each value to its type. `units`, `origin`, `secret` and `access` parse
 //!    durations and sizes, URLs and hosts, secrets, and the access rules for forward-auth;
 //!    `providers` the accounts elsewhere with which people sign in; `mail`, `branding` and `color`
-//!    what people see; `backup` when the cluster saves itself.
+//!    what people see; `groups` and `apps` their tables (`table_reader`); `backup` when the cluster saves itself.
 //! 3. `check` finds settings that contradict each other, and warns of unsafe ones.
-//! 4. The result is a [`Config`]. `node` passes its parts to the modules that need them.
+//! 4. The result is a [`Config`]. A node keeps what belongs to its machine, and offers the rest to its
+//!    cluster (`own_values`), as `shared_values` that each have a `value_key`.
+//! 5. The cluster's values take steps 2 and 3 again after each change ([`Config::with_shared`]).
 //!
-//! `schema` is the table of all settings, and `kind` the values that they allow. `problem` formats
+//! `schema` is the table of all settings, `member` that of the settings within tables, and `kind` the
+//! values that they allow. `problem` formats
 //! errors. `value` converts values from and to text, and `print` writes the output of `sojourn
 //! config print`. `text_file`, `pem` and `certificate` read the files that operators write, in all
 //! encodings of common editors.
 //!
 //! # Decisions
 //!
-//! - **Read once, at start.** No other module reads the environment. The cost: a changed setting
-//!   needs a restart.
+//! - **Files and variables are read once, at start,** also those of secrets (`secret_files`). No other
+//!   module reads the environment. The cost: a setting of one machine needs a restart.
+//! - **One parser.** Pages, commands and the JSON API change values in the shape of the file, and get
+//!   its checks and its messages.
 //! - **All problems at once.** A run reports every invalid setting with its source and a hint, not
 //!   only the first.
 //! - **Secrets never appear** in messages, printed settings or debug output.
@@ -30,6 +35,7 @@
 
 mod access;
 mod advertised_host;
+mod apps;
 mod attributes;
 mod backup;
 mod branding;
@@ -37,13 +43,16 @@ mod certificate;
 mod check;
 mod color;
 mod environment;
+mod groups;
 mod kind;
 mod layer;
 mod layers;
 mod listen_address;
 mod mail;
+mod member;
 mod node_name;
 mod origin;
+mod own_values;
 mod pem;
 mod print;
 mod problem;
@@ -51,30 +60,38 @@ mod providers;
 mod read;
 mod schema;
 mod secret;
+mod secret_files;
 mod settings_file;
 mod shared;
+mod shared_values;
+mod table_reader;
 #[cfg(test)]
 mod tests;
 mod text_file;
 mod units;
 mod value;
+mod value_key;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use ipnet::IpNet;
 
 pub use access::{AccessRule, group_name_error, split_groups};
+pub use apps::{AppConfig, AppConnection, is_valid_app_secret, start_pages, web_origin};
 pub use attributes::AttributeConfig;
 pub use backup::{BackupConfig, BackupRecipient, BackupSchedule};
-pub use branding::{BrandingConfig, Logo};
+pub use branding::{BrandingConfig, Logo, LogoSource};
 pub use certificate::read_validity;
 pub use color::{AccentShades, Color, Theme};
 pub use layers::SettingsSources;
 pub use listen_address::ListenAddress;
 pub use mail::{MailConfig, SmtpOauth, SmtpOptions, StartTls};
+pub use member::ValueKind;
 pub use origin::{HostPattern, Origin};
+pub use own_values::OwnValues;
 pub use pem::{read_certificates, read_private_key};
 pub use print::PrintedSetting;
 pub use problem::{SettingsProblem, SettingsProblems, hide_url_credentials, is_plausible_name};
@@ -82,8 +99,10 @@ pub use providers::{ProviderConfig, ProviderKind, is_local_url, parse_server_url
 pub use secret::{Secret, hide_secrets};
 pub use settings_file::SettingsFile;
 pub use shared::SettingDigest;
+pub use shared_values::SharedValues;
 pub use text_file::{decode_text, read_secret_file};
 pub use units::parse_duration_flag;
+pub use value_key::{HIDDEN_VALUE, ValueKey};
 
 /// All settings of a node, typed and checked.
 #[derive(Debug, Clone)]
@@ -94,6 +113,8 @@ pub struct Config {
     pub public_url: Origin,
     pub access: Vec<AccessRule>,
     pub providers: Vec<ProviderConfig>,
+    /// Sorted by name.
+    pub apps: Vec<AppConfig>,
     pub web: WebConfig,
     pub cluster: ClusterConfig,
     pub redis: RedisConfig,
@@ -108,6 +129,8 @@ pub struct Config {
     pub backup: BackupConfig,
     pub metrics: MetricsConfig,
     is_public_url_derived: bool,
+    /// The file, variables and flags of this node.
+    sources: Arc<layers::MergedSettings>,
 }
 
 #[derive(Debug, Clone)]
@@ -117,7 +140,7 @@ pub struct WebConfig {
     /// Networks of proxies whose `X-Forwarded-*` headers are trusted. Never all addresses.
     pub trusted_proxies: Vec<IpNet>,
     /// Hosts to which `rd` and `next` may redirect besides `public_url`: `host`, `host:port`, or
-    /// `.domain` for all hosts below it. In lower case.
+    /// `.domain` for all hosts below it. In lower case. Those of apps are among them.
     pub redirect_domains: Vec<String>,
     /// `None`: plain HTTP.
     pub tls: Option<TlsFiles>,
@@ -283,12 +306,44 @@ impl Config {
         Settings::merge(sources)?.validate()
     }
 
+    /// Converts the values to their types. An invalid one is a problem, and has its default.
+    fn read(sources: Arc<layers::MergedSettings>) -> (Self, Vec<SettingsProblem>) {
+        let mut read = read::SettingsReader::new(&sources);
+        let (apps, rules_of_apps) = apps::read_apps(&sources, &mut read.problems);
+        groups::check_groups(&sources, &mut read.problems);
+        let mut config = Self {
+            data: read.path("data"),
+            secret: read.optional_secret("secret"),
+            public_url: read.origin("public_url"),
+            access: access::read_rules(&sources, rules_of_apps, &mut read.problems),
+            providers: read.providers("providers"),
+            web: read_web(&mut read, &apps),
+            apps,
+            cluster: read_cluster(&mut read),
+            redis: read_redis(&mut read),
+            sessions: read_sessions(&mut read),
+            users: read_users(&mut read),
+            mail: read_mail(&mut read),
+            outbound_ca: read.optional_path("outbound.ca_file"),
+            branding: read_branding(&mut read),
+            backup: read_backup(&mut read),
+            metrics: MetricsConfig {
+                listen: read.optional_address("metrics.listen"),
+            },
+            is_public_url_derived: read.source_of("public_url") == layers::DEFAULTS,
+            sources: sources.clone(),
+        };
+        config.derive_public_url(config.web.listen);
+        (config, read.problems)
+    }
+
     pub fn cookie_name(&self) -> &str {
         self.sessions.cookie_name(&self.public_url)
     }
 
     /// Derives `public_url` from the actual address of the HTTP port, unless the operator set it.
     pub fn derive_public_url(&mut self, address: SocketAddr) {
+        self.web.listen = address;
         if self.is_public_url_derived {
             let scheme = if self.web.tls.is_some() {
                 "https"
@@ -301,7 +356,7 @@ impl Config {
 }
 
 /// Merged values of all sources, before they are checked.
-pub struct Settings(layers::MergedSettings);
+pub struct Settings(Arc<layers::MergedSettings>);
 
 impl Settings {
     /// Merges all sources.
@@ -309,7 +364,7 @@ impl Settings {
     /// # Errors
     /// All unreadable files, unknown keys and unknown variables.
     pub fn merge(sources: &SettingsSources) -> Result<Self, SettingsProblems> {
-        sources.merge().map(Self)
+        sources.merge().map(|merged| Self(Arc::new(merged)))
     }
 
     /// Converts the settings to their types and checks them.
@@ -317,36 +372,14 @@ impl Settings {
     /// # Errors
     /// All invalid values.
     pub fn validate(&self) -> Result<Config, SettingsProblems> {
-        let mut read = read::SettingsReader::new(&self.0);
-        let is_public_url_derived = read.source_of("public_url") == layers::DEFAULTS;
-        let mut config = Config {
-            data: read.path("data"),
-            secret: read.optional_secret("secret"),
-            public_url: read.origin("public_url"),
-            access: read.access_rules("access"),
-            providers: read.providers("providers"),
-            web: read_web(&mut read),
-            cluster: read_cluster(&mut read),
-            redis: read_redis(&mut read),
-            sessions: read_sessions(&mut read),
-            users: read_users(&mut read),
-            mail: read_mail(&mut read),
-            outbound_ca: read.optional_path("outbound.ca_file"),
-            branding: read_branding(&mut read),
-            backup: read_backup(&mut read),
-            metrics: MetricsConfig {
-                listen: read.optional_address("metrics.listen"),
-            },
-            is_public_url_derived,
-        };
-        config.derive_public_url(config.web.listen);
-        if read.problems.is_empty() {
-            read.problems = check::check_settings(&config);
+        let (config, mut problems) = Config::read(self.0.clone());
+        if problems.is_empty() {
+            problems = check::check_settings(&config);
         }
-        if read.problems.is_empty() {
+        if problems.is_empty() {
             Ok(config)
         } else {
-            Err(SettingsProblems(read.problems))
+            Err(SettingsProblems(problems))
         }
     }
 
@@ -408,12 +441,18 @@ fn read_redis(read: &mut read::SettingsReader<'_>) -> RedisConfig {
     }
 }
 
-fn read_web(read: &mut read::SettingsReader<'_>) -> WebConfig {
+fn read_web(read: &mut read::SettingsReader<'_>, apps: &[AppConfig]) -> WebConfig {
+    let mut redirect_domains = read.host_patterns("web.redirect_domains");
+    // an app with a callback returns through OpenID Connect
+    let behind_proxy = apps
+        .iter()
+        .filter(|app| app.connection.callbacks.is_empty());
+    redirect_domains.extend(behind_proxy.filter_map(AppConfig::redirect_domain));
     let tls = read_tls(read, ["web.tls_cert", "web.tls_key"]);
     WebConfig {
         listen: read.address("web.listen"),
         trusted_proxies: read.networks("web.trusted_proxies"),
-        redirect_domains: read.host_patterns("web.redirect_domains"),
+        redirect_domains,
         tls,
         demo: match read.flag_or_auto("web.demo") {
             None => DemoPolicy::Auto,
@@ -501,8 +540,8 @@ fn read_mail(read: &mut read::SettingsReader<'_>) -> Option<MailConfig> {
 fn read_branding(read: &mut read::SettingsReader<'_>) -> BrandingConfig {
     BrandingConfig {
         name: read.parsed("branding.name", branding::parse_name),
-        logo: read.optional_path("branding.logo"),
-        logo_dark: read.optional_path("branding.logo_dark"),
+        logo: read.logo("branding.logo"),
+        logo_dark: read.logo("branding.logo_dark"),
         accent: read.optional_parsed("branding.accent", color::parse_color),
         support: read.optional_parsed("branding.support", branding::parse_contact),
         privacy: read.optional_parsed("branding.privacy", branding::parse_url),

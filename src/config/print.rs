@@ -9,9 +9,11 @@ use figment::value::Value;
 use serde::Serialize;
 
 use super::layers::MergedSettings;
+use super::member::members_of;
 use super::schema::{SETTINGS, Setting, SettingKind};
 use super::value::{value_to_json, value_to_toml};
-use super::{Config, layers, providers};
+use super::value_key::ValueKey;
+use super::{Config, layers};
 
 #[derive(Debug, Serialize)]
 pub struct PrintedSetting {
@@ -38,10 +40,7 @@ pub(super) fn settings_to_toml(merged: &MergedSettings, config: &Config) -> Stri
             || matches!(setting.kind, SettingKind::AccessRules) && config.access.is_empty();
         let comment = if is_commented_out { "# " } else { "" };
         out += &format!("# {} (default: {})\n", setting.meaning, setting.default);
-        if matches!(
-            setting.kind,
-            SettingKind::Providers | SettingKind::Attributes
-        ) {
+        if !members_of(setting.key).is_empty() {
             out += &tables_to_toml(merged, setting.key, &value);
         } else if is_hidden(setting, &value) {
             out += &format!(
@@ -89,7 +88,7 @@ pub(super) fn settings_to_rows(merged: &MergedSettings, config: &Config) -> Vec<
         PrintedSetting {
             key: setting.key,
             value: (!is_hidden(setting, &value))
-                .then(|| value_to_json(&without_provider_secrets(setting, value))),
+                .then(|| value_to_json(&without_secret_members(setting, value))),
             default: value_to_json(&layers::default_value(setting)),
             source: layers::source_name(merged, setting.key),
             meaning: setting.meaning,
@@ -115,19 +114,19 @@ fn is_hidden(setting: &Setting, value: &Value) -> bool {
     setting.kind.is_secret() && value_to_toml(value) != setting.default
 }
 
-/// Writes a table for each provider or attribute. They are the last settings before the sections, because a
-/// table ends the settings without one.
-fn tables_to_toml(merged: &MergedSettings, setting: &str, value: &Value) -> String {
+/// Writes a table for each provider, attribute, group or app. They are the last settings before the
+/// sections, because a table ends the settings without one.
+fn tables_to_toml(merged: &MergedSettings, setting: &'static str, value: &Value) -> String {
     let Some(tables) = value.as_dict().filter(|tables| !tables.is_empty()) else {
         // `providers = {}` would be a TOML error as soon as an operator adds a table
         return format!("# {setting} = {{}}\n");
     };
     let mut out = String::new();
     for (name, members) in tables {
-        out += &format!("[{setting}.{name}]\n");
+        out += &format!("[{}]\n", ValueKey::of_table(setting, name));
         for (key, value) in members.as_dict().into_iter().flatten() {
-            if key == providers::SECRET_KEY {
-                let source = layers::source_name(merged, &format!("{setting}.{name}.{key}"));
+            if is_secret_member(setting, key) {
+                let source = merged.source_of_value(value);
                 out += &format!("# {key} is set by {source}, and hidden\n");
             } else {
                 out += &format!("{key} = {}\n", value_to_toml(value));
@@ -137,11 +136,16 @@ fn tables_to_toml(merged: &MergedSettings, setting: &str, value: &Value) -> Stri
     out
 }
 
-fn without_provider_secrets(setting: &Setting, mut value: Value) -> Value {
-    if let (SettingKind::Providers, Value::Dict(_, tables)) = (setting.kind, &mut value) {
+fn is_secret_member(setting: &str, name: &str) -> bool {
+    let mut members = members_of(setting).iter();
+    members.any(|member| member.name == name && member.kind.is_secret())
+}
+
+fn without_secret_members(setting: &Setting, mut value: Value) -> Value {
+    if let Value::Dict(_, tables) = &mut value {
         for table in tables.values_mut() {
             if let Value::Dict(_, members) = table {
-                members.remove(providers::SECRET_KEY);
+                members.retain(|name, _| !is_secret_member(setting.key, name));
             }
         }
     }

@@ -86,6 +86,13 @@ impl SettingsProblem {
                 "write access rules into the settings file: [[access]]",
             );
         }
+        if name.starts_with("SOJOURN_APPS") || name.starts_with("SOJOURN_GROUPS") {
+            let hint = "write apps and groups into the settings file: [apps.NAME], [groups.NAME]";
+            return Self::new(
+                format!("unknown setting {name} (from the environment)"),
+                hint,
+            );
+        }
         if name.starts_with("SOJOURN_PROVIDERS") {
             let hint =
                 "name a provider and one of its settings, as in SOJOURN_PROVIDERS_GOOGLE_CLIENT_ID";

@@ -8,6 +8,7 @@
 use figment::value::{Dict, Value};
 use hyper::Uri;
 
+use super::member::{Member, ValueKind, names_of};
 use super::origin::{check_host_name, is_local_host};
 use super::problem::{SettingsProblem, hide_unusual_names, hide_url_credentials};
 use super::schema::{self, SettingKind};
@@ -18,19 +19,64 @@ use crate::limits;
 /// The key of the client secret, which is never printed.
 pub(super) const SECRET_KEY: &str = "client_secret";
 
-/// The values of a provider. No key is the end of another one, so that variables are unambiguous.
-const KEYS: [&str; 10] = [
-    "kind",
-    "issuer",
-    "client_id",
-    SECRET_KEY,
-    "scopes",
-    "label",
-    "allowed_domains",
-    "groups_claim",
-    "trust_email",
-    "keep_tokens",
+/// The values of a provider. No name is the end of another one, so that variables are unambiguous.
+pub(super) const MEMBERS: [Member; 10] = [
+    Member::new(
+        "kind",
+        ValueKind::Choice(&[
+            "oidc",
+            "google",
+            "microsoft",
+            "gitlab",
+            "keycloak",
+            "github",
+        ]),
+        "what the provider speaks; oidc: any issuer of OpenID Connect",
+    )
+    .with_default(r#""oidc""#),
+    Member::new(
+        "issuer",
+        ValueKind::Text,
+        "URL of the issuer; empty: the public service of this kind",
+    ),
+    Member::new(
+        "client_id",
+        ValueKind::Text,
+        "under which Sojourn is registered there",
+    ),
+    Member::new(
+        SECRET_KEY,
+        ValueKind::Secret,
+        "the secret of that registration",
+    ),
+    Member::new(
+        "scopes",
+        ValueKind::List,
+        "scopes besides those that a sign-in needs",
+    ),
+    Member::new("label", ValueKind::Text, "the name on buttons"),
+    Member::new(
+        "allowed_domains",
+        ValueKind::List,
+        "only addresses of these domains may sign in; empty: all",
+    ),
+    Member::new(
+        "groups_claim",
+        ValueKind::Text,
+        "the claim that contains the user's groups; empty: none",
+    ),
+    Member::new(
+        "trust_email",
+        ValueKind::Flag,
+        "whether this is the company's own issuer, whose addresses connect accounts without a sign-in",
+    ),
+    Member::new(
+        "keep_tokens",
+        ValueKind::Flag,
+        "whether the provider's access token is kept for apps",
+    ),
 ];
+const KEYS: [&str; 10] = names_of(&MEMBERS);
 
 const VARIABLE_PREFIX: &str = "SOJOURN_PROVIDERS_";
 
@@ -55,7 +101,7 @@ pub enum ProviderKind {
 }
 
 /// A provider from the settings.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProviderConfig {
     pub name: String,
     pub kind: ProviderKind,

@@ -11,9 +11,9 @@ use std::time::Duration;
 use figment::value::Value;
 use ipnet::IpNet;
 
-use super::access::{self, AccessRule};
 use super::attributes::{self, AttributeConfig};
 use super::backup::{self, BackupRecipient, BackupSchedule};
+use super::branding::LogoSource;
 use super::layers::{MergedSettings, default_value, setting_value, source_name};
 use super::origin::{self, Origin};
 use super::problem::SettingsProblem;
@@ -152,12 +152,8 @@ impl<'a> SettingsReader<'a> {
         })
     }
 
-    pub(super) fn access_rules(&mut self, key: &str) -> Vec<AccessRule> {
-        let setting = schema::find_setting(key).expect("find the setting in the schema");
-        let (rules, problems) =
-            access::parse_rules(&setting_value(self.merged, setting), &self.source_of(key));
-        self.problems.extend(problems);
-        rules
+    pub(super) fn logo(&mut self, key: &str) -> Option<LogoSource> {
+        self.merged.find_logo(self.path(key))
     }
 
     pub(super) fn providers(&mut self, key: &str) -> Vec<ProviderConfig> {

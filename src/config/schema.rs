@@ -64,6 +64,20 @@ pub static SETTINGS: &[Setting] = &[
                   editable",
     },
     Setting {
+        key: "groups",
+        default: "{}",
+        kind: SettingKind::Groups,
+        meaning: "groups of people: [groups.NAME] with description, members",
+    },
+    Setting {
+        key: "apps",
+        default: "{}",
+        kind: SettingKind::Apps,
+        meaning: "apps: [apps.NAME] with title, description, url, logo, and groups for who may enter; for OpenID \
+                  Connect: callbacks, logout_url, post_logout_urls, public, native, preferred_username, groups_claim, \
+                  may_read_tokens; for the Redis port: prefixes, may_sign_in, share; for both: secret or secret_file",
+    },
+    Setting {
         key: "web.listen",
         default: r#""127.0.0.1:3000""#,
         kind: SettingKind::Address,
@@ -79,7 +93,7 @@ pub static SETTINGS: &[Setting] = &[
         key: "web.redirect_domains",
         default: "[]",
         kind: SettingKind::Hosts,
-        meaning: "hosts to which rd and next may redirect besides public_url, with a port if it is not 443; \
+        meaning: "hosts to which rd and next may redirect besides public_url and apps, with a port if it is not 443; \
                   \".example.com\" allows all subdomains",
     },
     Setting {
@@ -382,6 +396,60 @@ pub static SETTINGS: &[Setting] = &[
         meaning: "address of the Prometheus endpoint; empty: off",
     },
 ];
+
+/// The settings and sections that concern all nodes, and so live in the cluster. All others belong to
+/// one machine. None of these may start a program or name a file; logos are stored by their content.
+const SHARED: [&str; 18] = [
+    "public_url",
+    "access",
+    "providers",
+    "attributes",
+    "groups",
+    "apps",
+    "web.redirect_domains",
+    "web.demo",
+    "web.remote_user",
+    "cluster.max_staleness",
+    "cluster.stale_reads",
+    "redis.password",
+    "redis.delete_guard",
+    "redis.reads",
+    "sessions",
+    "users",
+    "mail",
+    "branding",
+];
+
+/// The settings and sections with which the first release of 0.2 does not start.
+const SINCE_FIRST_RELEASE: [&str; 10] = [
+    "attributes",
+    "groups",
+    "apps",
+    "web.remote_user",
+    "cluster.name",
+    "redis.sentinel_listen",
+    "redis.advertise",
+    "redis.trusted_proxies",
+    "users.signup_username",
+    "backup",
+];
+
+impl Setting {
+    /// Whether it lives in the cluster.
+    pub fn is_shared(&self) -> bool {
+        self.is_among(&SHARED)
+    }
+
+    /// Whether the first release of 0.2 does not know it.
+    pub fn is_new(&self) -> bool {
+        self.is_among(&SINCE_FIRST_RELEASE)
+    }
+
+    fn is_among(&self, names: &[&str]) -> bool {
+        let section = self.key.split('.').next().unwrap_or(self.key);
+        names.contains(&self.key) || names.contains(&section)
+    }
+}
 
 /// Prefix of the environment variables.
 pub const VARIABLE_PREFIX: &str = "SOJOURN_";

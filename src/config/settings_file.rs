@@ -11,6 +11,7 @@ use figment::value::{Dict, Value};
 use super::layer::SettingsLayer;
 use super::problem::{SettingsProblem, hide_unusual_names};
 use super::schema;
+use super::secret_files::read_secret_files;
 use super::text_file::read_text_file;
 
 #[derive(Debug, Clone)]
@@ -53,7 +54,10 @@ pub(super) fn read_layer(
         }
     };
     match Toml::from_str::<Dict>(&text) {
-        Ok(dict) => collect_settings("", dict, &mut layer, problems),
+        Ok(mut dict) => {
+            read_secret_files(&[], &mut dict, problems);
+            collect_settings("", dict, &mut layer, problems);
+        }
         Err(e) => {
             let start = e.span().map_or(0, |span| span.start.min(text.len()));
             let number = text[..start].matches('\n').count() + 1;

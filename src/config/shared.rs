@@ -1,14 +1,16 @@
-//! Shared settings: which settings must be equal on all nodes of a cluster, and a digest of each.
+//! Shared settings: digests, by which nodes compare their files until the settings live in the cluster.
 //!
 //! Nodes compare digests, because settings contain secrets. Values that mean the same have the same
 //! digest, however the operator wrote them. Settings that belong to one machine are left out:
 //! addresses, paths, certificates and proxies.
 
+use std::collections::BTreeMap;
+
 use sha2::{Digest as _, Sha256};
 
 use super::{
     AccessRule, AccountConfig, BackupConfig, BrandingConfig, ClusterConfig, Config, MailConfig,
-    ProviderConfig, RedisConfig, Secret, SessionConfig, WebConfig,
+    ProviderConfig, RedisConfig, Secret, SessionConfig, SharedValues, WebConfig,
 };
 
 /// The name of a setting and the digest of its value. The digest needs no less protection than the
@@ -28,6 +30,8 @@ impl Config {
             public_url,
             access,
             providers,
+            // they wait for the cluster
+            apps: _,
             web,
             cluster,
             redis,
@@ -39,6 +43,7 @@ impl Config {
             backup,
             metrics: _,
             is_public_url_derived,
+            sources: _,
         } = self;
         let public_url = if *is_public_url_derived {
             String::new()
@@ -62,6 +67,32 @@ impl Config {
         digests.extend(digest_branding(branding));
         digests.extend(digest_backup(backup));
         digests
+    }
+
+    /// The digests of the settings that the cluster would take from this node. They are stricter than
+    /// [`Config::digest_shared_settings`], which lets nodes differ where that does no harm.
+    pub fn digest_offered_settings(&self, own: &SharedValues) -> Vec<SettingDigest> {
+        let of_values = |setting: &'static str| {
+            let values = own.of_setting(setting);
+            let values = values.filter(|(key, value)| key.default_value().as_ref() != Some(value));
+            digest(values.map(|(key, value)| format!("{key} {value}")))
+        };
+        let of_time = |time: std::time::Duration| digest([format!("{time:?}")]);
+        let mut digests: BTreeMap<_, _> = self.digest_shared_settings().into_iter().collect();
+        digests.retain(|setting, _| !setting.starts_with("backup."));
+        let written = [
+            "groups",
+            "apps",
+            "redis.password",
+            "redis.reads",
+            "mail.smtp",
+            "branding.logo",
+            "branding.logo_dark",
+        ];
+        digests.extend(written.map(|setting| (setting, of_values(setting))));
+        digests.insert("redis.delete_guard", of_time(self.redis.delete_guard));
+        digests.insert("cluster.stale_reads", of_time(self.cluster.stale_reads));
+        digests.into_iter().collect()
     }
 }
 
@@ -297,7 +328,6 @@ fn digest_backup(backup: &BackupConfig) -> Vec<SettingDigest> {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
 
     use super::*;
     use crate::config::{SettingsFile, SettingsSources, schema};

@@ -294,12 +294,12 @@ fn invalid_values_are_reported_with_source_and_hint() {
       hint: it has only 7 bytes instead of at least 32; generate one with `head -c 33 /dev/urandom | base64`
     public_url = "id.example.com" (from sojourn.toml) is not an origin such as "https://id.example.com" (http or https, no path)
       hint: write "https://id.example.com"
+    web.redirect_domains = "app.example.com" (from sojourn.toml) is not a list of hosts such as ["app.example.com", ".example.org"]
+      hint: put brackets around it: ["…"]
     web.listen = ":3000" (from sojourn.toml) is not an address with a port, such as "127.0.0.1:3000"
       hint: write "0.0.0.0:3000" to listen on every address
     web.trusted_proxies = ["0.0.0.0/0"] (from sojourn.toml) is not a list of networks such as ["10.0.0.0/8", "fd00::/8"]
       hint: "0.0.0.0/0" trusts every client, which could then forge its address; write the proxy's network
-    web.redirect_domains = "app.example.com" (from sojourn.toml) is not a list of hosts such as ["app.example.com", ".example.org"]
-      hint: put brackets around it: ["…"]
     cluster.max_staleness = "1ms" (from sojourn.toml) is not a duration from 100ms to 1m, such as "30m" or "1h30m"
       hint: the default is "1s"
     sessions.cookie = "a b" (from sojourn.toml) is not "auto" or a cookie name (letters, digits, "-", "_", ".")
@@ -549,7 +549,12 @@ fn secrets_are_never_printed() {
 
 #[test]
 fn every_setting_of_the_schema_is_read() {
-    let source = include_str!("mod.rs");
+    let source = concat!(
+        include_str!("mod.rs"),
+        include_str!("access.rs"),
+        include_str!("apps.rs"),
+        include_str!("groups.rs")
+    );
     for setting in schema::SETTINGS {
         assert!(
             source.contains(&format!("\"{}\"", setting.key)),

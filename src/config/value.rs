@@ -54,3 +54,8 @@ pub(super) fn value_to_toml(value: &Value) -> String {
 pub(super) fn value_to_json(value: &Value) -> serde_json::Value {
     serde_json::to_value(value).unwrap_or_default()
 }
+
+/// What TOML cannot express becomes an empty table, which no setting with a single value accepts.
+pub(super) fn json_to_value(json: &serde_json::Value) -> Value {
+    Value::serialize(json).unwrap_or_else(|_| figment::value::Dict::new().into())
+}

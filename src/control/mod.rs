@@ -27,6 +27,7 @@ mod cluster_messages;
 pub mod protocol;
 mod requests;
 mod server;
+mod settings_messages;
 mod socket_path;
 #[cfg(test)]
 mod tests;
@@ -38,8 +39,8 @@ use crate::identity::{EarlierRows, SessionList};
 use crate::replicated_log::BoxFuture;
 pub use client::{BackupProgress, ControlClient, ControlError, find_owner};
 pub use protocol::{
-    AppRequest, BackupScope, ClusterRequest, ControlRequest, ControlResponse, NodeRequest,
-    SessionRequest, TokenRequest, UserRequest,
+    AppRequest, BackupScope, ClusterRequest, ControlRequest, ControlResponse, GroupRequest,
+    NodeRequest, SessionRequest, SettingsRequest, TokenRequest, UserRequest,
 };
 pub use server::ControlServer;
 pub use socket_path::SOCKET_NAME;

@@ -18,14 +18,19 @@ pub use super::requests::{
     AppRequest, BackupScope, ClusterRequest, ControlRequest, NodeRequest, SessionRequest,
     TokenRequest, UserRequest,
 };
+pub use super::settings_messages::{GroupRequest, SettingsRequest};
 use crate::error::Error;
 pub use crate::identity::apps::{OauthChange, OauthDetails};
 pub use crate::identity::passwords::{ExportedHash, HASH_SCHEMES};
+pub use crate::identity::settings::{
+    AppChange, AppView, ChangedApp, ChosenFile, GroupChange, GroupView, RuleView, SettingView,
+    SettingsChange, SettingsEdit, SettingsView, ValueChange, membership_edit,
+};
 pub use crate::identity::{
-    AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, FactorType,
-    FactorView, ImportOptions, ImportRow, ImportedAccount, Invitation, Invite, IssuedToken,
-    LiveSession, MailDelivery, OneTimeLink, OneTimeLinkPurpose, OpenInvitation, Profile,
-    RejectedRow, RowResult, TokenDetails, UserEdit,
+    AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, ChangeWay,
+    FactorType, FactorView, ImportOptions, ImportRow, ImportedAccount, Invitation, Invite,
+    IssuedToken, LiveSession, MailDelivery, OneTimeLink, OneTimeLinkPurpose, OpenInvitation,
+    Profile, RejectedRow, RowResult, TokenDetails, UserEdit,
 };
 pub use crate::keyspace::imported_key::{
     Base64Bytes, ImportedKey, ImportedValue, KeyImportChunk, KeyImportResult, OverwriteCondition,
@@ -127,6 +132,13 @@ pub enum ControlResponse {
     Ended {
         sessions: u64,
     },
+    Settings(SettingsView),
+    SettingsChanged(SettingsChange),
+    SettingsChanges(Vec<SettingsChange>),
+    Groups(Vec<GroupView>),
+    Group(GroupView),
+    AppViews(Vec<AppView>),
+    AppChanged(Box<ChangedApp>),
 }
 
 /// The node answered, but not what the command expects.
@@ -185,6 +197,13 @@ answers! {
     RotationProgress { ControlResponse::Rotated(rotation) => rotation, }
     UpgradeStatus { ControlResponse::Upgrade(report) => report, }
     FinishedBackup { ControlResponse::BackupMade(backup) => backup, }
+    SettingsView { ControlResponse::Settings(settings) => settings, }
+    SettingsChange { ControlResponse::SettingsChanged(change) => change, }
+    Vec<SettingsChange> { ControlResponse::SettingsChanges(changes) => changes, }
+    Vec<GroupView> { ControlResponse::Groups(groups) => groups, }
+    GroupView { ControlResponse::Group(group) => group, }
+    Vec<AppView> { ControlResponse::AppViews(apps) => apps, }
+    ChangedApp { ControlResponse::AppChanged(changed) => *changed, }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

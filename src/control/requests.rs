@@ -9,8 +9,8 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
 use super::protocol::{
-    AppRegistration, KeyImportChunk, OauthChange, Password, TokenAddRequest, UserAddRequest,
-    UserEdit, UserImportChunk,
+    AppChange, AppRegistration, GroupRequest, KeyImportChunk, OauthChange, Password,
+    SettingsRequest, TokenAddRequest, UserAddRequest, UserEdit, UserImportChunk,
 };
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -22,6 +22,8 @@ pub enum ControlRequest {
     App(AppRequest),
     Token(TokenRequest),
     Cluster(ClusterRequest),
+    Settings(SettingsRequest),
+    Group(GroupRequest),
 }
 
 /// `untagged` would not tell what is wrong with a request, nor that its name is unknown.
@@ -37,6 +39,8 @@ impl<'de> Deserialize<'de> for ControlRequest {
             "app" | "open" => AppRequest::deserialize(request).map(Self::App),
             "token" => TokenRequest::deserialize(request).map(Self::Token),
             "cluster" => ClusterRequest::deserialize(request).map(Self::Cluster),
+            "settings" => SettingsRequest::deserialize(request).map(Self::Settings),
+            "group" => GroupRequest::deserialize(request).map(Self::Group),
             // refuses what nobody knows
             _ => NodeRequest::deserialize(request).map(Self::Node),
         };
@@ -215,6 +219,12 @@ pub enum AppRequest {
     /// `OpenClients`.
     #[serde(rename = "open_clients")]
     OpenClients,
+    /// All apps as the settings have them, also those behind a proxy. Response: `AppViews`.
+    #[serde(rename = "app_show_all")]
+    ShowAll,
+    /// Adds or changes an app in the settings. Response: `AppChanged`.
+    #[serde(rename = "app_change")]
+    Change(AppChange),
 }
 
 /// Requests about personal access tokens.
@@ -284,4 +294,6 @@ areas! {
     App(AppRequest)
     Token(TokenRequest)
     Cluster(ClusterRequest)
+    Settings(SettingsRequest)
+    Group(GroupRequest)
 }

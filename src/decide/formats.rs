@@ -97,6 +97,7 @@ pub fn for_first_version(op: &Op) -> Option<Cow<'_, Op>> {
         | Op::QueueMail(_)
         | Op::UpdateMail { .. }
         | Op::PutGrant { .. }
-        | Op::PostponeSessions(_) => None,
+        | Op::PostponeSessions(_)
+        | Op::CompareAndSetAll(_) => None,
     }
 }

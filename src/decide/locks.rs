@@ -89,6 +89,7 @@ pub fn required_locks(op: &Op, entries: &Entries, now: Millis) -> Locks {
         Op::ChangeUser { end: None, .. } => Vec::new(),
         Op::PutSetting { name, .. } => vec![Key::setting(name)],
         Op::CompareAndSet(swap) => vec![swap.key.clone()],
+        Op::CompareAndSetAll(swaps) => swaps.iter().map(|swap| swap.key.clone()).collect(),
         Op::GrantUses { key, .. } | Op::ConsumeUse(key) => vec![key.clone()],
         Op::TransferUse { from, to } => vec![from.clone(), to.clone()],
         Op::IfSessionLive { session, op } => {

@@ -132,7 +132,10 @@ fn decide_readable(view: &mut Overlay<'_>, op: &Op) -> (Change, Outcome) {
             value,
             only_if_absent,
         } => put_setting(view, name, value, *only_if_absent, &mut change.effects),
-        Op::CompareAndSet(swap) => compare_and_set(view, swap, &mut change.effects),
+        Op::CompareAndSet(swap) => {
+            compare_and_set(view, std::slice::from_ref(swap), &mut change.effects)
+        }
+        Op::CompareAndSetAll(swaps) => compare_and_set(view, swaps, &mut change.effects),
         Op::GrantUses { key, uses, ttl_ms } => {
             grant_uses(view, key, *uses, *ttl_ms, &mut change.effects)
         }
@@ -218,18 +221,26 @@ fn put_setting(
     }
 }
 
-fn compare_and_set(view: &Overlay<'_>, swap: &CompareAndSet, effects: &mut Vec<Effect>) -> Outcome {
-    let entry = view.live(&swap.key);
-    if entry.as_ref().map(Entry::value) != swap.expected.as_deref() {
+fn compare_and_set(
+    view: &Overlay<'_>,
+    swaps: &[CompareAndSet],
+    effects: &mut Vec<Effect>,
+) -> Outcome {
+    let is_expected = |swap: &CompareAndSet| {
+        view.live(&swap.key).as_ref().map(Entry::value) == swap.expected.as_deref()
+    };
+    if !swaps.iter().all(is_expected) {
         return Outcome::Gone;
     }
-    match &swap.value {
-        Some(value) => effects.push(Effect::Put(
-            swap.key.clone(),
-            Entry::plain(value, NEVER, view.now),
-        )),
-        None if entry.is_some() => effects.push(Effect::Remove(swap.key.clone())),
-        None => {}
+    for swap in swaps {
+        match &swap.value {
+            Some(value) => effects.push(Effect::Put(
+                swap.key.clone(),
+                Entry::plain(value, NEVER, view.now),
+            )),
+            None if swap.expected.is_some() => effects.push(Effect::Remove(swap.key.clone())),
+            None => {}
+        }
     }
     Outcome::Done
 }

@@ -99,6 +99,9 @@ pub enum Op {
     },
     /// Postpones everything about these sessions, because cluster time is about to jump.
     PostponeSessions(Framed<Postponement>),
+    /// Replaces the values of several keys if all are the expected ones; otherwise `Gone`. Needs
+    /// `format::SETTINGS`.
+    CompareAndSetAll(Vec<CompareAndSet>),
 }
 
 impl Op {
@@ -115,6 +118,10 @@ impl Op {
                 Self::UpdateMail { mail, .. } => mail.as_ref().map_or(0, Vec::len),
                 Self::CompareAndSet(CompareAndSet { value, .. }) | Self::PutGrant { value, .. } => {
                     value.as_ref().map_or(0, |value| value.len())
+                }
+                Self::CompareAndSetAll(swaps) => {
+                    let values = swaps.iter().flat_map(|swap| [&swap.expected, &swap.value]);
+                    values.flatten().map(Bytes::len).sum()
                 }
                 Self::TouchSessions(keys)
                 | Self::EndSessions(keys)
@@ -308,6 +315,7 @@ impl fmt::Debug for Op {
             Self::UpdateMail { .. } => "UpdateMail",
             Self::PutGrant { .. } => "PutGrant",
             Self::PostponeSessions(_) => "PostponeSessions",
+            Self::CompareAndSetAll(_) => "CompareAndSetAll",
         })
     }
 }

@@ -140,7 +140,7 @@ impl Identity {
         content: &LinkContent,
     ) -> String {
         let token = self.seal_link_token(purpose, lifetime, content);
-        format!("{}/verify/{token}", self.settings.public_url)
+        format!("{}/verify/{token}", self.settings().public_url)
     }
 
     pub(super) fn seal_link_token(

@@ -23,10 +23,12 @@
 //!
 //! | layer | parts |
 //! |---|---|
+//! | settings | `settings`: what operators and admins decide for the whole cluster, with groups and apps |
 //! | accounts | `accounts`: sign-up, changes of passwords, recovery, links, the import, and the actions of operators and admins |
 //! | sign-in | `providers` signs people in with accounts elsewhere, such as Google; `signin` with what they have here |
 //! | factors | `factors`: passkeys, authenticator apps and recovery codes |
 //! | apps | `oauth` signs people in to apps through OpenID Connect; `apps` contains apps and access tokens |
+//! | stored settings | `settings_store` reads and writes them |
 //! | mails | `outbox` queues them; `mail_links` and `invitation_epoch` decide whether a link in them works |
 //! | changes | `user_changes` submits them; `replaceable_user` frees an address for its owner; `admin` and `admin_role` say who may change the accounts of others |
 //! | sessions | `sessions` begins and changes them; `checked_proof` is what a user proved for them; `visitor` finds them |
@@ -79,6 +81,8 @@ mod rate_limit;
 mod replaceable_user;
 pub(crate) mod sealed;
 mod sessions;
+pub mod settings;
+mod settings_store;
 mod signin;
 #[cfg(any(test, feature = "test-helpers"))]
 pub mod test_log;
@@ -90,14 +94,17 @@ mod visitor;
 
 use std::collections::HashMap;
 use std::net::IpAddr;
-use std::path::PathBuf;
+use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use arc_swap::{ArcSwap, Guard};
 use parking_lot::Mutex;
+use tokio::sync::Semaphore;
 
 use crate::clock::Millis;
+use crate::config::{Config, OwnValues, SettingsProblem};
 use crate::error::{Error, Result};
 use crate::fault_injection::{self, Fault};
 use crate::logging::LogLimit;
@@ -108,7 +115,7 @@ pub use crate::state::{
 };
 use crate::state::{Key, State, UserRow, format};
 use crate::text::text;
-use crate::{config, limits, random};
+use crate::{limits, random};
 pub use accounts::SignUp;
 pub use accounts::account_view::{AccountOverview, AccountView};
 pub use accounts::admin_action::AdminAction;
@@ -155,6 +162,7 @@ pub use sessions::events::{
     Delivery, EventId, EventStream, SessionEventBuffer, StoredSessionEvent,
 };
 pub use sessions::list::{LiveSession, SessionList};
+pub use settings_store::{Author, ChangeWay};
 pub use signin::second_factor::PendingSignIn;
 pub use signin::step_up::ReauthProof;
 pub use signin::{SignIn, SignInStep};
@@ -167,6 +175,7 @@ use http_client::HttpClient;
 use passwords::HashPool;
 use providers::Providers;
 use sessions::touch_queue::TouchQueue;
+use settings_store::{StoredSettings, cookie_secret_key};
 use username::normalize_username;
 
 /// Target of the security log: sign-ins, refusals, and changes to credentials. Lines name users by
@@ -196,35 +205,76 @@ pub struct Browser<'a> {
 
 /// Settings of [`Identity`].
 pub struct IdentitySettings {
-    /// The operator's name of the site, as authenticator apps and passkeys show it.
-    pub name: String,
-    pub sessions: config::SessionConfig,
-    pub users: config::AccountConfig,
-    pub access: Vec<config::AccessRule>,
-    pub providers: Vec<config::ProviderConfig>,
-    /// PEM file with certificate authorities for outgoing requests, besides the public ones.
-    pub outbound_ca: Option<PathBuf>,
-    pub public_url: config::Origin,
-    /// Secrets of the session cookie: the first signs, all verify.
-    pub cookie_secrets: Vec<Vec<u8>>,
+    /// Those of this node. They count until the cluster has settings.
+    pub config: Config,
     /// Threads that hash passwords.
     pub hash_threads: usize,
     /// Receives session events from `state`.
     pub events: Arc<SessionEventBuffer>,
 }
 
+/// The settings that count, and what is derived from them. A change replaces all of it at once.
+struct ActiveSettings {
+    config: Arc<Config>,
+    signer: Signer,
+    access_rules: AccessRules,
+    providers: Providers,
+    /// `None` while this node keeps to its file.
+    source: Option<Arc<StoredSettings>>,
+    /// What is wrong with them on this machine.
+    problems: Vec<SettingsProblem>,
+}
+
+impl ActiveSettings {
+    /// Providers that are the same in `earlier` keep what they know of their servers.
+    fn new(config: Config, earlier: Option<&Self>, state: &State, http: &HttpClient) -> Self {
+        let configured = config.sessions.secrets.iter();
+        let mut secrets: Vec<Vec<u8>> = configured.map(|it| it.expose().into()).collect();
+        if secrets.is_empty() {
+            // a node waits for this entry before it serves, and the first settings bring it
+            let generated = state.current().entries.get(&cookie_secret_key());
+            let generated = generated.map(|entry| entry.value().to_vec());
+            secrets.push(generated.unwrap_or_else(|| random::bytes::<32>().into()));
+        }
+        let known_providers = earlier.map(|earlier| &earlier.providers);
+        Self {
+            signer: Signer::new(&secrets),
+            access_rules: AccessRules::new(&config.access),
+            providers: Providers::new(&config.providers, known_providers, http),
+            config: Arc::new(config),
+            source: None,
+            problems: Vec::new(),
+        }
+    }
+}
+
+impl Deref for ActiveSettings {
+    type Target = Config;
+
+    fn deref(&self) -> &Config {
+        &self.config
+    }
+}
+
+type SettingsListener = Box<dyn Fn(&Config) + Send + Sync>;
+
 /// The service that `web`, `resp` and `control` share.
 pub struct Identity {
     state: Arc<State>,
     log: Arc<dyn ReplicatedLog>,
-    settings: IdentitySettings,
-    signer: Signer,
+    settings: ArcSwap<ActiveSettings>,
+    /// The settings with which this node started, and the shared values among them.
+    own_config: Config,
+    own_values: OwnValues,
+    stored_settings: Mutex<Option<Arc<StoredSettings>>>,
+    /// Also held while settings are activated, so that listeners get them in order.
+    settings_listeners: Mutex<Vec<SettingsListener>>,
+    /// One permit, for the change of the settings that this node submits.
+    settings_turn: Semaphore,
     hash_pool: HashPool,
     touch_queue: Arc<TouchQueue>,
     events: Arc<SessionEventBuffer>,
-    access_rules: AccessRules,
     http_client: HttpClient,
-    providers: Providers,
     /// By kind of log line; see [`Identity::allow_log`].
     log_limits: Mutex<HashMap<&'static str, LogLimit>>,
     /// Whether the node is shutting down.
@@ -243,14 +293,23 @@ impl Identity {
         log: Arc<dyn ReplicatedLog>,
         settings: IdentitySettings,
     ) -> Result<Self> {
-        let http_client = HttpClient::new(settings.outbound_ca.as_deref())?;
+        let IdentitySettings {
+            config,
+            hash_threads,
+            events,
+        } = settings;
+        let http_client = HttpClient::new(config.outbound_ca.as_deref())?;
+        let active = ActiveSettings::new(config.clone(), None, &state, &http_client);
         Ok(Self {
-            signer: Signer::new(&settings.cookie_secrets),
-            hash_pool: HashPool::new(settings.hash_threads)?,
+            settings: ArcSwap::from_pointee(active),
+            own_values: config.own_values(),
+            own_config: config,
+            stored_settings: Mutex::default(),
+            settings_listeners: Mutex::default(),
+            settings_turn: Semaphore::new(1),
+            hash_pool: HashPool::new(hash_threads)?,
             touch_queue: TouchQueue::start(log.clone()),
-            events: settings.events.clone(),
-            access_rules: AccessRules::new(&settings.access),
-            providers: Providers::new(settings.providers.clone(), &http_client),
+            events,
             http_client,
             log_limits: Mutex::default(),
             is_draining: AtomicBool::new(false),
@@ -258,8 +317,12 @@ impl Identity {
             signing_key_cache: oauth::SigningKeyCache::default(),
             state,
             log,
-            settings,
         })
+    }
+
+    /// The settings at this moment. Load them once for values that belong together.
+    fn settings(&self) -> Guard<Arc<ActiveSettings>> {
+        self.settings.load()
     }
 
     /// The current cluster time.
@@ -327,12 +390,12 @@ impl Identity {
 
     /// Whether a user may reach a service behind a proxy.
     pub fn decide_access(&self, target: &AccessTarget<'_>, user: Option<&User>) -> AccessDecision {
-        access::decide_access(&self.access_rules, target, user)
+        access::decide_access(&self.settings().access_rules, target, user)
     }
 
     /// The groups of a user that were chosen for the service at `host`; `None` if it gets all.
     pub fn choose_groups(&self, host: &str, user: &User) -> Option<Vec<String>> {
-        self.access_rules.choose_groups(host, user)
+        self.settings().access_rules.choose_groups(host, user)
     }
 
     /// Limits security log lines that clients can cause at will. `Some` if a line of this kind may
@@ -453,7 +516,7 @@ impl Identity {
     }
 
     fn session_key(&self, sid: &str) -> Key {
-        Key::session(&self.settings.sessions.prefix, sid)
+        Key::session(&self.settings().sessions.prefix, sid)
     }
 
     /// Runs a query on the SQLite database, outside the async threads.

@@ -301,10 +301,9 @@ impl OutgoingMail {
 }
 
 impl Identity {
-    /// Lets this node queue mails, and send them while it leads. Called if a mail server is
-    /// configured.
-    pub fn enable_mail(&self) {
-        self.is_mail_enabled.store(true, Ordering::Relaxed);
+    /// Lets this node queue mails, and send them while it leads, as long as it has a mail server.
+    pub fn set_mail_enabled(&self, is_enabled: bool) {
+        self.is_mail_enabled.store(is_enabled, Ordering::Relaxed);
     }
 
     pub fn is_mail_enabled(&self) -> bool {
@@ -612,7 +611,7 @@ impl Identity {
 
     /// The link of a notice.
     fn make_page_link(&self, mail: &ResolvedMail) -> String {
-        let public_url = &self.settings.public_url;
+        let public_url = &self.settings().public_url;
         let (page, next) = match (mail.kind, &mail.account) {
             (MailKind::Approved, Some((user, _))) => {
                 let next = self.find_next_after_approval(&user.id);

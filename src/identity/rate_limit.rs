@@ -593,16 +593,15 @@ mod tests {
             )),
             "the cluster's key is accepted"
         );
-        for secret in &identity.settings.cookie_secrets {
-            let mut derived = [0; 32];
-            Hkdf::<Sha256>::new(None, secret)
-                .expand(KEY_PURPOSE.as_bytes(), &mut derived)
-                .expect("32 bytes");
-            assert!(
-                !accepts(secret) && !accepts(&derived),
-                "apps know the cookie secrets"
-            );
-        }
+        let secret = crate::identity::test_log::COOKIE_SECRET;
+        let mut derived = [0; 32];
+        Hkdf::<Sha256>::new(None, secret)
+            .expand(KEY_PURPOSE.as_bytes(), &mut derived)
+            .expect("32 bytes");
+        assert!(
+            !accepts(secret) && !accepts(&derived),
+            "apps know the cookie secrets"
+        );
     }
 
     #[tokio::test]

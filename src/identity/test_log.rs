@@ -10,7 +10,8 @@ use sha2::Digest as _;
 use tokio::sync::Notify;
 
 use super::{
-    Client, DeviceCookie, EarlierRows, Identity, IdentitySettings, ImportOptions, ImportRow,
+    ActiveSettings, Client, DeviceCookie, EarlierRows, Identity, IdentitySettings, ImportOptions,
+    ImportRow,
 };
 use crate::clock::Millis;
 use crate::config::{Config, SettingsFile, SettingsSources};
@@ -22,6 +23,8 @@ use crate::state::{
     Change, ClusterFormat, Effect, Entry, Key, NEVER, Record, State, User, UserOutcome, codec,
 };
 
+/// Signs the session cookies.
+pub const COOKIE_SECRET: &[u8] = b"a secret for tests alone, 32 byte";
 /// Cluster time at the beginning of every test.
 const NOW: Millis = 1_790_000_000_000;
 
@@ -236,6 +239,10 @@ impl ReplicatedLog for InMemoryLog {
         Box::pin(async { Ok([7; 32]) })
     }
 
+    fn known_data_key(&self) -> Option<[u8; 32]> {
+        Some([7; 32])
+    }
+
     fn is_leader(&self) -> bool {
         true
     }
@@ -279,10 +286,9 @@ impl Identity {
             number: NEWEST,
             version: String::new(),
         });
-        let effects = vec![Effect::Put(
-            Key::setting("format"),
-            Entry::plain(&format, NEVER, NOW),
-        )];
+        let put =
+            |name, value: &[u8]| Effect::Put(Key::setting(name), Entry::plain(value, NEVER, NOW));
+        let effects = vec![put("format", &format), put("cookie_secret", COOKIE_SECRET)];
         let record = Record {
             stamp: NOW,
             changes: vec![Change {
@@ -306,14 +312,7 @@ impl Identity {
             fresh_from: AtomicI64::new(0),
         });
         let settings = IdentitySettings {
-            name: config.branding.name,
-            sessions: config.sessions,
-            users: config.users,
-            access: config.access,
-            providers: config.providers,
-            outbound_ca: config.outbound_ca,
-            public_url: config.public_url,
-            cookie_secrets: vec![b"a secret for tests alone, 32 byte".to_vec()],
+            config,
             hash_threads: 1,
             events: Arc::default(),
         };
@@ -321,6 +320,19 @@ impl Identity {
             Self::open(state, log.clone(), settings).expect("start the password threads"),
             log,
         )
+    }
+
+    /// As if the settings named a mail server.
+    pub fn enable_mail(&self) {
+        self.set_mail_enabled(true);
+    }
+
+    /// Changes the settings, as a restart with another file would.
+    pub fn edit_config(&self, edit: impl FnOnce(&mut Config)) {
+        let mut config = Config::clone(&self.settings());
+        edit(&mut config);
+        let active = ActiveSettings::new(config, None, &self.state, &self.http_client);
+        self.settings.store(Arc::new(active));
     }
 
     /// Imports an account with this id.

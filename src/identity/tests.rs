@@ -117,7 +117,7 @@ async fn add_passkey(identity: &Identity, visitor: &Visitor) -> (TestDevice, Add
         .expect("create a challenge");
     let (device, response) = TestDevice::create(
         &challenge.options,
-        &identity.settings.public_url.to_string(),
+        &identity.settings().public_url.to_string(),
     );
     let browser = Browser {
         visitor,

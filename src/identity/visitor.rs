@@ -264,7 +264,7 @@ impl Identity {
         let mut signed: SmallVec<[VerifiedCookie; 1]> = SmallVec::new();
         let mut has_forged_cookie = false;
         for raw in cookies.session.iter().take(SESSION_COOKIES_MAX) {
-            match self.signer.verify(raw) {
+            match self.settings().signer.verify(raw) {
                 Some(cookie) if signed.iter().all(|other| other.sid != cookie.sid) => {
                     signed.push(cookie)
                 }
@@ -356,7 +356,7 @@ impl Identity {
 
     /// Whether the policy `users.mfa` demands a second factor of this user.
     pub(super) fn demands_second_factor(&self, user: &User) -> bool {
-        let is_demanded = match self.settings.users.mfa {
+        let is_demanded = match self.settings().users.mfa {
             MfaPolicy::Optional => false,
             MfaPolicy::Admins => user.admin,
             MfaPolicy::Required => true,
@@ -367,7 +367,7 @@ impl Identity {
 
     /// Whether no user needs a second factor.
     pub(super) fn demands_no_factors(&self) -> bool {
-        self.settings.users.mfa == MfaPolicy::Optional
+        self.settings().users.mfa == MfaPolicy::Optional
     }
 
     /// Whether another session of the same browser has replaced this one so recently that the

@@ -48,6 +48,7 @@ mod unread_replies;
 mod waiters;
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 
@@ -91,7 +92,8 @@ const COMPARE_AND_SET_TRIES_MAX: usize = 8;
 pub struct Keyspace {
     state: Arc<State>,
     log: Arc<dyn ReplicatedLog>,
-    reads: RedisReadMode,
+    /// Whether reads are `RedisReadMode::Fresh`.
+    are_reads_fresh: AtomicBool,
     script_cache: ScriptCache,
     scan_cache: Arc<ScanCache>,
     slow_read_locks: SlowReadLocks,
@@ -116,7 +118,7 @@ impl Keyspace {
         Self {
             state,
             log,
-            reads,
+            are_reads_fresh: AtomicBool::new(reads == RedisReadMode::Fresh),
             script_cache: ScriptCache::default(),
             scan_cache: Arc::default(),
             slow_read_locks: SlowReadLocks::default(),
@@ -127,6 +129,15 @@ impl Keyspace {
             tracking,
             waiters,
         }
+    }
+
+    pub fn set_read_mode(&self, reads: RedisReadMode) {
+        let are_fresh = reads == RedisReadMode::Fresh;
+        self.are_reads_fresh.store(are_fresh, Ordering::Relaxed);
+    }
+
+    fn are_reads_fresh(&self) -> bool {
+        self.are_reads_fresh.load(Ordering::Relaxed)
     }
 
     /// Does the periodic work for Redis clients, until `stop` is ready.

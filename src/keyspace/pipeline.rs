@@ -10,7 +10,6 @@ use bytes::Bytes;
 use super::fairness::run_blocking;
 use super::script_cache::command_for_text;
 use super::{Call, KeySpec, Keyspace, Reply, Scope, UnreadReplies, bulk_delete};
-use crate::config::RedisReadMode;
 use crate::decide::redis::{CommandReader, RunsOn, WorkLimit};
 use crate::decide::{Commands, Op, Outcome};
 use crate::error::{Error, Result};
@@ -92,7 +91,7 @@ impl Keyspace {
             {
                 return;
             }
-            if self.reads == RedisReadMode::Fresh
+            if self.are_reads_fresh()
                 && let Err(error) = self.log.refresh().await
             {
                 calls.iter().for_each(|_| out.push(error_reply(&error)));
@@ -368,6 +367,7 @@ pub fn error_reply(error: &Error) -> Reply {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::config::RedisReadMode;
     use crate::identity::Identity;
 
     #[tokio::test]

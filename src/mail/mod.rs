@@ -27,6 +27,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::config::Config;
@@ -73,9 +74,12 @@ impl MailSettings {
     }
 }
 
-/// Sends mails until `stop` is ready. A mail that is being sent then may be sent again after the
-/// next start.
-pub async fn run(identity: Arc<Identity>, settings: MailSettings, stop: impl Future<Output = ()>) {
+/// The settings as they change; `None` while no mail server is configured.
+pub type CurrentSettings = watch::Receiver<Option<Arc<MailSettings>>>;
+
+/// Sends mails until it is dropped. A mail that is being sent then may be sent again after the next
+/// start.
+pub async fn run(identity: Arc<Identity>, settings: CurrentSettings) {
     let server_log_limit = LogLimit::new(SERVER_LOG_INTERVAL);
     let mut mailer = Mailer {
         identity,
@@ -83,15 +87,12 @@ pub async fn run(identity: Arc<Identity>, settings: MailSettings, stop: impl Fut
         unreported: HashMap::new(),
         server_log_limit,
     };
-    tokio::select! {
-        () = stop => {}
-        () = mailer.run() => {}
-    }
+    mailer.run().await;
 }
 
 struct Mailer {
     identity: Arc<Identity>,
-    settings: MailSettings,
+    settings: CurrentSettings,
     /// Results that the log has not accepted yet, by the ids of the mails. These mails must not be
     /// sent again.
     unreported: HashMap<String, Result<(), MailFailure>>,
@@ -106,13 +107,20 @@ impl Mailer {
             } else {
                 SERVER_PAUSE
             };
-            tokio::time::sleep(pause).await;
+            // another server need not wait for the pause of this one
+            tokio::select! {
+                () = tokio::time::sleep(pause) => {}
+                Ok(()) = self.settings.changed() => {}
+            }
         }
     }
 
     /// Returns `false` if the mail server cannot be reached. The other mails wait then.
     async fn send_due_mails(&mut self) -> bool {
         self.report_results().await;
+        let Some(settings) = self.settings.borrow_and_update().clone() else {
+            return true;
+        };
         let mails = self.identity.due_mails().await;
         let prepared_at = Instant::now();
         for mail in mails {
@@ -122,7 +130,7 @@ impl Mailer {
             if self.unreported.contains_key(&mail.id) {
                 continue;
             }
-            let (result, is_reachable) = match self.send(&mail).await {
+            let (result, is_reachable) = match self.send(&mail, &settings).await {
                 Ok(()) => (Ok(()), true),
                 Err(SmtpError::Mail(failure)) => (Err(failure), true),
                 Err(SmtpError::Server(reason)) => (
@@ -142,21 +150,17 @@ impl Mailer {
         true
     }
 
-    async fn send(&self, mail: &RenderableMail) -> Result<(), SmtpError> {
+    async fn send(&self, mail: &RenderableMail, settings: &MailSettings) -> Result<(), SmtpError> {
         let build_failure = |e: Error| {
             SmtpError::Mail(MailFailure {
                 reason: e.to_string(),
                 is_permanent: true,
             })
         };
-        let message = self
-            .settings
-            .sender
-            .build_message(mail)
-            .map_err(build_failure)?;
+        let message = settings.sender.build_message(mail).map_err(build_failure)?;
         let id = &mail.id;
         let kind = mail.kind;
-        match self.settings.server.send(&message, &self.identity).await {
+        match settings.server.send(&message, &self.identity).await {
             Ok(()) => {
                 tracing::info!(id, ?kind, "a mail was sent");
                 Ok(())
@@ -199,7 +203,7 @@ mod tests {
     use crate::decide::Op;
     use crate::identity::{Client, DeviceCookie, MailKind, MailLinkPurpose};
 
-    fn settings(server: &TestServer) -> MailSettings {
+    fn settings(server: &TestServer) -> CurrentSettings {
         let smtp = format!("smtp://{}", server.address);
         let flags = vec![
             ("mail.smtp", smtp, "--smtp"),
@@ -212,9 +216,8 @@ mod tests {
             flags,
         };
         let config = Config::load(&sources).expect("load the settings");
-        MailSettings::new(&config)
-            .expect("use the settings")
-            .expect("find a mail server")
+        let settings = MailSettings::new(&config).expect("use the settings");
+        watch::channel(settings.map(Arc::new)).1
     }
 
     #[tokio::test]
@@ -223,11 +226,7 @@ mod tests {
         let (identity, _) = Identity::with_in_memory_log();
         identity.enable_mail();
         let identity = Arc::new(identity);
-        let mailer = tokio::spawn(run(
-            identity.clone(),
-            settings(&server),
-            std::future::pending(),
-        ));
+        let mailer = tokio::spawn(run(identity.clone(), settings(&server)));
         let address = [192, 0, 2, 7].into();
         let client = Client {
             address,

@@ -7,8 +7,9 @@
 //!    From here on, `starting` answers commands and health checks.
 //! 3. The state is opened, then the replicated log, which replays into it. A new node catches up
 //!    with the cluster.
-//! 4. All nodes agree on the settings that must be equal (`shared_settings`).
-//! 5. `identity` and `keyspace` are opened, then the servers for HTTP, the Redis protocol, metrics
+//! 4. `identity` is opened with the cluster's `settings`, and the node offers what was edited in its
+//!    file.
+//! 5. `keyspace` is opened, then the servers for HTTP, the Redis protocol, metrics
 //!    and the control socket, and the tasks for mail and apps. The first start creates the link
 //!    that makes the first admin (`first_admin`).
 //!
@@ -42,7 +43,7 @@ pub mod private_file;
 mod redis_topology;
 mod resources;
 mod restore;
-mod shared_settings;
+mod settings;
 mod starting;
 mod status;
 
@@ -62,7 +63,6 @@ use crate::control::ControlServer;
 use crate::error::{Error, Result};
 use crate::identity::{self, Identity, OneTimeLink, SessionEventBuffer, passwords::HashPool};
 use crate::keyspace::Keyspace;
-use crate::keyspace::import::KeyImporter;
 use crate::limits;
 use crate::listen::{self, PortTls};
 use crate::mail::MailSettings;
@@ -81,6 +81,7 @@ use ports::Ports;
 pub use raft::{BackupContents, JoinToken, RestoredSessions};
 use resources::ResourceMonitor;
 pub use restore::{BackupStream, restore, restore_stream};
+use settings::SettingsKeeper;
 use starting::StartingServers;
 pub use starting::{NodeProgress, NodeStage, NodeState};
 
@@ -233,7 +234,8 @@ pub async fn start_and_report(
     let started = Instant::now();
     crate::languages::install();
     let (tls, redis_tls) = load_tls(&config)?;
-    let mail = MailSettings::new(&config)?;
+    MailSettings::new(&config)?;
+    check_apps(&config)?;
     let directory = DataDir::open(&config.data)?;
     raft::check_format(&config.data)?;
     let BoundAddresses {
@@ -264,7 +266,6 @@ pub async fn start_and_report(
         sentinel,
         redis_tls,
         metrics,
-        mail,
     };
     let startup = Startup {
         config,
@@ -329,15 +330,17 @@ impl Startup {
             progress.set(NodeStage::Starting, "it copies the data of the cluster");
             joining::catch_up(&log).await?;
         }
-        let agreement = shared_settings::agree_on_settings(&log, &state, &config);
-        let secrets = progress.wait_for_others(&log, agreement).await?;
-        let identity = Arc::new(open_identity(
-            &config,
-            state.clone(),
-            log.clone(),
+        let agreement = settings::agree_on_settings(&log, &state, &config);
+        progress.wait_for_others(&log, agreement).await?;
+        let settings = identity::IdentitySettings {
+            config,
+            hash_threads: HashPool::default_threads(),
             events,
-            secrets,
-        )?);
+        };
+        let data = settings.config.data.clone();
+        let identity = Arc::new(Identity::open(state.clone(), log.clone(), settings)?);
+        let keeper = SettingsKeeper::start(identity.clone(), log.clone(), &data).await;
+        let config = identity.config();
         let keyspace = Arc::new(Keyspace::open(
             state.clone(),
             log.clone(),
@@ -374,19 +377,15 @@ impl Startup {
             _data_dir: directory,
         };
         let doctor_log = node.open_ports(&config, ports, keyspace, servers)?;
+        node.run_until_stop(keeper.run());
         let backup_maker = BackupMaker::new(log.clone(), &config);
         node.start_backups(backup_maker.clone());
-        let key_importer = KeyImporter {
-            state,
-            log: log.clone(),
-            session_prefix: config.sessions.prefix,
-        };
         servers.commands.open(ControlService {
             identity,
             log,
-            key_importer,
+            state,
             doctor_log,
-            data: config.data,
+            data,
             backup_maker,
             started,
         });
@@ -405,10 +404,7 @@ fn raft_settings(
     joining: JoinOptions,
 ) -> raft::RaftSettings {
     raft::RaftSettings {
-        staleness: raft::StalenessLimits {
-            max_staleness: config.cluster.max_staleness,
-            stale_reads: config.cluster.stale_reads,
-        },
+        staleness: staleness_limits(config),
         secret,
         is_secret_configured: config.secret.is_some(),
         listener,
@@ -416,6 +412,22 @@ fn raft_settings(
         is_permanent_learner: joining.is_learner,
         newest_format: format::NEWEST,
     }
+}
+
+fn staleness_limits(config: &Config) -> raft::StalenessLimits {
+    raft::StalenessLimits {
+        max_staleness: config.cluster.max_staleness,
+        stale_reads: config.cluster.stale_reads,
+    }
+}
+
+/// Checks how the apps in the settings are connected.
+///
+/// # Errors
+/// `Invalid` for the first app with a problem.
+pub fn check_apps(config: &Config) -> Result<()> {
+    let mut apps = config.apps.iter();
+    apps.try_for_each(|app| identity::apps::check_app_connection(app, config))
 }
 
 /// Checks the TLS files that the settings name. Binds no address and writes nothing.
@@ -445,26 +457,4 @@ async fn open_state(data: &Path) -> Result<Arc<State>> {
     Ok(Arc::new(state.map_err(|e| {
         Error::Internal(format!("{e}\nhint: {}", raft::DAMAGE_HINT))
     })?))
-}
-
-fn open_identity(
-    config: &Config,
-    state: Arc<State>,
-    log: Arc<RaftLog>,
-    events: Arc<SessionEventBuffer>,
-    cookie_secrets: Vec<Vec<u8>>,
-) -> Result<Identity> {
-    let settings = identity::IdentitySettings {
-        name: config.branding.name.clone(),
-        sessions: config.sessions.clone(),
-        users: config.users.clone(),
-        access: config.access.clone(),
-        providers: config.providers.clone(),
-        outbound_ca: config.outbound_ca.clone(),
-        public_url: config.public_url.clone(),
-        cookie_secrets,
-        hash_threads: HashPool::default_threads(),
-        events,
-    };
-    Identity::open(state, log, settings)
 }

@@ -1,6 +1,8 @@
 //! Ports: the servers of a ready node, and its tasks for mail and apps.
 //!
-//! The HTTP port opens last: when it says that the node is ready, all others accept connections.
+//! The HTTP port opens last: when it says that the node is ready, all others accept connections. Each
+//! server follows the settings of the cluster; its listener holds it weakly, because `identity` keeps
+//! the listeners.
 
 use std::sync::Arc;
 
@@ -8,13 +10,13 @@ use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
-use super::RunningNode;
 use super::addresses::{open_port, start_listening};
 use super::backups::BackupMaker;
 use super::commands::cluster;
 use super::redis_topology::{self, RedisEndpoints};
 use super::starting::StartingServers;
 use super::status::{self, StatusNote};
+use super::{RunningNode, staleness_limits};
 use crate::config::Config;
 use crate::error::Result;
 use crate::identity;
@@ -35,7 +37,6 @@ pub struct Ports {
     /// Also for the Sentinel port.
     pub redis_tls: Option<PortTls>,
     pub metrics: Option<TcpListener>,
-    pub mail: Option<MailSettings>,
 }
 
 impl RunningNode {
@@ -54,7 +55,8 @@ impl RunningNode {
         web::server::metrics::install_recorder();
         identity::describe_sign_ins();
         self.measure_people();
-        self.start_mail(ports.mail);
+        self.follow_staleness();
+        self.start_mail();
         self.start_openid_tasks();
         if let Some(port) = ports.redis {
             let tls = ports
@@ -94,6 +96,9 @@ impl RunningNode {
         let doctor_log = context.doctor_log.clone();
         self.readiness_probes = context.readiness_probes.clone();
         let server = Arc::new(WebServer::new(context));
+        self.follow_settings(&server, |server, config| {
+            server.set_settings(web::WebSettings::new(config));
+        });
         let stop = self.stop_signal.subscribe();
         self.servers
             .spawn(async move { web::serve(server, listener, wait_for_stop(stop)).await });
@@ -138,14 +143,37 @@ impl RunningNode {
         self.servers.spawn(maker.run(stop));
     }
 
-    /// Starts the task that sends mails, if a mail server is configured.
-    fn start_mail(&mut self, settings: Option<MailSettings>) {
-        let Some(settings) = settings else { return };
-        self.identity.enable_mail();
-        let identity = self.identity.clone();
-        let stop = self.stop_signal.subscribe();
-        self.servers
-            .spawn(async move { mail::run(identity, settings, wait_for_stop(stop)).await });
+    /// Passes the settings to `target`: now, and after each change.
+    fn follow_settings<T: Send + Sync + 'static>(&self, target: &Arc<T>, update: fn(&T, &Config)) {
+        let target = Arc::downgrade(target);
+        self.identity.on_settings(move |config| {
+            if let Some(target) = target.upgrade() {
+                update(&target, config);
+            }
+        });
+    }
+
+    fn follow_staleness(&self) {
+        self.follow_settings(&self.log, |log, config| {
+            log.set_staleness(staleness_limits(config));
+        });
+    }
+
+    /// Starts the task that sends mails whenever a mail server is configured.
+    fn start_mail(&mut self) {
+        let (sender, settings) = watch::channel(None);
+        let identity = Arc::downgrade(&self.identity);
+        self.identity.on_settings(move |config| {
+            let settings = MailSettings::new(config).unwrap_or_else(|error| {
+                tracing::error!(%error, "the settings for mail cannot be used, so this node sends none");
+                None
+            });
+            if let Some(identity) = identity.upgrade() {
+                identity.set_mail_enabled(settings.is_some());
+            }
+            sender.send_replace(settings.map(Arc::new));
+        });
+        self.run_until_stop(mail::run(self.identity.clone(), settings));
     }
 
     /// Starts the tasks that sign people out of apps, renew the signing keys, remove old tokens of
@@ -173,8 +201,14 @@ impl RunningNode {
         };
         let stop = wait_for_stop(self.stop_signal.subscribe());
         self.servers.spawn(keyspace.clone().run_tasks(stop));
+        self.follow_settings(&keyspace, |keyspace, config| {
+            keyspace.set_read_mode(config.redis.reads);
+        });
         let settings = resp::RedisSettings::new(config);
         let context = Arc::new(RedisContext::new(self.identity.clone(), keyspace, settings));
+        self.follow_settings(&context, |context, config| {
+            context.set_settings(resp::RedisSettings::new(config));
+        });
         let id = self.log.node_id();
         let weak_context = Arc::downgrade(&context);
         StatusNote::publish(&self.log, move || {
@@ -211,7 +245,7 @@ impl RunningNode {
     }
 
     /// Starts a task that has nothing to finish when the node stops.
-    fn run_until_stop(&mut self, task: impl Future<Output = ()> + Send + 'static) {
+    pub(super) fn run_until_stop(&mut self, task: impl Future<Output = ()> + Send + 'static) {
         let stop = wait_for_stop(self.stop_signal.subscribe());
         self.servers.spawn(async move {
             tokio::select! {

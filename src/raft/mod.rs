@@ -155,6 +155,11 @@ impl RaftLog {
         self.membership.has_just_joined
     }
 
+    /// Changes how old the data may be that this node answers with.
+    pub fn set_staleness(&self, limits: StalenessLimits) {
+        self.freshness.set_limits(limits);
+    }
+
     /// Waits until this node has left its cluster or was removed.
     pub async fn wait_for_removal(&self) -> Removal {
         self.membership.removal_notice.wait().await
@@ -294,6 +299,10 @@ impl ReplicatedLog for RaftLog {
 
     fn data_key(&self) -> BoxFuture<'_, Result<[u8; 32]>> {
         Box::pin(self.find_or_create_data_key())
+    }
+
+    fn known_data_key(&self) -> Option<[u8; 32]> {
+        self.open_data_key()
     }
 
     fn is_leader(&self) -> bool {

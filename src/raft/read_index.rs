@@ -23,6 +23,7 @@ use super::types::NodeId;
 use crate::clock::Clock;
 use crate::error::{Error, Result};
 use crate::fault_injection::{self, Fault};
+use crate::limits;
 use crate::replicated_log::{Confirmation, Consistency};
 
 /// How long a caller waits for the leader. A request that is in flight at that moment is completed
@@ -34,6 +35,9 @@ const READ_INDEX_TIMEOUT: Duration = Duration::from_millis(500);
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 /// How many callers may wait at once.
 const WAITERS_MAX: usize = 65_536;
+
+/// How old a node's data counts until the leader first confirms it: too old for all limits.
+const UNCONFIRMED_AGE: Duration = Duration::from_secs(2 * limits::STALE_READS_MAX.as_secs());
 
 /// As `max_staleness_us`: lower than every age, so that nothing is fresh.
 const NEVER_FRESH_US: i64 = i64::MIN / 2;
@@ -61,7 +65,7 @@ pub struct Freshness {
     /// The wall clock minus the boot clock at that time.
     wall_offset_us: AtomicI64,
     max_staleness_us: AtomicI64,
-    stale_reads_us: i64,
+    stale_reads_us: AtomicI64,
     /// Whether no leader has answered for longer than [`REFRESH_TIMEOUT`].
     is_unanswered: AtomicBool,
     waiters: mpsc::Sender<ReadWaiter>,
@@ -78,24 +82,13 @@ impl Freshness {
         limits: StalenessLimits,
     ) -> Arc<Self> {
         let (waiters, new_waiters) = mpsc::channel(WAITERS_MAX);
-        let us = |time: Duration| i64::try_from(time.as_micros()).unwrap_or(i64::MAX);
-        let StalenessLimits {
-            max_staleness,
-            stale_reads,
-        } = limits;
-        let max_staleness_us = us(max_staleness);
-        let stale_reads_us = us(stale_reads);
-        // too long ago even for stale reads
-        let never = clock
-            .boot_us()
-            .saturating_sub(max_staleness_us)
-            .saturating_sub(stale_reads_us);
+        let never = clock.boot_us().saturating_sub(to_us(UNCONFIRMED_AGE));
         let freshness = Arc::new(Self {
             wall_offset_us: AtomicI64::new(wall_offset_us(&*clock)),
             clock,
             fresh_as_of_us: AtomicI64::new(never),
-            max_staleness_us: AtomicI64::new(max_staleness_us),
-            stale_reads_us,
+            max_staleness_us: AtomicI64::new(to_us(limits.max_staleness)),
+            stale_reads_us: AtomicI64::new(to_us(limits.stale_reads)),
             is_unanswered: AtomicBool::new(false),
             waiters,
         });
@@ -103,9 +96,26 @@ impl Freshness {
             Arc::downgrade(&freshness),
             client,
             new_waiters,
-            max_staleness / 4,
+            limits.max_staleness / 4,
         ));
         freshness
+    }
+
+    /// Uses other limits from now on, unless this node refuses all reads.
+    pub fn set_limits(&self, limits: StalenessLimits) {
+        let replace = |us| (us != NEVER_FRESH_US).then(|| to_us(limits.max_staleness));
+        let _ = self
+            .max_staleness_us
+            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, replace);
+        self.stale_reads_us
+            .store(to_us(limits.stale_reads), Ordering::Relaxed);
+    }
+
+    /// How often the leader is asked; `None` if this node refuses all reads.
+    fn interval(&self) -> Option<Duration> {
+        let max_staleness_us = self.max_staleness_us.load(Ordering::Relaxed);
+        let max_staleness_us = u64::try_from(max_staleness_us).ok()?;
+        Some(Duration::from_micros(max_staleness_us) / 4)
     }
 
     /// When the last request was sent that the leader confirmed.
@@ -122,7 +132,7 @@ impl Freshness {
     /// Whether data that was confirmed then is recent enough for `consistency`.
     pub fn allows(&self, confirmed: Confirmation, consistency: Consistency) -> bool {
         let extra_us = if consistency == Consistency::Stale {
-            self.stale_reads_us
+            self.stale_reads_us.load(Ordering::Relaxed)
         } else {
             0
         };
@@ -153,8 +163,10 @@ impl Freshness {
     /// # Errors
     /// `Unavailable` when no leader answers and the data is too old even for stale reads.
     pub async fn refresh_or_allow_stale(&self) -> Result<Consistency> {
-        let may_be_stale =
-            || self.stale_reads_us > 0 && self.allows(self.last_confirmation(), Consistency::Stale);
+        let may_be_stale = || {
+            self.stale_reads_us.load(Ordering::Relaxed) > 0
+                && self.allows(self.last_confirmation(), Consistency::Stale)
+        };
         if self.is_unanswered.load(Ordering::Relaxed) && may_be_stale() {
             return Ok(Consistency::Stale);
         }
@@ -182,6 +194,16 @@ impl Freshness {
             _ => Err(Error::Unavailable("no leader answers".into())),
         }
     }
+}
+
+fn to_us(time: Duration) -> i64 {
+    i64::try_from(time.as_micros()).unwrap_or(i64::MAX)
+}
+
+fn ticks_every(interval: Duration) -> tokio::time::Interval {
+    let mut ticks = tokio::time::interval(interval);
+    ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    ticks
 }
 
 fn wall_offset_us(clock: &dyn Clock) -> i64 {
@@ -261,8 +283,7 @@ async fn serve_waiters(
     mut new_waiters: mpsc::Receiver<ReadWaiter>,
     interval: Duration,
 ) {
-    let mut ticks = tokio::time::interval(interval);
-    ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    let mut ticks = ticks_every(interval);
     let mut waiters: Vec<ReadWaiter> = Vec::new();
     let mut unanswered_since = None;
     loop {
@@ -297,6 +318,10 @@ async fn serve_waiters(
                 // dropping a waiter tells its caller that no leader answers
                 waiters.retain(|waiter| waiter.since.elapsed() < REFRESH_TIMEOUT);
             }
+        }
+        let interval = freshness.interval().unwrap_or(ticks.period());
+        if interval != ticks.period() {
+            ticks = ticks_every(interval);
         }
         let unanswered_for =
             |limit: Duration| unanswered_since.is_some_and(|since| since.elapsed() > limit);

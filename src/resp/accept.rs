@@ -75,7 +75,7 @@ impl Connections {
             permits: Arc::new(Semaphore::new(count_max)),
             per_address: PerAddressLimit::new(
                 limits::CONNECTIONS_PER_ADDRESS_MAX,
-                context.settings.shared_networks.clone(),
+                context.settings().shared_networks.clone(),
                 "give it fewer connections, or a pool; add a balancer to redis.trusted_proxies",
             ),
             unauthenticated: SlotPool::new(
@@ -92,7 +92,7 @@ impl Connections {
         let Some(address_permit) = self.per_address.acquire(address.ip()) else {
             return;
         };
-        let holder = self.context.settings.slot_holder(address);
+        let holder = self.context.settings().slot_holder(address);
         let gauge = self.context.metrics.open_connections.clone();
         gauge.increment(1.0);
         let client = AcceptedClient {
@@ -147,7 +147,7 @@ pub async fn serve_listener(
     let mut connections = Connections::new(context.clone(), tls);
     let mut apps_check = interval(APPS_CHECK_INTERVAL);
     apps_check.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut apps_version = context.identity.apps_version();
+    let mut rights_version = context.rights_version();
     let mut stop = pin!(stop);
     loop {
         tokio::select! {
@@ -160,8 +160,8 @@ pub async fn serve_listener(
             }
             _ = apps_check.tick() => {
                 context.metrics.expired_keys.absolute(context.keyspace.expired_count());
-                let current = context.identity.apps_version();
-                if std::mem::replace(&mut apps_version, current) != current {
+                let current = context.rights_version();
+                if std::mem::replace(&mut rights_version, current) != current {
                     context.clients.wake_all();
                 }
             }

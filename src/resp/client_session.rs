@@ -29,16 +29,12 @@ use crate::limits;
 pub enum Principal {
     /// No valid credentials.
     Unauthenticated,
-    /// Authenticated with `redis.password`; sees everything.
-    DefaultUser,
-    /// Needs no credentials while there is no app. `apps_version` is the version at the last check.
-    AuthOptional { apps_version: u64 },
-    /// An app, with the digest of the password it used. `apps_version` is the version at the last
-    /// check.
-    App {
-        digest: AppPasswordDigest,
-        apps_version: u64,
-    },
+    /// Authenticated with `redis.password`, which had this digest; sees everything.
+    DefaultUser { digest: AppPasswordDigest },
+    /// Needs no credentials while there is no app.
+    AuthOptional,
+    /// An app, with the digest of the password it used.
+    App { digest: AppPasswordDigest },
 }
 
 /// The state of one client.
@@ -46,6 +42,8 @@ pub struct ClientSession {
     pub(super) context: Arc<RedisContext>,
     pub(super) client_info: Arc<ClientInfo>,
     pub(super) principal: Principal,
+    /// The version of the apps and the settings when the credentials were last checked.
+    rights_version: (u64, u64),
     pub(super) scope: Scope,
     /// Counts this connection for its app.
     pub(super) app_connection: Option<Arc<()>>,
@@ -87,11 +85,13 @@ enum Disposition {
 impl ClientSession {
     /// The state of a new connection.
     pub fn new(context: Arc<RedisContext>, client_info: Arc<ClientInfo>) -> Self {
-        let scope = context.settings.full_scope();
+        let rights_version = context.rights_version();
+        let scope = context.settings().full_scope();
         let mut session = Self {
             context,
             client_info,
             principal: Principal::Unauthenticated,
+            rights_version,
             scope,
             app_connection: None,
             proto: Proto::Resp2,
@@ -130,9 +130,7 @@ impl ClientSession {
     /// The principal of a client without credentials.
     pub(super) fn initial_principal(&self) -> Principal {
         if self.context.is_auth_optional() {
-            Principal::AuthOptional {
-                apps_version: self.context.identity.apps_version(),
-            }
+            Principal::AuthOptional
         } else {
             Principal::Unauthenticated
         }
@@ -142,7 +140,7 @@ impl ClientSession {
     pub(super) fn deauthenticate(&mut self) {
         self.principal = Principal::Unauthenticated;
         self.is_auth_logged = false;
-        self.scope = self.context.settings.full_scope();
+        self.scope = self.context.settings().full_scope();
         self.app_connection = None;
         self.queue = None;
         self.subscriber = None;
@@ -172,47 +170,48 @@ impl ClientSession {
         !self.client_info.is_closing.load(Ordering::Relaxed) && self.revalidate()
     }
 
-    /// Checks the credentials again if apps have changed. Returns whether the connection may
-    /// continue.
+    /// Checks the credentials again if apps or settings have changed. Returns whether the
+    /// connection may continue.
     ///
     /// A client without credentials loses its permissions as soon as there is an app. If it has
     /// subscriptions or a cache, its connection closes: it sends no commands, so it would not notice
     /// otherwise.
     pub fn revalidate(&mut self) -> bool {
-        let current = self.context.identity.apps_version();
-        if let Principal::AuthOptional { apps_version } = self.principal
-            && apps_version != current
-        {
-            let is_listening = self.subscriber.is_some() || self.tracking.is_some();
-            match self.initial_principal() {
-                Principal::Unauthenticated => self.deauthenticate(),
-                principal => self.principal = principal,
+        let current = self.context.rights_version();
+        if self.rights_version == current {
+            return true;
+        }
+        let settings = self.context.settings();
+        let may_continue = match self.principal {
+            Principal::Unauthenticated => true,
+            Principal::DefaultUser { digest } => settings.password == Some(digest),
+            Principal::AuthOptional if self.context.is_auth_optional() => true,
+            Principal::AuthOptional => {
+                let is_listening = self.subscriber.is_some() || self.tracking.is_some();
+                self.deauthenticate();
+                !is_listening
             }
-            return self.is_authenticated() || !is_listening;
-        }
-        let Principal::App {
-            digest,
-            apps_version,
-        } = &mut self.principal
-        else {
-            return true;
+            Principal::App { digest } => self.reload_app(&digest),
         };
-        if *apps_version == current {
-            return true;
+        if may_continue {
+            self.rights_version = current;
+            self.scope = Scope {
+                db: self.scope.db,
+                app: self.scope.app.take(),
+                ..settings.full_scope()
+            };
         }
-        let name = self
-            .scope
-            .app
-            .as_ref()
-            .map(|app| app.name.clone())
-            .unwrap_or_default();
-        let app = self.context.identity.app_by_digest(&name, digest);
-        // subscriptions, watched keys and queued commands were checked against the old prefixes
-        let is_valid = app
-            .as_ref()
-            .is_some_and(|app| app.prefixes == *self.scope.prefixes());
+        may_continue
+    }
+
+    /// Returns whether the client's app still has this password, and the same prefixes: subscriptions,
+    /// watched keys and queued commands were checked against them.
+    fn reload_app(&mut self, digest: &AppPasswordDigest) -> bool {
+        let name = self.scope.app.as_ref().map_or("", |app| &app.name);
+        let app = self.context.identity.app_by_digest(name, digest);
+        let app = app.filter(|app| app.prefixes == *self.scope.prefixes());
+        let is_valid = app.is_some();
         if is_valid {
-            *apps_version = current;
             self.scope.app = app;
         }
         is_valid

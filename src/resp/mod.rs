@@ -25,7 +25,8 @@
 //!   unfinished commands, unread replies, queued messages.
 //! - **Apps are separated by key prefixes.** An app sees only its own keys, channels and clients.
 //!   `redis.password` belongs to the user `default`, who sees everything.
-//! - **Credentials are checked again when apps change.** A removed app is disconnected at once.
+//! - **Credentials are checked again when apps or settings change.** A removed app is disconnected at
+//!   once, and so are clients with a former `redis.password`.
 //!
 //! # Deliberately absent
 //! `MONITOR` (it would show the sessions of all users), replication, Redis Cluster, modules,
@@ -53,9 +54,10 @@ mod unfinished_commands;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use arc_swap::{ArcSwap, Guard};
 use tokio::sync::watch;
 
 use crate::hex;
@@ -111,7 +113,9 @@ impl LogLimits {
 pub struct RedisContext {
     identity: Arc<Identity>,
     keyspace: Arc<Keyspace>,
-    settings: RedisSettings,
+    settings: ArcSwap<RedisSettings>,
+    /// How often they were replaced.
+    settings_changes: AtomicU64,
     clients: Clients,
     /// Whether no leader has answered for some seconds.
     cut_off: watch::Sender<bool>,
@@ -135,7 +139,8 @@ impl RedisContext {
             identity,
             clients: Clients::new(keyspace.is_single_node()),
             keyspace,
-            settings,
+            settings: ArcSwap::from_pointee(settings),
+            settings_changes: AtomicU64::new(0),
             cut_off: watch::Sender::new(false),
             app_connections: PerApp::default(),
             unfinished_bytes: PerApp::default(),
@@ -149,10 +154,26 @@ impl RedisContext {
         }
     }
 
+    /// Uses other settings from now on, also for open connections.
+    pub fn set_settings(&self, settings: RedisSettings) {
+        self.settings.store(Arc::new(settings));
+        self.settings_changes.fetch_add(1, Ordering::Release);
+    }
+
+    fn settings(&self) -> Guard<Arc<RedisSettings>> {
+        self.settings.load()
+    }
+
+    /// Changes with the apps and the settings. Connections then check their credentials again.
+    fn rights_version(&self) -> (u64, u64) {
+        let settings_changes = self.settings_changes.load(Ordering::Acquire);
+        (self.identity.apps_version(), settings_changes)
+    }
+
     /// Whether clients may connect without credentials: there is no app yet, and only this machine
     /// can connect.
     fn is_auth_optional(&self) -> bool {
-        self.settings.is_auth_optional && !self.identity.has_apps()
+        self.settings().is_auth_optional && !self.identity.has_apps()
     }
 
     /// At most `most` clients that connected without credentials. They are refused as soon as there

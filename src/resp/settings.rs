@@ -6,14 +6,15 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 
-use crate::config::{Config, ListenAddress, Secret};
+use crate::config::{Config, ListenAddress};
+use crate::identity::apps::{AppPasswordDigest, digest_password};
 use crate::keyspace::Scope;
 use crate::listen::{self, connection_limit::client_network};
 
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct RedisSettings {
-    /// The password of the user `default`, who sees everything.
-    pub password: Option<Secret>,
+    /// The digest of the password of the user `default`, who sees everything.
+    pub password: Option<AppPasswordDigest>,
     /// Whether clients need no credentials while there is no app: no password is set, and only this
     /// machine can connect.
     pub is_auth_optional: bool,
@@ -29,8 +30,9 @@ impl RedisSettings {
         let is_local = listen.is_some_and(ListenAddress::is_local);
         let mut shared_networks = listen::loopback_networks();
         shared_networks.extend(&config.redis.trusted_proxies);
+        let password = config.redis.password.as_ref();
         Self {
-            password: config.redis.password.clone(),
+            password: password.map(|password| digest_password(password.expose().as_bytes())),
             is_auth_optional: config.redis.password.is_none() && is_local,
             shared_networks,
             session_prefix: config.sessions.prefix.as_str().into(),

@@ -14,7 +14,7 @@ use super::{Entries, Key, codec};
 pub const OLDEST: u32 = 1;
 /// The newest format that this program reads and writes. Raise it for each new step, and give the
 /// step a name below.
-pub const NEWEST: u32 = LISTS;
+pub const NEWEST: u32 = SETTINGS;
 
 /// Snapshots contain the users' database with rows of frames. Before, each field of a user had a
 /// column. The log can change the status of an account, and Ops can require a live session.
@@ -32,6 +32,9 @@ pub const USERNAMES: u32 = 5;
 pub const MAIL_CODES: u32 = 6;
 /// The log contains lists, and apps with several prefixes.
 pub const LISTS: u32 = 7;
+/// The settings that concern all nodes live in the cluster, and change together with apps. Tokens may
+/// have the scope `settings`.
+pub const SETTINGS: u32 = 8;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

@@ -13,10 +13,11 @@ use crate::clock::Millis;
 pub struct Scopes(u8);
 
 /// All scopes with their names, in the order of output.
-const SCOPE_NAMES: [(&str, Scopes); 3] = [
+const SCOPE_NAMES: [(&str, Scopes); 4] = [
     ("profile", Scopes::PROFILE),
     ("sessions", Scopes::SESSIONS),
     ("admin", Scopes::ADMIN),
+    ("settings", Scopes::SETTINGS),
 ];
 
 impl Scopes {
@@ -27,6 +28,9 @@ impl Scopes {
     pub const SESSIONS: Self = Self(1 << 1);
     /// Administer accounts, and receive events of all users' sessions; only valid for admins.
     pub const ADMIN: Self = Self(1 << 2);
+    /// See and change the settings, groups and apps; only valid for admins. `ADMIN` does not include
+    /// it, because older tokens were not made for that.
+    pub const SETTINGS: Self = Self(1 << 3);
 
     pub fn by_name(name: &str) -> Option<Self> {
         SCOPE_NAMES

@@ -91,7 +91,7 @@ pub use server::request::Request;
 pub use server::response::HttpResponse;
 pub use server::route::{BodyType, Route};
 pub use server::{WebServer, serve};
-use start::Service;
+use start::{AppTile, Service};
 
 /// What every handler receives besides the request.
 pub struct WebContext {
@@ -125,6 +125,15 @@ impl WebContext {
             untrusted_proxy_warning: Once::new(),
             forged_cookie_log_limit: LogLimit::new(ATTACK_LOG_INTERVAL),
             ambiguous_request_log_limit: LogLimit::new(ATTACK_LOG_INTERVAL),
+        }
+    }
+
+    /// This context after a change of the settings.
+    fn with_settings(&self, settings: WebSettings) -> Self {
+        Self {
+            doctor_log: self.doctor_log.clone(),
+            readiness_probes: self.readiness_probes.clone(),
+            ..Self::new(self.identity.clone(), self.cluster.clone(), settings)
         }
     }
 
@@ -206,7 +215,7 @@ fn templates() -> impl Iterator<Item = (&'static str, &'static str)> {
     areas.into_iter().flatten().copied()
 }
 
-/// What the HTTP server derives from the configuration once, at the start.
+/// What the HTTP server derives from the settings, at the start and after each change.
 ///
 /// Cookie names follow from the public address: `__Host-` requires https and no domain, `__Secure-`
 /// goes with a domain, and http gets plain names (draft-ietf-httpbis-rfc6265bis, section 4.1.3;
@@ -241,7 +250,7 @@ pub struct WebSettings {
     /// session cookie.
     pub recent_write_cookie: &'static str,
     /// Lifetime of these cookies in seconds: until every node that may answer has applied the
-    /// write. Another node may have any `cluster.stale_reads`.
+    /// write. A node that keeps to its file may have any `cluster.stale_reads`.
     pub recent_write_cookie_secs: i64,
     /// The same for a cookie without a log index. It is shorter, because every node asks the leader
     /// for each request with such a cookie.
@@ -268,6 +277,8 @@ pub struct WebSettings {
     pub branding: Arc<Branding>,
     /// Services that the start page lists.
     pub services: Vec<Service>,
+    /// Apps that it lists with a name, a logo or an address of their own.
+    pub apps: Vec<AppTile>,
     /// Whether there is a demo, at `/demo`.
     pub has_demo: bool,
     /// Whether `/` shows the demo too. Otherwise it is the start page of a real site.
@@ -355,6 +366,7 @@ impl WebSettings {
             ),
             branding: Arc::new(Branding::new(&config.branding)),
             services: start::list_services(config),
+            apps: config.apps.iter().filter_map(AppTile::new).collect(),
             has_demo: config.web.demo == DemoPolicy::Always
                 || is_local && config.web.demo == DemoPolicy::Auto,
             has_demo_at_start: is_local && config.web.demo != DemoPolicy::Never,

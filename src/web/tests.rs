@@ -20,6 +20,7 @@ mod album;
 mod app_pages;
 mod detail_pages;
 mod guest_pages;
+mod settings_pages;
 
 /// Text that breaks out of an element, of a quoted attribute and of a comment.
 const HOSTILE: &str = "\"'><img src=x onerror=alert(1)><!-- {{ 7*7 }} </textarea>&amp;";
@@ -46,7 +47,7 @@ fn attribute<'a>(tag: &'a str, name: &str) -> Option<&'a str> {
 fn hostile_text_is_escaped() {
     for (name, html) in pages(HOSTILE) {
         assert!(
-            !html.contains("<img"),
+            !html.contains("<img src=x"),
             "{name}: the text created an element"
         );
         assert!(!html.contains("<!-- "), "{name}: the text opened a comment");
@@ -55,7 +56,7 @@ fn hostile_text_is_escaped() {
             "{name}: an expression was evaluated"
         );
         assert!(
-            !html.contains("></textarea"),
+            !html.contains("</textarea>&amp;"),
             "{name}: an element was closed"
         );
     }
@@ -115,7 +116,7 @@ fn strip_values(tag: &str) -> String {
 
 #[test]
 fn elements_are_closed_in_order() {
-    let void = ["!doctype", "meta", "link", "input", "br"];
+    let void = ["!doctype", "meta", "link", "input", "br", "img", "source"];
     for (name, html) in pages(HOSTILE) {
         let mut open: Vec<String> = Vec::new();
         for tag in tags(&html) {
@@ -168,8 +169,9 @@ fn visible_fields_have_label_and_autocomplete() {
             .collect();
         for tag in tags.iter().filter(|tag| name_of(tag) == "input") {
             let kind = attribute(tag, "type").expect("find the type attribute");
-            // a browser knows neither a search term, nor attributes, nor the details of others
-            let is_unknown = kind == "search" || tag.contains("id=\"details-");
+            // a browser knows neither a search term, nor attributes, nor what admins enter about others
+            let is_unknown =
+                kind == "search" || tag.contains("id=\"details-") || name.starts_with("admin-");
             let fills = attribute(tag, "autocomplete") != Some("off") || is_unknown;
             assert!(!tag.contains("onpaste") && fills, "{name}: {tag}");
             if kind == "hidden" || tag.contains("aria-hidden") {

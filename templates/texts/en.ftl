@@ -257,6 +257,10 @@ confirm-to-make-token = Confirm that it is you, to make a token
 confirm-to-end-token = Confirm that it is you, to end the token “{ $name }”
 confirm-to-invite = Confirm that it is you, to invite someone
 confirm-to-withdraw = Confirm that it is you, to withdraw an invitation
+confirm-to-change-group = Confirm that it is you, to change the group
+confirm-to-change-app = Confirm that it is you, to change the app
+confirm-to-change-access = Confirm that it is you, to change access rules
+confirm-to-change-settings = Confirm that it is you, to change the settings
 confirm-to-approve = Confirm that it is you, to approve { $email }
 confirm-to-disable = Confirm that it is you, to disable { $email }
 confirm-to-enable = Confirm that it is you, to enable { $email }
@@ -543,6 +547,7 @@ account-tokens-scopes = What may it do?
 account-tokens-scope-profile = See who you are
 account-tokens-scope-sessions = List and end your sessions
 account-tokens-scope-admin = Act as an admin
+account-tokens-scope-settings = Change settings, groups and apps
 account-tokens-create = Create token
 
 account-did-details = Your details are saved.
@@ -650,15 +655,6 @@ admin-invitations-withdraw-of = Withdraw the invitation for { $email }
 admin-invitations-withdraw = Withdraw
 admin-invitations-more = There are more. To list all, run on a node: <code>sojourn user invitations</code>
 
-admin-apps = Services
-admin-apps-hint = These apps share sessions and other data here, each under its prefix, or sign people in through OpenID Connect.
-admin-apps-name = Name
-admin-apps-access = Access
-admin-apps-signs-in = May sign people in
-admin-apps-openid = OpenID Connect
-admin-apps-yes = yes
-admin-apps-no = no
-admin-apps-none = No app is registered. To add one, run on a node: <code>sojourn app add NAME --callback URL</code>, or for the Redis port <code>sojourn app add NAME --prefix PREFIX</code>
 
 admin-nodes = Nodes
 admin-nodes-node = Node
@@ -803,6 +799,248 @@ admin-mail-confirm = a link to confirm something
 admin-mail-notice = a notice
 
 
+## settings
+## The pages for the settings of all nodes, and for their changes.
+
+settings-title = Settings
+settings-all = All settings
+settings-lead = A change applies on all nodes within a second. Ports, paths, certificates and trusted proxies belong to one machine, and stay in its settings file.
+settings-branding = Branding
+settings-branding-lead = Your name, logo and colour on pages and in mails.
+settings-users = Accounts
+settings-users-lead = Who can sign up, passwords, and who needs a second factor.
+settings-sessions = Sessions
+settings-sessions-lead = How long people stay signed in, and which hosts get the cookie.
+settings-mail = Mail
+settings-mail-lead = The server that sends links and notices to people.
+settings-web = Addresses
+settings-web-lead = The address of this site, and the hosts that people may return to.
+settings-redis = Redis port
+settings-redis-lead = For apps that keep their sessions here.
+settings-cluster = Nodes
+settings-cluster-lead = How old the data may be that a node answers with.
+settings-providers = Providers
+settings-providers-lead = Accounts elsewhere with which people can sign in, such as Google.
+settings-attributes = Attributes
+settings-attributes-lead = Further fields of accounts, such as a department.
+settings-add = { $of ->
+    [providers] Add a provider
+   *[attributes] Add an attribute
+}
+settings-callback = Register this redirect URL there: <code>{ $url }</code>
+settings-name = Name
+settings-name-hint = One word in lower case. It cannot be changed later.
+settings-name-taken = Enter a name that is not in use yet.
+settings-save = Save
+settings-remove = Remove
+settings-remove-yes = Yes, remove it
+settings-remove-question = { $of ->
+    [providers] Remove { $name }? People who sign in only there can no longer sign in.
+   *[attributes] Remove { $name }? Accounts keep their values, but nobody sees them.
+}
+settings-secret-kept = A secret is set. Leave the field empty to keep it.
+settings-secret-clear = Remove the secret
+settings-can-lock-out = A change that could keep admins from signing in is undone after ten minutes, unless you sign in again and confirm it.
+settings-logos = Logos
+settings-logo = { $dark ->
+    [true] Logo for dark pages
+   *[false] Logo
+}
+settings-logo-hint = An SVG, PNG, WebP or JPEG file of at most 256 KiB.
+settings-logo-upload = Upload
+settings-logo-remove = Remove the logo
+settings-in-files = The nodes still keep to their settings files, so nothing can be changed here yet. On a node, <code>sojourn status</code> says why.
+settings-did-save = Saved for all nodes.
+settings-did-save-empty = Saved for all nodes. The rule names a group that has no members yet: check its spelling, or add people under Groups.
+settings-see-changes = See or undo it
+settings-did-nothing = Nothing has changed: it was so already.
+settings-did-undo = The change was undone.
+settings-did-confirm = The change is confirmed, and stays.
+settings-did-join = The person is in the group now.
+settings-did-leave = The person is no longer in the group.
+settings-did-prove = Thank you. Nothing was saved yet: please make your change again.
+settings-trial = The change of <code>{ $keys }</code> is on trial. Unless an admin confirms it, it is undone at { $time }.
+settings-trial-how = To show that it locks nobody out, first sign in again at <code>{ $url }</code>.
+settings-trial-sign-in = Sign in again
+settings-trial-confirm = Keep the change
+settings-changes = Last changes
+settings-changes-lead = Changes of settings, access rules, groups and apps, newest first. The members of a group are in the history of each account.
+settings-changes-none = Nothing has been changed yet.
+settings-by-file = The settings file of { $node }
+settings-by-command = A command
+settings-by-page = { $email }
+settings-by-token = { $email }, with a token
+settings-by-former-admin = A former admin
+settings-by-timeout = Undone, because nobody confirmed it
+settings-value-added = <code>{ $key }</code> was added
+settings-value-removed = <code>{ $key }</code> was removed
+settings-value-set = <code>{ $key }</code> is <code>{ $after }</code>
+settings-value-changed = <code>{ $key }</code> is <code>{ $after }</code>, and was <code>{ $before }</code>
+settings-values-more = and { $count } more
+settings-undo = Undo
+settings-undo-of = Undo change { $number }
+
+setting-public-url = Public address
+setting-web-redirect-domains = Hosts to return to
+setting-web-demo = Demo
+setting-web-remote-user = How proxies name people
+setting-cluster-max-staleness = Longest delay between nodes
+setting-cluster-stale-reads = Reads without a leader
+setting-redis-password = Password for all keys
+setting-redis-delete-guard = Guard against late writes
+setting-redis-reads = Reads
+setting-sessions-cookie = Name of the cookie
+setting-sessions-domain = Domain of the cookie
+setting-sessions-secrets = Secrets of the cookie
+setting-sessions-idle = Idle timeout
+setting-sessions-lifetime = Lifetime
+setting-sessions-remember = Lifetime with “remember me”
+setting-sessions-prefix = Prefix of the keys
+setting-sessions-per-user-max = Sessions of one person
+setting-sessions-memory-max = Memory
+setting-users-signup = Sign-up
+setting-users-password-min = Shortest password
+setting-users-auto-approve = Approve new accounts at once
+setting-users-mfa = Second factor
+setting-users-signup-username = User names at sign-up
+setting-mail-smtp = Mail server
+setting-mail-from = Sender
+setting-branding-name = Name
+setting-branding-accent = Colour
+setting-branding-support = Help
+setting-branding-privacy = Privacy policy
+setting-branding-terms = Terms of service
+setting-kind = Kind
+setting-issuer = Issuer
+setting-client-id = Client id
+setting-client-secret = Client secret
+setting-scopes = Further scopes
+setting-label = Label
+setting-allowed-domains = Allowed domains
+setting-groups-claim = Groups claim
+setting-trust-email = Trust its addresses
+setting-keep-tokens = Keep its tokens
+setting-claim = Claim
+setting-header = Header
+setting-editable = People can change it
+setting-title = Name
+setting-description = Description
+setting-url = Address
+setting-callbacks = Callbacks for OpenID Connect
+setting-logout-url = Logout URL
+setting-post-logout-urls = Pages after a sign-out
+setting-public = Runs in the browser
+setting-native = Runs on people’s devices
+setting-preferred-username = Preferred user name
+setting-may-read-tokens = May read tokens of providers
+setting-prefixes = Prefixes at the Redis port
+setting-may-sign-in = May sign people in
+setting-share = Share of the memory
+
+## groups-apps-access
+## The pages for groups, apps and access rules.
+
+groups-title = Groups
+groups-all = All groups
+groups-lead = Access rules let groups into services, and apps can learn who is in which.
+groups-none = There is no group yet. Add one, put people into it, and let it into a service.
+groups-summary = { $members ->
+    [one] One member
+   *[other] { $members } members
+}, { $rules ->
+    [one] one access rule
+   *[other] { $rules } access rules
+}
+groups-add = Add a group
+groups-name = Name
+groups-name-hint = Services see this name. Capital letters count.
+groups-heading = Group { $name }
+groups-members = { $count ->
+    [0] No members
+    [one] One member
+   *[other] { $count } members
+}
+groups-person = E-mail address or user name
+groups-person-unknown = Nobody has an account with this address or user name. Invite the person first.
+groups-join = Add to the group
+groups-leave = Take out
+groups-leave-of = Take out { $email }
+groups-awaited = These join as soon as they have an account with a confirmed address: { $addresses }
+groups-opens = What it opens
+groups-opens-none = No access rule names this group yet.
+groups-allow = Let the group in
+groups-allow-hint = Such as wiki.example.com. If no group is named there yet, everyone else loses access.
+groups-disallow = Withdraw
+groups-disallow-of = Withdraw { $door }
+groups-about = About the group
+groups-remove = Remove the group
+groups-remove-question = Remove the group { $name }?
+groups-remove-later = You can remove the group once it has no members and no rule names it.
+
+apps-title = Apps
+apps-all = All apps
+apps-lead = People find the apps that they may open on their start page.
+apps-none = There is no app yet. Add one to protect a service, and to show it on people’s start page.
+apps-add = Add an app
+apps-way-proxy = behind a proxy
+apps-way-openid = OpenID Connect
+apps-way-redis = Redis port
+apps-entry-by-rules = Its access rules say who may enter
+apps-name = Id
+apps-name-hint = For commands, and the client id for OpenID Connect. Empty: it follows from the name.
+apps-name-missing = Enter a name with Latin letters or digits, or else an id below.
+apps-url-missing = Enter the address at which people open the app, such as https://wiki.example.com.
+apps-new-groups-hint = Separated by commas. Empty: every approved person, unless a rule for this host says otherwise.
+apps-profile = What people see
+apps-access = Who may enter
+apps-access-hint = This is the access rule for all of { $hosts }.
+apps-proxy-hint = It takes effect when the proxy in front of the app asks Sojourn.
+apps-no-cookie = Browsers do not send the session cookie to { $host }, so nobody gets in. Set the <sessions>domain of the cookie</sessions> to one that this site and the app share.
+apps-connection = Connection
+apps-connection-hint = An app behind a proxy needs nothing here. One that speaks to Sojourn itself needs callbacks or prefixes, one on each line, and gets a secret.
+apps-connection-change = Change the connection
+apps-client = The client id is <code>{ $id }</code>, and the issuer <code>{ $issuer }</code>.
+apps-redis-user = Its user at the Redis port is <code>{ $name }</code>.
+apps-new-secret = The app’s secret
+apps-new-secret-hint = Copy it into the app now. It is shown only this once.
+apps-rotate = Replace the secret
+apps-rotate-question = { $openid ->
+    [true] The app gets a new secret. The earlier one stays valid until you end it.
+   *[false] The app gets a new password. The earlier one stops working at once.
+}
+apps-rotating = Two secrets are valid. End the earlier one as soon as the app uses the new one.
+apps-finish = End the earlier secret
+apps-finish-question = If the app still uses the earlier secret, nobody can sign in to it.
+apps-remove = Remove the app
+apps-remove-question = Remove { $name }? Its secret stops working. The access rules for its host stay.
+
+access-title = Access
+access-heading = Access rules
+access-all = All rules
+access-lead = The most specific rule decides. If a rule names a host, requests that match no rule are denied there. On other hosts, every approved person may pass.
+access-none = There is no rule yet.
+access-none-found = No rule contains this text.
+access-more = There are more rules. Search for a host or a group to find them.
+access-find = Find a host or a group
+access-add = Add a rule
+access-rule = Access rule
+access-everyone = Every approved person
+access-groups = Only members of { $groups }
+access-public = public, without a sign-in
+access-place = Host and path
+access-place-hint = Such as wiki.example.com, wiki.example.com/admin or *.example.com. A path includes all below it.
+access-door-taken = There is a rule for this already. Change that one instead.
+access-who = Groups that may enter
+access-who-hint = Separated by commas. Empty: every approved person.
+access-make-public = Public: let requests pass without a sign-in
+access-methods = Methods
+access-methods-hint = Such as POST, PUT. Empty: all.
+access-send = Groups that the service learns of
+access-send-hint = Separated by commas, and only in a rule for a whole host. Empty: all.
+access-send-none = Tell the service of no groups
+access-remove = Remove the rule
+access-remove-question = Remove the rule for { $door }? A less specific rule then decides. Without any rule for its host, every approved person may pass.
+
 ## start
 ## The start page with the apps.
 
@@ -810,7 +1048,7 @@ start-title = Apps
 start-heading = Your apps
 start-waiting = Your account is waiting for approval. You can open apps here once an administrator has approved it.
 start-no-apps = There are no apps for your account yet.
-start-how-to-add = Apps appear here when you add them with <code>sojourn app add --callback</code>, or when access rules name their hosts: <code>[[access]]</code> in the settings of each node.
+start-how-to-add = Apps appear here when you <add>add them</add>, or when access rules name their hosts.
 
 
 ## oauth
@@ -985,9 +1223,32 @@ refusal-password-wrong = The current password is wrong.
 refusal-password-changed = The password was changed just now. Please try again.
 refusal-tokens-full = An account can have at most { $count } tokens. End one first.
 refusal-token-name = Give the token a name, so that you recognize it later.
-refusal-token-scope-unknown = Scopes are profile, sessions and admin.
+refusal-logo = Choose an SVG, PNG, WebP or JPEG file of at most { $size } KiB.
+refusal-settings-in-files = The nodes still keep to their settings files, so nothing can be changed here yet.
+refusal-settings-too-large = The settings would be too large. They may have { $settings } MiB, and all logos together { $logos } MiB.
+refusal-settings-changed-again = This cannot be undone, because the setting { $key } has changed again. Undo the later change first.
+refusal-settings-changed-meanwhile = The setting { $key } was changed to { $value } meanwhile. Nothing was saved; save again to replace it.
+refusal-settings-secret-again = Another server needs the secret again. Enter { $key }, too.
+refusal-settings-logo-unknown = { $key } names no logo that was uploaded. Upload the file instead.
+refusal-settings-sign-in-anew = Only an admin who has signed in after the change can confirm it.
+refusal-settings-on-trial = An earlier change of the settings waits for its confirmation, and could not be undone after this one. Confirm or undo it first.
+refusal-app-name-taken = An app with this name exists already.
+refusal-app-shared-host = { $host } has an access rule already, which applies to everything on that host. Name no groups to share it. For a part of the host, then add a rule with a path.
+refusal-app-no-host = Access rules apply to the host of an app. Enter its address first.
+refusal-app-secrets = { $count ->
+    [0] This app has no secret.
+    [1] This app has no earlier secret to end.
+   *[other] This app has two valid secrets already. End the earlier one first.
+}
+refusal-group-members = { $count ->
+    [one] The group still has a member. Take them out first.
+   *[other] The group still has { $count } members. Take them out first.
+}
+refusal-group-in-rule = The rule for { $door } names this group. Change that rule first.
+refusal-group-last = This is the last group that may open { $door }. Without it, every approved person could. Change or remove the rule instead.
+refusal-token-scope-unknown = Scopes are profile, sessions, admin and settings.
 refusal-token-scope-missing = Choose at least one scope.
-refusal-token-scope-admin = Only admins can create tokens with the scope admin.
+refusal-token-scope-admin = Only admins can create tokens with the scopes admin and settings.
 refusal-token-lifetime = A token can be valid for at most { $count } days, or until it is ended.
 refusal-provider-unverified = The answer of { $label } could not be verified. Please try again.
 refusal-provider-domain = Only { $label } accounts of { $domains } may sign in here.

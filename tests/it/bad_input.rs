@@ -72,6 +72,7 @@ pub const ROUTES: &[(&str, &[&str], bool)] = &[
     ("/favicon.svg", &["GET"], true),
     ("/assets/logo", &["GET"], true),
     ("/assets/logo-dark", &["GET"], true),
+    ("/assets/apps/x", &["GET"], true),
     ("/oauth2/start", &["GET"], true),
     ("/oauth2/sign_in", &["GET"], true),
     ("/oauth2/sign_out", &["GET"], true),
@@ -95,6 +96,24 @@ pub const ROUTES: &[(&str, &[&str], bool)] = &[
     ("/admin/users", &["GET"], true),
     ("/admin/invite", &["GET", "POST"], true),
     ("/admin/invite/withdraw", &["POST"], true),
+    ("/admin/groups", &["GET"], true),
+    ("/admin/group", &["GET"], true),
+    ("/admin/groups/x", &["POST"], true),
+    ("/admin/apps", &["GET"], true),
+    ("/admin/apps/new", &["GET", "POST"], true),
+    ("/admin/app", &["GET"], true),
+    ("/admin/app/x", &["POST"], true),
+    ("/admin/access", &["GET"], true),
+    ("/admin/access/rule", &["GET", "POST"], true),
+    ("/admin/access/remove", &["POST"], true),
+    ("/admin/settings", &["GET"], true),
+    ("/admin/settings/x", &["GET", "POST"], true),
+    ("/admin/settings/x/remove", &["POST"], true),
+    ("/admin/logo", &["POST"], true),
+    ("/admin/logo/remove", &["POST"], true),
+    ("/admin/changes", &["GET"], true),
+    ("/admin/changes/undo", &["POST"], true),
+    ("/admin/changes/confirm", &["POST"], true),
     ("/admin/users/x", &["POST"], true),
     ("/api/v1/tokens", &["GET", "POST"], false),
     ("/api/v1/tokens/x", &["DELETE"], false),
@@ -111,6 +130,15 @@ pub const ROUTES: &[(&str, &[&str], bool)] = &[
     ("/api/v1/users/x/x", &["POST"], false),
     ("/api/v1/invitations", &["GET", "POST"], false),
     ("/api/v1/invitations/x", &["DELETE"], false),
+    ("/api/v1/settings", &["GET", "PATCH"], false),
+    ("/api/v1/settings/logo", &["POST"], false),
+    ("/api/v1/settings/changes", &["GET"], false),
+    ("/api/v1/settings/changes/x/undo", &["POST"], false),
+    ("/api/v1/groups", &["GET"], false),
+    ("/api/v1/groups/x", &["GET", "PATCH", "DELETE"], false),
+    ("/api/v1/apps", &["GET"], false),
+    ("/api/v1/apps/x", &["GET", "PATCH", "DELETE"], false),
+    ("/api/v1/apps/x/x", &["POST"], false),
     ("/api/v1/events", &["GET"], false),
     ("/.well-known/openid-configuration", &["GET"], false),
     ("/.well-known/oauth-authorization-server", &["GET"], false),
@@ -202,6 +230,8 @@ async fn route_table_matches_openapi_document() {
             let path = path
                 .replace("{handle}", "x")
                 .replace("{id}", "x")
+                .replace("{name}", "x")
+                .replace("{revision}", "x")
                 .replace("{action}", "x");
             item.as_object()
                 .expect("read the methods")
@@ -588,7 +618,8 @@ async fn ambiguous_form_is_400() {
 #[tokio::test]
 async fn body_over_limit_is_413() {
     let (node, mut ada) = node().await;
-    for (path, methods, _) in ROUTES {
+    // uploads have a limit of their own, which `settings::pages` tests
+    for (path, methods, _) in ROUTES.iter().filter(|it| !it.0.ends_with("/logo")) {
         for name in methods.iter().filter(|name| UNSAFE_METHODS.contains(name)) {
             for size in [64 * 1024 + 1, 900_000, 5_000_000] {
                 let request = ada

@@ -22,7 +22,8 @@ use sojourn::control::{
 };
 use sojourn::node::{self, RestoredSessions};
 
-use crate::harness::{TestBrowser, TestNode, body};
+use crate::harness::{TestBrowser, TestNode, body, eventually};
+use crate::settings::wiki_rule;
 use crate::wire::RespClient;
 
 /// Names and values, as a browser keeps them.
@@ -485,5 +486,51 @@ async fn new_fields_of_accounts_wait_for_the_upgrade() {
         }
         let apps = node.done(&["app", "list"]).await;
         assert!(!apps.contains("gets user names"), "{apps}");
+    }
+}
+
+#[tokio::test]
+async fn old_data_keeps_to_its_file_until_the_upgrade() {
+    for golden in GoldenData::all() {
+        let mut node = golden.open_directory(&[]).await;
+        node.write_file("sojourn.toml", wiki_rule("staff"));
+        node.restart().await;
+        let member = &golden.parts[0].member;
+        let rename = ["settings", "set", "branding.name=Acme"];
+        let admin = golden
+            .users
+            .iter()
+            .find(|user| user["admin"] == true && user["disabled"] == false);
+        let admin = admin.and_then(|user| user["email"].as_str());
+        let admin = admin.expect("find an admin");
+        let token = ["token", "add", admin, "--name", "ci", "--scope", "settings"];
+        for command in [&rename[..], &token, &["group", "add", "staff"]] {
+            let refused = node.run_with(command, "").await.err;
+            assert!(
+                refused.contains("cluster upgrade"),
+                "{command:?}: {refused}"
+            );
+        }
+
+        node.done(&["cluster", "upgrade"]).await;
+        eventually("the cluster has settings", async || {
+            node.run_with(&rename, "").await.err.is_empty()
+        })
+        .await;
+        node.done(&["user", "admin", member]).await;
+        node.write_file("sojourn.toml", "");
+        node.restart().await;
+        let shown = node.done(&["settings", "show"]).await;
+        for part in ["Acme", "wiki.example.com", &golden.parts[0].name] {
+            assert!(shown.contains(part), "{part}: {shown}");
+        }
+        let request = node.visitor().request(Method::PATCH, "/api/v1/settings");
+        let response = request
+            .bearer_auth(&golden.parts[0].token)
+            .json(&json!({"values": {"branding.name": "Other"}}))
+            .send()
+            .await;
+        let status = response.expect("send the request").status();
+        assert_eq!(status, StatusCode::FORBIDDEN);
     }
 }

@@ -264,6 +264,13 @@ impl TestNode {
         self.open().await;
     }
 
+    /// Writes a file beside the data directory, where commands run. Returns its path.
+    pub fn write_file(&self, name: &str, content: impl AsRef<[u8]>) -> String {
+        let path = self.dir.path().join(name);
+        std::fs::write(&path, content).expect("write the file");
+        path.display().to_string()
+    }
+
     /// Changes a setting from the next start on.
     pub fn set(&mut self, key: &'static str, value: &str) {
         self.settings.retain(|(existing, _)| *existing != key);

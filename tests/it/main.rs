@@ -44,6 +44,7 @@ mod rights;
 mod session_data;
 mod session_list;
 mod sessions;
+mod settings;
 mod signin;
 mod signup;
 mod start;

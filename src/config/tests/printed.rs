@@ -17,13 +17,17 @@ fn every_setting_is_printed_with_meaning_and_default() {
     # providers = {}
     # further fields of accounts, such as a department: [attributes.NAME] with label, claim, header, editable (default: {})
     # attributes = {}
+    # groups of people: [groups.NAME] with description, members (default: {})
+    # groups = {}
+    # apps: [apps.NAME] with title, description, url, logo, and groups for who may enter; for OpenID Connect: callbacks, logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens; for the Redis port: prefixes, may_sign_in, share; for both: secret or secret_file (default: {})
+    # apps = {}
 
     [web]
     # address of the HTTP port; port 0 selects a free one (default: "127.0.0.1:3000")
     listen = "127.0.0.1:3000"
     # networks of proxies whose X-Forwarded-* headers are trusted; all others are ignored (default: [])
     trusted_proxies = []
-    # hosts to which rd and next may redirect besides public_url, with a port if it is not 443; ".example.com" allows all subdomains (default: [])
+    # hosts to which rd and next may redirect besides public_url and apps, with a port if it is not 443; ".example.com" allows all subdomains (default: [])
     redirect_domains = []
     # PEM file with the certificate chain; together with tls_key, it enables TLS on the HTTP port (default: "")
     tls_cert = ""

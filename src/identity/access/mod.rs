@@ -14,8 +14,11 @@
 //! rules for both paths allow it, unless a rule names it. So a rule may restrict other spellings of
 //! its path, but never opens them; `path_variants` lists the spellings. Deliberately absent: an
 //! order of rules, regular expressions.
+//!
+//! `stored_rule` has the model of access: how the cluster keeps rules, and how they will grow.
 
 mod path_variants;
+pub(super) mod stored_rule;
 
 use std::borrow::Cow;
 use std::cmp::Reverse;

@@ -73,7 +73,7 @@ impl Identity {
     }
 
     /// The first `limit` of these rows as a page. A further row means that there is another page.
-    pub(super) async fn to_search_result(
+    pub(in crate::identity) async fn to_search_result(
         &self,
         mut rows: Vec<UserRow>,
         limit: u32,

@@ -22,8 +22,8 @@ use crate::text::text;
 
 impl Identity {
     /// The attributes that the operator has defined, sorted by name.
-    pub fn attributes(&self) -> &[AttributeConfig] {
-        &self.settings.users.attributes
+    pub fn attributes(&self) -> Vec<AttributeConfig> {
+        self.settings().users.attributes.clone()
     }
 
     /// Whether people choose a user name at sign-up. They do not until the cluster can store one.
@@ -31,7 +31,7 @@ impl Identity {
         if self.log.format() < format::USERNAMES {
             return UsernamePolicy::Off;
         }
-        self.settings.users.signup_username
+        self.settings().users.signup_username
     }
 
     /// Whether any account has, or had, a user name.
@@ -132,8 +132,10 @@ impl Identity {
         })
     }
 
-    fn find_attribute(&self, name: &str) -> Option<&AttributeConfig> {
-        self.attributes().iter().find(|it| it.name == name)
+    fn find_attribute(&self, name: &str) -> Option<AttributeConfig> {
+        let settings = self.settings();
+        let mut attributes = settings.users.attributes.iter();
+        attributes.find(|it| it.name == name).cloned()
     }
 
     fn normalize_attribute(&self, name: &str, text: &str) -> Result<String> {

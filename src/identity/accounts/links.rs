@@ -131,7 +131,7 @@ impl Identity {
         let now = self.now();
         let lifetime = i64::try_from(limits::LINK_LIFETIME.as_millis()).unwrap_or(i64::MAX);
         let expires_at = now.saturating_add(lifetime);
-        let url = format!("{}/link/{token}", self.settings.public_url);
+        let url = format!("{}/link/{token}", self.settings().public_url);
         let link = OneTimeLink {
             url,
             expires_at: self.to_date(expires_at),

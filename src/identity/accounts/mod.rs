@@ -93,16 +93,17 @@ impl Identity {
             password_hash: String::new(),
             created_at: self.now(),
             admin: false,
-            approved: self.settings.users.auto_approve,
+            approved: self.settings().users.auto_approve,
             verified: false,
         };
         Ok((user, form.password))
     }
 
     pub(super) fn check_password(&self, password: &str, email: &str) -> Result<()> {
-        let host = self.settings.public_url.host();
-        let site_name = self.settings.name.as_str();
-        let min_chars = self.settings.users.password_min;
+        let settings = self.settings();
+        let host = settings.public_url.host();
+        let site_name = settings.branding.name.as_str();
+        let min_chars = settings.users.password_min;
         rules::check_password(
             password,
             &rules::PasswordContext {

@@ -312,7 +312,7 @@ impl Identity {
 }
 
 /// Checks the names of a user's groups, and sorts them.
-pub(super) fn normalize_groups(mut groups: Vec<String>) -> Result<Vec<String>> {
+pub(in crate::identity) fn normalize_groups(mut groups: Vec<String>) -> Result<Vec<String>> {
     if let Some(why) = groups
         .iter()
         .find_map(|group| config::group_name_error(group))

@@ -153,7 +153,7 @@ impl Identity {
             password_hash,
             created_at: self.now(),
             admin: false,
-            approved: self.settings.users.auto_approve,
+            approved: self.settings().users.auto_approve,
             verified: true,
         };
         let change = replace_user(old, UserChange::Add(user));

@@ -86,7 +86,7 @@ async fn add_passkey(identity: &Identity, visitor: &Visitor) -> (TestDevice, Add
         .expect("create a challenge");
     let (device, response) = TestDevice::create(
         &challenge.options,
-        &identity.settings.public_url.to_string(),
+        &identity.settings().public_url.to_string(),
     );
     let browser = Browser {
         visitor,
@@ -281,7 +281,7 @@ async fn recovery_asks_for_second_factor() {
     let (mut device, added) = add_passkey(&identity, &owner).await;
     let owner = identify(&identity, &added.grant).await;
     let client = client();
-    let origin = identity.settings.public_url.to_string();
+    let origin = identity.settings().public_url.to_string();
     let browser = Browser {
         visitor: &owner,
         client: &client,
@@ -639,7 +639,7 @@ async fn admin_changes_groups_sessions_and_deletes_account() {
 
 #[tokio::test]
 async fn admins_without_demanded_factor_are_found() {
-    let (mut identity, _) = Identity::with_in_memory_log();
+    let (identity, _) = Identity::with_in_memory_log();
     for email in [ADA, BOB] {
         identity
             .sign_up(form(email), &client())
@@ -659,7 +659,7 @@ async fn admins_without_demanded_factor_are_found() {
             .is_empty(),
         "second factors are optional"
     );
-    identity.settings.users.mfa = MfaPolicy::Admins;
+    identity.edit_config(|config| config.users.mfa = MfaPolicy::Admins);
     let missing = identity.find_missing_factors(&users).await.expect("search");
     assert!(
         missing.len() == 1 && missing.contains(&users[0].id),

@@ -89,12 +89,12 @@ impl Identity {
 
     /// Whether people who sign up must wait for an admin.
     pub fn needs_approval(&self) -> bool {
-        !self.settings.users.auto_approve
+        !self.settings().users.auto_approve
     }
 
     /// Checks that everyone may sign up.
     pub(super) fn check_sign_up_is_open(&self) -> Result<()> {
-        match self.settings.users.signup {
+        match self.settings().users.signup {
             SignupPolicy::Open => Ok(()),
             SignupPolicy::Invite => Err(Error::Forbidden(text!("refusal-signup-by-invitation"))),
             SignupPolicy::Closed => Err(Error::Forbidden(text!("refusal-signup-closed"))),

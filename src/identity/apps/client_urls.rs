@@ -74,15 +74,6 @@ pub(super) fn has_own_scheme(url: &str) -> bool {
     is_scheme && !is_host && !is_for_browser && !rest.is_empty() && check_characters(url).is_ok()
 }
 
-/// Scheme, host and port of an http or https URL.
-pub(crate) fn web_origin(url: &str) -> Option<&str> {
-    let rest = url
-        .strip_prefix("https://")
-        .or_else(|| url.strip_prefix("http://"))?;
-    let path = rest.find(['/', '?']).map_or("", |at| &rest[at..]);
-    url.strip_suffix(path)
-}
-
 fn is_normalized_host(host: &str) -> bool {
     match host
         .strip_prefix('[')

@@ -12,6 +12,7 @@ use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 
 use super::{AppDetails, AppScope, concurrent_change_error};
+use crate::config::is_valid_app_secret;
 use crate::error::{Error, Result};
 use crate::identity::{Client, Identity, SECURITY};
 use crate::state::codec::Framed;
@@ -253,13 +254,11 @@ fn into_scope(app: AppRecord) -> Option<AppScope> {
     })
 }
 
-/// Checks a client secret that the operator has chosen. Some apps encode their secret in the header
-/// and others do not, so one with `%` or a blank would arrive in two forms.
+/// Checks a client secret that the operator has chosen.
 pub(super) fn check_chosen_secret(secret: &str) -> Result<()> {
     let min = limits::CHOSEN_SECRET_BYTES_MIN;
     let max = limits::PASSWORD_BYTES_MAX;
-    let is_plain = secret.bytes().all(|c| c.is_ascii_graphic() && c != b'%');
-    if is_plain && (min..=max).contains(&secret.len()) {
+    if is_valid_app_secret(secret) {
         return Ok(());
     }
     Err(Error::Invalid {

@@ -5,9 +5,12 @@
 //!   keys that begin with one of its `prefixes`.
 //! - **Apps with callback URLs** sign people in through OpenID Connect (`oauth_clients`). They have
 //!   no prefix, so they have no access to the Redis port or to the data of sessions.
+//!
+//! The settings can describe both, too (`from_settings`), and have the history of their changes.
 
 mod client_urls;
 mod credentials;
+mod from_settings;
 mod oauth_clients;
 mod prefixes;
 pub(crate) mod token_format;
@@ -17,7 +20,9 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::Identity;
+use super::settings_store::{Author, read_record};
 use crate::clock::Millis;
+use crate::config::ValueKey;
 pub use crate::decide::redis::AppScope;
 use crate::decide::redis::IMPORT_APP_NAME;
 use crate::decide::{CompareAndSet, Op, Outcome};
@@ -25,8 +30,8 @@ use crate::error::{Error, Result};
 use crate::state::codec::Framed;
 use crate::state::{AppRecord, Key, OauthClient, format};
 use crate::{limits, random};
-pub(crate) use client_urls::web_origin;
 pub use credentials::{AppPasswordDigest, KeptSecret, digest_password};
+pub use from_settings::check_app_connection;
 pub use oauth_clients::{OauthChange, OauthDetails};
 use prefixes::{check_prefixes, is_overlapping};
 
@@ -215,6 +220,9 @@ impl Identity {
         expected: Option<Vec<u8>>,
         value: Option<&AppRecord>,
     ) -> Result<bool> {
+        if self.stored_settings().is_in_cluster() {
+            return self.set_app_in_settings(name, expected, value).await;
+        }
         let value = value.map(|record| Bytes::from(record.encode()));
         let op = Op::CompareAndSet(CompareAndSet {
             key: Key::app(name),
@@ -228,6 +236,31 @@ impl Identity {
                 "unexpected outcome of an app change: {other:?}"
             ))),
         }
+    }
+
+    /// Writes the record as a change of the settings, so that it can be undone, and no old file
+    /// replaces it.
+    async fn set_app_in_settings(
+        &self,
+        name: &str,
+        expected: Option<Vec<u8>>,
+        value: Option<&AppRecord>,
+    ) -> Result<bool> {
+        let written = self.write_settings(Author::Command, |_, draft| {
+            let current = self.state.live_entry(&Key::app(name), self.now());
+            if current.as_ref().map(|entry| entry.value()) != expected.as_deref() {
+                return Ok(false);
+            }
+            match value {
+                Some(record) => {
+                    read_record(record, &mut draft.values);
+                    draft.app_records.insert(name.to_owned(), record.clone());
+                }
+                None => draft.values.set(&ValueKey::of_table("apps", name), None),
+            }
+            Ok(true)
+        });
+        Ok(written.await?.0)
     }
 
     async fn load_app_records(&self) -> Result<Vec<AppRecord>> {
@@ -244,7 +277,8 @@ impl Identity {
         } else {
             0
         };
-        let sessions = self.settings.sessions.prefix.as_bytes();
+        let settings = self.settings();
+        let sessions = settings.sessions.prefix.as_bytes();
         let client = record.oauth.as_deref();
         let prefixes: Vec<String> = record
             .prefixes

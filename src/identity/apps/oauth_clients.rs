@@ -9,10 +9,11 @@ use std::future::ready;
 
 use serde::{Deserialize, Serialize};
 
-use super::client_urls::{check_redirect_uri, has_own_scheme, web_origin};
+use super::client_urls::{check_redirect_uri, has_own_scheme};
 use super::{
     AppDetails, AppRegistration, check_prefixes, concurrent_change_error, digest_password,
 };
+use crate::config::{start_pages, web_origin};
 use crate::error::{Error, Result};
 use crate::identity::Identity;
 use crate::state::codec::Framed;
@@ -70,7 +71,7 @@ impl Identity {
         oauth: OauthDetails,
         chosen_secret: Option<String>,
     ) -> Result<(AppDetails, String)> {
-        oauth.check(&new, !self.settings.public_url.is_https())?;
+        oauth.check(&new, !self.settings().public_url.is_https())?;
         self.log.needs(format::OPENID)?;
         if oauth.always_gets_groups {
             self.log.needs(format::USERNAMES)?;
@@ -116,7 +117,7 @@ impl Identity {
             return Err(Error::Conflict(why.into()));
         };
         let changed = OauthDetails::of(&client, false).with_change(change);
-        changed.check_urls(!self.settings.public_url.is_https())?;
+        changed.check_urls(!self.settings().public_url.is_https())?;
         if changed.gets_usernames || changed.always_gets_groups {
             self.log.needs(format::USERNAMES)?;
         }
@@ -180,10 +181,7 @@ impl OauthDetails {
         if self.native {
             return Vec::new();
         }
-        let origins = self.callbacks.iter().filter_map(|url| web_origin(url));
-        let mut pages: Vec<String> = origins.map(|origin| format!("{origin}/")).collect();
-        pages.dedup();
-        pages
+        start_pages(&self.callbacks)
     }
 
     fn with_change(mut self, change: OauthChange) -> Self {
@@ -201,7 +199,7 @@ impl OauthDetails {
         }
     }
 
-    fn check(&self, new: &AppRegistration, is_http_allowed: bool) -> Result<()> {
+    pub(super) fn check(&self, new: &AppRegistration, is_http_allowed: bool) -> Result<()> {
         let refuse = |field, message: &str| {
             Err(Error::Invalid {
                 field,

@@ -51,26 +51,33 @@ impl Identity {
         if !app.has_redis_access() {
             return Ok(());
         }
-        let overlaps_partly = |theirs: &&[u8]| {
-            let mut prefixes = app.prefixes.iter();
-            prefixes.any(|own| own != *theirs && is_overlapping(own, theirs))
-        };
         for other in self.load_app_records().await? {
             if other.name != app.name
                 && other.has_redis_access()
-                && let Some(theirs) = other.prefixes.iter().find(overlaps_partly)
+                && let Some(why) = find_partial_overlap(&app.prefixes, &other.name, &other.prefixes)
             {
-                let why = format!(
-                    "the prefix partly overlaps that of the app {}, {:?}\nhint: use the same prefix to share all keys, \
-                     or one that does not overlap",
-                    other.name,
-                    String::from_utf8_lossy(theirs)
-                );
                 return Err(Error::Conflict(why.into()));
             }
         }
         Ok(())
     }
+}
+
+/// Why an app cannot have these prefixes beside those of another one.
+pub(super) fn find_partial_overlap(
+    own: &KeyPrefixes,
+    other_app: &str,
+    theirs: &KeyPrefixes,
+) -> Option<String> {
+    let overlaps_partly = |theirs: &&[u8]| {
+        let mut prefixes = own.iter();
+        prefixes.any(|own| own != *theirs && is_overlapping(own, theirs))
+    };
+    let prefix = String::from_utf8_lossy(theirs.iter().find(overlaps_partly)?);
+    Some(format!(
+        "the prefix partly overlaps that of the app {other_app}, {prefix:?}\nhint: use the same prefix to share all \
+         keys, or one that does not overlap"
+    ))
 }
 
 /// Whether a key may begin with both prefixes.

@@ -107,6 +107,9 @@ impl Identity {
         let secret = generate_token();
         let name = parse_token_name(&request.name)?;
         let scopes = parse_scopes(&request.scopes, user)?;
+        if scopes.contains(Scopes::SETTINGS) {
+            self.log.needs(format::SETTINGS)?;
+        }
         let now = self.now();
         let token = PersonalAccessToken {
             id: self.new_uuid(),
@@ -330,12 +333,15 @@ impl Identity {
     }
 }
 
-/// The scopes of a token. Only admins' tokens have the scope admin.
+/// The scopes of a token. Only admins' tokens have the scopes admin and settings.
 pub(crate) fn effective_scopes(user: &User, token: &PersonalAccessToken) -> Scopes {
     if user.admin {
         token.scopes
     } else {
-        token.scopes.without(Scopes::ADMIN)
+        token
+            .scopes
+            .without(Scopes::ADMIN)
+            .without(Scopes::SETTINGS)
     }
 }
 
@@ -363,7 +369,7 @@ fn parse_scopes(names: &[String], user: &User) -> Result<Scopes> {
             text!("refusal-token-scope-missing"),
         ));
     }
-    if scopes.contains(Scopes::ADMIN) && !user.admin {
+    if (scopes.contains(Scopes::ADMIN) || scopes.contains(Scopes::SETTINGS)) && !user.admin {
         return Err(invalid_field("scopes", text!("refusal-token-scope-admin")));
     }
     Ok(scopes)

@@ -237,8 +237,8 @@ impl Identity {
             algorithm: *algorithm,
             der: public_key.clone(),
         };
-        let origin = self.settings.public_url.to_string();
-        let site = self.relying_party(&origin);
+        let site = self.passkey_site();
+        let site = site.relying_party();
         let counter = site.check_answer(response, &challenge.content.challenge, &user.id, &key)?;
         // synced passkeys always report 0; others may be copies, or restored from a backup
         if counter <= *highest && *highest > 0 {

@@ -52,6 +52,7 @@ use super::{
     Browser, Client, Identity, SECURITY, Session, SessionGrant, User, UserOutcome, Visitor,
 };
 use crate::clock::Millis;
+use crate::config::Config;
 use crate::decide::Condition;
 use crate::error::{Error, Result};
 use crate::state::{AuthMethods, Factor, FactorKind, UserChange, format};
@@ -131,6 +132,22 @@ struct FactorOwner<'a> {
     /// The user's epoch, read before the factors.
     epoch: u64,
     factors: Vec<Factor>,
+}
+
+/// This site as passkeys know it, by the settings of one moment.
+struct PasskeySite {
+    config: Arc<Config>,
+    origin: String,
+}
+
+impl PasskeySite {
+    fn relying_party(&self) -> RelyingParty<'_> {
+        RelyingParty {
+            id: self.config.public_url.host(),
+            origin: &self.origin,
+            name: &self.config.branding.name,
+        }
+    }
 }
 
 impl Identity {
@@ -276,10 +293,10 @@ impl Identity {
     /// to everyone.
     pub fn passkey_request(&self) -> PasskeyChallenge {
         let (state, challenge) = self.seal_challenge("");
-        let origin = self.settings.public_url.to_string();
+        let site = self.passkey_site();
         PasskeyChallenge {
             state,
-            options: self.relying_party(&origin).request_options(&challenge),
+            options: site.relying_party().request_options(&challenge),
         }
     }
 
@@ -310,12 +327,11 @@ impl Identity {
             .ok_or(Error::NotFound("challenge"))
     }
 
-    /// This site, as passkeys know it. `origin` is `public_url` as text.
-    fn relying_party<'a>(&'a self, origin: &'a str) -> RelyingParty<'a> {
-        RelyingParty {
-            id: self.settings.public_url.host(),
-            origin,
-            name: &self.settings.name,
+    fn passkey_site(&self) -> PasskeySite {
+        let config = self.config();
+        PasskeySite {
+            origin: config.public_url.to_string(),
+            config,
         }
     }
 

@@ -125,7 +125,7 @@ impl Identity {
             id: self.new_uuid(),
             seed: random::bytes(),
         };
-        let uri = totp::otpauth_uri(&self.settings.name, &user.email, &content.seed);
+        let uri = totp::otpauth_uri(&self.settings().branding.name, &user.email, &content.seed);
         Ok(TotpSetup {
             setup: self.seal(
                 Purpose::TotpSetup,
@@ -210,9 +210,9 @@ impl Identity {
         let owner = self.load_factor_owner(visitor).await?;
         let (state, challenge) = self.seal_challenge(&owner.user.id);
         let known_ids = owner.factors.iter().filter_map(Factor::credential_id);
-        let origin = self.settings.public_url.to_string();
-        let options = self
-            .relying_party(&origin)
+        let site = self.passkey_site();
+        let options = site
+            .relying_party()
             .creation_options(owner.user, known_ids, &challenge);
         Ok(PasskeyChallenge { state, options })
     }
@@ -294,9 +294,9 @@ impl Identity {
         response: &Value,
     ) -> Result<FactorKind> {
         let challenge = self.unseal_challenge(state, &owner.user.id)?;
-        let origin = self.settings.public_url.to_string();
-        let checked = self
-            .relying_party(&origin)
+        let site = self.passkey_site();
+        let checked = site
+            .relying_party()
             .check_new(response, &challenge.content.challenge);
         let NewPasskey {
             credential_id,

@@ -454,9 +454,9 @@ async fn recovery_codes_end_with_the_last_factor() {
 /// With the policy `users.mfa`, a session that has proved a factor must not outlive the last one.
 #[tokio::test]
 async fn demanded_factor_is_replaced_but_not_removed() {
-    let (mut identity, _) = Identity::with_in_memory_log();
+    let (identity, _) = Identity::with_in_memory_log();
     sign_up(&identity).await;
-    identity.settings.users.mfa = MfaPolicy::Required;
+    identity.edit_config(|config| config.users.mfa = MfaPolicy::Required);
     let mut browser = browser_of_ada(&identity).await;
     let visitor = browser.visitor(&identity).await.for_adding_factor();
     let setup = identity.begin_totp(&visitor).await.expect("create a seed");
@@ -504,7 +504,7 @@ async fn demanded_factor_is_replaced_but_not_removed() {
 #[tokio::test]
 async fn session_forgets_the_last_factor() {
     for signs_in_with_passkey in [false, true] {
-        let (mut identity, _) = Identity::with_in_memory_log();
+        let (identity, _) = Identity::with_in_memory_log();
         sign_up(&identity).await;
         let mut browser = browser_of_ada(&identity).await;
         let (mut device, id) = add_passkey(&identity, &mut browser).await;
@@ -531,7 +531,7 @@ async fn session_forgets_the_last_factor() {
         visitor
             .require_recent_proof(identity.now())
             .expect("keep the time of the proof");
-        identity.settings.users.mfa = MfaPolicy::Required;
+        identity.edit_config(|config| config.users.mfa = MfaPolicy::Required);
         assert!(
             browser.visitor(&identity).await.must_add_factor,
             "by passkey: {signs_in_with_passkey}"

@@ -9,9 +9,9 @@ use std::collections::BTreeSet;
 
 use super::client::OauthApp;
 use crate::config;
+use crate::config::web_origin;
 use crate::error::Result;
 use crate::identity::access::{AccessDecision, AccessTarget};
-use crate::identity::apps::web_origin;
 use crate::identity::{Identity, User};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -64,11 +64,14 @@ impl Identity {
         app: &OauthApp,
         redirect_uri: &str,
     ) -> AppAccess {
-        let others = if is_on_device(redirect_uri) {
-            &app.client.redirect_uris[..]
-        } else {
-            &[]
-        };
+        let config = self.config();
+        let mut others = Vec::new();
+        // any program there can receive the code, so the rules for all addresses of the app apply
+        if is_on_device(redirect_uri) {
+            let urls = config.apps.iter().filter(|it| it.name == app.name);
+            others.extend(urls.map(|it| &it.url).filter(|url| !url.is_empty()));
+            others.extend(&app.client.redirect_uris);
+        }
         let decisions = others.iter().map(|uri| self.decide_access_to(user, uri));
         match decisions.fold(
             self.decide_access_to(user, redirect_uri),
@@ -127,7 +130,6 @@ pub(super) fn redirect_host(uri: &str) -> &str {
 mod tests {
     use super::*;
     use crate::config::{AccessRule, HostPattern};
-    use crate::identity::access::AccessRules;
     use crate::state::OauthClient;
 
     fn app(redirect_uris: &[&str]) -> OauthApp {
@@ -186,7 +188,7 @@ mod tests {
 
     #[tokio::test]
     async fn callback_on_device_bypasses_no_rule() {
-        let (mut identity, _) = Identity::with_in_memory_log();
+        let (identity, _) = Identity::with_in_memory_log();
         let host = HostPattern::Exact("wiki.example.com".into());
         let groups = vec!["staff".to_owned()];
         let rule = AccessRule {
@@ -197,7 +199,7 @@ mod tests {
             is_public: false,
             send_groups: None,
         };
-        identity.access_rules = AccessRules::new(&[rule]);
+        identity.edit_config(|config| config.access = vec![rule]);
         let staff = User {
             groups,
             ..User::for_tests()

@@ -106,7 +106,7 @@ impl Identity {
             &live.user,
             token.scopes,
             &live.app.client,
-            &self.settings.users.attributes,
+            &self.settings().users.attributes,
         ))
     }
 }

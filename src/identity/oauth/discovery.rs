@@ -27,7 +27,7 @@ const CLAIMS: [&str; 14] = [
 impl Identity {
     /// The name under which this server signs tokens: `public_url`.
     pub(super) fn issuer(&self) -> String {
-        self.settings.public_url.to_string()
+        self.settings().public_url.to_string()
     }
 
     /// Names this server as the issuer for a resource (OpenID Connect Discovery, 2). The answer is
@@ -44,7 +44,8 @@ impl Identity {
         let issuer = self.issuer();
         let url = |path: &str| format!("{issuer}{path}");
         let client_auth_methods = ["client_secret_basic", "client_secret_post", "none"];
-        let attributes = self.settings.users.attributes.iter();
+        let settings = self.settings();
+        let attributes = settings.users.attributes.iter();
         let own_claims = attributes
             .map(|it| it.claim.as_str())
             .filter(|claim| !claim.is_empty());

@@ -53,7 +53,7 @@ impl Identity {
             &live.user,
             content.scopes,
             &live.app.client,
-            &self.settings.users.attributes,
+            &self.settings().users.attributes,
         );
         for (name, value) in [
             ("iss", json!(self.issuer())),

@@ -6,7 +6,7 @@
 //! - A program on the user's device listens on any free port (RFC 8252, 7.3). Another program there
 //!   could do so, too, which is why `authorize` then asks the user.
 
-use crate::identity::apps::web_origin;
+use crate::config::web_origin;
 use crate::state::OauthClient;
 
 /// How a URI matches a registered one.

@@ -12,8 +12,8 @@ use serde::Serialize;
 use super::client::OauthApp;
 use super::redirect_uri::{UriMatch, find_match};
 use super::{Fields, OauthError, OauthScopes, find_field, refuse};
+use crate::config::web_origin;
 use crate::identity::Identity;
-use crate::identity::apps::web_origin;
 use crate::identity::http_client::encode_text;
 use crate::limits;
 

@@ -105,7 +105,7 @@ impl Identity {
                 self.link_by_address(answer, &user).await?;
                 Ok(Ok(user.id.clone()))
             }
-            _ if self.settings.users.signup != SignupPolicy::Open => {
+            _ if self.settings().users.signup != SignupPolicy::Open => {
                 Ok(Err(ProviderOutcome::SignUpClosed))
             }
             _ => self.create_linked_user(answer).await.map(Ok),
@@ -151,7 +151,7 @@ impl Identity {
             password_hash: String::new(),
             created_at: self.now(),
             admin: false,
-            approved: self.settings.users.auto_approve,
+            approved: self.settings().users.auto_approve,
             verified: is_proved,
         };
         let id = user.id.clone();
@@ -185,7 +185,7 @@ impl Identity {
         let profile = &answer.profile;
         let user = self.load_user(account.user.clone()).await?;
         let mut changes = Vec::new();
-        if self.providers.find(&account.provider).is_none() && !user.disabled {
+        if self.settings().providers.find(&account.provider).is_none() && !user.disabled {
             changes.extend(rename_provider(account, provider));
         }
         let today = start_of_day(self.now());

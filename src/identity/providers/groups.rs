@@ -152,7 +152,8 @@ impl Identity {
     }
 
     fn is_group_of_access_rule(&self, group: &str) -> bool {
-        let mut named = self.settings.access.iter().flat_map(|rule| &rule.groups);
+        let settings = self.settings();
+        let mut named = settings.access.iter().flat_map(|rule| &rule.groups);
         named.any(|named| named == group)
     }
 

@@ -326,7 +326,8 @@ impl Identity {
         }
         let entry = self.tokens_entry(&id).ok_or_else(no_token)?;
         // if the provider is no longer in the settings, its tokens cannot be refreshed
-        let refreshed = match self.providers.find(&tokens.provider) {
+        let provider = self.settings().providers.find(&tokens.provider);
+        let refreshed = match provider.as_deref() {
             Some(provider) => provider
                 .refresh(&tokens.refresh_token)
                 .await

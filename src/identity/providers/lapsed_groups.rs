@@ -129,7 +129,8 @@ impl Identity {
 
     fn lapse_rule(&self) -> Rule {
         // no session outlives the groups that its user had when it began at the provider
-        let sessions = &self.settings.sessions;
+        let settings = self.settings();
+        let sessions = &settings.sessions;
         let kept = limits::PROVIDER_GROUPS_LIFETIME
             .max(sessions.lifetime)
             .max(sessions.remember);
@@ -137,9 +138,8 @@ impl Identity {
         let kept_ms = i64::try_from(kept.as_millis())
             .unwrap_or(i64::MAX)
             .saturating_add(DAY_MS);
-        let providers = self
+        let providers = settings
             .providers
-            .0
             .iter()
             .map(|it| (it.config.name.clone(), it.config.issuer.clone()));
         Rule {

@@ -297,7 +297,7 @@ impl Identity {
     fn has_provider(&self, accounts: &[ProviderAccount]) -> bool {
         accounts
             .iter()
-            .any(|account| self.providers.find(&account.provider).is_some())
+            .any(|account| self.settings().providers.find(&account.provider).is_some())
     }
 
     /// Whether the user has a password or a passkey.
@@ -321,7 +321,8 @@ impl Identity {
     }
 
     fn provider_label(&self, name: &str) -> String {
-        self.providers
+        self.settings()
+            .providers
             .find(name)
             .map_or_else(|| name.to_owned(), |provider| provider.config.label.clone())
     }

@@ -46,6 +46,8 @@ mod token_answer;
 mod token_endpoint;
 mod user_info;
 
+use std::sync::Arc;
+
 pub use kept_tokens::ProviderToken;
 pub use links::{ProviderAccountView, ProviderLink};
 pub use sign_in::{ProviderButton, ProviderCallback, ProviderOutcome, ProviderRedirect};
@@ -59,20 +61,26 @@ use crate::text::{Text, text};
 use provider::Provider;
 
 /// The providers from the settings.
-pub(super) struct Providers(Vec<Provider>);
+pub(super) struct Providers(Vec<Arc<Provider>>);
 
 impl Providers {
-    pub fn new(configs: Vec<ProviderConfig>, http: &HttpClient) -> Self {
-        Self(
-            configs
-                .into_iter()
-                .map(|config| Provider::new(config, http.clone()))
-                .collect(),
-        )
+    /// Those of `known` are kept if their settings are the same.
+    pub fn new(configs: &[ProviderConfig], known: Option<&Self>, http: &HttpClient) -> Self {
+        let open = |config: &ProviderConfig| {
+            let known = known.and_then(|known| known.find(&config.name));
+            let same = known.filter(|provider| provider.config == *config);
+            same.unwrap_or_else(|| Arc::new(Provider::new(config.clone(), http.clone())))
+        };
+        Self(configs.iter().map(open).collect())
     }
 
-    fn find(&self, name: &str) -> Option<&Provider> {
-        self.0.iter().find(|provider| provider.config.name == name)
+    fn find(&self, name: &str) -> Option<Arc<Provider>> {
+        let found = self.0.iter().find(|provider| provider.config.name == name);
+        found.cloned()
+    }
+
+    fn iter(&self) -> impl Iterator<Item = &Provider> {
+        self.0.iter().map(Arc::as_ref)
     }
 }
 
@@ -104,8 +112,11 @@ fn shorten_for_log(text: &str) -> String {
 }
 
 impl Identity {
-    fn find_provider(&self, name: &str) -> Result<&Provider> {
-        self.providers.find(name).ok_or(Error::NotFound("provider"))
+    fn find_provider(&self, name: &str) -> Result<Arc<Provider>> {
+        self.settings()
+            .providers
+            .find(name)
+            .ok_or(Error::NotFound("provider"))
     }
 
     /// Logs a failure, and returns what the user may know.

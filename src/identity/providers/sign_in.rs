@@ -139,7 +139,11 @@ pub(super) struct VerifiedAnswer<'a> {
 impl Identity {
     /// The providers, in the order of their names.
     pub fn provider_buttons(&self) -> Vec<ProviderButton> {
-        self.providers.0.iter().map(ProviderButton::of).collect()
+        self.settings()
+            .providers
+            .iter()
+            .map(ProviderButton::of)
+            .collect()
     }
 
     /// Begins a sign-in with a provider, or connects an account there with that of `linking`.
@@ -197,7 +201,8 @@ impl Identity {
     pub fn proving_providers(&self) -> Vec<ProviderButton> {
         let is_proving =
             |provider: &&Provider| provider.tells_time_of_sign_in() || !self.is_mail_enabled();
-        let proving = self.providers.0.iter().filter(is_proving);
+        let settings = self.settings();
+        let proving = settings.providers.iter().filter(is_proving);
         proving.map(ProviderButton::of).collect()
     }
 
@@ -246,7 +251,7 @@ impl Identity {
             user,
             max_age_secs,
         } = departure;
-        let provider = self.find_provider(name)?;
+        let provider = &*self.find_provider(name)?;
         let metadata = provider
             .metadata()
             .await
@@ -283,7 +288,8 @@ impl Identity {
     fn redirect_uri(&self, provider: &Provider) -> String {
         format!(
             "{}/auth/{}/callback",
-            self.settings.public_url, provider.config.name
+            self.settings().public_url,
+            provider.config.name
         )
     }
 
@@ -299,7 +305,7 @@ impl Identity {
         callback: ProviderCallback<'_>,
         browser: Browser<'_>,
     ) -> Result<ProviderOutcome> {
-        let provider = self.find_provider(name)?;
+        let provider = &*self.find_provider(name)?;
         let pending = self.open_pending_answer(provider, &callback)?;
         if callback.code.is_empty() {
             return Err(self.report_missing_code(provider, callback.error));

@@ -93,7 +93,7 @@ impl Identity {
 
     /// Refuses an app that could not access all sessions through Redis either.
     fn check_session_access(&self, app: &AppScope) -> Result<()> {
-        let prefix = &self.settings.sessions.prefix;
+        let prefix = &self.settings().sessions.prefix;
         if app.prefixes.covers(prefix.as_bytes()) {
             return Ok(());
         }
@@ -141,7 +141,7 @@ impl Identity {
         match self.log.submit(Op::EditSession(edit)).await? {
             Outcome::Session(entry) => {
                 let session = Session { entry, ..session.clone() };
-                let cookie = if visitor.is_cookie_outdated { self.signer.sign(&session.sid) } else { String::new() };
+                let cookie = if visitor.is_cookie_outdated { self.settings().signer.sign(&session.sid) } else { String::new() };
                 let max_age_secs = session.meta().remember().then(|| session.expires_in_secs(self.now()));
                 Ok(SessionGrant {
                     session,

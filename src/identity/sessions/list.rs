@@ -269,7 +269,7 @@ impl Identity {
         read: impl FnOnce(Box<dyn Iterator<Item = Entry> + '_>) -> T + Send + 'static,
     ) -> Result<T> {
         let filter = self.live_session_filter();
-        let prefix = self.settings.sessions.prefix.clone().into_bytes();
+        let prefix = self.settings().sessions.prefix.clone().into_bytes();
         let read_all = move || {
             let entries = filter.generation.entries.iter_entries();
             let is_listed =

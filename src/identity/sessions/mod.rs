@@ -159,7 +159,7 @@ impl Identity {
             match outcome? {
                 Outcome::Session(entry) => {
                     let session = Session { sid, key, entry };
-                    let cookie = self.signer.sign(&session.sid);
+                    let cookie = self.settings().signer.sign(&session.sid);
                     return Ok(SessionGrant {
                         session,
                         session_cookie: cookie,
@@ -215,7 +215,7 @@ impl Identity {
         browser: Browser<'_>,
     ) -> BeginSession {
         let Browser { visitor, client } = browser;
-        let sessions = &self.settings.sessions;
+        let sessions = &self.settings().sessions;
         let millis = |d: std::time::Duration| i64::try_from(d.as_millis()).unwrap_or(i64::MAX);
         let (idle_ms, lifetime_ms) = if new_session.remember {
             (millis(sessions.remember), millis(sessions.remember))
@@ -226,7 +226,7 @@ impl Identity {
             .continues
             .as_ref()
             .map_or(lifetime_ms, |continuation| continuation.lifetime_ms);
-        let is_https = self.settings.public_url.is_https();
+        let is_https = self.settings().public_url.is_https();
         let cookie = ExpressCookie::new(
             new_session.remember.then_some(lifetime_ms),
             self.to_date(self.now()),
@@ -307,7 +307,7 @@ impl Identity {
     /// session uses: that of an approved account, or else that of the client's address. If every
     /// account is approved automatically, only a verified e-mail address counts as approved.
     fn recorded_auth_method(&self, auth_method: AuthMethod, user: &User) -> AuthMethod {
-        let is_approved = user.approved && (user.verified || !self.settings.users.auto_approve);
+        let is_approved = user.approved && (user.verified || !self.settings().users.auto_approve);
         if is_approved {
             auth_method
         } else {

@@ -36,7 +36,7 @@ impl Identity {
     /// Whether apps see the user of a session with this proof. If accounts need no approval, older
     /// ones that wait for it count as approved, too.
     pub(super) fn is_shown_to_apps(&self, user: &User, proof: Proof) -> bool {
-        let is_approved = user.approved || self.settings.users.auto_approve;
+        let is_approved = user.approved || self.settings().users.auto_approve;
         is_approved && (proof.has_two_factors() || !self.demands_second_factor(user))
     }
 

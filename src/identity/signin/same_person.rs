@@ -23,7 +23,7 @@ impl Identity {
         if let Some((_, session)) = previous.filter(|(previous, _)| Some(&previous.id) == user) {
             let sid = random::token::<24>();
             let next = self.session_key(&sid);
-            let settings = &self.settings.sessions;
+            let settings = &self.settings().sessions;
             let lifetime = if new_session.remember {
                 settings.remember
             } else {

@@ -168,7 +168,7 @@ impl Identity {
                 let is_outdated = browser.visitor.is_cookie_outdated;
                 Ok(SessionGrant {
                     session_cookie: if is_outdated {
-                        self.signer.sign(&session.sid)
+                        self.settings().signer.sign(&session.sid)
                     } else {
                         String::new()
                     },

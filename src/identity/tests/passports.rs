@@ -53,16 +53,16 @@ async fn approval_shows_user_without_new_sign_in() {
 
 #[tokio::test]
 async fn approval_is_not_needed_if_nobody_waits_for_it() {
-    let (mut identity, _) = with_ada().await;
-    identity.settings.users.auto_approve = true;
+    let (identity, _) = with_ada().await;
+    identity.edit_config(|config| config.users.auto_approve = true);
     let ada = ada(&identity).await;
     assert_eq!(passport(&identity, &ada), name_of(&ada));
 }
 
 #[tokio::test]
 async fn new_admin_disappears_until_second_factor() {
-    let (mut identity, _) = with_ada().await;
-    identity.settings.users.mfa = MfaPolicy::Admins;
+    let (identity, _) = with_ada().await;
+    identity.edit_config(|config| config.users.mfa = MfaPolicy::Admins);
     identity
         .change_account(ADA, AdminAction::Approve)
         .await
@@ -88,7 +88,7 @@ async fn leader_applies_changed_settings_once() {
         (MfaPolicy::Required, json!(null)),
         (MfaPolicy::Optional, name_of(&visitor)),
     ] {
-        identity.settings.users.mfa = mfa;
+        identity.edit_config(|config| config.users.mfa = mfa);
         let shared = Arc::new(identity);
         assert_eq!(
             shared
@@ -129,7 +129,7 @@ async fn leader_shows_users_approved_during_sign_in() {
 
 #[tokio::test]
 async fn full_store_keeps_nobody_visible() {
-    let (mut identity, log) = with_ada().await;
+    let (identity, log) = with_ada().await;
     sign_up(&identity, BOB).await.expect("sign up");
     identity
         .change_account(BOB, AdminAction::MakeAdmin)
@@ -162,7 +162,7 @@ async fn full_store_keeps_nobody_visible() {
         only_if_absent: false,
     };
     log.submit(limit).await.expect("limit the memory");
-    identity.settings.users.mfa = MfaPolicy::Admins;
+    identity.edit_config(|config| config.users.mfa = MfaPolicy::Admins);
     let identity = Arc::new(identity);
     assert_eq!(
         identity

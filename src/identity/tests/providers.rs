@@ -24,11 +24,11 @@ struct Site {
 
 /// A site with other settings of the provider.
 async fn site(change: impl FnOnce(&mut ProviderConfig)) -> Site {
-    let (mut identity, log) = with_ada().await;
+    let (identity, log) = with_ada().await;
     let provider = TestProvider::start(identity.now()).await;
     let mut config = provider.config();
     change(&mut config);
-    identity.providers = Providers::new(vec![config], &identity.http_client);
+    identity.edit_config(|all| all.providers = vec![config]);
     Site {
         identity: Arc::new(identity),
         log,
@@ -287,7 +287,7 @@ async fn same_subject_at_new_issuer_is_unknown() {
     let bob = site.visit(claims("7", "bob@example.com")).await;
     let other = TestProvider::start(site.identity.now()).await;
     let identity = Arc::get_mut(&mut site.identity).expect("change the settings");
-    identity.providers = Providers::new(vec![other.config()], &identity.http_client);
+    identity.edit_config(|config| config.providers = vec![other.config()]);
     site.provider = other;
     site.offered_link(claims("7", "bob@example.com")).await;
     let eve = site.visit(claims("7", "eve@example.com")).await;
@@ -351,7 +351,7 @@ async fn provider_does_not_replace_second_factor() {
         panic!("no second step")
     };
     let challenge = site.identity.passkey_request();
-    let origin = site.identity.settings.public_url.to_string();
+    let origin = site.identity.settings().public_url.to_string();
     let response = device.answer(&challenge.options, &origin);
     let proof = FactorProof::Passkey {
         state: &challenge.state,
@@ -531,10 +531,10 @@ async fn only_the_own_account_is_connected_or_proves() {
 
 #[tokio::test]
 async fn closed_sign_up_creates_no_account() {
-    let (mut identity, log) = with_ada().await;
-    identity.settings.users.signup = SignupPolicy::Invite;
+    let (identity, log) = with_ada().await;
+    identity.edit_config(|config| config.users.signup = SignupPolicy::Invite);
     let provider = TestProvider::start(identity.now()).await;
-    identity.providers = Providers::new(vec![provider.config()], &identity.http_client);
+    identity.edit_config(|config| config.providers = vec![provider.config()]);
     let site = Site {
         identity: Arc::new(identity),
         log,

@@ -99,8 +99,8 @@ async fn session_gets_new_id_with_second_factor() {
 
 #[tokio::test]
 async fn policy_withholds_user_without_second_factor() {
-    let (mut identity, _) = with_ada().await;
-    identity.settings.users.mfa = MfaPolicy::Admins;
+    let (identity, _) = with_ada().await;
+    identity.edit_config(|config| config.users.mfa = MfaPolicy::Admins);
     identity
         .change_account(ADA, AdminAction::Approve)
         .await

@@ -284,7 +284,7 @@ async fn attacker_with_password_cannot_block_known_browser() {
 async fn passkey_signs_in_without_password() {
     let mut ada = with_second_factor().await;
     let challenge = ada.identity.passkey_request();
-    let origin = ada.identity.settings.public_url.to_string();
+    let origin = ada.identity.settings().public_url.to_string();
     let response = ada.device.answer(&challenge.options, &origin);
     let grant = ada
         .sign_in_with_passkey(&challenge.state, &response)

@@ -7,7 +7,6 @@
 use bytes::Bytes;
 
 use super::Tracker;
-use crate::config::RedisReadMode;
 use crate::decide::redis::{NAME_ORIGIN, RunsOn};
 use crate::error::{Error, Result};
 use crate::keyspace::bulk_delete::BATCH_KEYS;
@@ -123,7 +122,7 @@ impl Keyspace {
         calls: &[Call],
         out: &mut UnreadReplies,
     ) {
-        if self.reads == RedisReadMode::Fresh
+        if self.are_reads_fresh()
             && let Err(error) = self.ensure_fresh().await
         {
             return calls.iter().for_each(|_| out.push(error_reply(&error)));

@@ -5,7 +5,8 @@ use crate::control::protocol::{AppWithSecret, Password};
 use crate::control::{AppRequest, ControlResponse};
 use crate::error::Result;
 use crate::identity::apps::KeptSecret;
-use crate::identity::{AppDetails, AppRegistration, Identity};
+use crate::identity::settings::are_in_cluster;
+use crate::identity::{AppDetails, AppRegistration, Author, Identity};
 use crate::raft::RaftLog;
 
 /// Executes a request.
@@ -21,10 +22,19 @@ pub async fn execute(
         AppRequest::Add(new) => add_app(identity, new, None).await,
         AppRequest::AddWithSecret { app, secret } => add_app(identity, app, Some(secret)).await,
         AppRequest::List => identity.list_apps().await.map(ControlResponse::Apps),
+        AppRequest::Remove { name } if are_in_cluster(log.state()) => {
+            identity.delete_app(Author::Command, &name).await?;
+            Ok(ControlResponse::Done)
+        }
         AppRequest::Remove { name } => identity
             .remove_app(&name)
             .await
             .map(|()| ControlResponse::Done),
+        AppRequest::ShowAll => identity.show_apps().await.map(ControlResponse::AppViews),
+        AppRequest::Change(change) => {
+            let changed = identity.change_app(Author::Command, change).await?;
+            Ok(ControlResponse::AppChanged(Box::new(changed)))
+        }
         AppRequest::Rotate { name } => identity
             .rotate_app_password(&name)
             .await

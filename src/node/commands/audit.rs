@@ -3,10 +3,10 @@
 //! The line contains the Unix user who ran the command and the account's id. Commands that only
 //! read, and commands that failed, are not logged.
 
-use crate::control::protocol::Invitation;
+use crate::control::protocol::{GroupChange, Invitation};
 use crate::control::{
-    AppRequest, ClusterRequest, ControlRequest, ControlResponse, NodeRequest, SessionRequest,
-    TokenRequest, UserRequest,
+    AppRequest, ClusterRequest, ControlRequest, ControlResponse, GroupRequest, NodeRequest,
+    SessionRequest, SettingsRequest, TokenRequest, UserRequest,
 };
 use crate::identity::{Identity, SECURITY};
 
@@ -17,7 +17,7 @@ pub struct AuditEntry {
     email: Option<String>,
     /// The account's id, once known.
     user: Option<String>,
-    /// The name of its app, the id of its token or invitation, or the handle of its session.
+    /// The name of its app or group, the id of its token or invitation, or the handle of its session.
     name: Option<String>,
 }
 
@@ -32,6 +32,8 @@ impl AuditEntry {
             ControlRequest::App(request) => Self::for_app(request),
             ControlRequest::Token(request) => Self::for_token(request),
             ControlRequest::Cluster(request) => Self::for_cluster(request),
+            ControlRequest::Settings(request) => Self::for_settings(request),
+            ControlRequest::Group(request) => Self::for_group(request),
         }?;
         entry.find_user(identity).await;
         Some(entry)
@@ -133,7 +135,11 @@ impl AuditEntry {
             }
             AppRequest::RotateEnd { name, undo: true } => Self::named("app rotate --undo", name),
             AppRequest::RotateEnd { name, undo: false } => Self::named("app rotate --finish", name),
-            AppRequest::List | AppRequest::OpenClients => return None,
+            AppRequest::Change(change) if change.is_new == Some(true) => {
+                Self::named("app add", &change.name)
+            }
+            AppRequest::Change(change) => Self::named("app set", &change.name),
+            AppRequest::List | AppRequest::ShowAll | AppRequest::OpenClients => return None,
         };
         Some(entry)
     }
@@ -158,6 +164,34 @@ impl AuditEntry {
             | ClusterRequest::Leave
             | ClusterRequest::Upgrade { .. } => None,
         }
+    }
+
+    fn for_settings(request: &SettingsRequest) -> Option<Self> {
+        let command = match request {
+            SettingsRequest::Change(edit) if !edit.is_dry_run => "settings set",
+            SettingsRequest::Apply(file) if !file.is_dry_run => "settings apply",
+            SettingsRequest::Keep => "settings keep",
+            SettingsRequest::Undo { .. } => "settings undo",
+            SettingsRequest::Confirm => "settings confirm",
+            SettingsRequest::Change(_)
+            | SettingsRequest::Apply(_)
+            | SettingsRequest::Show
+            | SettingsRequest::History => return None,
+        };
+        Some(Self::command(command))
+    }
+
+    fn for_group(request: &GroupRequest) -> Option<Self> {
+        let GroupRequest::Change { name, change } = request else {
+            return None;
+        };
+        let command = match change {
+            GroupChange::Describe(_) => "group add",
+            GroupChange::Allow(_) => "group allow",
+            GroupChange::Disallow(_) => "group disallow",
+            GroupChange::Remove => "group remove",
+        };
+        Some(Self::named(command, name))
     }
 
     fn command(command: &'static str) -> Self {

@@ -122,7 +122,9 @@ pub async fn list_unauthenticated_clients(log: &RaftLog) -> Vec<UnauthenticatedR
     notes
         .filter_map(|note| match note {
             StatusNote::UnauthenticatedClient(client) => Some(client),
-            StatusNote::SelfReport(_) | StatusNote::RedisEndpoints(_) => None,
+            StatusNote::SelfReport(_) | StatusNote::Settings(_) | StatusNote::RedisEndpoints(_) => {
+                None
+            }
         })
         .collect()
 }

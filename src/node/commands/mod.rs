@@ -10,6 +10,7 @@ mod audit;
 pub mod cluster;
 mod node;
 mod session;
+mod settings;
 mod token;
 mod user;
 
@@ -22,16 +23,16 @@ use super::data_dir::TempBackup;
 use crate::control::{self, BackupScope, Caller, ControlRequest, ControlResponse, ProgressSender};
 use crate::error::{Error, Result};
 use crate::identity::Identity;
-use crate::keyspace::import::KeyImporter;
 use crate::raft::RaftLog;
 use crate::replicated_log::{BoxFuture, ReplicatedLog as _};
+use crate::state::State;
 use crate::web::DoctorLog;
 use audit::AuditEntry;
 
 pub struct ControlService {
     pub identity: Arc<Identity>,
     pub log: Arc<RaftLog>,
-    pub key_importer: KeyImporter,
+    pub state: Arc<State>,
     pub doctor_log: Arc<DoctorLog>,
     pub data: PathBuf,
     pub backup_maker: Arc<BackupMaker>,
@@ -53,6 +54,12 @@ impl ControlService {
             ControlRequest::App(request) => app::execute(&self.identity, &self.log, request).await,
             ControlRequest::Token(request) => token::execute(&self.identity, request).await,
             ControlRequest::Cluster(request) => cluster::execute(&self.log, request).await,
+            ControlRequest::Settings(request) => {
+                settings::execute(&self.identity, &self.data, request).await
+            }
+            ControlRequest::Group(request) => {
+                settings::execute_group(&self.identity, request).await
+            }
         }
     }
 }

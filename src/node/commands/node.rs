@@ -4,6 +4,7 @@ use super::ControlService;
 use crate::control::protocol::{Health, NodeStatus, ReceivedProbe};
 use crate::control::{ControlResponse, NodeRequest};
 use crate::error::{Error, Result};
+use crate::keyspace::import::KeyImporter;
 
 /// Executes a request.
 ///
@@ -16,11 +17,14 @@ pub async fn execute(service: &ControlService, request: NodeRequest) -> Result<C
         NodeRequest::DoctorSeen { nonce } => {
             Ok(ControlResponse::Sightings(find_probes(service, &nonce)))
         }
-        NodeRequest::CopyKeys(chunk) => service
-            .key_importer
-            .import(chunk)
-            .await
-            .map(ControlResponse::Copied),
+        NodeRequest::CopyKeys(chunk) => {
+            let importer = KeyImporter {
+                state: service.state.clone(),
+                log: service.log.clone(),
+                session_prefix: service.identity.config().sessions.prefix.clone(),
+            };
+            importer.import(chunk).await.map(ControlResponse::Copied)
+        }
         NodeRequest::MakeBackup => service
             .backup_maker
             .make_now()

@@ -200,7 +200,8 @@ async fn create_link(identity: &Identity, email: &str) -> Result<OneTimeLink> {
 }
 
 fn list_attributes(identity: &Identity) -> ControlResponse {
-    let attributes = identity.attributes().iter().map(|it| DefinedAttribute {
+    let attributes = identity.attributes();
+    let attributes = attributes.iter().map(|it| DefinedAttribute {
         name: it.name.clone(),
         label: it.label.clone(),
         header: it.header.clone(),

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use super::ClusterFacts;
 use super::resource_checks::RESOURCE_CHECKS;
 use super::settings::DifferingSetting;
+use super::settings_checks::{check_disagreements, check_files_count, check_vanished};
 use crate::control::protocol::{ClusterFinding, ClusterNodeDetails, MAJORITY_LOST, Role};
 
 /// How many log entries a node may be behind. A node that answers is usually behind by a few
@@ -36,7 +37,11 @@ const CLUSTER_CHECKS: [Check; 7] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 1] = [("upgrade_waits", check_upgrade)];
+const NOTE_CHECKS: [Check; 3] = [
+    ("upgrade_waits", check_upgrade),
+    ("settings_in_files", check_files_count),
+    ("settings_vanished", check_vanished),
+];
 
 /// Runs all checks. Returns the problems and the notes.
 pub fn run_all(facts: &ClusterFacts) -> (Vec<ClusterFinding>, Vec<ClusterFinding>) {
@@ -105,15 +110,17 @@ fn check_leader(facts: &ClusterFacts) -> Vec<Finding> {
 }
 
 fn check_settings(facts: &ClusterFacts) -> Vec<Finding> {
+    let mut findings = check_disagreements(facts);
     if facts.differing_settings.is_empty() {
-        return Vec::new();
+        return findings;
     }
     let message = format!(
         "settings that must be equal differ: {}",
         facts.describe_differing_settings()
     );
     let hint = "compare `sojourn config print` on these nodes, correct the settings, and restart the nodes one by one";
-    vec![Finding(message, hint)]
+    findings.insert(0, Finding(message, hint));
+    findings
 }
 
 fn check_silent_nodes(facts: &ClusterFacts) -> Vec<Finding> {
@@ -261,6 +268,8 @@ pub mod tests {
             nodes,
             has_leader: true,
             differing_settings: Vec::new(),
+            differing_files: Vec::new(),
+            settings_notes: Vec::new(),
             upgrade,
             mails: OutboxSummary::default(),
             backup: None,

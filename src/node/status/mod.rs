@@ -7,7 +7,7 @@
 //!
 //! `watch` runs in the background: it publishes the name of this node, sets the `metrics`, and logs
 //! what nothing else logs, such as settings that differ for longer than a restart of all nodes
-//! takes (`settings`).
+//! takes (`settings`). `settings_checks` compares the files with the cluster's settings.
 
 mod checks;
 mod metrics;
@@ -15,6 +15,7 @@ mod notes;
 mod resource_checks;
 mod self_report;
 mod settings;
+mod settings_checks;
 mod watch;
 
 use super::backups::duty;
@@ -29,6 +30,7 @@ pub use metrics::measure_people;
 pub use notes::StatusNote;
 use self_report::SelfReport;
 use settings::DifferingSetting;
+pub use settings_checks::SettingsNote;
 pub use watch::start;
 
 /// What this node knows about its cluster.
@@ -38,6 +40,9 @@ struct ClusterFacts {
     /// Whether a leader has just confirmed that it has a majority.
     has_leader: bool,
     differing_settings: Vec<DifferingSetting>,
+    /// What keeps the cluster from taking the settings in the files of its nodes.
+    differing_files: Vec<DifferingSetting>,
+    settings_notes: Vec<(u64, SettingsNote)>,
     upgrade: UpgradeStatus,
     mails: OutboxSummary,
     backup: Option<BackupStatus>,
@@ -55,11 +60,19 @@ impl ClusterFacts {
             log.refresh()
         );
         let behind: Vec<u64> = behind.into_iter().map(|(id, _)| id).collect();
+        let differing_files = settings::find_differing_files(&collect_reports(&members));
+        let settings_notes = members.iter().filter_map(|node| {
+            let note = StatusNote::find_settings_note(&node.status.as_ref()?.notes)?;
+            Some((node.id, note))
+        });
+        let settings_notes = settings_notes.collect();
         let (nodes, differing_settings) = describe_nodes(log, members, &behind);
         Self {
             nodes,
             has_leader: refreshed.is_ok(),
             differing_settings,
+            differing_files,
+            settings_notes,
             upgrade,
             mails: OutboxSummary::of_state(log.state(), log.now()),
             backup: duty::read(log.state()),
@@ -138,6 +151,24 @@ pub async fn list_nodes(log: &RaftLog) -> Vec<ClusterNodeDetails> {
     describe_nodes(log, members, &behind).0
 }
 
+/// Whether every node answers, and all would give the cluster the same settings.
+pub async fn do_all_files_agree(log: &RaftLog) -> bool {
+    let members = log.member_statuses().await;
+    let reports = collect_reports(&members);
+    let mut pairs = reports.windows(2);
+    reports.len() == members.len()
+        && pairs.all(|pair| pair[0].1.offered_settings == pair[1].1.offered_settings)
+}
+
+/// What the members that answer report about themselves.
+fn collect_reports(members: &[MemberStatus]) -> Vec<(u64, SelfReport)> {
+    let reports = members.iter().filter_map(|node| {
+        let report = StatusNote::find_self_report(&node.status.as_ref()?.notes)?;
+        Some((node.id, report))
+    });
+    reports.collect()
+}
+
 /// Merges the answers of all members. Returns the nodes, and the settings that differ between them.
 fn describe_nodes(
     log: &RaftLog,
@@ -151,15 +182,7 @@ fn describe_nodes(
         .max()
         .unwrap_or(0);
     let mut names = log.node_names();
-    let reports: Vec<(u64, SelfReport)> = members
-        .iter()
-        .filter_map(|node| {
-            Some((
-                node.id,
-                StatusNote::find_self_report(&node.status.as_ref()?.notes)?,
-            ))
-        })
-        .collect();
+    let reports = collect_reports(&members);
     names.extend(
         reports
             .iter()

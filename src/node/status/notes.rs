@@ -6,6 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::self_report::SelfReport;
+use super::settings_checks::SettingsNote;
 use crate::control::protocol::UnauthenticatedRedisClient;
 use crate::node::redis_topology::RedisEndpoints;
 use crate::raft::RaftLog;
@@ -19,6 +20,7 @@ pub enum StatusNote {
     RedisEndpoints(RedisEndpoints),
     /// A client of the node that is refused as soon as there is an app.
     UnauthenticatedClient(UnauthenticatedRedisClient),
+    Settings(SettingsNote),
 }
 
 impl StatusNote {
@@ -48,7 +50,21 @@ impl StatusNote {
             .into_iter()
             .find_map(|note| match note {
                 Self::SelfReport(report) => Some(report),
-                Self::RedisEndpoints(_) | Self::UnauthenticatedClient(_) => None,
+                Self::RedisEndpoints(_) | Self::UnauthenticatedClient(_) | Self::Settings(_) => {
+                    None
+                }
+            })
+    }
+
+    /// What a node reports about its file and the cluster's settings, if its program does so.
+    pub fn find_settings_note(lines: &[String]) -> Option<SettingsNote> {
+        Self::decode_all(lines)
+            .into_iter()
+            .find_map(|note| match note {
+                Self::Settings(note) => Some(note),
+                Self::SelfReport(_) | Self::RedisEndpoints(_) | Self::UnauthenticatedClient(_) => {
+                    None
+                }
             })
     }
 
@@ -58,7 +74,7 @@ impl StatusNote {
             .into_iter()
             .find_map(|note| match note {
                 Self::RedisEndpoints(endpoints) => Some(endpoints),
-                Self::SelfReport(_) | Self::UnauthenticatedClient(_) => None,
+                Self::SelfReport(_) | Self::UnauthenticatedClient(_) | Self::Settings(_) => None,
             })
     }
 }
@@ -85,6 +101,7 @@ mod tests {
                 clock_offset_ms: -3,
                 settings_key: "a2V5".to_owned(),
                 settings: BTreeMap::from([("web.url".to_owned(), "dXJs".to_owned())]),
+                offered_settings: [].into(),
                 resources: NodeResources {
                     disk_free: 5,
                     ..NodeResources::default()

@@ -9,8 +9,9 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::hmac;
 use serde::{Deserialize, Serialize};
 
-use crate::config::SettingDigest;
+use crate::config::{Config, SettingDigest};
 use crate::control::protocol::NodeResources;
+use crate::identity::settings::are_in_cluster;
 use crate::raft::RaftLog;
 use crate::replicated_log::ReplicatedLog as _;
 
@@ -33,17 +34,31 @@ pub struct SelfReport {
     /// only members have.
     #[serde(default)]
     pub settings: BTreeMap<String, String>,
+    /// The same for all that the cluster would take from this node's file; empty once it has settings.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub offered_settings: BTreeMap<String, String>,
     #[serde(default)]
     pub resources: NodeResources,
 }
 
+/// The digests of this node's own settings. Once the cluster has settings, only those of backups must
+/// still be equal.
+pub struct FileDigests {
+    equal: Vec<SettingDigest>,
+    offered: Vec<SettingDigest>,
+}
+
+impl FileDigests {
+    pub fn of(config: &Config) -> Self {
+        Self {
+            equal: config.digest_shared_settings(),
+            offered: config.digest_offered_settings(&config.own_values().values),
+        }
+    }
+}
+
 impl SelfReport {
-    pub fn new(
-        log: &RaftLog,
-        name: &str,
-        settings: &[SettingDigest],
-        resources: NodeResources,
-    ) -> Self {
+    pub fn new(log: &RaftLog, name: &str, files: &FileDigests, resources: NodeResources) -> Self {
         let key = hmac::Key::new(hmac::HMAC_SHA256, &log.derived_key(KEY_PURPOSE));
         let sign =
             |text: &[u8]| URL_SAFE_NO_PAD.encode(&hmac::sign(&key, text).as_ref()[..DIGEST_BYTES]);
@@ -54,11 +69,14 @@ impl SelfReport {
                 sign(&[setting.as_bytes(), b"\0", digest].concat()),
             )
         };
+        let is_in_cluster = are_in_cluster(log.state());
+        let counts = |digest: &&SettingDigest| !is_in_cluster || digest.0.starts_with("backup.");
         Self {
             node_name: name.to_owned(),
             clock_offset_ms: log.clock_offset_ms(),
             settings_key: sign(b""),
-            settings: settings.iter().map(digest).collect(),
+            settings: files.equal.iter().filter(counts).map(digest).collect(),
+            offered_settings: files.offered.iter().filter(counts).map(digest).collect(),
             resources,
         }
     }

@@ -10,7 +10,7 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use super::notes::StatusNote;
 use super::resource_checks::RESOURCE_CHECKS;
-use super::self_report::SelfReport;
+use super::self_report::{FileDigests, SelfReport};
 use super::settings::{DifferenceAlarm, DifferenceChange, DifferingSetting};
 use super::{ClusterFacts, checks};
 use crate::config::Config;
@@ -39,7 +39,7 @@ pub fn start(log: &Arc<RaftLog>, config: &Config, monitor: ResourceMonitor) {
     };
     let resources = Arc::new(Mutex::new(read_resources().unwrap_or_default()));
     let own_resources = resources.clone();
-    let settings = config.digest_shared_settings();
+    let settings = FileDigests::of(config);
     let weak_log = Arc::downgrade(log);
     StatusNote::publish(log, move || {
         let report = weak_log

@@ -201,7 +201,8 @@ impl RaftLog {
         Some(Bytes::copy_from_slice(entry.value()))
     }
 
-    fn open_data_key(&self) -> Option<[u8; 32]> {
+    /// See [`ReplicatedLog::known_data_key`](crate::replicated_log::ReplicatedLog::known_data_key).
+    pub fn open_data_key(&self) -> Option<[u8; 32]> {
         StoredDataKey::decode(&self.stored_data_key()?)?.open(&self.wrapping_keys())
     }
 

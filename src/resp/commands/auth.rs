@@ -29,7 +29,7 @@ impl RedisContext {
     /// Warns operators who come from the first version, which accepted apps without a password
     /// beside others.
     pub fn warn_after_upgrade(&self) {
-        if self.settings.is_auth_optional
+        if self.settings().is_auth_optional
             && self.identity.has_apps()
             && !self.identity.is_past_first_version()
         {
@@ -45,7 +45,7 @@ impl ClientSession {
     /// Refuses a command, because the client has not authenticated. If it could do without before
     /// there were apps, its operator may not know why it fails.
     pub(crate) fn refuse_unauthenticated(&self) -> Reply {
-        if self.context.settings.is_auth_optional
+        if self.context.settings().is_auth_optional
             && let Some(left_out) = MISSING_CREDENTIALS.allow()
         {
             let address = self.client_info.address;
@@ -62,9 +62,9 @@ impl ClientSession {
     /// `AUTH [username] password`.
     pub(crate) async fn auth(&mut self, args: &[Bytes]) -> Reply {
         let (name, password) = match args {
-            [_] if self.context.settings.password.is_none() && !self.may_be_app().await => {
+            [_] if self.context.settings().password.is_none() && !self.may_be_app().await => {
                 // a client that needs no credentials keeps its permissions
-                if !matches!(self.principal, Principal::AuthOptional { .. }) {
+                if !matches!(self.principal, Principal::AuthOptional) {
                     self.deauthenticate();
                 }
                 return Reply::err(
@@ -101,8 +101,6 @@ impl ClientSession {
 
     async fn check_credentials(&mut self, name: &[u8], password: &[u8]) -> Result<(), Reply> {
         let identity = self.context.identity.clone();
-        // before the check, so that a change of the apps meanwhile is noticed
-        let apps_version = identity.apps_version();
         let digest = apps::digest_password(password);
         let app = if name == DEFAULT_USER {
             // the password of an app never waits, and is no guess
@@ -122,13 +120,7 @@ impl ClientSession {
         let Some(app) = app.map_err(|error| error_reply(&error))? else {
             return Err(self.reject_password());
         };
-        self.become_app(
-            app,
-            Principal::App {
-                digest,
-                apps_version,
-            },
-        )
+        self.become_app(app, Principal::App { digest })
     }
 
     /// The principal of the user `default`; `None` if the password is not that user's.
@@ -136,12 +128,12 @@ impl ClientSession {
         &self,
         digest: &AppPasswordDigest,
     ) -> Result<Option<Principal>, Reply> {
-        let Some(configured) = &self.context.settings.password else {
-            let is_open = self.context.settings.is_auth_optional && !self.may_be_app().await;
+        let password = self.context.settings().password;
+        let Some(expected) = password else {
+            let is_open = self.context.settings().is_auth_optional && !self.may_be_app().await;
             let principal = self.initial_principal();
             return Ok(
-                (is_open && matches!(principal, Principal::AuthOptional { .. }))
-                    .then_some(principal),
+                (is_open && matches!(principal, Principal::AuthOptional)).then_some(principal)
             );
         };
         let address = self.client_info.address.ip();
@@ -150,9 +142,8 @@ impl ClientSession {
             return Ok(None);
         }
         self.wait_for_password_turn().await?;
-        let expected = apps::digest_password(configured.expose().as_bytes());
         if digest.ct_eq(&expected).into() {
-            return Ok(Some(Principal::DefaultUser));
+            return Ok(Some(Principal::DefaultUser { digest: expected }));
         }
         // before anything is awaited, so that guesses in parallel cannot outrun the count
         throttle.record_failure(address, digest);

@@ -51,7 +51,7 @@ pub async fn serve_sentinel(
             }
             accepted = port.accept() => accepted,
         };
-        let slot = slots.acquire(context.settings.slot_holder(address));
+        let slot = slots.acquire(context.settings().slot_holder(address));
         let served = serve_connection(stream, tls.clone(), topology.clone());
         open.spawn(async move {
             tokio::select! {

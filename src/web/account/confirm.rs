@@ -42,8 +42,8 @@ use crate::web::signin::{
     next_query, parse_passkey_answer, redirect_to_sign_in, requested_redirect, validate_redirect,
 };
 use crate::web::{
-    HttpResponse, Owner, Page, ProblemDetails, Request, Route, Viewer, WebContext, WebSettings,
-    admin,
+    BodyType, HttpResponse, Owner, Page, ProblemDetails, Request, Route, Viewer, WebContext,
+    WebSettings, admin,
 };
 
 pub(crate) const CONFIRM_PATH: &str = "/account/confirm";
@@ -57,7 +57,8 @@ const PASSWORD_FIELDS: [&str; 3] = ["password", "current", "new"];
 /// The forms that may continue after a proof: all of `account` and `admin`.
 static FORMS: LazyLock<RouteTable> = LazyLock::new(|| {
     let routes = super::routes().into_iter().chain(admin::routes());
-    let is_form = |route: &Route| route.kind == RouteKind::Page && route.method == Method::POST;
+    let is_form =
+        |route: &Route| route.kind == RouteKind::Page && route.body_type == BodyType::Form;
     let forms = routes.filter(|route| is_form(route) && !route.path.starts_with(CONFIRM_PATH));
     RouteTable::new(forms.collect())
 });

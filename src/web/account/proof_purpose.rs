@@ -57,6 +57,7 @@ async fn describe_page(context: &WebContext, next: &str) -> Option<Text> {
         APP_PATH => Some(text!("confirm-to-add-app")),
         PASSKEY_PATH => Some(text!("confirm-to-add-passkey")),
         SECURITY_PATH if query.starts_with("did=proved") => Some(text!("confirm-to-set-password")),
+        _ if path.starts_with("/admin/") => Some(text!("confirm-to-change-settings")),
         // only apps have a name of ours; a link could choose the name of a host
         _ if path.starts_with('/') => find_service(context, next)
             .await
@@ -111,6 +112,12 @@ async fn describe_form(
             // the form itself refuses an unknown account, and anyone but an admin
             let found = identity.show_account(visitor, form.raw("id")).await.ok();
             found.map(|found| describe_admin_action(name, found.account.email))
+        }
+        (_, ["admin", "groups", _]) => Some(text!("confirm-to-change-group")),
+        (_, ["admin", "app" | "apps", _]) => Some(text!("confirm-to-change-app")),
+        (_, ["admin", "access", _]) => Some(text!("confirm-to-change-access")),
+        (_, ["admin", "settings" | "changes" | "logo", ..]) => {
+            Some(text!("confirm-to-change-settings"))
         }
         _ => None,
     })

@@ -19,10 +19,11 @@ fn find_notice(did: &str) -> Option<Text> {
 }
 
 /// The checkboxes of the form, and their scopes.
-const SCOPE_FIELDS: [(&str, &str); 3] = [
+const SCOPE_FIELDS: [(&str, &str); 4] = [
     ("scope_profile", "profile"),
     ("scope_sessions", "sessions"),
     ("scope_admin", "admin"),
+    ("scope_settings", "settings"),
 ];
 
 /// Lifetimes of a token in days, by form value. `never`, which is not listed, means no end.
@@ -140,7 +141,7 @@ pub struct TokensPage {
     pub fresh: Option<String>,
     pub form: TokenForm,
     pub form_error: Option<FormError>,
-    /// Whether the owner may have tokens of the scope `admin`.
+    /// Whether the owner may have tokens of the scopes `admin` and `settings`.
     pub admin: bool,
 }
 

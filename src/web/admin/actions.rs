@@ -149,7 +149,7 @@ fn read_details(identity: &Identity, form: &Form) -> Result<UserEdit> {
         first_name: read("first_name")?,
         last_name: read("last_name")?,
         username: read("username")?,
-        attributes: read_attributes(identity.attributes(), form)?,
+        attributes: read_attributes(&identity.attributes(), form)?,
         ..UserEdit::default()
     })
 }

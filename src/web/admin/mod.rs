@@ -1,29 +1,47 @@
 //! Admin: the administration pages. `/admin` shows accounts that wait for approval, all accounts,
-//! open invitations, apps, nodes and their problems, and mails that failed. `account` shows one
-//! account, `actions` changes it, and `invitation` invites people.
+//! open invitations, nodes and their problems, and mails that failed. `account` shows one account,
+//! `actions` changes it, and `invitation` invites people.
+//!
+//! `groups`, `apps`, `access` and `settings` change what all nodes share, and `changes` takes it back.
+//! They stand in a `settings_frame`, and build their forms from `value_fields` and `logo`.
 //!
 //! They are open to admins who hold the account cookie. Changes also require a recent proof, for
 //! which the server asks. Forms carry an account's id in a field, because an imported id may not
 //! fit into a path.
 
+mod access;
 pub(crate) mod account;
 pub(crate) mod actions;
+mod apps;
+mod changes;
 pub(super) mod cluster_overview;
+mod groups;
 mod history;
 pub(crate) mod invitation;
+pub(crate) mod logo;
+mod settings;
+mod settings_frame;
+mod value_fields;
 
+use hyper::Method;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 
 use super::layout::templates_in;
 use super::layout::time_format::DisplayTime;
 use super::server::request::find_untrusted_proxy;
-use super::server::route::pages;
-use super::{HttpResponse, Owner, Page, Route, WebContext};
+use super::server::route::{handler, pages};
+use super::{BodyType, HttpResponse, Owner, Page, Route, WebContext};
 use crate::control::protocol::{ClusterReport, FinishedBackup};
 use crate::error::Result;
-use crate::identity::{AccountView, AppDetails, FailedMail, MailKind, OneTimeLink, OpenInvitation};
+use crate::identity::{AccountView, FailedMail, MailKind, OneTimeLink, OpenInvitation};
 use crate::text::{Text, text};
+use access::ACCESS_PATH;
+use apps::{APPS_PATH, NEW_APP_PATH};
+use changes::CHANGES_PATH;
+use groups::GROUPS_PATH;
+use settings::SETTINGS_PATH;
+use settings_frame::SettingsFrame;
 
 const ADMIN_PATH: &str = "/admin";
 const ACCOUNT_PATH: &str = "/admin/users";
@@ -37,20 +55,50 @@ const INVITATIONS_SHOWN_MAX: usize = 100;
 
 /// The routes of the administration pages.
 pub(super) fn routes() -> Vec<Route> {
-    pages! {
+    let upload = Route {
+        body_type: BodyType::Upload,
+        form_page: Some(SETTINGS_PATH),
+        ..Route::page(Method::POST, "/admin/logo", handler!(logo::upload, admin))
+    };
+    let mut routes = pages! {
         GET ADMIN_PATH => show_admin(admin);
         GET ACCOUNT_PATH => account::show_account(admin);
         POST "/admin/users/{action}" => actions::submit(admin) from ADMIN_PATH;
         GET INVITE_PATH => invitation::show_form(admin);
         POST INVITE_PATH => invitation::invite(admin) from INVITE_PATH;
         POST "/admin/invite/withdraw" => invitation::withdraw(admin) from ADMIN_PATH;
-    }
+        GET GROUPS_PATH => groups::show_groups(admin);
+        GET "/admin/group" => groups::show_group(admin);
+        POST "/admin/groups/{action}" => groups::submit(admin) from GROUPS_PATH;
+        GET APPS_PATH => apps::show_apps(admin);
+        GET NEW_APP_PATH => apps::show_new_app(admin);
+        POST NEW_APP_PATH => apps::add_app(admin) from NEW_APP_PATH;
+        GET "/admin/app" => apps::show_app(admin);
+        POST "/admin/app/{action}" => apps::submit(admin) from APPS_PATH;
+        GET ACCESS_PATH => access::show_rules(admin);
+        GET "/admin/access/rule" => access::show_rule(admin);
+        POST "/admin/access/rule" => access::save_rule(admin) from ACCESS_PATH;
+        POST "/admin/access/remove" => access::remove_rule(admin) from ACCESS_PATH;
+        GET SETTINGS_PATH => settings::show_overview(admin);
+        GET "/admin/settings/{section}" => settings::show_section(admin);
+        POST "/admin/settings/{section}" => settings::save_section(admin) from SETTINGS_PATH;
+        POST "/admin/settings/{section}/remove" => settings::remove_table(admin) from SETTINGS_PATH;
+        POST "/admin/logo/remove" => logo::remove(admin) from SETTINGS_PATH;
+        GET CHANGES_PATH => changes::show_changes(admin);
+        POST "/admin/changes/undo" => changes::undo(admin) from CHANGES_PATH;
+        POST "/admin/changes/confirm" => changes::confirm(admin) from CHANGES_PATH;
+    };
+    routes.push(upload);
+    routes
 }
 
 pub(super) const TEMPLATES: &[(&str, &str)] = templates_in![
     "admin":
     "admin.html", "admin-attention.html", "admin-inventory.html", "admin-parts.html",
-    "admin-account.html", "admin-invite.html",
+    "admin-account.html", "admin-invite.html", "settings-parts.html", "admin-groups.html",
+    "admin-group.html", "admin-apps.html", "admin-new-app.html", "admin-app.html",
+    "admin-access.html", "admin-rule.html", "admin-settings.html", "admin-section.html",
+    "admin-changes.html",
 ];
 
 /// `GET /admin`. `q` is a text to search for; `after` is the last address of the page before. With
@@ -72,6 +120,7 @@ pub async fn show_admin(context: &WebContext, admin: &Owner<'_>) -> Result<HttpR
     let next_query =
         |after: String| format!("?q={}&after={}", encode_query(part), encode_query(&after));
     admin.show(&AdminPage {
+        frame: SettingsFrame::load(context, admin)?,
         notice: actions::find_notice(queries.text("did")?),
         part: part.to_owned(),
         people: found.users.into_iter().map(row).collect(),
@@ -87,6 +136,7 @@ fn encode_query(text: &str) -> String {
 /// What the page shows besides the viewer.
 #[derive(Debug, Clone, Serialize)]
 pub struct AdminPage {
+    frame: SettingsFrame,
     pub notice: Option<Text>,
     /// The text to search for.
     pub part: String,
@@ -110,7 +160,6 @@ pub struct Overview {
     /// The first of the open invitations, by address.
     pub invitations: Vec<InvitationRow>,
     pub has_more_invitations: bool,
-    pub apps: Vec<AppRow>,
     pub cluster: ClusterReport,
     /// `None` if there is no backup by schedule yet.
     pub last_backup: Option<BackupRow>,
@@ -146,17 +195,6 @@ pub struct InvitationRow {
     /// The address of the admin who invited; `None` if it was a command.
     invited_by: Option<String>,
     ends: DisplayTime,
-}
-
-/// One registered app.
-#[derive(Debug, Clone, Serialize)]
-pub struct AppRow {
-    pub name: String,
-    /// The prefixes of its keys; empty if it has a callback.
-    pub prefix: String,
-    /// Where browsers return to an app that uses OpenID Connect.
-    pub callback: Option<String>,
-    pub may_sign_in: bool,
 }
 
 /// A mail that could not be sent.
@@ -204,19 +242,6 @@ impl InvitationRow {
             admin,
             invited_by,
             ends: DisplayTime::date_and_time(expires_at),
-        }
-    }
-}
-
-impl AppRow {
-    pub fn of(app: AppDetails) -> Self {
-        let prefix = app.prefix_list();
-        let callbacks = app.oauth.map(|oauth| oauth.callbacks).unwrap_or_default();
-        Self {
-            name: app.name,
-            prefix,
-            callback: callbacks.into_iter().next(),
-            may_sign_in: app.may_sign_in,
         }
     }
 }
@@ -277,7 +302,6 @@ impl Overview {
             .list_unapproved_accounts(admin, WAITING_SHOWN_MAX)
             .await?;
         let row = |account| AccountRow::new(account, me);
-        let apps = identity.list_apps().await?;
         let mut invitations = identity
             .list_invitations_as_admin(admin, "", INVITATIONS_SHOWN_MAX + 1)
             .await?;
@@ -300,7 +324,6 @@ impl Overview {
             waiting: waiting.into_iter().map(row).collect(),
             invitations: invitations.into_iter().map(InvitationRow::of).collect(),
             has_more_invitations,
-            apps: apps.into_iter().map(AppRow::of).collect(),
             last_backup: backups
                 .and_then(|backups| backups.last.as_ref())
                 .map(BackupRow::of),

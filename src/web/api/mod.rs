@@ -6,15 +6,18 @@
 //! 3.3.4).
 
 pub mod account;
+pub mod apps;
 mod common_errors;
 pub mod events;
 pub mod factors;
+pub mod groups;
 pub mod health;
 pub mod invitations;
 pub mod openapi;
 pub mod profile;
 pub mod provider_token;
 pub mod session;
+pub mod settings;
 pub mod signin;
 #[cfg(test)]
 mod tests;
@@ -28,11 +31,41 @@ use super::{BodyType, Route};
 
 /// The routes of the API.
 pub fn routes() -> Vec<Route> {
-    use BodyType::{Empty, Form, Json, JsonOrForm, MergePatch};
+    use BodyType::{Empty, Form, Json, JsonOrForm, MergePatch, Upload};
     let get = |path, handler| Route::json(Method::GET, path, Empty, handler);
     let delete = |path, handler| Route::json(Method::DELETE, path, Empty, handler);
     let post = |path, body_type, handler| Route::json(Method::POST, path, body_type, handler);
-    vec![
+    let patch = |path, handler| Route::json(Method::PATCH, path, Json, handler);
+    let of_settings = [
+        get("/api/v1/settings", handler!(settings::show)),
+        patch("/api/v1/settings", handler!(settings::change)),
+        post(
+            "/api/v1/settings/logo",
+            Upload,
+            handler!(settings::upload_logo),
+        ),
+        get("/api/v1/settings/changes", handler!(settings::list_changes)),
+        post(
+            "/api/v1/settings/changes/{revision}/undo",
+            Empty,
+            handler!(settings::undo),
+        ),
+        get("/api/v1/groups", handler!(groups::list)),
+        // the name of a group can contain a slash
+        get("/api/v1/groups/{name}", handler!(groups::show)).with_free_params(),
+        patch("/api/v1/groups/{name}", handler!(groups::describe)).with_free_params(),
+        delete("/api/v1/groups/{name}", handler!(groups::remove)).with_free_params(),
+        get("/api/v1/apps", handler!(apps::list)),
+        get("/api/v1/apps/{name}", handler!(apps::show)),
+        patch("/api/v1/apps/{name}", handler!(apps::change)),
+        delete("/api/v1/apps/{name}", handler!(apps::remove)),
+        post(
+            "/api/v1/apps/{name}/{action}",
+            Empty,
+            handler!(apps::rotate),
+        ),
+    ];
+    let mut routes = vec![
         get("/profile", handler!(profile::profile)),
         get("/api/v1/profile", handler!(profile::profile_v1)),
         get("/api/v1/session", handler!(session::show)),
@@ -110,5 +143,7 @@ pub fn routes() -> Vec<Route> {
         get("/api/v1/openapi.json", handler!(openapi::document)),
         get("/healthz", handler!(health::healthz)),
         get("/readyz", handler!(health::readyz)),
-    ]
+    ];
+    routes.extend(of_settings.map(|route| route.with_auth_source(AuthSource::Header)));
+    routes
 }

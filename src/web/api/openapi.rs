@@ -12,8 +12,8 @@ use utoipa::{Modify, OpenApi};
 
 use super::common_errors::CommonErrors;
 use super::{
-    account, events, factors, health, invitations, profile, provider_token, session, signin,
-    tokens, users,
+    account, apps, events, factors, groups, health, invitations, profile, provider_token, session,
+    settings, signin, tokens, users,
 };
 use crate::error::Result;
 use crate::web::oauth::{client, well_known};
@@ -70,6 +70,20 @@ use crate::web::{HttpResponse, Request, WebContext, authz};
         invitations::list,
         invitations::invite,
         invitations::withdraw,
+        settings::show,
+        settings::change,
+        settings::upload_logo,
+        settings::list_changes,
+        settings::undo,
+        groups::list,
+        groups::show,
+        groups::describe,
+        groups::remove,
+        apps::list,
+        apps::show,
+        apps::change,
+        apps::remove,
+        apps::rotate,
         authz::auth_request,
         authz::forward_auth,
         authz::verify,
@@ -87,6 +101,7 @@ use crate::web::{HttpResponse, Request, WebContext, authz};
         (name = "token", description = "Personal access tokens for programs, and their verification by apps."),
         (name = "openid", description = "For apps that sign people in here by OpenID Connect. They begin at `/oauth/authorize`, in the browser."),
         (name = "admin", description = "Accounts of others, for programs with a token of the scope `admin`."),
+        (name = "settings", description = "Settings, groups and apps of all nodes, for programs with a token of the scope `settings`."),
         (name = "proxies", description = "Whether a request may pass to a service behind a proxy. Any method is accepted, but only from trusted proxies."),
         (name = "health", description = "For monitoring."),
     )

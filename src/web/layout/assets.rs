@@ -11,6 +11,7 @@ use hyper::StatusCode;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use sha2::{Digest as _, Sha256};
 
+use crate::config::LogoSource;
 use crate::error::{Error, Result};
 use crate::web::server::response;
 use crate::web::{HttpResponse, Request, WebContext};
@@ -66,6 +67,17 @@ pub async fn serve_dark_logo(context: &WebContext, request: &Request) -> Result<
     serve_logo_asset(context.settings.branding.logo_dark.as_ref(), request)
 }
 
+/// `GET /assets/apps/{version}`: the logo of an app. Its address does not tell which apps there are.
+pub async fn serve_app_logo(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let mut logos = context
+        .settings
+        .apps
+        .iter()
+        .filter_map(|app| app.logo.as_deref());
+    let logo = logos.find(|logo| logo.version == request.param("version"));
+    serve_logo_asset(logo, request)
+}
+
 fn serve_logo_asset(logo: Option<&Asset>, request: &Request) -> Result<HttpResponse> {
     let mut response = logo.ok_or(Error::NotFound("logo"))?.serve(request)?;
     response
@@ -92,6 +104,17 @@ impl Asset {
             content,
             version,
         }
+    }
+
+    /// `None` if the logo cannot be read; `config` has warned of it.
+    pub fn of_logo(source: &LogoSource) -> Option<Self> {
+        let logo = source.load().ok()?;
+        Some(Self::new(logo.content_type, logo.content))
+    }
+
+    /// The address of an app's logo.
+    pub fn app_logo_href(&self) -> String {
+        self.href(&format!("/assets/apps/{}", self.version))
     }
 
     /// The address of the file at `path`, with the version of its content.

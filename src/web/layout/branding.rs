@@ -1,14 +1,13 @@
-//! Branding: what all pages show of the operator, prepared once at the start: name, logo, colours
-//! and links.
+//! Branding: what all pages show of the operator, prepared once for each change of the settings:
+//! name, logo, colours and links.
 
-use std::path::Path;
 use std::sync::Arc;
 
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use serde::Serialize;
 
 use super::assets::{self, Asset};
-use crate::config::{AccentShades, BrandingConfig, Color, Logo, Theme};
+use crate::config::{AccentShades, BrandingConfig, Color, Theme};
 use crate::text::{Text, text};
 
 /// The colours in the icon that the accent replaces.
@@ -51,17 +50,12 @@ impl Branding {
     /// Prepares the branding. Without a readable logo, pages show the name; `config` has warned of
     /// it.
     pub fn new(config: &BrandingConfig) -> Self {
-        let read_logo = |path: &Path| {
-            Logo::read(path)
-                .ok()
-                .map(|logo| Asset::new(logo.content_type, logo.content))
-        };
-        let logo = config.logo.as_deref().and_then(read_logo);
+        let logo = config.logo.as_ref().and_then(Asset::of_logo);
         let logo_dark = config
             .logo_dark
-            .as_deref()
+            .as_ref()
             .filter(|_| logo.is_some())
-            .and_then(read_logo);
+            .and_then(Asset::of_logo);
         let stylesheet = match config.accent {
             None => Asset::new("text/css; charset=utf-8", assets::STYLESHEET),
             Some(accent) => Asset::new("text/css; charset=utf-8", color_stylesheet(accent)),
@@ -91,6 +85,11 @@ impl Branding {
             logo,
             logo_dark,
         }
+    }
+
+    /// The addresses of the logos for light and for dark pages.
+    pub fn logo_hrefs(&self) -> [Option<&str>; 2] {
+        [self.page.logo.as_deref(), self.page.logo_dark.as_deref()]
     }
 
     /// The operator's name.

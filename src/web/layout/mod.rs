@@ -44,6 +44,7 @@ pub(super) fn routes() -> Vec<Route> {
         GET "/favicon.svg" => assets::serve_favicon();
         GET "/assets/logo" => assets::serve_logo();
         GET "/assets/logo-dark" => assets::serve_dark_logo();
+        GET "/assets/apps/{version}" => assets::serve_app_logo();
     }
 }
 

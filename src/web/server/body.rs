@@ -29,7 +29,7 @@ use crate::error::{Error, Result};
 use crate::limits;
 use crate::listen::connection_limit::client_network;
 use crate::listen::slots::SlotPool;
-use crate::text::Text;
+use crate::text::{Text, text};
 use crate::web::{ProblemDetails, Request};
 
 /// Reads the body into `request`. Fails if the route does not accept its content type.
@@ -43,7 +43,7 @@ where
     S: Stream<Item = Result<B, E>> + Send,
     B: Buf,
 {
-    let mut collected = pin!(collect_body(body, &request.headers));
+    let mut collected = pin!(collect_body(body, &request.headers, accepted));
     let collected = match poll!(&mut collected) {
         // most bodies arrive with their head
         Poll::Ready(collected) => collected,
@@ -60,7 +60,7 @@ where
     };
     request.body = collected?;
     if accepts_media_type(accepted, request) {
-        if request.is_latin1() {
+        if request.is_latin1() && accepted != BodyType::Upload {
             request.body = latin1_form_to_utf8(&request.body);
         }
         return Ok(());
@@ -84,7 +84,7 @@ fn accepts_media_type(accepted: BodyType, request: &Request) -> bool {
         (BodyType::Empty, media) => request.body.is_empty() || media == MediaType::Json,
         (BodyType::Form | BodyType::JsonOrForm, MediaType::Form) => true,
         (BodyType::Json | BodyType::JsonOrForm | BodyType::MergePatch, MediaType::Json) => true,
-        (BodyType::MergePatch, MediaType::MergePatch) => true,
+        (BodyType::MergePatch, MediaType::MergePatch) | (BodyType::Upload, _) => true,
         // clients label a request without a body with any type, or with none
         (BodyType::Form, _) => request.body.is_empty(),
         _ => false,
@@ -122,6 +122,7 @@ fn expected_media_type(accepted: BodyType) -> &'static str {
         BodyType::MergePatch => {
             "Send application/merge-patch+json or application/json, not encoded further."
         }
+        BodyType::Upload => "Send the file, not encoded further.",
         BodyType::Empty | BodyType::Json => "Send application/json, not encoded further.",
     }
 }
@@ -129,24 +130,35 @@ fn expected_media_type(accepted: BodyType) -> &'static str {
 /// Reads the whole body. One that is too long is read for a while and discarded, so that the client
 /// is ready to receive the error. Exceptions: the client asked first (`Expect`), or the body is
 /// much too long.
-async fn collect_body<S, B, E>(body: S, headers: &HeaderMap) -> Result<Bytes, ProblemDetails>
+async fn collect_body<S, B, E>(
+    body: S,
+    headers: &HeaderMap,
+    accepted: BodyType,
+) -> Result<Bytes, ProblemDetails>
 where
     S: Stream<Item = Result<B, E>> + Send,
     B: Buf,
 {
-    let too_long = || {
-        ProblemDetails::new(
-            StatusCode::PAYLOAD_TOO_LARGE,
-            "The body is longer than 64 KiB.",
+    let (bytes_max, detail) = if accepted == BodyType::Upload {
+        let size = limits::LOGO_BYTES_MAX >> 10;
+        (
+            limits::UPLOAD_BYTES_MAX as u64,
+            text!("refusal-logo", size = size),
+        )
+    } else {
+        (
+            limits::BODY_BYTES_MAX as u64,
+            "The body is longer than 64 KiB.".into(),
         )
     };
+    let too_long = || ProblemDetails::new(StatusCode::PAYLOAD_TOO_LARGE, detail.clone());
     let declared = headers
         .get(header::CONTENT_LENGTH)
         .and_then(|v| v.to_str().ok())
         .and_then(|v| v.parse::<u64>().ok());
     if declared.is_some_and(|n| {
         n > limits::DISCARDED_BODY_BYTES_MAX
-            || (n > limits::BODY_BYTES_MAX as u64 && headers.contains_key(header::EXPECT))
+            || (n > bytes_max && headers.contains_key(header::EXPECT))
     }) {
         return Err(too_long());
     }
@@ -164,7 +176,7 @@ where
         if read > limits::DISCARDED_BODY_BYTES_MAX {
             break;
         }
-        if read > limits::BODY_BYTES_MAX as u64 {
+        if read > bytes_max {
             continue;
         }
         let chunk = chunk.copy_to_bytes(chunk.remaining());
@@ -174,7 +186,7 @@ where
         }
         collected.extend_from_slice(&chunk);
     }
-    if read > limits::BODY_BYTES_MAX as u64 {
+    if read > bytes_max {
         Err(too_long())
     } else {
         Ok(collected.freeze())

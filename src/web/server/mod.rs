@@ -28,6 +28,7 @@ use std::sync::{Arc, Once};
 use std::task::Poll;
 use std::time::{Duration, Instant};
 
+use arc_swap::{ArcSwap, Guard};
 use bytes::{Buf, Bytes};
 use futures_util::{FutureExt as _, Stream, poll};
 use hyper::body::Incoming;
@@ -43,7 +44,7 @@ use warp::Filter as _;
 use super::account::confirm::ask_for_proof;
 use super::{HttpResponse, ProblemDetails, Request, WebContext, WebSettings};
 use crate::error::Error;
-use crate::identity::SECURITY;
+use crate::identity::{SECURITY, Scopes};
 use crate::limits;
 use crate::listen::slots::SlotPool;
 use crate::logging::LogLimit;
@@ -51,11 +52,12 @@ use crate::text::{Text, text};
 use accept::{HttpListener, HttpPeer};
 pub(super) use read_your_writes::remember_write;
 use request::MediaType;
-use route::{AuthSource, Endpoint, Route, RouteKind, RouteMatch, RouteTable};
+use route::{AuthSource, BodyType, Endpoint, Route, RouteKind, RouteMatch, RouteTable};
 
 /// The routes of the web listener, and what their handlers need.
 pub struct WebServer {
-    context: WebContext,
+    /// Replaced when the settings change.
+    context: ArcSwap<WebContext>,
     routes: RouteTable,
     /// Warns once that `public_url` is wrong. Until it is corrected, browsers' forms are refused.
     public_url_warning: Once,
@@ -82,7 +84,7 @@ impl WebServer {
         );
         let proxy_warning_limit = LogLimit::new(PROXY_WARNING_INTERVAL);
         Self {
-            context,
+            context: ArcSwap::from_pointee(context),
             routes,
             public_url_warning: Once::new(),
             proxy_warning_limit,
@@ -91,9 +93,19 @@ impl WebServer {
         }
     }
 
+    /// Answers further requests with other settings.
+    pub fn set_settings(&self, settings: WebSettings) {
+        let context = self.context().with_settings(settings);
+        self.context.store(Arc::new(context));
+    }
+
+    fn context(&self) -> Guard<Arc<WebContext>> {
+        self.context.load()
+    }
+
     /// Warns if this request came through a proxy that is not in `web.trusted_proxies`.
     fn log_untrusted_proxy(&self, request: &Request) {
-        let Some(address) = request::find_untrusted_proxy(request, &self.context.settings) else {
+        let Some(address) = request::find_untrusted_proxy(request, &self.context().settings) else {
             return;
         };
         if self.proxy_warning_limit.allow().is_some() {
@@ -111,7 +123,8 @@ impl WebServer {
             return ProblemDetails::new(StatusCode::FORBIDDEN, text!("error-cross-site"));
         }
         let origin = request.header(header::ORIGIN).unwrap_or_default();
-        let public_url = self.context.settings.origin();
+        let context = self.context();
+        let public_url = context.settings.origin();
         self.public_url_warning.call_once(|| {
             tracing::warn!(
                 origin,
@@ -128,7 +141,7 @@ impl WebServer {
 /// Serves requests on `port` until `stop` is ready, then lets running requests finish.
 pub async fn serve(server: Arc<WebServer>, mut port: HttpListener, stop: impl Future<Output = ()>) {
     port.exempt_networks
-        .extend_from_slice(&server.context.settings.trusted_proxies);
+        .extend_from_slice(&server.context().settings.trusted_proxies);
     accept::serve_listener(port, stop, |peer| {
         connection_service(Arc::new(ConnectionContext {
             server: server.clone(),
@@ -207,7 +220,7 @@ impl ConnectionContext {
         let started_at = Instant::now();
         let mut is_auth_check = false;
         let mut is_cross_origin = false;
-        let settings = &self.server.context.settings;
+        let settings = &self.server.context().settings;
         let unmatched_metrics = &self.server.routes.unmatched_metrics;
         let (metrics, mut response) = match self.find_route(&mut request) {
             _ if !has_one_valid_host(&request) => {
@@ -301,7 +314,7 @@ impl ConnectionContext {
         {
             return redirect;
         }
-        let settings = &self.server.context.settings;
+        let settings = &self.server.context().settings;
         let detail = text!("error-no-page");
         unrouted_response(settings, request, StatusCode::NOT_FOUND, detail)
     }
@@ -311,7 +324,7 @@ impl ConnectionContext {
         let status = StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE;
         let mut response =
             ProblemDetails::new(status, "The request has too many headers.").to_json();
-        response::add_security_headers(response.headers_mut(), &self.server.context.settings);
+        response::add_security_headers(response.headers_mut(), &self.server.context().settings);
         self.server
             .routes
             .unmatched_metrics
@@ -322,7 +335,7 @@ impl ConnectionContext {
     /// The request without its body, or `None` if it has too many header lines. These are dropped
     /// at once, not when the response gets its turn: thousands of such heads may arrive together.
     fn take_head(&self, raw_request: &mut RawHttpRequest) -> Option<Request> {
-        let trusted = &self.server.context.settings.trusted_proxies;
+        let trusted = &self.server.context().settings.trusted_proxies;
         let peer = self.peer.address.ip();
         let headers = std::mem::take(raw_request.headers_mut());
         if headers.len() > limits::HEADER_LINES_MAX {
@@ -353,7 +366,7 @@ impl ConnectionContext {
         S: Stream<Item = Result<B, E>> + Send,
         B: Buf,
     {
-        let context = &self.server.context;
+        let context = &self.server.context();
         let route = &endpoint.route;
         if route.kind == RouteKind::Page
             && let Err(problem) = check_cookie_size(request)
@@ -363,15 +376,7 @@ impl ConnectionContext {
         let may_write = request::is_unsafe(&request.method) && route.kind != RouteKind::AuthCheck;
         if may_write {
             let received = match self.check_csrf(request, route) {
-                Ok(()) => {
-                    Box::pin(body::receive_body(
-                        route.body_type,
-                        request,
-                        body,
-                        &self.server.awaited_bodies,
-                    ))
-                    .await
-                }
+                Ok(()) => Box::pin(self.receive_body(route, request, body)).await,
                 refused => refused,
             };
             if let Err(problem) = received {
@@ -391,12 +396,33 @@ impl ConnectionContext {
         remember_write(context, request, response)
     }
 
+    /// Reads the body of a change. Only admins may send one of the size of a logo.
+    async fn receive_body<S, B, E>(
+        &self,
+        route: &Route,
+        request: &mut Request,
+        body: S,
+    ) -> Result<(), ProblemDetails>
+    where
+        S: Stream<Item = Result<B, E>> + Send,
+        B: Buf,
+    {
+        let awaited_bodies = &self.server.awaited_bodies;
+        if route.body_type == BodyType::Upload && !may_upload(&self.server.context(), request).await
+        {
+            // the handler refuses the sender, and says why
+            let _ = body::receive_body(BodyType::Empty, request, body, awaited_bodies).await;
+            return Ok(());
+        }
+        body::receive_body(route.body_type, request, body, awaited_bodies).await
+    }
+
     /// Calls the handler of a change. If it may concern the visitor's account, it runs in a task of
     /// its own, and continues if the client disconnects: some changes take several steps, such as a
     /// new password and then new cookies.
     async fn finish_change(&self, route: &Route, request: &Request) -> HttpResponse {
         let concerns_account = !request
-            .cookies(&self.server.context.settings)
+            .cookies(&self.server.context().settings)
             .account
             .is_empty();
         let acquire = || self.server.lasting_changes.clone().try_acquire_owned().ok();
@@ -421,8 +447,9 @@ impl ConnectionContext {
 
     /// Calls the handler of a route, with a time limit and a guard against panics.
     async fn call_handler(&self, route: &Route, request: &Request) -> HttpResponse {
+        let context = self.server.context();
         let mut response_future =
-            AssertUnwindSafe((route.handler)(&self.server.context, request)).catch_unwind();
+            AssertUnwindSafe((route.handler)(&context, request)).catch_unwind();
         // most handlers finish at once and need no timer
         let outcome = match poll!(&mut response_future) {
             Poll::Ready(outcome) => Ok(outcome),
@@ -441,7 +468,7 @@ impl ConnectionContext {
         let error = match error {
             // a form continues after the person has confirmed who they are
             Error::ProofRequired if route.kind == RouteKind::Page => {
-                match Box::pin(ask_for_proof(&self.server.context, request)).await {
+                match Box::pin(ask_for_proof(&context, request)).await {
                     Ok(response) => return response,
                     Err(error) => error,
                 }
@@ -461,16 +488,21 @@ impl ConnectionContext {
 
     fn render_error(&self, error: Error, route: &Route, request: &Request) -> HttpResponse {
         let problem = ProblemDetails::from_error(error, route.path);
-        render_problem(&self.server.context.settings, request, route.kind, &problem)
+        render_problem(
+            &self.server.context().settings,
+            request,
+            route.kind,
+            &problem,
+        )
     }
 
     async fn log_forbidden(&self, route: &str, request: &Request) {
-        let Some(left_out) = self.server.context.identity.allow_log("forbidden") else {
+        let Some(left_out) = self.server.context().identity.allow_log("forbidden") else {
             return;
         };
         let visitor = self
             .server
-            .context
+            .context()
             .identify_visitor(request)
             .await
             .unwrap_or_default();
@@ -488,8 +520,8 @@ impl ConnectionContext {
             AuthSource::CookieOrToken => authenticate::has_token(request),
             AuthSource::Header | AuthSource::CookieFromAnySite => true,
         };
-        if !is_exempt && request::is_cross_site(request, &self.server.context.settings) {
-            if let Some(left_out) = self.server.context.identity.allow_log("cross-site") {
+        if !is_exempt && request::is_cross_site(request, &self.server.context().settings) {
+            if let Some(left_out) = self.server.context().identity.allow_log("cross-site") {
                 let method = &request.method;
                 let route = route.path;
                 let address = request.client_address;
@@ -501,6 +533,11 @@ impl ConnectionContext {
         }
         Ok(())
     }
+}
+
+async fn may_upload(context: &WebContext, request: &Request) -> bool {
+    let token = authenticate::verify_token(context, request, Scopes::SETTINGS).await;
+    matches!(token, Ok(Some(_))) || context.admin(request).await.is_ok()
 }
 
 /// Refuses a page while there is still room to say why: hyper answers a longer head with a bare 431.

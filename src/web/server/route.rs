@@ -105,6 +105,8 @@ pub enum BodyType {
     JsonOrForm,
     /// `application/merge-patch+json` (RFC 7396) or `application/json`.
     MergePatch,
+    /// A logo, alone or in `multipart/form-data`. The handler tells which by its content.
+    Upload,
 }
 
 /// What authenticates a request that changes something. Requests that are authenticated by a header

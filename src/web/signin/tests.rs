@@ -106,6 +106,14 @@ impl<'a> TestBrowser<'a> {
         response
     }
 
+    /// This browser at another context.
+    pub(crate) fn moved_to(self, context: &WebContext) -> TestBrowser<'_> {
+        TestBrowser {
+            context,
+            cookies: self.cookies,
+        }
+    }
+
     pub(crate) async fn get(&mut self, target: &str) -> HttpResponse {
         self.send(Method::GET, target, &[]).await
     }

@@ -1,19 +1,22 @@
 //! Start: the page at `/`. Guests go to the sign-in page, and users see the services that they can
 //! open.
 //!
-//! The services are the hosts that the access rules name, and the apps that sign people in through
-//! OpenID Connect. Other hosts are unknown here, even if people may open them.
+//! The services are the apps with an address or a callback, and the other hosts that access rules
+//! name. Further hosts are unknown here, even if people may open them.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
 
+use hyper::Uri;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 
+use super::layout::assets::Asset;
 use super::layout::templates_in;
 use super::server::response;
 use super::server::route::pages;
 use super::{HttpResponse, Page, Route, Viewer, WebContext, demo};
-use crate::config::{AccessRule, Config, HostPattern};
+use crate::config::{AccessRule, AppConfig, Config, HostPattern, web_origin};
 use crate::error::Result;
 use crate::identity::User;
 use crate::identity::access::{AccessDecision, AccessTarget};
@@ -45,7 +48,66 @@ pub struct Service {
     paths: Vec<String>,
 }
 
-/// The hosts that access rules name, in the order of the rules.
+/// An app that the settings describe for people.
+#[derive(Debug, Clone)]
+pub struct AppTile {
+    pub name: String,
+    title: String,
+    description: String,
+    url: String,
+    /// The origins of its callbacks.
+    origins: Vec<String>,
+    pub logo: Option<Arc<Asset>>,
+}
+
+impl AppTile {
+    /// `None` if the settings say only how the app is connected.
+    pub fn new(app: &AppConfig) -> Option<Self> {
+        let callbacks = app.connection.callbacks.iter();
+        let origins = callbacks.filter_map(|url| web_origin(url));
+        let tile = Self {
+            name: app.name.clone(),
+            title: app.title.clone(),
+            description: app.description.clone(),
+            url: app.url.clone(),
+            origins: origins
+                .filter(|_| !app.connection.native)
+                .map(str::to_owned)
+                .collect(),
+            logo: app.logo.as_ref().and_then(Asset::of_logo).map(Arc::new),
+        };
+        let texts = [&tile.title, &tile.description, &tile.url];
+        (tile.logo.is_some() || texts.iter().any(|text| !text.is_empty())).then_some(tile)
+    }
+
+    /// The link to the app, if the user may open it. `open_origins` are those of the apps that they may
+    /// sign in to.
+    fn open(
+        &self,
+        context: &WebContext,
+        user: &User,
+        open_origins: &[String],
+    ) -> Option<ServiceLink> {
+        let href = match self.origins.iter().find(|it| open_origins.contains(it)) {
+            Some(origin) if self.url.is_empty() => format!("{origin}/"),
+            Some(_) => self.url.clone(),
+            None if self.origins.is_empty() => {
+                let uri: Uri = self.url.parse().ok()?;
+                may_open(context, user, uri.host()?, uri.path()).then(|| self.url.clone())?
+            }
+            None => return None,
+        };
+        let (_, host) = web_origin(&href)?.split_once("://")?;
+        let title = Some(&*self.title).filter(|title| !title.is_empty());
+        Some(ServiceLink {
+            description: self.description.clone(),
+            logo: self.logo.as_deref().map(Asset::app_logo_href),
+            ..ServiceLink::new(title.unwrap_or(host), &href)
+        })
+    }
+}
+
+/// The hosts that access rules name, in the order of their first rules.
 pub fn list_services(config: &Config) -> Vec<Service> {
     let mut services: Vec<Service> = Vec::new();
     let mut by_host: HashMap<&str, usize> = HashMap::new();
@@ -104,32 +166,44 @@ pub async fn show_start(context: &WebContext, viewer: &Viewer<'_>) -> Result<Htt
     let Some(user) = &viewer.user else {
         return response::redirect("/login");
     };
-    let services = context.settings.services.iter();
-    let mut services: Vec<ServiceLink> = services
-        .filter_map(|service| open_service(context, service, user))
+    let open_origins = context.identity.list_app_origins(user);
+    let apps = context.settings.apps.iter();
+    let mut services: Vec<ServiceLink> = apps
+        .filter_map(|app| app.open(context, user, &open_origins))
         .collect();
-    for origin in context.identity.list_app_origins(user) {
+    services.sort_by_cached_key(|link| link.title.to_lowercase());
+    let mut listed: HashSet<String> = services.iter().filter_map(ServiceLink::host).collect();
+    for service in &context.settings.services {
+        if !listed.contains(&service.host) {
+            services.extend(open_service(context, service, user));
+        }
+    }
+    listed.extend(services.iter().filter_map(ServiceLink::authority));
+    listed.extend(services.iter().filter_map(ServiceLink::host));
+    let described = context.settings.apps.iter().flat_map(|app| &app.origins);
+    let described: HashSet<&String> = described.collect();
+    for origin in open_origins.iter().filter(|it| !described.contains(it)) {
         let (_, host) = origin.split_once("://").unwrap_or_default();
-        let href = format!("{origin}/");
-        let is_listed = |link: &ServiceLink| link.host == host || link.href.starts_with(&href);
-        if !services.iter().any(is_listed) {
-            services.push(ServiceLink::new(host, &href));
+        if listed.insert(host.to_owned()) {
+            services.push(ServiceLink::new(host, &format!("{origin}/")));
         }
     }
     viewer.show(&StartPage { services })
 }
 
+fn may_open(context: &WebContext, user: &User, host: &str, path: &str) -> bool {
+    let target = AccessTarget::parse(host, path, Some("GET"));
+    let decision = target.map(|target| context.identity.decide_access(&target, Some(user)));
+    matches!(
+        decision,
+        Ok(AccessDecision::Pass | AccessDecision::PassAnonymous)
+    )
+}
+
 /// The link to a service, if the user may open it.
 fn open_service(context: &WebContext, service: &Service, user: &User) -> Option<ServiceLink> {
-    let is_open = |path: &&String| {
-        let target = AccessTarget::parse(&service.host, path, Some("GET"));
-        let decision = target.map(|target| context.identity.decide_access(&target, Some(user)));
-        matches!(
-            decision,
-            Ok(AccessDecision::Pass | AccessDecision::PassAnonymous)
-        )
-    };
-    let path = service.paths.iter().find(is_open)?;
+    let mut paths = service.paths.iter();
+    let path = paths.find(|path| may_open(context, user, &service.host, path))?;
     Some(ServiceLink::new(
         &service.host,
         &format!("{}{path}", service.origin),
@@ -146,19 +220,32 @@ pub struct StartPage {
 #[derive(Debug, Clone, Serialize)]
 pub struct ServiceLink {
     href: String,
-    host: String,
-    /// The first letter of the host.
+    title: String,
+    description: String,
+    /// The address of the logo.
+    logo: Option<String>,
+    /// The first letter of the title, which stands in for a logo.
     initial: String,
 }
 
 impl ServiceLink {
-    pub fn new(host: &str, href: &str) -> Self {
-        let initial = host.trim_start_matches("www.").chars().take(1).collect();
+    pub fn new(title: &str, href: &str) -> Self {
         Self {
             href: href.to_owned(),
-            host: host.to_owned(),
-            initial,
+            title: title.to_owned(),
+            description: String::new(),
+            logo: None,
+            initial: title.trim_start_matches("www.").chars().take(1).collect(),
         }
+    }
+
+    fn host(&self) -> Option<String> {
+        Some(self.href.parse::<Uri>().ok()?.host()?.to_ascii_lowercase())
+    }
+
+    /// Host and port.
+    fn authority(&self) -> Option<String> {
+        Some(web_origin(&self.href)?.split_once("://")?.1.to_owned())
     }
 }
 

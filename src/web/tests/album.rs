@@ -10,7 +10,7 @@ use hyper::{StatusCode, header};
 use parking_lot::Mutex;
 use regex_lite::Regex;
 
-use super::{account_pages, admin_pages, app_pages, detail_pages, guest_pages};
+use super::{account_pages, admin_pages, app_pages, detail_pages, guest_pages, settings_pages};
 use crate::web::layout::error_page;
 use crate::web::signin::tests::{ORIGIN, language, text};
 use crate::web::{HttpResponse, ProblemDetails, WebContext, WebSettings};
@@ -38,6 +38,7 @@ fn open_all(entered: &str) -> NamedPages {
         admin_pages::open_all(&mut album, entered).await;
         app_pages::open_all(&mut album, entered).await;
         detail_pages::open_all(&mut album, entered).await;
+        settings_pages::open_all(&mut album, entered).await;
     });
     let settings = WebSettings::with_public_url(ORIGIN);
     for status in [400, 401, 403, 404, 405, 413, 415, 422, 429, 500, 503, 504] {

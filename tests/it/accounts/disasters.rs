@@ -67,6 +67,8 @@ async fn backup_restores_factors_but_no_links() {
     // otherwise, all links would be outdated
     copy.done(&["restore", &file, "--keep-sessions"]);
     let restored = copy.start();
+    // the backup has no mail server
+    copy.done(&["settings", "apply"]);
     restored.visitor().form("/recover", &[("email", ADA)]).await;
     let mail = mailbox.receive(ADA, "Choose a new password").await;
     assert_eq!(

@@ -329,7 +329,15 @@ async fn check_pages_of_others(pages: &mut PageCheck, node: &TestNode, mailbox: 
         invited.expect("invite somebody");
     }
     pages
-        .open_all(&[("admin-invite", "/admin/invite"), ("admin", "/admin")])
+        .open_all(&[
+            ("admin-groups", "/admin/groups"),
+            ("admin-app-new", "/admin/apps/new"),
+            ("admin-rule", "/admin/access/rule"),
+            ("admin-settings", "/admin/settings"),
+            ("admin-branding", "/admin/settings/branding"),
+            ("admin-invite", "/admin/invite"),
+            ("admin", "/admin"),
+        ])
         .await;
     pages.window.press("a[href^='/admin/users?']").await;
     pages.check("admin-account").await;

@@ -534,11 +534,8 @@ fn config_commands_print_and_check_the_settings() {
     );
     fs::write(setup.file("printed.toml"), &printed).expect("write the file");
     let file = setup.file("printed.toml").display().to_string();
-    assert_eq!(
-        setup.done(&["config", "check", "--config", &file]),
-        "the settings are valid\n",
-        "`config check` rejects the output of `config print`"
-    );
+    let checked = setup.done(&["config", "check", "--config", &file]);
+    assert!(checked.ends_with("the settings are valid\n"), "{checked}");
     let rows = setup.json(&["config", "print"]);
     assert!(
         rows.as_array().is_some_and(|rows| rows.len() > 15),

@@ -8,6 +8,7 @@
 //! `TEST_NEW_BINARY`; without these variables, the test is skipped.
 
 pub mod operators;
+mod settings;
 
 use std::io::Write as _;
 use std::net::SocketAddr;
@@ -179,6 +180,9 @@ impl MixedCluster {
         self.setups[1].done(&["cluster", "upgrade"]);
         until("all nodes write the new format", || {
             (0..3).all(|at| self.format(at) == u64::from(format::NEWEST))
+        });
+        until("the files agree, so the cluster takes them", || {
+            self.setups[2].json(&["settings", "show"])["in_cluster"] == true
         });
         assert!(
             run_all_commands(&self.setups[2], "upgraded", false).is_empty(),

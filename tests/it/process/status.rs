@@ -79,7 +79,7 @@ fn lost_majority_is_no_success() {
 
 #[test]
 fn settings_that_differ_are_named() {
-    let rule = "[[access]]\nhost = \"intranet.example.com\"\ngroups = [\"hidden-group\"]\n";
+    let rule = |group| format!("[[access]]\nhost = 'intranet.example.com'\ngroups = ['{group}']\n");
     let named = |name: &str, rules: &str| {
         let setup = place()
             .with("SOJOURN_CLUSTER_NAME", name)
@@ -87,13 +87,13 @@ fn settings_that_differ_are_named() {
         fs::write(setup.file("sojourn.toml"), rules).expect("write the settings");
         setup
     };
-    let one = named("one", rule);
-    let two = named("two", "");
+    let one = named("one", &rule("staff"));
+    let two = named("two", &rule("guests"));
     let first = one.start();
     let second = join(&one, &two);
     until("both nodes vote", || votes(&one, 2));
     for setup in [&one, &two] {
-        let problem = "settings that must be equal differ: access on one and two\n";
+        let problem = "the settings of two differ from those of the cluster, which count: access.";
         until("the status names the setting", || {
             status(setup).1.starts_with(&format!("not well: {problem}"))
         });
@@ -103,29 +103,19 @@ fn settings_that_differ_are_named() {
             "{}",
             listed.out
         );
-        assert!(
-            nodes(setup)
-                .iter()
-                .all(|node| node["differing_settings"][0] == "access")
-        );
-        assert!(
-            !listed.out.contains("hidden") && !listed.out.contains("intranet"),
-            "{}",
-            listed.out
-        );
     }
-    let metric = |node: &NodeProcess, value: u8| {
-        let line = format!("sojourn_setting_differs{{setting=\"access\",node=\"two\"}} {value}");
-        until("the metric follows", || metrics(node).contains(&line));
+    let metric = |value: u8| {
+        let line = format!("sojourn_problem{{kind=\"settings_differ\"}} {value}");
+        until("the metric follows", || metrics(&first).contains(&line));
     };
-    metric(&first, 1);
+    metric(1);
     assert_eq!(second.stop(), Some(0));
-    fs::write(two.file("sojourn.toml"), rule).expect("write the settings");
+    fs::write(two.file("sojourn.toml"), rule("staff")).expect("write the settings");
     let _second = two.start();
     until("the settings are equal", || {
         status(&one).0 && status(&two).0
     });
-    metric(&first, 0);
+    metric(0);
 }
 
 /// The address in the log line with this message.

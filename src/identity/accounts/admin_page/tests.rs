@@ -106,7 +106,7 @@ async fn admin_resets_lost_factors() {
         .expect("create a challenge");
     let (_, response) = TestDevice::create(
         &challenge.options,
-        &identity.settings.public_url.to_string(),
+        &identity.settings().public_url.to_string(),
     );
     let browser = Browser {
         visitor: &bob_visitor,

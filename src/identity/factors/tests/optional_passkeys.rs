@@ -147,12 +147,13 @@ fn needs_proof<T>(result: Result<T>) -> bool {
 
 #[tokio::test]
 async fn unconfirmed_passkey_signs_in_as_one_factor() {
-    let mut site = Site::start().await;
+    let site = Site::start().await;
     let mut added = site.add_with_password().await;
     assert!(!proof_of(&added.visitor).has_two_factors());
     assert!(!site.gives_two_factors(&mut added.device).await);
     assert!(site.is_password_enough().await);
-    site.identity.settings.users.mfa = MfaPolicy::Required;
+    site.identity
+        .edit_config(|config| config.users.mfa = MfaPolicy::Required);
     let visitor = site.with_passkey(&mut added.device).await;
     assert!(visitor.expect("sign in").must_add_factor);
 }
@@ -307,7 +308,7 @@ async fn click_confirms_no_passkey_of_an_intruder() {
 
 #[tokio::test]
 async fn password_gains_nothing_beside_confirmed_passkey() {
-    let mut site = Site::start().await;
+    let site = Site::start().await;
     let mut own = site.add_confirmed().await;
     let mut intruder = site.add_with_password().await;
     let visitor = &intruder.visitor;
@@ -327,7 +328,8 @@ async fn password_gains_nothing_beside_confirmed_passkey() {
     let replacement = PasskeyOccasion::Replacement { lost: &[id] };
     assert!(needs_proof(site.add_on(replacement, visitor).await));
 
-    site.identity.settings.users.mfa = MfaPolicy::Required;
+    site.identity
+        .edit_config(|config| config.users.mfa = MfaPolicy::Required);
     assert!(needs_proof(site.identity.begin_totp(visitor).await));
     assert!(!site.is_password_enough().await);
     let refused = site.with_passkey(&mut intruder.device).await;

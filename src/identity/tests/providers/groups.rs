@@ -50,7 +50,7 @@ async fn groups_lapse_without_sign_in_at_provider() {
         );
         if !is_configured {
             let identity = Arc::get_mut(&mut site.identity).expect("change the settings");
-            identity.providers = Providers::new(Vec::new(), &identity.http_client);
+            identity.edit_config(|config| config.providers = Vec::new());
         }
         site.log.advance(DAY_MS + 1);
         site.identity

@@ -294,7 +294,7 @@ async fn mailed_link_proves_what_provider_cannot() {
         .await
         .expect("open the link")
         .expect("get new cookies");
-    let cookie = identity.signer.sign(&grant.session.sid);
+    let cookie = identity.settings().signer.sign(&grant.session.sid);
     let proved = identify(identity, &cookie, &grant.account_cookie).await;
     proved
         .require_recent_proof(identity.now())

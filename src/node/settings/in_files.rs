@@ -1,4 +1,4 @@
-//! Shared settings: the settings that must be equal on all nodes.
+//! In files: what nodes agree on while they keep to their files.
 //!
 //! `memory_max` and, unless configured, the secret of the session cookie are stored in the
 //! replicated state. A node reads them from its own state at the start, so that it needs no leader.
@@ -9,8 +9,9 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use crate::config::Config;
-use crate::decide::{Op, Outcome};
+use crate::decide::Op;
 use crate::error::{Error, Result};
+use crate::identity::settings::are_in_cluster;
 use crate::raft::RaftLog;
 use crate::random;
 use crate::replicated_log::ReplicatedLog as _;
@@ -19,40 +20,24 @@ use crate::state::{Key, State};
 /// Pause before the leader is asked again.
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Agrees on the settings with the cluster. Returns the secrets of the session cookie.
+/// Agrees on the settings with the cluster, unless it has settings of its own.
 ///
 /// # Errors
 /// `Internal` and `Unavailable` on a single node; `Conflict` if this node was removed from its
 /// cluster.
-pub async fn agree_on_settings(
-    log: &RaftLog,
-    state: &State,
-    config: &Config,
-) -> Result<Vec<Vec<u8>>> {
+pub async fn agree_on_settings(log: &RaftLog, state: &State, config: &Config) -> Result<()> {
     agree_on_memory_max(log, state, config).await?;
     if !config.sessions.secrets.is_empty() {
-        return Ok(config
-            .sessions
-            .secrets
-            .iter()
-            .map(|secret| secret.expose().as_bytes().to_vec())
-            .collect());
+        return Ok(());
     }
-    loop {
-        if let Some(secret) = read_setting(state, "cookie_secret") {
-            return Ok(vec![secret]);
-        }
+    while read_setting(state, "cookie_secret").is_none() {
         let new_secret = random::token::<32>().into_bytes();
         match log
             .submit(setting_op("cookie_secret", new_secret, true))
             .await
         {
-            Ok(Outcome::Setting(secret)) => return Ok(vec![secret.to_vec()]),
-            Ok(other) => {
-                return Err(Error::Internal(format!(
-                    "unexpected outcome of a setting: {other:?}"
-                )));
-            }
+            // another node may have stored one, which this node has yet to apply
+            Ok(_) => _ = log.refresh().await,
             // safe to repeat: the first secret that the leader accepts is the one for all nodes
             Err(e @ (Error::Unavailable(_) | Error::OutcomeUnknown)) if !log.is_single_node() => {
                 tracing::warn!(error = %e, "waiting for the leader, to read the secret of the session cookie");
@@ -64,6 +49,7 @@ pub async fn agree_on_settings(
             Err(e) => return Err(e),
         }
     }
+    Ok(())
 }
 
 /// A node that has just joined accepts the cluster's value. Any other node writes its own value if
@@ -71,11 +57,13 @@ pub async fn agree_on_settings(
 async fn agree_on_memory_max(log: &RaftLog, state: &State, config: &Config) -> Result<()> {
     let configured = config.sessions.memory_max.to_le_bytes().to_vec();
     match read_setting(state, "memory_max") {
-        Some(existing) if existing == configured => return Ok(()),
+        Some(existing) if existing == configured || are_in_cluster(state) => return Ok(()),
         Some(_) if log.has_just_joined() => {
             tracing::warn!("sessions.memory_max differs from the cluster's value, which is kept");
             return Ok(());
         }
+        // the cluster may have got settings while this node was down
+        Some(_) if log.refresh().await.is_ok() && are_in_cluster(state) => return Ok(()),
         _ => {}
     }
     match log

@@ -1,0 +1,109 @@
+//! Trial: a change on a page that can lock everyone out is undone, unless an admin signs in anew and
+//! confirms it.
+//!
+//! An admin may have no other way in than the pages, whereas an operator has commands and files. There
+//! is one trial at a time: further changes join it, and do not prolong it.
+
+use std::collections::BTreeSet;
+
+use crate::config::{SharedValues, ValueKey};
+use crate::error::{Error, Result};
+use crate::identity::settings_store::{Author, ChangeWay, Draft, StoredSettings, Trial};
+use crate::identity::{Admin, Identity, SECURITY};
+use crate::limits;
+use crate::state::codec::Framed;
+use crate::text::text;
+
+impl Identity {
+    /// Makes the changes on trial final. An admin's session must have begun after them.
+    ///
+    /// # Errors
+    /// `NotFound` if no change is on trial; `Forbidden` for an older session, and for a token.
+    pub async fn confirm_settings(&self, author: Author<'_>) -> Result<()> {
+        let written = self.write_settings(author, |_, draft| {
+            let trial = draft.record.trial.take();
+            let trial = trial.ok_or(Error::NotFound("change that waits for a confirmation"))?;
+            let has_signed_in = match author {
+                Author::Admin(Admin::Visitor(visitor)) => {
+                    visitor.require_signed_in()?.1.meta().started_at > trial.since
+                }
+                Author::Admin(Admin::TokenOwner(_)) => false,
+                Author::File | Author::Command | Author::Leader => true,
+            };
+            let too_old = || Error::Forbidden(text!("refusal-settings-sign-in-anew"));
+            has_signed_in.then_some(()).ok_or_else(too_old)
+        });
+        let ((), change) = written.await?;
+        tracing::info!(target: SECURITY, by = change.by, "a change of the settings was confirmed");
+        Ok(())
+    }
+
+    /// Undoes the changes on trial if their time is over.
+    pub(super) async fn undo_expired_trial(&self) -> Result<()> {
+        let is_over = |trial: &mut Framed<Trial>| trial.undo_at <= self.now();
+        let mut trial = self.stored_settings().record.trial.clone();
+        if trial.take_if(is_over).is_none() {
+            return Ok(());
+        }
+        let written = self.write_settings(Author::Leader, |before, draft| {
+            if let Some(trial) = draft.record.trial.take_if(is_over) {
+                draft.values.apply(&values_before(&trial, before));
+            }
+            Ok(())
+        });
+        written.await.map(drop)
+    }
+
+    /// Puts changed values on trial, or takes them out of it if an operator has set them.
+    pub(super) fn update_trial(
+        &self,
+        author: Author<'_>,
+        before: &StoredSettings,
+        draft: &mut Draft,
+        keys: &BTreeSet<ValueKey>,
+    ) -> Result<()> {
+        let duration_ms = i64::try_from(limits::SETTINGS_TRIAL.as_millis()).unwrap_or(i64::MAX);
+        let mut trial = draft.record.trial.take().map_or_else(
+            || Trial {
+                undo_at: self.now().saturating_add(duration_ms),
+                ..Trial::default()
+            },
+            |Framed(trial)| trial,
+        );
+        for key in keys.iter().filter(|key| key.can_lock_out()) {
+            if author.way() == ChangeWay::Page {
+                let earlier = || before.record.stored_value(key).cloned();
+                trial.before.entry(key.to_string()).or_insert_with(earlier);
+                trial.since = self.now();
+            } else {
+                // a provider's server and its secret belong together
+                for key in key.members().chain([key.table()]) {
+                    trial.before.remove(&key.to_string());
+                }
+            }
+        }
+        let mut undone = draft.values.clone();
+        undone.apply(&values_before(&trial, before));
+        if undone.differences(&draft.values).is_empty() {
+            return Ok(());
+        }
+        // the undo cannot ask anyone, so it must stay possible
+        let (_, problems) = self.own_config.with_shared(&undone);
+        let (_, known) = self.own_config.with_shared(&before.values);
+        if problems.iter().any(|problem| !known.contains(problem)) {
+            return Err(Error::Conflict(text!("refusal-settings-on-trial")));
+        }
+        draft.record.trial = Some(Framed(trial));
+        Ok(())
+    }
+}
+
+/// The change that undoes a trial.
+fn values_before(trial: &Trial, settings: &StoredSettings) -> SharedValues {
+    let values = trial.before.iter().filter_map(|(key, value)| {
+        let key: ValueKey = key.parse().ok()?;
+        let value = settings.open(&key, value.as_ref())?;
+        Some((key, value.unwrap_or_default()))
+    });
+    values.collect()
+}

@@ -1,0 +1,248 @@
+//! Views: the settings and their changes, as pages, commands and the JSON API show them.
+//!
+//! No view contains a secret.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+use utoipa::ToSchema;
+
+use crate::clock::{Millis, rfc3339};
+use crate::config::{AccessRule, HIDDEN_VALUE, SharedValues, ValueKey};
+use crate::error::Result;
+use crate::identity::Identity;
+use crate::identity::settings_store::{
+    ChangeWay, Draft, RecordedChange, SettingsRecord, StoredSettings, StoredValue, is_in_app_record,
+};
+
+/// The settings that all nodes share.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SettingsView {
+    /// Rises with each change.
+    pub revision: u64,
+    /// False while the nodes keep to their files. Then these are the settings of the node that answers.
+    pub in_cluster: bool,
+    /// Each setting with a single value; then the rules, and the tables with their members.
+    pub values: Vec<SettingView>,
+    #[schema(required = true)]
+    pub trial: Option<TrialView>,
+    /// What is allowed but unsafe.
+    pub warnings: Vec<String>,
+}
+
+/// One value of the settings.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SettingView {
+    #[schema(value_type = String, example = "sessions.idle")]
+    pub key: ValueKey,
+    /// As in the settings file. A secret is `"(hidden)"`, and a logo the id of its content.
+    pub value: Json,
+    pub is_default: bool,
+}
+
+/// Changes of a page that are undone unless an admin signs in anew and confirms them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct TrialView {
+    pub keys: Vec<String>,
+    #[serde(with = "rfc3339")]
+    #[schema(value_type = String, format = DateTime)]
+    pub changed_at: Millis,
+    #[serde(with = "rfc3339")]
+    #[schema(value_type = String, format = DateTime)]
+    pub undo_at: Millis,
+}
+
+/// One change of the settings.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SettingsChange {
+    /// The revision of the settings after it. An undo names the change by it.
+    pub revision: u64,
+    #[serde(with = "rfc3339")]
+    #[schema(value_type = String, format = DateTime)]
+    pub at: Millis,
+    pub way: ChangeWay,
+    /// The address of the admin, or the node whose file it was; otherwise empty.
+    pub by: String,
+    /// Empty if all values were so already.
+    pub values: Vec<ValueChange>,
+    /// What is unsafe about the new values. The history has none.
+    pub warnings: Vec<String>,
+    /// Groups that only the new rules know, and that may be misspelled. The history has none.
+    pub empty_groups: Vec<String>,
+}
+
+/// One value before and after a change. `null`: there is none.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ValueChange {
+    pub key: String,
+    pub before: Json,
+    pub after: Json,
+}
+
+/// An access rule.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RuleView {
+    /// The requests that it is about. Its key in the settings is `access.DOOR`.
+    #[schema(example = "POST wiki.example.com/admin")]
+    pub door: String,
+    /// Whether requests pass without a sign-in.
+    pub public: bool,
+    /// A user must be in one of these; empty: every approved user may pass.
+    pub groups: Vec<String>,
+}
+
+impl RuleView {
+    pub fn of(rule: &AccessRule) -> Self {
+        Self {
+            door: rule.door(),
+            public: rule.is_public,
+            groups: rule.groups.clone(),
+        }
+    }
+}
+
+impl SettingsView {
+    /// The value of a key, or its default.
+    pub fn value_of(&self, key: &ValueKey) -> Json {
+        let found = self.values.iter().find(|it| it.key == *key);
+        found.map_or_else(|| key.show(None), |it| it.value.clone())
+    }
+
+    /// The names of the tables of a setting, or the doors of the rules.
+    pub fn names_in(&self, setting: &str) -> impl Iterator<Item = &str> {
+        let keys = self.values.iter().map(|it| &it.key);
+        let tables = keys.filter(move |key| key.setting == setting && key.member.is_empty());
+        tables.map(|key| key.name.as_str())
+    }
+}
+
+impl SettingsChange {
+    pub(super) fn of_draft(
+        before: &StoredSettings,
+        draft: &Draft,
+        way: ChangeWay,
+        at: Millis,
+    ) -> Self {
+        let describe = |key: ValueKey| ValueChange {
+            before: key.show(before.values.get(&key)),
+            after: key.show(draft.values.get(&key)),
+            key: key.to_string(),
+        };
+        let keys = draft.changed_keys(before).into_iter();
+        Self {
+            revision: before.record.revision,
+            at,
+            way,
+            by: String::new(),
+            values: keys.map(describe).collect(),
+            warnings: Vec::new(),
+            empty_groups: Vec::new(),
+        }
+    }
+}
+
+impl Identity {
+    /// The newest settings.
+    ///
+    /// # Errors
+    /// `Unavailable` if the leader cannot be reached.
+    pub async fn show_settings(&self) -> Result<SettingsView> {
+        let values = self.load_shown_values().await?;
+        let stored = self.stored_settings();
+        let in_collections = values.iter().filter(|(key, _)| !key.name.is_empty());
+        let keys = ValueKey::all_settings().chain(in_collections.map(|(key, _)| key.clone()));
+        let describe = |key: ValueKey| SettingView {
+            value: key.show(values.get(&key)),
+            is_default: !values.contains(&key),
+            key,
+        };
+        let warnings = self.settings().warnings();
+        Ok(SettingsView {
+            revision: stored.record.revision,
+            in_cluster: stored.is_in_cluster(),
+            values: keys.map(describe).collect(),
+            trial: self.describe_trial(&stored.record),
+            warnings: warnings.iter().map(ToString::to_string).collect(),
+        })
+    }
+
+    /// The changes that wait for a confirmation, as this node knows them.
+    pub fn find_trial(&self) -> Option<TrialView> {
+        self.describe_trial(&self.stored_settings().record)
+    }
+
+    /// The revision of the settings that this node has applied; `None` while it keeps to its file.
+    pub fn settings_revision(&self) -> Option<u64> {
+        let stored = self.stored_settings();
+        stored.is_in_cluster().then_some(stored.record.revision)
+    }
+
+    /// The last changes, newest first.
+    ///
+    /// # Errors
+    /// `Unavailable` if the leader cannot be reached.
+    pub async fn list_settings_changes(&self) -> Result<Vec<SettingsChange>> {
+        self.log.refresh().await?;
+        let stored = self.stored_settings();
+        let mut changes = Vec::new();
+        for change in stored.record.history.iter().rev() {
+            let values = change.values.iter().filter_map(|value| {
+                let key: ValueKey = value.key.parse().ok()?;
+                let show = |value: &Option<StoredValue>| match stored.open(&key, value.as_ref()) {
+                    Some(value) => key.show(value.as_ref()),
+                    None => HIDDEN_VALUE.into(),
+                };
+                Some(ValueChange {
+                    key: value.key.clone(),
+                    before: show(&value.before),
+                    after: show(&value.after),
+                })
+            });
+            changes.push(SettingsChange {
+                revision: change.revision,
+                at: change.at,
+                way: change.way,
+                values: values.collect(),
+                by: self.name_author(change).await?,
+                warnings: Vec::new(),
+                empty_groups: Vec::new(),
+            });
+        }
+        Ok(changes)
+    }
+
+    /// The newest values that count on this node. While it keeps to its file, the apps there are not
+    /// connected yet.
+    pub(super) async fn load_shown_values(&self) -> Result<SharedValues> {
+        self.log.refresh().await?;
+        let stored = self.stored_settings();
+        let mut values = stored.values.clone();
+        if !stored.is_in_cluster() {
+            values.apply(&self.own_values.values.select(|key| !is_in_app_record(key)));
+        }
+        Ok(values)
+    }
+
+    /// The history has the id of an admin, so that a deleted account leaves no address there.
+    pub(super) async fn name_author(&self, change: &RecordedChange) -> Result<String> {
+        if !matches!(change.way, ChangeWay::Page | ChangeWay::Api) {
+            return Ok(change.by.clone());
+        }
+        let admin = self.find_user_by_id(change.by.clone()).await?;
+        Ok(admin.map(|row| row.user.email.clone()).unwrap_or_default())
+    }
+
+    fn describe_trial(&self, record: &SettingsRecord) -> Option<TrialView> {
+        let trial = record.trial.as_ref()?;
+        // a new or removed table stands for its members
+        let is_implied = |key: &&String| {
+            let table = key.rsplit_once('.').map(|(table, _)| table);
+            table.is_some_and(|table| trial.before.contains_key(table))
+        };
+        let keys = trial.before.keys().filter(|key| !is_implied(key));
+        Some(TrialView {
+            keys: keys.cloned().collect(),
+            changed_at: trial.since,
+            undo_at: self.to_date(trial.undo_at),
+        })
+    }
+}

@@ -1,0 +1,234 @@
+//! Closed doors: changes that could let more people in than their author meant, or give a secret away.
+
+use serde_json::json;
+
+use super::*;
+
+/// Runs a command whose words have no blanks.
+async fn run(node: &TestNode, command: &str) -> String {
+    node.done(&command.split(' ').collect::<Vec<_>>()).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rule_changes_only_as_a_whole() {
+    let node = TestNode::with_file(&wiki_rule("staff"), &[]).await;
+    let member = r#"access."wiki.example.com".send_groups"#;
+    let message = node.refused(&["settings", "unset", member]).await;
+    assert!(message.contains("only as a whole"), "{message}");
+    admin(&node).await;
+    let token = run(
+        &node,
+        &format!("token add {ADMIN} --name ci --scope settings"),
+    )
+    .await;
+    let values = json!({"access.wiki.example.com": {"path": "/health", "public": true}});
+    let request = node.visitor().request(Method::PATCH, "/api/v1/settings");
+    let request = request.bearer_auth(token.trim());
+    let response = request.json(&json!({"values": values})).send().await;
+    assert_eq!(response.expect("send the request").status(), 422);
+    let rule = value(&node, "access.wiki.example.com").await;
+    assert_eq!(rule, json!({"groups": ["staff"]}));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rules_follow_an_app_however_it_moves() {
+    let app = |host| format!("[apps.wiki]\nurl = 'https://{host}'\n");
+    let mut node = TestNode::with_file(&app("a.example.com"), &[PROXY]).await;
+    let staff = member(&node, "staff").await;
+    let guests = member(&node, "guests").await;
+    run(&node, "app set wiki --allow staff").await;
+    run(&node, "settings allow a.example.com/admin --groups admins").await;
+    run(&node, "settings allow *.example.org --everyone").await;
+    restart_with(&mut node, &app("b.example.com")).await;
+    run(&node, "settings set apps.wiki.url=https://c.example.org").await;
+    for host in ["b.example.com", "c.example.org"] {
+        assert!(may_enter(&staff, &node, host).await, "{host}");
+        assert!(!may_enter(&guests, &node, host).await, "{host}");
+        assert!(!may_enter(&staff, &node, &format!("{host}/admin")).await);
+    }
+    let open = "app set wiki --url https://d.example.com --allow-everyone";
+    run(&node, open).await;
+    assert!(may_enter(&guests, &node, "d.example.com").await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_rule_keeps_restrictions_of_a_wildcard() {
+    let node = TestNode::with(&[PROXY]).await;
+    let staff = member(&node, "staff").await;
+    run(&node, "settings allow *.example.com/admin --groups admins").await;
+    run(&node, "app add a --url https://a.example.com --allow staff").await;
+    run(&node, "group allow staff b.example.com").await;
+    for host in ["a.example.com", "b.example.com"] {
+        assert!(may_enter(&staff, &node, host).await, "{host}");
+        assert!(!may_enter(&staff, &node, &format!("{host}/admin")).await);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn app_on_a_device_follows_rules_of_its_url() {
+    let node = TestNode::start().await;
+    let add = "app add wiki --callback http://localhost:8080/cb --url https://wiki.example.com --allow staff";
+    run(&node, add).await;
+    let path = "/oauth/authorize?client_id=wiki&response_type=code&scope=openid\
+                &redirect_uri=http://localhost:8080/cb";
+    for (group, status) in [("guests", 403), ("staff", 303)] {
+        let response = member(&node, group).await.get(path).await;
+        assert_eq!(response.status(), status, "{group}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn app_of_a_file_returns_with_its_rule() {
+    let app = |title| {
+        format!("[apps.wiki]\ntitle = '{title}'\nurl = 'https://{WIKI}'\ngroups = ['staff']\n")
+    };
+    let mut node = TestNode::with(&[PROXY]).await;
+    let guests = member(&node, "guests").await;
+    restart_with(&mut node, &app("Wiki")).await;
+    run(&node, "settings undo").await;
+    node.restart().await;
+    assert!(may_enter(&guests, &node, WIKI).await);
+    restart_with(&mut node, &app("Notes")).await;
+    assert_eq!(value(&node, "apps.wiki.title").await, "Notes");
+    assert!(!may_enter(&guests, &node, WIKI).await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn applied_file_keeps_methods_that_it_lacks() {
+    let rule = |methods| format!("{}methods = [{methods}]\n", wiki_rule("admins"));
+    let node = TestNode::with_file(&rule("'DELETE', 'POST'"), &[]).await;
+    node.write_file("sojourn.toml", rule("'POST'"));
+    run(&node, "settings apply sojourn.toml").await;
+    let rule = value(&node, "access.DELETE wiki.example.com").await;
+    assert_eq!(rule, json!({"groups": ["admins"]}));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rejected_edit_never_returns() {
+    let mut node = TestNode::start().await;
+    run(&node, "settings set sessions.lifetime=2h").await;
+    let edit = "sessions.idle = '5h'\nusers.signup = 'closed'\n";
+    restart_with(&mut node, edit).await;
+    wait_for_status(&node, "has refused them").await;
+    run(&node, "settings keep").await;
+    run(&node, "settings unset sessions.lifetime").await;
+    restart_with(&mut node, &format!("{edit}branding.name = 'Acme'")).await;
+    assert_eq!(value(&node, "users.signup").await, "open");
+    assert_eq!(value(&node, "branding.name").await, "Acme");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn listed_member_leaves_under_a_new_address() {
+    let node = TestNode::start().await;
+    let mut admin = admin(&node).await;
+    node.add_account("bob@example.com").await;
+    run(&node, "settings set groups.staff.members=bob@example.com").await;
+    let members = async || json_of(&node, &["group", "show", "staff"]).await["people"].clone();
+    eventually("the account joins", async || members().await != json!([])).await;
+    let id = node.account("bob@example.com").await["id"].clone();
+    let id = id.as_str().expect("read the id");
+    let address = [("id", id), ("email", "robert@example.com")];
+    save(&mut admin, "/admin/users/email", &address).await;
+    assert_eq!(members().await, json!(["robert@example.com"]));
+    run(&node, "settings unset groups.staff.members").await;
+    eventually("the account leaves", async || members().await == json!([])).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn earlier_secret_never_reaches_a_later_server() {
+    let file = "[providers.corp]\nkind = 'gitlab'\nclient_id = 'a'\nclient_secret = 'real'\n";
+    let node = TestNode::with_file(file, &[]).await;
+    let set = [
+        "settings",
+        "set",
+        "--json",
+        "--stdin",
+        "providers.corp.client_secret",
+    ];
+    let replaced = node.run_with(&set, "junk").await.out;
+    let replaced: Value = serde_json::from_str(&replaced).expect("parse the change");
+    let moved = [
+        &set[..],
+        &["providers.corp.issuer=https://other.example.com"],
+    ];
+    assert_eq!(node.run_with(&moved.concat(), "junk").await.err, "");
+    let revision = replaced["revision"].to_string();
+    let message = node.refused(&["settings", "undo", &revision]).await;
+    assert!(message.contains("client_secret"), "{message}");
+
+    run(&node, "settings apply sojourn.toml").await;
+    let issuer = value(&node, "providers.corp.issuer").await;
+    assert_ne!(issuer, "https://other.example.com");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn form_changes_only_what_was_edited() {
+    let node = TestNode::start().await;
+    let mut admin = admin(&node).await;
+    let page = admin.page("/admin/settings/users").await.1;
+    assert!(page.contains(r#"name="was-users.signup" value="open""#));
+    let revision = json_of(&node, &["settings", "show"]).await["revision"].to_string();
+    run(&node, "settings set users.signup=closed").await;
+    let form = [
+        ("revision", revision.as_str()),
+        ("was-users.signup", "open"),
+        ("users.signup", "open"),
+        ("was-users.password_min", "8"),
+        ("users.password_min", "12"),
+    ];
+    save(&mut admin, "/admin/settings/users", &form).await;
+    assert_eq!(value(&node, "users.signup").await, "closed");
+    assert_eq!(value(&node, "users.password_min").await, 12);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn applied_file_counts_as_the_last_start() {
+    let mut node = TestNode::with_file(&wiki_rule("staff"), &[PROXY]).await;
+    let guests = member(&node, "guests").await;
+    let edited = format!("users.signup = 'invite'\n{}", wiki_rule("guests"));
+    node.write_file("sojourn.toml", edited);
+    run(&node, "settings apply sojourn.toml").await;
+    assert!(may_enter(&guests, &node, WIKI).await);
+    restart_with(&mut node, &wiki_rule("staff")).await;
+    assert!(!may_enter(&guests, &node, WIKI).await);
+    assert_eq!(value(&node, "users.signup").await, "open");
+
+    // any other file is a command, which an old file does not take back
+    node.write_file("other.toml", wiki_rule("guests"));
+    run(&node, "settings apply other.toml").await;
+    node.restart().await;
+    assert!(may_enter(&guests, &node, WIKI).await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn second_app_leaves_the_rule_of_its_host() {
+    let node = TestNode::with_file(&wiki_rule("staff"), &[]).await;
+    let add = [
+        "app",
+        "add",
+        "blog",
+        "--url",
+        "https://wiki.example.com/blog",
+    ];
+    let message = node
+        .refused(&[&add[..], &["--allow", "guests"]].concat())
+        .await;
+    assert!(message.contains("has an access rule already"), "{message}");
+    node.done(&add).await;
+    let rule = value(&node, "access.wiki.example.com").await;
+    assert_eq!(rule, json!({"groups": ["staff"]}));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn misspelled_group_is_pointed_out() {
+    let node = TestNode::start().await;
+    member(&node, "staff").await;
+    let allow = ["settings", "allow", WIKI, "--groups", "staff,Staf"];
+    assert_eq!(
+        json_of(&node, &allow).await["empty_groups"],
+        json!(["Staf"])
+    );
+    let fields = [("door", WIKI), ("place", WIKI), ("groups", "stuff")];
+    let page = save(&mut admin(&node).await, "/admin/access/rule", &fields).await;
+    assert!(page.contains("has no members yet"), "{page}");
+}

@@ -1,0 +1,131 @@
+//! Settings: one truth for all nodes, however and wherever it is changed.
+//!
+//! `files` edits files and restarts nodes, `pages` and `api` change settings as admins do, `live` checks
+//! that running nodes follow, and `things` has groups and apps. `closed_doors` has changes that could
+//! open a service by accident.
+
+mod api;
+mod closed_doors;
+mod files;
+mod live;
+mod pages;
+mod things;
+
+use reqwest::header::LOCATION;
+use reqwest::{Method, StatusCode};
+use serde_json::{Value, json};
+
+use crate::harness::{TestBrowser, TestCluster, TestNode, eventually};
+
+const ADMIN: &str = "root@example.com";
+const WIKI: &str = "wiki.example.com";
+const PROXY: (&str, &str) = ("web.trusted_proxies", "127.0.0.0/8");
+const SVG: &str = "<svg xmlns='http://www.w3.org/2000/svg'/>";
+
+/// The rule that lets only this group into the wiki.
+pub fn wiki_rule(group: &str) -> String {
+    format!("[[access]]\nhost = \"{WIKI}\"\ngroups = [\"{group}\"]\n")
+}
+
+async fn three_nodes() -> TestCluster {
+    TestCluster::with(3, &[PROXY]).await
+}
+
+async fn restart_with(node: &mut TestNode, toml: &str) {
+    node.write_file("sojourn.toml", toml);
+    node.restart().await;
+}
+
+async fn admin(node: &TestNode) -> TestBrowser {
+    node.add_account(ADMIN).await;
+    node.done(&["user", "admin", ADMIN]).await;
+    node.person_again(ADMIN).await
+}
+
+/// A signed-in person whose only group is the first part of their address.
+async fn member(node: &TestNode, group: &str) -> TestBrowser {
+    let email = format!("{group}@example.com");
+    node.add_account(&email).await;
+    node.done(&["user", "groups", &email, group]).await;
+    node.person_again(&email).await
+}
+
+/// Whether a node lets this browser into a service.
+pub async fn may_enter(browser: &TestBrowser, node: &TestNode, door: &str) -> bool {
+    let (host, path) = door.split_once('/').unwrap_or((door, ""));
+    let request = browser.moved_to(node);
+    let request = request
+        .request(Method::GET, "/api/authz/forward-auth")
+        .header("x-forwarded-proto", "https")
+        .header("x-forwarded-host", host)
+        .header("x-forwarded-uri", format!("/{path}"))
+        .header("x-forwarded-method", "GET")
+        .header("x-forwarded-for", "127.0.0.1");
+    let status = request.send().await.expect("ask the node").status();
+    assert!(matches!(status.as_u16(), 200 | 403), "{status}");
+    status == StatusCode::OK
+}
+
+/// Waits until all nodes let the first person into the wiki, and not the second.
+async fn all_admit(cluster: &TestCluster, admitted: &TestBrowser, refused: &TestBrowser) {
+    for node in &cluster.nodes {
+        eventually("the node decides by the rule", async || {
+            may_enter(admitted, node, WIKI).await && !may_enter(refused, node, WIKI).await
+        })
+        .await;
+    }
+}
+
+async fn json_of(node: &TestNode, args: &[&str]) -> Value {
+    let output = node.run_with(&[args, &["--json"]].concat(), "").await;
+    serde_json::from_str(&output.out).unwrap_or_else(|e| panic!("{args:?}: {e}: {}", output.err))
+}
+
+/// A value as `settings show` prints it; `null` if there is none.
+pub async fn value(node: &TestNode, key: &str) -> Value {
+    let shown = json_of(node, &["settings", "show", key]).await;
+    let mut values = shown["values"].as_array().into_iter().flatten();
+    let found =
+        values.find(|it| it["key"].as_str().map(|it| it.replace('"', "")).as_deref() == Some(key));
+    found.map_or(json!(null), |it| it["value"].clone())
+}
+
+/// What `status` prints, whether or not all is well.
+pub async fn status(node: &TestNode) -> String {
+    node.run_with(&["status"], "").await.out
+}
+
+async fn wait_for_status(node: &TestNode, part: &str) -> String {
+    let mut text = String::new();
+    eventually(&format!("the status says: {part}"), async || {
+        text = status(node).await;
+        text.contains(part)
+    })
+    .await;
+    text
+}
+
+/// Sends a form that must be accepted. Returns the page that follows.
+async fn save(admin: &mut TestBrowser, path: &str, fields: &[(&str, &str)]) -> String {
+    let response = admin.form(path, fields).await;
+    let next = response.headers().get(LOCATION).cloned();
+    let Some(next) = next else {
+        panic!("{path}: {:?}", response.text().await);
+    };
+    let next = next.to_str().expect("read the location");
+    admin.page(next).await.1.replace("&#x2f;", "/")
+}
+
+/// Sends a form that must be refused. Returns its page.
+async fn refused(admin: &mut TestBrowser, path: &str, fields: &[(&str, &str)]) -> String {
+    let response = admin.form(path, fields).await;
+    assert!(response.status().is_client_error(), "{path}: {response:?}");
+    let page = response.text().await.expect("read the page");
+    page.replace("&#x2f;", "/")
+}
+
+/// Lets only this group into the wiki, on the page of its rule.
+async fn set_rule_on_page(admin: &mut TestBrowser, group: &str) {
+    let fields = [("door", WIKI), ("place", WIKI), ("groups", group)];
+    save(admin, "/admin/access/rule", &fields).await;
+}
