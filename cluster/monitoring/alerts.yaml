@@ -47,8 +47,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Settings that must be equal differ, so one node may let people in that another one refuses."
-          action: "`sojourn status` names the settings and the nodes. Correct them, and restart these nodes."
+          summary: "The settings file of a node differs from the cluster or from another file, so an edit may not count everywhere."
+          action: "`sojourn status` names the settings and the nodes. `sojourn settings apply FILE` decides for a file."
 
       - alert: SojournRotationWaits
         expr: max by (job) (sojourn_problem{kind="rotation_waits"}) == 1
@@ -93,7 +93,7 @@ groups:
           severity: critical
         annotations:
           summary: "A node uses nearly all the memory that it may use. Linux kills it if it needs more."
-          action: "Raise the memory limit of its container or service, or lower sessions.memory_max on all nodes."
+          action: "Raise the memory limit of its container or service, or lower sessions.memory_max."
 
       - alert: SojournStoreFull
         expr: max by (job) (sojourn_problem{kind="store_full"}) == 1
@@ -102,7 +102,7 @@ groups:
           severity: critical
         annotations:
           summary: "The memory for sessions runs out. Visitors get no new sessions, and soon nobody can sign in."
-          action: "Raise sessions.memory_max on all nodes. `sojourn session list` shows who has many sessions."
+          action: "Raise sessions.memory_max. `sojourn session list` shows who has many sessions."
 
       - alert: SojournCertificateEnds
         expr: max by (job) (sojourn_problem{kind="certificate_ends"}) == 1
