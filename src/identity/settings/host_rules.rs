@@ -4,6 +4,7 @@
 //! A rule for an exact host outranks all wildcard rules, and a host without rules is open to every
 //! approved user. So a restriction can get lost when a rule is added, and when an app moves.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use crate::config::{AccessRule, AppConfig, HostPattern, SharedValues, ValueKey};
@@ -33,12 +34,13 @@ fn includes(outer: &AccessRule, inner: &AccessRule) -> bool {
 
 /// The rules that decide some request to this host.
 fn find_deciding<'a>(host: &str, rules: &'a [AccessRule]) -> Vec<&'a AccessRule> {
-    let covering = || rules.iter().filter(|rule| covers(rule, host));
-    let (exact, wildcards): (Vec<_>, Vec<_>) = covering().partition(|it| rank(it) == usize::MAX);
-    let is_outranked =
-        |rule: &AccessRule| covering().any(|it| rank(it) > rank(rule) && includes(it, rule));
-    let wildcards = wildcards.into_iter().filter(|rule| !is_outranked(rule));
-    exact.into_iter().chain(wildcards).collect()
+    let mut covering: Vec<_> = rules.iter().filter(|rule| covers(rule, host)).collect();
+    covering.sort_by_key(|rule| Reverse(rank(rule)));
+    let decides = |rule: &&AccessRule| {
+        let mut higher = covering.iter().take_while(|it| rank(it) > rank(rule));
+        !higher.any(|it| includes(it, rule))
+    };
+    covering.iter().copied().filter(decides).collect()
 }
 
 /// The groups that may open the start page of a host; empty: every approved user. `None` if it is
