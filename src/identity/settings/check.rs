@@ -75,7 +75,7 @@ fn drop_needless_secrets(before: &StoredSettings, draft: &mut Draft, entered: &S
     }
 }
 
-/// Whoever names another server must know the secret that is sent there. Otherwise an admin could
+/// A change of a server must include the secret that is sent there. Otherwise an admin could
 /// have it sent to a server of their own.
 fn check_secrets_of_servers(
     before: &StoredSettings,

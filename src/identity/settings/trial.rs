@@ -1,4 +1,4 @@
-//! Trial: a change on a page that can lock everyone out is undone, unless an admin signs in anew and
+//! Trial: a change on a page that can lock everyone out is undone, unless an admin signs in again and
 //! confirms it.
 //!
 //! An admin may have no other way in than the pages, whereas an operator has commands and files. There
@@ -30,7 +30,7 @@ impl Identity {
                 Author::Admin(Admin::TokenOwner(_)) => false,
                 Author::File | Author::Command | Author::Leader => true,
             };
-            let too_old = || Error::Forbidden(text!("refusal-settings-sign-in-anew"));
+            let too_old = || Error::Forbidden(text!("refusal-settings-sign-in-again"));
             has_signed_in.then_some(()).ok_or_else(too_old)
         });
         let ((), change) = written.await?;

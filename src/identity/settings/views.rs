@@ -39,7 +39,7 @@ pub struct SettingView {
     pub is_default: bool,
 }
 
-/// Changes of a page that are undone unless an admin signs in anew and confirms them.
+/// Changes of a page that are undone unless an admin signs in again and confirms them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TrialView {
     pub keys: Vec<String>,

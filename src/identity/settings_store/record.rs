@@ -88,7 +88,7 @@ pub enum ChangeWay {
     Timeout,
 }
 
-/// Changes that are undone unless an admin signs in anew and confirms them.
+/// Changes that are undone unless an admin signs in again and confirms them.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Trial {
     /// When the last of them was made.
