@@ -462,7 +462,7 @@ fn waiting_time_is_in_message_and_header() {
 
 /// Writes every page to files that a browser can open. Checks nothing.
 #[test]
-#[ignore = "writes all pages to target/pages for review"]
+#[ignore = "writes all pages to target/pages for review (not a test)"]
 fn write_pages_for_review() {
     let dir = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("target/pages");
     std::fs::create_dir_all(&dir).expect("create the directory");

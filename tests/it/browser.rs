@@ -1,5 +1,4 @@
-//! Browser: the pages in a real Chromium, with and without JavaScript. Runs only with
-//! `TEST_BROWSER=1`.
+//! Browser: the pages in a real Chromium, with and without JavaScript.
 
 pub mod chromium;
 mod factor_ways;
@@ -156,26 +155,23 @@ async fn end_other_session(ada: &BrowserWindow, other: &BrowserWindow) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium (.ci/run)"]
 async fn pages_work_with_javascript() {
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     use_all_pages(&chromium, JavaScript::On).await;
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium (.ci/run)"]
 async fn pages_work_without_javascript() {
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     use_all_pages(&chromium, JavaScript::Off).await;
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium (.ci/run)"]
 async fn account_page_changes_names_and_password() {
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let node = TestNode::start().await;
     let mut elsewhere = node.person(ADA).await;
     let ada = chromium.browser(&node, JavaScript::On).await;
@@ -244,10 +240,9 @@ async fn change_password(browser: &BrowserWindow, current: &str, new: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium (.ci/run)"]
 async fn double_click_sends_a_form_once() {
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let node = TestNode::start().await;
     let ada = chromium.browser(&node, JavaScript::On).await;
     ada.open("/").await;
@@ -274,10 +269,9 @@ async fn double_click_sends_a_form_once() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium (.ci/run)"]
 async fn eye_shows_password_and_menu_closes() {
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let node = TestNode::start().await;
     let ada = chromium.browser(&node, JavaScript::On).await;
     ada.open("/login").await;
@@ -295,10 +289,9 @@ async fn eye_shows_password_and_menu_closes() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium (.ci/run)"]
 async fn next_leads_back_but_never_to_other_sites() {
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let node = TestNode::start().await;
     node.visitor().sign_up(ADA).await;
     let ada = chromium.browser(&node, JavaScript::On).await;
@@ -323,10 +316,9 @@ async fn next_leads_back_but_never_to_other_sites() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium (.ci/run)"]
 async fn idle_session_expires_in_browser() {
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let node = TestNode::start().await;
     let ada = chromium.browser(&node, JavaScript::On).await;
     sign_up(&ada, "Ada").await;
@@ -337,10 +329,9 @@ async fn idle_session_expires_in_browser() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium (.ci/run)"]
 async fn pages_fit_every_window_width() {
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let node = TestNode::start().await;
     let anonymous = chromium.browser(&node, JavaScript::On).await;
     let member = chromium.browser(&node, JavaScript::On).await;
@@ -447,10 +438,9 @@ pub async fn assert_page_fits(browser: &BrowserWindow, path: &str, width: u32) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium (.ci/run)"]
 async fn browser_enforces_content_security_policy() {
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let node = TestNode::start().await;
     let browser = chromium.browser(&node, JavaScript::On).await;
     let violations = [
@@ -486,10 +476,9 @@ async fn browser_enforces_content_security_policy() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Chromium (.ci/run)"]
 async fn fragment_survives_the_sign_in() {
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let node = TestNode::start().await;
     node.person(ADA).await;
     let ada = chromium.browser(&node, JavaScript::On).await;

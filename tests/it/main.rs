@@ -1,9 +1,8 @@
 //! Integration tests: real nodes on free ports, tested through their public interfaces with a clock
 //! that tests control.
 //!
-//! Each file tests one capability. Most tests need only Rust. Tests that need a browser or other
-//! servers run only on request and print why they were skipped; `tests/all` installs what they
-//! need.
+//! Each file tests one capability. Most tests need only Rust. A test that needs more is ignored,
+//! and its reason names the script that runs it: `#[ignore = "needs Chromium (.ci/run)"]`.
 
 mod account;
 mod accounts;

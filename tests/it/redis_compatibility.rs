@@ -1,7 +1,7 @@
 //! Redis compatibility: sends random commands to a node and to redis-server and compares the
 //! replies byte for byte.
 //!
-//! Runs with `TEST_REDIS=1` and needs an installed redis-server. Covers RESP2 and RESP3. Replies
+//! Covers RESP2 and RESP3. Replies
 //! without a defined order (`KEYS`, `SMEMBERS`) are sorted first. Commands that Sojourn does not
 //! support are skipped.
 
@@ -370,11 +370,8 @@ async fn compare(node: &TestNode, server: &ReferenceRedis, (hello, seed): (&str,
 }
 
 #[tokio::test]
+#[ignore = "needs redis-server (.ci/run)"]
 async fn replies_match_redis() {
-    if std::env::var_os("TEST_REDIS").is_none() {
-        eprintln!("skipped; hint: set TEST_REDIS=1 to compare with redis-server");
-        return;
-    }
     let node = start_open_node().await;
     let server = ReferenceRedis::start().await;
     // fixed seeds, so that a failure points to a change in the code; `TEST_SEED` selects another

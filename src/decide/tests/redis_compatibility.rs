@@ -334,7 +334,7 @@ impl RealRedis {
 }
 
 #[test]
-#[ignore = "records the replies of a real Redis server"]
+#[ignore = "records the replies of a real Redis server (not a test)"]
 fn record_redis_replies() {
     let dir = tempfile::tempdir().expect("create a directory");
     let mut redis = RealRedis::start(dir.path());

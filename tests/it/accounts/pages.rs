@@ -2,8 +2,7 @@
 //!
 //! axe-core looks for what hinders people who cannot see well or use a mouse. Nothing may be wider
 //! than the window, and the console must stay empty. With `TEST_SCREENSHOTS=DIRECTORY`, all
-//! variants are saved there, for people to look at. Runs only with `TEST_BROWSER=1` and
-//! `TEST_CLIENTS=1`.
+//! variants are saved there, for people to look at.
 
 use std::path::PathBuf;
 
@@ -153,13 +152,9 @@ async fn site() -> (TestNode, TestMailbox) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium and real clients (.ci/run)"]
 async fn pages_for_guests_are_accessible() {
-    if !clients::are_enabled() {
-        return;
-    }
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let (node, mailbox) = site().await;
     let mut pages = PageCheck::start(&chromium, &node).await;
     node.visitor().form("/signup", &[("email", BOB)]).await;
@@ -211,13 +206,9 @@ async fn pages_for_guests_are_accessible() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium and real clients (.ci/run)"]
 async fn pages_for_users_are_accessible() {
-    if !clients::are_enabled() {
-        return;
-    }
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let (node, mailbox) = site().await;
     let mut pages = PageCheck::start(&chromium, &node).await;
     let mut ada = node.person_again(ADA).await;

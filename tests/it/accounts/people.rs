@@ -1,7 +1,6 @@
 //! People: a person with a real browser and a phone, a company's mail server, and three nodes.
 //!
-//! Each page comes from another node than the one before. Runs only with `TEST_BROWSER=1` and
-//! `TEST_CLIENTS=1`.
+//! Each page comes from another node than the one before.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Stdio};
@@ -165,13 +164,9 @@ async fn add_phone(ada: &BrowserWindow) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Chromium and real clients (.ci/run)"]
 async fn person_survives_loss_of_leader_and_phone() {
-    if !clients::are_enabled() {
-        return;
-    }
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let mail = MailServer::start();
     let mut site = start_site(&mail).await;
     let ada = chromium.browser_at(&site.front.url, JavaScript::On).await;
@@ -236,10 +231,8 @@ async fn person_survives_loss_of_leader_and_phone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs real clients (.ci/run)"]
 async fn unknown_mail_server_gets_no_mail() {
-    if !clients::are_enabled() {
-        return;
-    }
     let mail = MailServer::start();
     // without `outbound.ca_file`, its certificate proves nothing
     let setup = NodeSetup::new().with("SOJOURN_MAIL_SMTP", &mail.mailbox.url);

@@ -1,15 +1,13 @@
 //! Chromium: a real browser, controlled over WebDriver.
 //!
-//! Runs only with `TEST_BROWSER=1`; a missing browser then fails the test. Only one test uses a
-//! browser at a time, because browsers need much memory. Each test starts its own chromedriver and
-//! ends only that, and each browser has a new, empty profile. After a click, the test polls for the
-//! new page instead of sleeping.
+//! Only one test uses a browser at a time, because browsers need much memory. Each test starts its
+//! own chromedriver and ends only that, and each browser has a new, empty profile. After a click,
+//! the test polls for the new page instead of sleeping.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::str::FromStr;
-use std::sync::Once;
 use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
 
@@ -62,17 +60,8 @@ pub struct Chromium {
 }
 
 impl Chromium {
-    /// Starts a chromedriver. Returns `None` without `TEST_BROWSER=1`, and prints that once.
-    pub async fn start() -> Option<Self> {
-        if std::env::var("TEST_BROWSER").as_deref() != Ok("1") {
-            static NOTICE: Once = Once::new();
-            // written directly, because the test runner captures the output of `eprintln!`
-            NOTICE.call_once(|| {
-                _ = std::io::stderr()
-                    .write_all(b"skipped: tests in a browser; set TEST_BROWSER=1 to run them\n")
-            });
-            return None;
-        }
+    /// Starts a chromedriver.
+    pub async fn start() -> Self {
         let lock = BROWSER_LOCK.lock().await;
         let command = Command::new("chromedriver")
             .arg("--port=0")
@@ -89,12 +78,12 @@ impl Chromium {
             .await
             .expect("read the port of chromedriver");
         let profiles = tempfile::tempdir().expect("create a temporary directory");
-        Some(Self {
+        Self {
             driver,
             address: SocketAddr::from(([127, 0, 0, 1], port)),
             profiles,
             _lock: lock,
-        })
+        }
     }
 
     /// Opens a browser with an empty profile at this node.

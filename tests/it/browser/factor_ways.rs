@@ -171,10 +171,9 @@ async fn demand_second_step(site: &Site, ada: &BrowserWindow) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Chromium (.ci/run)"]
 async fn passkey_and_lost_phone_lead_back_quickly() {
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let site = Site::start().await;
     let ada = open_phone(&chromium, &site.front.url).await;
     let phone = connect_phone(&ada).await;
@@ -210,10 +209,9 @@ async fn passkey_and_lost_phone_lead_back_quickly() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Chromium (.ci/run)"]
 async fn passkey_works_after_refusal_and_after_hours() {
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let front = TestFront::start().await;
     let node = TestNode::with(&[("public_url", &front.url)]).await;
     front.set_nodes([node.url.as_str()].into_iter());

@@ -83,10 +83,9 @@ async fn start_service() -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Chromium (.ci/run)"]
 async fn mails_lead_back_to_service_in_few_taps() {
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let mailbox = TestMailbox::start().await;
     let front = TestFront::start().await;
     let host = start_service().await;

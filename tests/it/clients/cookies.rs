@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::json;
 use sojourn::identity::cookie::Signer;
 
-use super::{are_enabled, command, scripts};
+use super::{command, scripts};
 use crate::process::SeededRng;
 
 const COUNT: usize = 10_000;
@@ -57,10 +57,8 @@ fn verified_sid(signer: &Signer, cookie: &str) -> Option<String> {
 }
 
 #[test]
+#[ignore = "needs real clients (.ci/run)"]
 fn express_and_sojourn_accept_each_others_cookies() {
-    if !are_enabled() {
-        return;
-    }
     let signer = Signer::new(&[SECRET]);
     let mut rng = seeded_rng();
     let new_sid = |rng: &mut SeededRng| {
@@ -95,10 +93,8 @@ fn express_and_sojourn_accept_each_others_cookies() {
 }
 
 #[test]
+#[ignore = "needs real clients (.ci/run)"]
 fn changed_cookies_refused_by_express_are_refused() {
-    if !are_enabled() {
-        return;
-    }
     let signer = Signer::new(&[SECRET]);
     let mut rng = seeded_rng();
     let changed = |number: usize| {

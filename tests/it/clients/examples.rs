@@ -8,7 +8,7 @@ use reqwest::header::LOCATION;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 
-use super::{are_enabled, installed};
+use super::installed;
 use crate::harness::{PASSWORD, TestBrowser, body, eventually};
 use crate::process::cluster::{free_address, place, until};
 use crate::program::{NodeProcess, NodeSetup};
@@ -184,10 +184,8 @@ impl ExampleDeployment {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs real clients (.ci/run)"]
 async fn examples_share_one_session() {
-    if !are_enabled() {
-        return;
-    }
     let examples = ExampleDeployment::start();
     let mut ada = examples.node.visitor();
     ada.sign_up(ADA).await;
@@ -264,10 +262,8 @@ async fn examples_share_one_session() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs real clients (.ci/run)"]
 async fn sign_in_at_trusted_app_counts_for_profile() {
-    if !are_enabled() {
-        return;
-    }
     let examples = ExampleDeployment::start();
     let mut ada = examples.node.visitor();
     ada.sign_up(ADA).await;

@@ -4,7 +4,7 @@
 //! express-session saves a changed session at the end of each request. On Redis, this write
 //! restores a session that was signed out in the meantime. On Sojourn, it changes nothing.
 
-use super::{RedisEndpoint, are_enabled};
+use super::RedisEndpoint;
 use crate::harness::PASSWORD;
 
 const STORES: [&str; 3] = ["6 redis3", "8 ioredis5", "10 redis6"];
@@ -24,10 +24,8 @@ fn outcomes(server: &RedisEndpoint) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs real clients (.ci/run)"]
 fn late_save_revives_sessions_on_redis_only() {
-    if !are_enabled() {
-        return;
-    }
     // if this fails, Redis or the store has changed, and the test no longer shows anything
     assert_eq!(
         outcomes(&RedisEndpoint::redis()),
@@ -42,10 +40,8 @@ fn late_save_revives_sessions_on_redis_only() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs real clients (.ci/run)"]
 async fn late_save_does_not_undo_sign_out() {
-    if !are_enabled() {
-        return;
-    }
     let secret = "a secret that the app and its nodes share";
     let settings = [
         ("SOJOURN_SESSIONS_SECRETS", secret),

@@ -8,8 +8,7 @@
 //! redis-benchmark and the Rust client, `late` a save after the end of a session, `cookies` the
 //! signatures of Express, and `examples` the programs in `cluster/examples`.
 //!
-//! These tests run only with `TEST_CLIENTS=1`. `tests/all` installs what they need into
-//! `target/clients`.
+//! `.ci/run` installs what these tests need into `target/clients`.
 
 mod cookies;
 pub mod examples;
@@ -17,7 +16,6 @@ mod late;
 mod tools;
 mod wire;
 
-use std::io::Write as _;
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -107,17 +105,6 @@ const OTHERS: &[&str] = &[
     "ruby rack.rb",
     "go redigo.go",
 ];
-
-/// Whether `TEST_CLIENTS=1` is set.
-pub fn are_enabled() -> bool {
-    let are_enabled = std::env::var("TEST_CLIENTS").as_deref() == Ok("1");
-    if !are_enabled {
-        // `eprintln!` would be captured and hidden
-        _ = std::io::stderr()
-            .write_all(b"skipped: real clients\nhint: set TEST_CLIENTS=1 to run them\n");
-    }
-    are_enabled
-}
 
 /// The directory into which `tests/all` installs the clients.
 pub fn installed() -> PathBuf {
@@ -360,24 +347,21 @@ macro_rules! clients {
             use super::*;
 
             #[test]
+            #[ignore = "needs real clients (.ci/run)"]
             fn pass_with_a_real_redis() {
-                if are_enabled() {
                     RedisEndpoint::redis().run_all($clients);
-                }
             }
 
             #[test]
+            #[ignore = "needs real clients (.ci/run)"]
             fn pass_with_one_node() {
-                if are_enabled() {
                     RedisEndpoint::one().run_all($clients);
-                }
             }
 
             #[test]
+            #[ignore = "needs real clients (.ci/run)"]
             fn pass_with_three_nodes() {
-                if are_enabled() {
                     RedisEndpoint::three().run_all($clients);
-                }
             }
         }
     )* };

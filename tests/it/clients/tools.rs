@@ -7,7 +7,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use redis::{Commands as _, Connection, ExistenceCheck, SetExpiry, SetOptions};
 
-use super::{RedisEndpoint, are_enabled};
+use super::RedisEndpoint;
 
 impl RedisEndpoint {
     /// A command line tool of Redis, connected to node `at`, or to the last if there are fewer.
@@ -73,18 +73,17 @@ impl RedisEndpoint {
 
 /// Runs a test with a real Redis, with one node and with three.
 fn with_each(test: impl Fn(&RedisEndpoint)) {
-    if are_enabled() {
-        [
-            RedisEndpoint::redis(),
-            RedisEndpoint::one(),
-            RedisEndpoint::three(),
-        ]
-        .iter()
-        .for_each(test);
-    }
+    [
+        RedisEndpoint::redis(),
+        RedisEndpoint::one(),
+        RedisEndpoint::three(),
+    ]
+    .iter()
+    .for_each(test);
 }
 
 #[test]
+#[ignore = "needs real clients (.ci/run)"]
 fn redis_cli_works() {
     with_each(|server| {
         assert_eq!(server.cli(0, &["PING"]), "PONG");
@@ -138,6 +137,7 @@ fn redis_cli_works() {
 }
 
 #[test]
+#[ignore = "needs real clients (.ci/run)"]
 fn redis_benchmark_completes() {
     with_each(|server| {
         for more in [&[][..], &["-P", "16"], &["-3"]] {
@@ -198,6 +198,7 @@ fn connect(server: &RedisEndpoint, at: usize, protocol: &str) -> Connection {
 }
 
 #[test]
+#[ignore = "needs real clients (.ci/run)"]
 fn tower_sessions_and_actix_commands_work() {
     with_each(|server| {
         for protocol in ["resp2", "resp3"] {

@@ -12,7 +12,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use redis::{Value, parse_redis_value};
 
-use super::{PASSWORD, RedisEndpoint, are_enabled};
+use super::{PASSWORD, RedisEndpoint};
 
 /// How long a reply may take.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
@@ -222,9 +222,6 @@ fn replay(address: &str, batches: &[ComparedCommands<'_>]) -> Vec<String> {
 
 /// Asserts that two nodes of a cluster, the leader and a follower, reply as a real Redis does.
 fn assert_same_replies(batches: &[ComparedCommands<'_>]) {
-    if !are_enabled() {
-        return;
-    }
     let redis = replay(&RedisEndpoint::redis().addresses[0], batches);
     println!("{}", redis.join("\n"));
     let three = RedisEndpoint::three();
@@ -257,6 +254,7 @@ fn hello() -> String {
 }
 
 #[test]
+#[ignore = "needs redis-server (.ci/run)"]
 fn lettuce_and_spring_session_get_redis_replies() {
     let hello = format!("{} SETNAME spring", hello());
     let session = "spring:session:sessions:5f3c";
@@ -304,6 +302,7 @@ fn lettuce_and_spring_session_get_redis_replies() {
 }
 
 #[test]
+#[ignore = "needs redis-server (.ci/run)"]
 fn indexed_spring_sessions_get_redis_replies() {
     let key = "spring:session:sessions:9b";
     let index = "spring:session:index:principal:ada";
@@ -380,6 +379,7 @@ fn indexed_spring_sessions_get_redis_replies() {
 }
 
 #[test]
+#[ignore = "needs redis-server (.ci/run)"]
 fn stackexchange_redis_and_aspnet_get_redis_replies() {
     let echo =
         "ECHO \\x00\\x01\\xff\\x0d\\x0a\\x80\\x24\\x2a\\x00\\x01\\xfe\\x0d\\x0a\\x81\\x24\\x2b";
@@ -427,23 +427,22 @@ fn stackexchange_redis_and_aspnet_get_redis_replies() {
             (Same, "EXPIRE aspnet:2 5"),
         ],
     ]);
-    if are_enabled() {
-        let three = RedisEndpoint::three();
-        let mut wire = RawRespConnection::to(&three.addresses[1]);
-        let info = content(&wire.run(&[&auth, "INFO"])[1]);
-        for field in [
-            "redis_version:7.",
-            "redis_mode:standalone",
-            "run_id:",
-            "role:master",
-            "loading:0",
-        ] {
-            assert!(info.contains(field), "{field} is missing in {info}");
-        }
+    let three = RedisEndpoint::three();
+    let mut wire = RawRespConnection::to(&three.addresses[1]);
+    let info = content(&wire.run(&[&auth, "INFO"])[1]);
+    for field in [
+        "redis_version:7.",
+        "redis_mode:standalone",
+        "run_id:",
+        "role:master",
+        "loading:0",
+    ] {
+        assert!(info.contains(field), "{field} is missing in {info}");
     }
 }
 
 #[test]
+#[ignore = "needs redis-server (.ci/run)"]
 fn scripts_of_dotnet_php_and_python_run() {
     let hset = "EVAL \
         'redis.call(\"HSET\",_KEYS[1],_\"absexp\",_ARGV[1],_\"sldexp\",_ARGV[2],_\"data\",_ARGV[4])_\
@@ -486,10 +485,8 @@ fn scripts_of_dotnet_php_and_python_run() {
 }
 
 #[test]
+#[ignore = "needs redis-server (.ci/run)"]
 fn redis_rb_go_redis_and_fred_connect() {
-    if !are_enabled() {
-        return;
-    }
     let lower = format!("hello 3 auth default {PASSWORD}");
     assert_same_replies(&[
         &[
@@ -594,6 +591,7 @@ fn redis_rb_go_redis_and_fred_connect() {
 }
 
 #[test]
+#[ignore = "needs redis-server (.ci/run)"]
 fn errors_equal_those_of_redis() {
     assert_same_replies(&[
         &[
@@ -682,10 +680,8 @@ fn errors_equal_those_of_redis() {
 }
 
 #[test]
+#[ignore = "needs redis-server (.ci/run)"]
 fn exec_fails_if_another_client_changed_watched_key() {
-    if !are_enabled() {
-        return;
-    }
     for server in [RedisEndpoint::redis(), RedisEndpoint::three()] {
         let auth = format!("AUTH default {PASSWORD}");
         let mut first = RawRespConnection::to(&server.addresses[0]);
@@ -711,10 +707,8 @@ fn exec_fails_if_another_client_changed_watched_key() {
 }
 
 #[test]
+#[ignore = "needs redis-server (.ci/run)"]
 fn keyspace_events_reach_subscribers_on_other_nodes() {
-    if !are_enabled() {
-        return;
-    }
     for server in [RedisEndpoint::redis(), RedisEndpoint::three()] {
         let last = server.addresses.last().expect("pick the last node");
         let mut spring = RawRespConnection::to(&server.addresses[0]);

@@ -74,7 +74,8 @@ impl HistoryNodeProcess {
             .expect("open the log file");
         let mut child = Command::new(std::env::current_exe().expect("find this program"))
             .args([
-                "history::node::runs_a_node_if_requested",
+                "history::node::main_of_a_node",
+                "--ignored",
                 "--exact",
                 "--nocapture",
                 "--test-threads=1",
@@ -263,11 +264,12 @@ impl Clock for SettableClock {
     }
 }
 
-/// Not a test: the main function of a node process. `HistoryNodeProcess::spawn` selects it by its
-/// path.
+/// The main function of a node process. `HistoryNodeProcess::spawn` selects it by its path.
 #[test]
-fn runs_a_node_if_requested() {
+#[ignore = "runs a node for the history test (not a test)"]
+fn main_of_a_node() {
     let Ok(spec) = std::env::var(SPEC) else {
+        // started by `--ignored` alone
         return;
     };
     let spec: HistoryNodeSpec = serde_json::from_str(&spec).expect("decode the spec");

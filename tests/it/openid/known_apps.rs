@@ -127,10 +127,9 @@ async fn asp_net_core_gets_a_form() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium (.ci/run)"]
 async fn browser_posts_the_form_to_the_app() {
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let node = TestNode::start().await;
     node.add_account(ADA).await;
     let posted = Arc::<Mutex<Vec<Fields>>>::default();

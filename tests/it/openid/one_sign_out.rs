@@ -1,14 +1,13 @@
 //! One sign-out: ends the session on our pages, for a proxy, in an Express app on the Redis port
 //! and in OpenID apps.
 //!
-//! It does not matter where the person signs out. Runs only with `TEST_CLIENTS=1`.
+//! It does not matter where the person signs out.
 
 use reqwest::header::LOCATION;
 use reqwest::{Method, StatusCode, Url};
 
 use super::ADA;
 use super::real_apps::{RunningApp, add_ada};
-use crate::clients;
 use crate::clients::examples::{ExampleService, SECRET};
 use crate::harness::{PASSWORD, TestBrowser, eventually};
 use crate::process::cluster::{free_address, place};
@@ -105,10 +104,8 @@ async fn open(browser: &mut TestBrowser, url: &str) -> Url {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs real clients (.ci/run)"]
 async fn one_sign_out_ends_everything() {
-    if !clients::are_enabled() {
-        return;
-    }
     let redis = free_address();
     let setup = place()
         .with("SOJOURN_REDIS_LISTEN", &redis)

@@ -1,5 +1,4 @@
-//! Pages: those for apps and external providers, in all widths and themes. Runs only with
-//! `TEST_BROWSER=1` and `TEST_CLIENTS=1`.
+//! Pages: those for apps and external providers, in all widths and themes.
 
 use sojourn::control::UserRequest;
 use sojourn::control::protocol::OauthDetails;
@@ -9,20 +8,15 @@ use super::provider::TestProvider;
 use super::{ADA, PUBLIC_URL};
 use crate::accounts::pages::PageCheck;
 use crate::browser::chromium::Chromium;
-use crate::clients;
 use crate::harness::TestNode;
 
 const RULES: &str =
     "label = 'Example Corp'\n[[access]]\nhost = 'wiki.example.com'\ngroups = ['staff']\n";
 
 #[tokio::test]
+#[ignore = "needs Chromium and real clients (.ci/run)"]
 async fn pages_for_apps_and_providers_are_accessible() {
-    if !clients::are_enabled() {
-        return;
-    }
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let provider = TestProvider::start("7", ADA).await;
     let file = provider.settings("oidc") + RULES;
     let node =

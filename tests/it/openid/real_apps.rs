@@ -1,8 +1,7 @@
 //! Real apps: unmodified software signs people in, set up only by what `sojourn app add` printed.
 //!
 //! A person uses all of them in Chromium. Each page of Sojourn comes from another node than the one
-//! before, and the leader dies while she signs in. Runs only with `TEST_BROWSER=1` and
-//! `TEST_CLIENTS=1`.
+//! before, and the leader dies while she signs in.
 
 use std::net::TcpStream;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -207,13 +206,9 @@ async fn enter_password(ada: &BrowserWindow) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Chromium and real clients (.ci/run)"]
 async fn one_sign_in_opens_all_apps() {
-    if !clients::are_enabled() {
-        return;
-    }
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let mut site = Site::start(|setup| setup).await;
     let id = add_ada(&site.setups[0]);
     let apps = LIBRARIES.map(|library| RunningApp::start(&site.setups[0], library));

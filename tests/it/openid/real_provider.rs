@@ -2,7 +2,7 @@
 //! uses their tokens.
 //!
 //! Each page of Sojourn comes from another node than the one before, and the leader dies while a
-//! person is at the provider. Runs only with `TEST_BROWSER=1` and `TEST_CLIENTS=1`.
+//! person is at the provider.
 
 use std::net::TcpStream;
 use std::process::{Child, Stdio};
@@ -114,13 +114,9 @@ async fn use_provider_token(site: &Site, person: &BrowserWindow, issuer: &str) -
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Chromium and real clients (.ci/run)"]
 async fn people_sign_in_with_accounts_elsewhere() {
-    if !clients::are_enabled() {
-        return;
-    }
-    let Some(chromium) = Chromium::start().await else {
-        return;
-    };
+    let chromium = Chromium::start().await;
     let address = free_address();
     let issuer = address.replace("127.0.0.1", "http://localhost");
     let file = format!(

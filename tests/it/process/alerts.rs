@@ -1,8 +1,5 @@
 //! Alerts: the reason of each alert is caused on real nodes. promtool evaluates the rules on what
 //! these nodes then report, and a real Prometheus runs the queries of the dashboard.
-//!
-//! The tests run only if `TEST_PROMETHEUS` names the directory of both programs. They need root, for small
-//! disks and separate networks.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -31,16 +28,6 @@ const READ_BY_ALERTS: [&str; 4] = [
     "sojourn_signins_refused_total{",
     "sojourn_log_lines_dropped_total ",
 ];
-
-/// Where Prometheus and promtool are. Without `TEST_PROMETHEUS`, prints a notice and returns `None`.
-fn programs() -> Option<PathBuf> {
-    let directory = std::env::var_os("TEST_PROMETHEUS").map(PathBuf::from);
-    if directory.is_none() {
-        // bypasses the capture of test output, so that the skip is visible
-        _ = std::io::stderr().write_all(b"skipped: alerts; TEST_PROMETHEUS=DIRECTORY runs them\n");
-    }
-    directory
-}
 
 fn monitoring(file: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -126,7 +113,7 @@ impl Scrapes {
     }
 
     /// Asks promtool whether exactly these alerts fire. If not, returns its report.
-    fn check(&self, directory: &Path, alerts: &[&str]) -> Result<(), String> {
+    fn check(&self, alerts: &[&str]) -> Result<(), String> {
         let mut samples = String::new();
         for alert in alerts {
             write!(
@@ -146,7 +133,7 @@ impl Scrapes {
             if samples.is_empty() { " []" } else { &samples }
         );
         fs::write(&file, &test).expect("write the test");
-        let result = Command::new(directory.join("promtool"))
+        let result = Command::new("promtool")
             .args(["test", "rules"])
             .arg(&file)
             .output()
@@ -162,9 +149,9 @@ impl Scrapes {
 ///
 /// A single scrape proves nothing: it can meet a node that is setting its gauges, or that has seen
 /// only a part of a failure. The alerts wait for minutes for the same reason.
-async fn wait_for_alerts(directory: &Path, alerts: &[&str], scrape: impl AsyncFn() -> Scrapes) {
+async fn wait_for_alerts(alerts: &[&str], scrape: impl AsyncFn() -> Scrapes) {
     let deadline = Instant::now() + PATIENCE;
-    while let Err(report) = scrape().await.check(directory, alerts) {
+    while let Err(report) = scrape().await.check(alerts) {
         assert!(Instant::now() < deadline, "expected {alerts:?}: {report}");
     }
 }
@@ -185,20 +172,17 @@ fn wait_for_metrics(node: &NodeProcess) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Prometheus (tests/all)"]
 async fn missing_nodes_and_failing_requests_alert() {
-    let Some(prometheus) = programs() else { return };
     let setups = [(); 3].map(|()| monitored(place()));
     let mut nodes = together(&setups);
     nodes.iter().for_each(wait_for_metrics);
-    wait_for_alerts(&prometheus, &[], async || {
-        Scrapes::of(&nodes.iter().collect::<Vec<_>>())
-    })
-    .await;
+    wait_for_alerts(&[], async || Scrapes::of(&nodes.iter().collect::<Vec<_>>())).await;
 
     let survivor = nodes.remove(setups.iter().position(leads).expect("find the leader"));
     nodes.remove(0).kill();
     wait_for_problem(&survivor, "node_silent");
-    wait_for_alerts(&prometheus, &["NodeDown", "NodeSilent"], async || {
+    wait_for_alerts(&["NodeDown", "NodeSilent"], async || {
         Scrapes::of(&[&survivor, &nodes[0]]).with_silent()
     })
     .await;
@@ -210,11 +194,9 @@ async fn missing_nodes_and_failing_requests_alert() {
         .expect("find a running node");
     setups[at].done(&["cluster", "rotate-secret"]);
     wait_for_problem(&survivor, "rotation_waits");
-    wait_for_alerts(
-        &prometheus,
-        &["NodeDown", "NodeSilent", "RotationWaits"],
-        async || Scrapes::of(&[&survivor, &nodes[0]]).with_silent(),
-    )
+    wait_for_alerts(&["NodeDown", "NodeSilent", "RotationWaits"], async || {
+        Scrapes::of(&[&survivor, &nodes[0]]).with_silent()
+    })
     .await;
 
     nodes.remove(0).kill();
@@ -234,7 +216,6 @@ async fn missing_nodes_and_failing_requests_alert() {
         "{refusals:?}"
     );
     wait_for_alerts(
-        &prometheus,
         &["MajorityLost", "NodeDown", "RequestsFail", "RotationWaits"],
         async || {
             before
@@ -248,8 +229,8 @@ async fn missing_nodes_and_failing_requests_alert() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Prometheus (tests/all)"]
 async fn guessed_passwords_alert() {
-    let Some(prometheus) = programs() else { return };
     let node = monitored(NodeSetup::new()).start();
     wait_for_metrics(&node);
     let before = Scrapes::of(&[&node]);
@@ -260,15 +241,12 @@ async fn guessed_passwords_alert() {
             .await;
         assert!(refused.status().is_client_error());
     }
-    wait_for_alerts(&prometheus, &["SignInsRefused"], async || {
-        before.clone().later(&[&node])
-    })
-    .await;
+    wait_for_alerts(&["SignInsRefused"], async || before.clone().later(&[&node])).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Prometheus (tests/all)"]
 async fn differing_settings_alert() {
-    let Some(prometheus) = programs() else { return };
     let setups = [(); 3].map(|()| monitored(place()));
     let [first, second, third] = setups;
     let setups = [first, second, third.with("SOJOURN_USERS_MFA", "admins")];
@@ -276,7 +254,7 @@ async fn differing_settings_alert() {
     for node in &nodes {
         wait_for_problem(node, "settings_differ");
     }
-    wait_for_alerts(&prometheus, &["SettingsDiffer"], async || {
+    wait_for_alerts(&["SettingsDiffer"], async || {
         Scrapes::of(&nodes.iter().collect::<Vec<_>>())
     })
     .await;
@@ -301,19 +279,19 @@ async fn metrics_with_problem(node: &TestNode, kind: &str) -> Scrapes {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Prometheus (tests/all)"]
 async fn wrong_clock_alerts() {
-    let Some(prometheus) = programs() else { return };
     let cluster = TestCluster::with(3, &[("metrics.listen", "127.0.0.1:0")]).await;
     cluster.nodes[2].clock.jump_wall(3_600_000);
-    wait_for_alerts(&prometheus, &["ClockOff"], async || {
+    wait_for_alerts(&["ClockOff"], async || {
         metrics_with_problem(&cluster.nodes[0], "clock_off").await
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Prometheus (tests/all)"]
 async fn late_and_failed_backups_alert() {
-    let Some(prometheus) = programs() else { return };
     let mut cluster = TestCluster::with(3, &[("metrics.listen", "127.0.0.1:0")]).await;
     let dir = tempfile::tempdir().expect("create a directory");
     let folder = dir.path().join("backups");
@@ -322,7 +300,7 @@ async fn late_and_failed_backups_alert() {
     let path = folder.to_str().expect("get the path as UTF-8");
     cluster.nodes[2].set("backup.folder", path);
     cluster.nodes[2].restart().await;
-    wait_for_alerts(&prometheus, &["BackupFailed"], async || {
+    wait_for_alerts(&["BackupFailed"], async || {
         metrics_with_problem(&cluster.nodes[0], "backup_failed").await
     })
     .await;
@@ -335,15 +313,15 @@ async fn late_and_failed_backups_alert() {
     );
     cluster.nodes[2].stop().await;
     cluster.pass(2 * 86_400_000);
-    wait_for_alerts(&prometheus, &["BackupMissing", "NodeSilent"], async || {
+    wait_for_alerts(&["BackupMissing", "NodeSilent"], async || {
         metrics_with_problem(&cluster.nodes[0], "backup_missing").await
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Prometheus (tests/all)"]
 async fn failing_mails_alert() {
-    let Some(prometheus) = programs() else { return };
     // nothing listens there
     let server = format!("smtp://{}", free_address());
     let settings = [
@@ -362,7 +340,7 @@ async fn failing_mails_alert() {
         "{mailed:?}"
     );
     node.pass(2 * 3_600);
-    wait_for_alerts(&prometheus, &["MailsFail"], async || {
+    wait_for_alerts(&["MailsFail"], async || {
         metrics_with_problem(&node, "mails_fail").await
     })
     .await;
@@ -394,8 +372,8 @@ fn short_certificate(setup: &NodeSetup) -> [PathBuf; 2] {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root and Prometheus (tests/all)"]
 async fn resources_that_run_out_alert() {
-    let Some(prometheus) = programs() else { return };
     let setup = monitored(NodeSetup::new());
     let [cert, key] = short_certificate(&setup);
     let data = setup.data();
@@ -435,7 +413,6 @@ async fn resources_that_run_out_alert() {
         wait_for_problem(&node, kind);
     }
     wait_for_alerts(
-        &prometheus,
         &["CertificateEnds", "DiskLow", "MemoryLow", "StoreFull"],
         async || Scrapes::of(&[&node]),
     )
@@ -462,11 +439,9 @@ fn fill_store(node: &NodeProcess) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root and Prometheus (tests/all)"]
 async fn follower_without_a_way_to_the_leader_alerts() {
-    let Some(prometheus) = programs() else { return };
-    let Some(network) = NamespaceNetwork::build() else {
-        return;
-    };
+    let network = NamespaceNetwork::build();
     let setups = [0, 1, 2].map(|at| {
         let address = format!("{}:3002", network.address(at));
         network
@@ -479,7 +454,7 @@ async fn follower_without_a_way_to_the_leader_alerts() {
     // the third node still hears both, and votes for no other leader
     let _partition = network.cut(&[(leader, follower), (follower, leader)]);
     wait_for_problem(&nodes[follower], "no_leader");
-    wait_for_alerts(&prometheus, &["NoLeader", "NodeSilent"], async || {
+    wait_for_alerts(&["NoLeader", "NodeSilent"], async || {
         Scrapes::of(&[&nodes[follower]])
     })
     .await;
@@ -495,7 +470,7 @@ struct Prometheus {
 impl Prometheus {
     /// Starts Prometheus with the shipped settings, in which only the addresses and the interval
     /// change.
-    fn start(directory: &Path, nodes: &[String]) -> Self {
+    fn start(nodes: &[String]) -> Self {
         let dir = tempfile::tempdir().expect("create a directory");
         let shipped = fs::read_to_string(monitoring("prometheus.yaml")).expect("read the settings");
         let targets = r#"["10.0.0.7:3002", "10.0.0.8:3002", "10.0.0.9:3002"]"#;
@@ -509,7 +484,7 @@ impl Prometheus {
         fs::copy(monitoring("alerts.yaml"), dir.path().join("alerts.yaml"))
             .expect("copy the alerts");
         let address = free_address();
-        let process = Command::new(directory.join("prometheus"))
+        let process = Command::new("prometheus")
             .arg(format!("--config.file={}", file.display()))
             .arg(format!(
                 "--storage.tsdb.path={}",
@@ -556,8 +531,8 @@ impl Drop for Prometheus {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Prometheus (tests/all)"]
 async fn all_queries_of_the_dashboard_return_data() {
-    let Some(directory) = programs() else { return };
     let addresses = [(); 3].map(|()| free_address());
     let setups = addresses.each_ref().map(|address| {
         let setup = place();
@@ -572,7 +547,7 @@ async fn all_queries_of_the_dashboard_return_data() {
             .with("SOJOURN_BACKUP_FOLDER", &text(&folder))
     });
     let nodes = together(&setups);
-    let prometheus = Prometheus::start(&directory, &addresses);
+    let prometheus = Prometheus::start(&addresses);
     let dashboard = fs::read(monitoring("grafana.json")).expect("read the dashboard");
     let dashboard: Value = serde_json::from_slice(&dashboard).expect("parse the dashboard");
     let targets = dashboard["panels"]

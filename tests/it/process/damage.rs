@@ -4,14 +4,13 @@
 //! starts with everything that it acknowledged, because the damage hit unused or derived data, or
 //! it exits with an error that names the file. `TEST_DAMAGES=100` flips more bits.
 //!
-//! With `TEST_DISK=1`, a disk also loses what the kernel still shows: [`ThinDisk`].
+//! In a test that needs root, a disk also loses what the kernel still shows: [`ThinDisk`].
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::disk::is_wanted;
 use super::load::{PourOutcome, Pourer};
 use super::observer::Observer;
 use super::seeded_rng::SeededRng;
@@ -278,7 +277,7 @@ impl ThinDisk {
         let why = String::from_utf8_lossy(&output.stderr);
         assert!(
             output.status.success(),
-            "{script}: {why}\nhint: TEST_DISK=1 needs root, loop devices and e2fsprogs"
+            "{script}: {why}\nhint: this test needs root, loop devices and e2fsprogs"
         );
     }
 }
@@ -299,10 +298,8 @@ fn write_synced(path: &Path, content: &[u8]) -> io::Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root for failing disks (tests/all)"]
 async fn restart_after_disk_error_uses_only_the_disk() {
-    if !is_wanted() {
-        return;
-    }
     let setup = NodeSetup::new();
     let disk = ThinDisk::over(&setup.data(), &setup.file("below"));
     let node = setup.start();

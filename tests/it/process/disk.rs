@@ -1,8 +1,7 @@
 //! Disk: if the disk of one node is full or fails, the node stops serving, and the other two
 //! continue. After a full disk it comes back by itself.
 //!
-//! The test mounts a small file system and injects errors with strace. It runs only with
-//! `TEST_DISK=1`, and then fails if the machine does not permit this.
+//! The test mounts a small file system and injects errors with strace.
 
 use std::fs::{self, File};
 use std::io::{BufRead as _, BufReader, ErrorKind, Write as _};
@@ -25,17 +24,6 @@ const GAP_MAX: Duration = Duration::from_secs(6);
 /// Number of pours that show that the cluster accepts writes.
 const POURS_MIN: u64 = 20;
 
-/// Whether `TEST_DISK=1` is set. Prints a notice if not.
-pub fn is_wanted() -> bool {
-    let is_requested = std::env::var("TEST_DISK").as_deref() == Ok("1");
-    if !is_requested {
-        // bypasses the capture of test output, so that the skip is visible
-        _ = std::io::stderr()
-            .write_all(b"skipped: full, failing and damaged disks; TEST_DISK=1 runs them\n");
-    }
-    is_requested
-}
-
 /// A small file system in memory, mounted on a directory.
 struct SmallFilesystem(PathBuf);
 
@@ -49,7 +37,7 @@ impl SmallFilesystem {
             .status();
         assert!(
             mounted.is_ok_and(|status| status.success()),
-            "cannot mount a file system\nhint: TEST_DISK=1 needs root"
+            "cannot mount a file system\nhint: this test needs root"
         );
         Self(dir.to_owned())
     }
@@ -100,7 +88,7 @@ impl FsyncFailure {
             BufReader::new(child.stderr.take().expect("get standard error")).read_line(&mut line);
         assert!(
             read.is_ok() && line.contains("attached"),
-            "strace: {line}hint: TEST_DISK=1 needs to trace processes"
+            "strace: {line}hint: this test needs to trace processes"
         );
         Self(child)
     }
@@ -141,10 +129,8 @@ async fn check_all_nodes(programs: &[NodeProcess], pourers: &[Pourer], observer:
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root for failing disks (tests/all)"]
 async fn disk_fault_stops_only_the_affected_node() {
-    if !is_wanted() {
-        return;
-    }
     // it listens at the same address after it has come back
     let setups = [
         place().with("SOJOURN_WEB_LISTEN", &free_address()),
@@ -241,10 +227,8 @@ async fn disk_fault_stops_only_the_affected_node() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root for failing disks (tests/all)"]
 async fn node_on_a_full_disk_starts_when_there_is_room() {
-    if !is_wanted() {
-        return;
-    }
     let address = free_address();
     let setup = NodeSetup::new().with("SOJOURN_WEB_LISTEN", &address);
     let disk = SmallFilesystem::over(&setup.data());

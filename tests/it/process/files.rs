@@ -3,8 +3,7 @@
 //!
 //! The node either rebuilds the file and logs that, or refuses to start with an error that names
 //! the file and says what to do. It never votes with an incomplete log, or serves incomplete data.
-//! Finally, a new node replaces it, as `cluster/README.md` describes. The test takes a minute, and
-//! runs only with `TEST_DISK=1`.
+//! Finally, a new node replaces it, as `cluster/README.md` describes. The test takes a minute.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,7 +11,6 @@ use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
 use super::cluster::{nodes, place, ready, three, until, votes};
-use super::disk::is_wanted;
 use super::load::{BackgroundLoad, Pourer};
 use super::observer::Observer;
 use super::seeded_rng::SeededRng;
@@ -201,10 +199,8 @@ async fn check_damages(damaged: &mut DamagedNode<'_>, rng: &mut SeededRng) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root for failing disks (tests/all)"]
 async fn damaged_files_stop_only_the_affected_node() {
-    if !is_wanted() {
-        return;
-    }
     let (mut rng, seed) = SeededRng::seeded();
     println!("TEST_SEED={seed}");
     let (setups, mut programs) = three();

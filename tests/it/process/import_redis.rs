@@ -1,4 +1,4 @@
-//! Import: `sojourn import` copies the keys of a real Redis server. Runs only with `TEST_REDIS=1`.
+//! Import: `sojourn import` copies the keys of a real Redis server.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -25,12 +25,8 @@ struct ImportSourceRedis {
 }
 
 impl ImportSourceRedis {
-    /// Starts a Redis server with these options; `None` unless `TEST_REDIS=1` is set.
-    fn start(args: &[&str]) -> Option<Self> {
-        if std::env::var_os("TEST_REDIS").is_none_or(|set| set != "1") {
-            eprintln!("skipped: import from Redis; TEST_REDIS=1 runs it, and needs redis-server");
-            return None;
-        }
+    /// Starts a Redis server with these options.
+    fn start(args: &[&str]) -> Self {
         let dir = tempfile::tempdir().expect("create a directory");
         let port = crate::harness::free_address().port();
         let child = Command::new("redis-server")
@@ -59,7 +55,7 @@ impl ImportSourceRedis {
             assert!(started.elapsed() < PATIENCE, "redis-server does not start");
             std::thread::sleep(Duration::from_millis(20));
         }
-        Some(redis)
+        redis
     }
 
     fn url(&self, db: u8) -> String {
@@ -141,10 +137,9 @@ fn parse_summary(out: &str) -> BTreeMap<String, Value> {
 }
 
 #[test]
+#[ignore = "needs redis-server (.ci/run)"]
 fn import_copies_keys_with_their_ttl() {
-    let Some(redis) = ImportSourceRedis::start(&[]) else {
-        return;
-    };
+    let redis = ImportSourceRedis::start(&[]);
     let setup = NodeSetup::new();
     let node = setup.start();
     redis.run(&["SET sess:a one PX 3600000", "SET sess:b two", "SET other 1"]);
@@ -208,10 +203,9 @@ fn import_copies_keys_with_their_ttl() {
 }
 
 #[test]
+#[ignore = "needs redis-server (.ci/run)"]
 fn import_copies_hashes() {
-    let Some(redis) = ImportSourceRedis::start(&[]) else {
-        return;
-    };
+    let redis = ImportSourceRedis::start(&[]);
     let setup = NodeSetup::new();
     let node = setup.start();
     redis.run(&["HSET spring:1 a 1 b 2", "PEXPIRE spring:1 600000"]);
@@ -229,12 +223,11 @@ fn import_copies_hashes() {
 }
 
 #[test]
+#[ignore = "needs redis-server (.ci/run)"]
 fn following_import_copies_changes_but_keeps_app_writes() {
     // with and without keyspace events
     for args in [&["--notify-keyspace-events", "KA"][..], &[]] {
-        let Some(redis) = ImportSourceRedis::start(args) else {
-            return;
-        };
+        let redis = ImportSourceRedis::start(args);
         let setup = NodeSetup::new();
         let node = setup.start();
         redis.run(&[
@@ -295,10 +288,9 @@ fn following_import_copies_changes_but_keeps_app_writes() {
 }
 
 #[test]
+#[ignore = "needs redis-server (.ci/run)"]
 fn import_reads_redis_password_from_standard_input() {
-    let Some(redis) = ImportSourceRedis::start(&["--requirepass", "open sesame"]) else {
-        return;
-    };
+    let redis = ImportSourceRedis::start(&["--requirepass", "open sesame"]);
     let setup = NodeSetup::new();
     let node = setup.start();
     let refused = setup.run(&["import", &redis.url(0)]);

@@ -2,10 +2,8 @@
 //! outdated sessions.
 //!
 //! Each node runs in its own network namespace. A blackhole route at the sender cuts one direction
-//! between two nodes. The test itself can always reach every node, also an isolated one. It runs
-//! only with `TEST_NETNS=1`, and then fails if the machine does not permit network namespaces.
+//! between two nodes. The test itself can always reach every node, also an isolated one.
 
-use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -45,14 +43,8 @@ pub struct NamespaceNetwork {
 }
 
 impl NamespaceNetwork {
-    /// Creates the namespaces. Without `TEST_NETNS=1`, prints a notice and returns `None`.
-    pub fn build() -> Option<Self> {
-        if std::env::var("TEST_NETNS").as_deref() != Ok("1") {
-            // bypasses the capture of test output, so that the skip is visible
-            _ = std::io::stderr()
-                .write_all(b"skipped: partitions in network namespaces; TEST_NETNS=1 runs them\n");
-            return None;
-        }
+    /// Creates the namespaces.
+    pub fn build() -> Self {
         let known = ["/usr/sbin/ip", "/sbin/ip", "/usr/bin/ip", "/bin/ip"].map(PathBuf::from);
         let ip = known
             .into_iter()
@@ -112,7 +104,7 @@ impl NamespaceNetwork {
             net.inside(&namespace, &["link", "set", "eth0", "up"]);
             net.inside(&namespace, &["link", "set", "lo", "up"]);
         }
-        Some(net)
+        net
     }
 
     fn hub(&self) -> String {
@@ -136,7 +128,7 @@ impl NamespaceNetwork {
     fn ip(&self, args: &[&str]) {
         let done = Command::new(&self.ip).args(args).output().expect("run ip");
         let error = String::from_utf8_lossy(&done.stderr);
-        let hint = "TEST_NETNS=1 needs a machine that permits network namespaces (root, or CAP_NET_ADMIN and CAP_SYS_ADMIN)";
+        let hint = "this test needs a machine that permits network namespaces (root, or CAP_NET_ADMIN and CAP_SYS_ADMIN)";
         assert!(
             done.status.success(),
             "ip {}: {error}hint: {hint}",
@@ -273,8 +265,8 @@ fn term(setup: &NodeSetup) -> u64 {
 }
 
 impl PartitionedCluster {
-    async fn build() -> Option<Self> {
-        let net = NamespaceNetwork::build()?;
+    async fn build() -> Self {
+        let net = NamespaceNetwork::build();
         let setups = [net.node_setup(0), net.node_setup(1), net.node_setup(2)];
         let programs = together(&setups);
         let mut pourers = Vec::new();
@@ -286,7 +278,7 @@ impl PartitionedCluster {
             .await
             .visitor
             .a_while_later();
-        Some(Self {
+        Self {
             net,
             setups,
             programs,
@@ -294,7 +286,7 @@ impl PartitionedCluster {
             isolated_pourer,
             eve,
             revoked: 0,
-        })
+        }
     }
 
     fn url(&self, at: usize) -> &str {
@@ -531,10 +523,9 @@ async fn is_refused(visitor: TestBrowser, since: Instant) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root for network namespaces (tests/all)"]
 async fn isolated_node_serves_no_outdated_sessions() {
-    let Some(mut cluster) = PartitionedCluster::build().await else {
-        return;
-    };
+    let mut cluster = PartitionedCluster::build().await;
     for kind in [
         PartitionKind::Both,
         PartitionKind::Inbound,

@@ -3,13 +3,11 @@
 //!
 //! The proxies run with the files in `cluster/examples`, in which the tests change only addresses
 //! and paths. The services are an echo server, WSGI, PHP and Node, because each reads headers
-//! differently. The tests run only with `TEST_PROXY=1`, and then fail if a program is missing.
+//! differently.
 
 mod balancers;
 mod front;
 mod services;
-
-use std::io::Write as _;
 
 use reqwest::header::{ACCEPT, HOST, LOCATION};
 use reqwest::{Method, RequestBuilder, StatusCode};
@@ -68,16 +66,6 @@ fn forgeries() -> Vec<(String, &'static str)> {
         .collect()
 }
 
-fn is_requested() -> bool {
-    let is_requested = std::env::var("TEST_PROXY").as_deref() == Ok("1");
-    if !is_requested {
-        // bypasses the capture of test output, so that the skip is visible
-        _ = std::io::stderr()
-            .write_all(b"skipped: services and nodes behind proxies; TEST_PROXY=1 runs them\n");
-    }
-    is_requested
-}
-
 /// Starts a node with access rules, and adds the user Ada, who is in the group `staff`.
 fn node() -> (NodeSetup, NodeProcess) {
     let setup = place();
@@ -133,10 +121,8 @@ async fn send(request: RequestBuilder) -> (u16, String, String) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs reverse proxies (.ci/run)"]
 async fn services_receive_only_genuine_identity_headers() {
-    if !is_requested() {
-        return;
-    }
     let (setup, program) = node();
     let ada = signed_in(&program).await;
     let id = setup.json(&["user", "show", "ada@example.com"])["id"]
@@ -222,10 +208,8 @@ async fn services_receive_only_genuine_identity_headers() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs reverse proxies (.ci/run)"]
 async fn proxies_enforce_the_access_rules() {
-    if !is_requested() {
-        return;
-    }
     let (setup, program) = node();
     let ada = signed_in(&program).await;
     let mut eve = program.visitor();
@@ -353,10 +337,8 @@ async fn proxies_enforce_the_access_rules() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs reverse proxies (.ci/run)"]
 async fn examples_pass_websockets_ports_and_large_headers() {
-    if !is_requested() {
-        return;
-    }
     let (setup, program) = node();
     let groups: Vec<String> = (1..64).map(|number| format!("{number:064}")).collect();
     let groups = groups.join(",") + ",staff";
@@ -394,10 +376,8 @@ async fn examples_pass_websockets_ports_and_large_headers() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs reverse proxies (.ci/run)"]
 async fn requests_through_untrusted_proxies_are_denied() {
-    if !is_requested() {
-        return;
-    }
     let setup = place().with("SOJOURN_WEB_TRUSTED_PROXIES", "10.0.0.0/8");
     std::fs::write(setup.file("sojourn.toml"), RULES).expect("write the file");
     let program = setup.start();
@@ -425,10 +405,8 @@ async fn requests_through_untrusted_proxies_are_denied() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs reverse proxies (.ci/run)"]
 async fn doctor_accepts_the_example_proxy_configurations() {
-    if !is_requested() {
-        return;
-    }
     let (setup, program) = node();
     for start in [RunningProxy::nginx, RunningProxy::caddy] {
         let upstream = free_address();
@@ -449,10 +427,8 @@ async fn doctor_accepts_the_example_proxy_configurations() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs reverse proxies (.ci/run)"]
 async fn doctor_reports_headers_that_a_proxy_forwards() {
-    if !is_requested() {
-        return;
-    }
     let (setup, program) = node();
     let upstream = free_address();
     let weaken = |config: String| {

@@ -1,10 +1,8 @@
 //! Rolling: all nodes of a cluster restart in turn behind nginx without sticky sessions, and
 //! clients notice nothing.
 //!
-//! nginx runs with `cluster/nginx.conf`, in which the test changes only addresses and paths. The
-//! test runs only with `TEST_PROXY=1`, and then fails if nginx is missing.
+//! nginx runs with `cluster/nginx.conf`, in which the test changes only addresses and paths.
 
-use std::io::Write as _;
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
 use std::process::{Child, Command, Stdio};
@@ -88,16 +86,6 @@ impl Nginx {
             url: format!("http://{listen}"),
             _dir: dir,
         })
-    }
-
-    fn is_requested() -> bool {
-        let is_requested = std::env::var("TEST_PROXY").as_deref() == Ok("1");
-        if !is_requested {
-            // bypasses the capture of test output, so that the skip is visible
-            _ = std::io::stderr()
-                .write_all(b"skipped: a rolling restart behind nginx; TEST_PROXY=1 runs it\n");
-        }
-        is_requested
     }
 }
 
@@ -252,10 +240,8 @@ pub fn restart_each(setups: &[NodeSetup; 3], programs: &mut Vec<NodeProcess>) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs nginx and Chromium (.ci/run)"]
 async fn sessions_survive_rolling_restart_behind_nginx() {
-    if !Nginx::is_requested() {
-        return;
-    }
     let listen = free_address();
     let (setups, mut programs, addresses) = three_behind(&listen);
     let nginx = Nginx::start(&addresses, &listen).expect("start nginx");
@@ -283,12 +269,10 @@ async fn sessions_survive_rolling_restart_behind_nginx() {
         // returned, so that the nodes run until the clients have stopped
         (setups, programs)
     });
-    if let Some(chromium) = Chromium::start().await {
-        println!(
-            "{} browser clicks",
-            browse(&chromium, &nginx.url, &is_over).await
-        );
-    }
+    let chromium = Chromium::start().await;
+    let clicks = browse(&chromium, &nginx.url, &is_over).await;
+    println!("{clicks} browser clicks");
+    drop(chromium);
     let _running = restarting.await.expect("restart the nodes");
     let mut impact = clients
         .join_all()

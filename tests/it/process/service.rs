@@ -2,8 +2,7 @@
 //!
 //! Each test starts the real program the way that its file says, with the commands of the file
 //! itself: `systemd` boots a small Debian with the unit, `packages` installs the package in several,
-//! and `containers` runs the Compose and Kubernetes clusters from the `image`. All need root, and
-//! run only with `TEST_SYSTEMD=1`.
+//! and `containers` runs the Compose and Kubernetes clusters from the `image`. All need root.
 
 mod containers;
 mod debian;
@@ -11,21 +10,9 @@ mod image;
 mod packages;
 mod systemd;
 
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
-
-/// Whether `TEST_SYSTEMD=1` is set. Prints a notice if not.
-fn are_enabled() -> bool {
-    let are_enabled = std::env::var("TEST_SYSTEMD").as_deref() == Ok("1");
-    if !are_enabled {
-        // bypasses the capture of test output, so that the skip is visible
-        _ = std::io::stderr()
-            .write_all(b"skipped: services of systemd and containers; TEST_SYSTEMD=1 runs them\n");
-    }
-    are_enabled
-}
 
 /// A file of the project.
 fn project(path: &str) -> PathBuf {

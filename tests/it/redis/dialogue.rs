@@ -1,5 +1,5 @@
-//! Dialogue: plays commands of several clients against nodes, and with `TEST_REDIS=1` against
-//! redis-server, which must give the same replies.
+//! Dialogue: plays commands of several clients against nodes, or against redis-server, which must
+//! give the same replies.
 
 use std::net::SocketAddr;
 
@@ -12,17 +12,15 @@ use crate::wire::RespClient;
 pub type Step = (usize, &'static str, &'static str);
 
 /// Plays the steps. Clients 0 and 2 use the first node, client 1 the second, client 3 the last.
-pub async fn play_on_cluster_and_redis(cluster: &TestCluster, steps: &[Step]) {
-    if std::env::var_os("TEST_REDIS").is_some() {
-        let redis = ReferenceRedis::start().await;
-        play("Redis", [redis.address; 4], steps).await;
-    }
-    play(
-        "Sojourn",
-        [0, 1, 0, 2].map(|at| cluster.nodes[at].redis()),
-        steps,
-    )
-    .await;
+pub async fn play_on_cluster(cluster: &TestCluster, steps: &[Step]) {
+    let addresses = [0, 1, 0, 2].map(|at| cluster.nodes[at].redis());
+    play("Sojourn", addresses, steps).await;
+}
+
+/// Plays the steps against a new redis-server, which shows that they expect what Redis does.
+pub async fn play_on_redis(steps: &[Step]) {
+    let redis = ReferenceRedis::start().await;
+    play("Redis", [redis.address; 4], steps).await;
 }
 
 async fn play(server: &str, addresses: [SocketAddr; 4], steps: &[Step]) {

@@ -243,12 +243,15 @@ async fn check_help_and_counts(client: &mut RespClient) {
 
 #[tokio::test]
 async fn help_and_hit_counts_match_redis() {
-    if std::env::var_os("TEST_REDIS").is_some() {
-        let redis = ReferenceRedis::start().await;
-        check_help_and_counts(&mut RespClient::connect(redis.address).await).await;
-    }
     let node = start_open_node().await;
     check_help_and_counts(&mut connect(&node).await).await;
+}
+
+#[tokio::test]
+#[ignore = "needs redis-server (.ci/run)"]
+async fn redis_has_the_same_help_and_counts() {
+    let redis = ReferenceRedis::start().await;
+    check_help_and_counts(&mut RespClient::connect(redis.address).await).await;
 }
 
 #[tokio::test]

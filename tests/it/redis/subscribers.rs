@@ -1,6 +1,6 @@
 //! Subscribers: every node counts those of all nodes, and shard channels work like channels.
 
-use super::dialogue::play_on_cluster_and_redis;
+use super::dialogue::{Step, play_on_cluster, play_on_redis};
 use super::{connect, start_open_node, start_three_nodes};
 use crate::harness::{TestNode, eventually};
 use crate::wire::RespClient;
@@ -11,63 +11,70 @@ async fn connect_app(node: &TestNode, name: &str, password: &str) -> RespClient 
     client
 }
 
+const DIALOGUE: &[Step] = &[
+    (0, "SUBSCRIBE news", "[$subscribe, $news, :1]"),
+    (0, "PSUBSCRIBE n*", "[$psubscribe, $n*, :2]"),
+    (1, "SUBSCRIBE news", "[$subscribe, $news, :1]"),
+    (1, "PSUBSCRIBE n*", "[$psubscribe, $n*, :2]"),
+    (1, "PSUBSCRIBE x*", "[$psubscribe, $x*, :3]"),
+    (3, "PUBSUB NUMSUB news other", "[$news, :2, $other, :0]"),
+    (2, "PUBSUB NUMSUB news", "[$news, :2]"),
+    (2, "PUBSUB NUMSUB", "[]"),
+    (3, "PUBSUB NUMPAT", ":2"),
+    (3, "PUBSUB CHANNELS", "[$news]"),
+    (1, "SUBSCRIBE sport", "[$subscribe, $sport, :4]"),
+    (2, "PUBSUB CHANNELS s*", "[$sport]"),
+    // shard channels have names and counts of their own
+    (3, "PUBSUB SHARDNUMSUB news", "[$news, :0]"),
+    (0, "SSUBSCRIBE news", "[$ssubscribe, $news, :1]"),
+    (2, "HELLO 3", "{…"),
+    (2, "SSUBSCRIBE news", ">[$ssubscribe, $news, :1]"),
+    (
+        3,
+        "PUBSUB SHARDNUMSUB news sport",
+        "[$news, :2, $sport, :0]",
+    ),
+    (3, "PUBSUB SHARDCHANNELS", "[$news]"),
+    (3, "PUBSUB SHARDCHANNELS s*", "[]"),
+    (3, "SPUBLISH news first", ":…"),
+    (0, "", "[$smessage, $news, $first]"),
+    (2, "", ">[$smessage, $news, $first]"),
+    (3, "PUBLISH news second", ":…"),
+    (0, "", "[$message, $news, $second]"),
+    (0, "", "[$pmessage, $n*, $news, $second]"),
+    (1, "", "[$message, $news, $second]"),
+    (
+        3,
+        "EVAL return(redis.call('spublish','news','third')) 0",
+        ":…",
+    ),
+    (2, "", ">[$smessage, $news, $third]"),
+    (0, "", "[$smessage, $news, $third]"),
+    (2, "SPUBLISH nobody x", ":0"),
+    (0, "UNSUBSCRIBE", "[$unsubscribe, $news, :1]"),
+    (0, "PUNSUBSCRIBE", "[$punsubscribe, $n*, :0]"),
+    (0, "GET k", "-ERR Can't execute 'get': only (P|S)SUBSCRIBE…"),
+    (0, "SUNSUBSCRIBE", "[$sunsubscribe, $news, :0]"),
+    (0, "SUNSUBSCRIBE", "[$sunsubscribe, _, :0]"),
+    (0, "PUBSUB NUMSUB news", "[$news, :1]"),
+    (3, "PUBSUB SHARDNUMSUB news", "[$news, :1]"),
+    (
+        3,
+        "SPUBLISH news",
+        "-ERR wrong number of arguments for 'spublish' command",
+    ),
+];
+
+#[tokio::test]
+#[ignore = "needs redis-server (.ci/run)"]
+async fn redis_gives_the_expected_pubsub_replies() {
+    play_on_redis(DIALOGUE).await;
+}
+
 #[tokio::test]
 async fn pubsub_and_shard_channels_answer_like_redis() {
     let cluster = start_three_nodes().await;
-    let steps = [
-        (0, "SUBSCRIBE news", "[$subscribe, $news, :1]"),
-        (0, "PSUBSCRIBE n*", "[$psubscribe, $n*, :2]"),
-        (1, "SUBSCRIBE news", "[$subscribe, $news, :1]"),
-        (1, "PSUBSCRIBE n*", "[$psubscribe, $n*, :2]"),
-        (1, "PSUBSCRIBE x*", "[$psubscribe, $x*, :3]"),
-        (3, "PUBSUB NUMSUB news other", "[$news, :2, $other, :0]"),
-        (2, "PUBSUB NUMSUB news", "[$news, :2]"),
-        (2, "PUBSUB NUMSUB", "[]"),
-        (3, "PUBSUB NUMPAT", ":2"),
-        (3, "PUBSUB CHANNELS", "[$news]"),
-        (1, "SUBSCRIBE sport", "[$subscribe, $sport, :4]"),
-        (2, "PUBSUB CHANNELS s*", "[$sport]"),
-        // shard channels have names and counts of their own
-        (3, "PUBSUB SHARDNUMSUB news", "[$news, :0]"),
-        (0, "SSUBSCRIBE news", "[$ssubscribe, $news, :1]"),
-        (2, "HELLO 3", "{…"),
-        (2, "SSUBSCRIBE news", ">[$ssubscribe, $news, :1]"),
-        (
-            3,
-            "PUBSUB SHARDNUMSUB news sport",
-            "[$news, :2, $sport, :0]",
-        ),
-        (3, "PUBSUB SHARDCHANNELS", "[$news]"),
-        (3, "PUBSUB SHARDCHANNELS s*", "[]"),
-        (3, "SPUBLISH news first", ":…"),
-        (0, "", "[$smessage, $news, $first]"),
-        (2, "", ">[$smessage, $news, $first]"),
-        (3, "PUBLISH news second", ":…"),
-        (0, "", "[$message, $news, $second]"),
-        (0, "", "[$pmessage, $n*, $news, $second]"),
-        (1, "", "[$message, $news, $second]"),
-        (
-            3,
-            "EVAL return(redis.call('spublish','news','third')) 0",
-            ":…",
-        ),
-        (2, "", ">[$smessage, $news, $third]"),
-        (0, "", "[$smessage, $news, $third]"),
-        (2, "SPUBLISH nobody x", ":0"),
-        (0, "UNSUBSCRIBE", "[$unsubscribe, $news, :1]"),
-        (0, "PUNSUBSCRIBE", "[$punsubscribe, $n*, :0]"),
-        (0, "GET k", "-ERR Can't execute 'get': only (P|S)SUBSCRIBE…"),
-        (0, "SUNSUBSCRIBE", "[$sunsubscribe, $news, :0]"),
-        (0, "SUNSUBSCRIBE", "[$sunsubscribe, _, :0]"),
-        (0, "PUBSUB NUMSUB news", "[$news, :1]"),
-        (3, "PUBSUB SHARDNUMSUB news", "[$news, :1]"),
-        (
-            3,
-            "SPUBLISH news",
-            "-ERR wrong number of arguments for 'spublish' command",
-        ),
-    ];
-    play_on_cluster_and_redis(&cluster, &steps).await;
+    play_on_cluster(&cluster, DIALOGUE).await;
 }
 
 #[tokio::test]

@@ -3,7 +3,7 @@
 //! To show that no invalidation comes, a client reads a key, which makes its node catch up, and then
 //! sends `PING`: an invalidation would arrive before that reply.
 
-use super::dialogue::{Step, play_on_cluster_and_redis};
+use super::dialogue::{Step, play_on_cluster, play_on_redis};
 use super::{connect, connect_new_app, start_open_node, start_three_nodes};
 use crate::harness::TestNode;
 use crate::wire::RespClient;
@@ -199,17 +199,27 @@ const REFUSALS: &[Step] = &[
     ),
 ];
 
+const DIALOGUES: [&[Step]; 5] = [
+    READS,
+    CHOSEN_READS,
+    PREFIXES_AND_NO_LOOP,
+    REDIRECT,
+    REFUSALS,
+];
+
+#[tokio::test]
+#[ignore = "needs redis-server (.ci/run)"]
+async fn redis_gives_the_expected_tracking_replies() {
+    for steps in DIALOGUES {
+        play_on_redis(steps).await;
+    }
+}
+
 #[tokio::test]
 async fn tracking_across_nodes_answers_like_redis() {
     let cluster = start_three_nodes().await;
-    for steps in [
-        READS,
-        CHOSEN_READS,
-        PREFIXES_AND_NO_LOOP,
-        REDIRECT,
-        REFUSALS,
-    ] {
-        play_on_cluster_and_redis(&cluster, steps).await;
+    for steps in DIALOGUES {
+        play_on_cluster(&cluster, steps).await;
     }
     // behind a balancer, the two connections of a client can reach different nodes
     let mut target = connect(&cluster.nodes[1]).await;

@@ -13,7 +13,6 @@ use reqwest::StatusCode;
 use tokio::task::JoinSet;
 
 use super::front::{RunningProxy, dir, replace_all};
-use super::is_requested;
 use crate::harness::{PASSWORD, TestBrowser};
 use crate::process::cluster::free_address;
 use crate::process::rolling::{ClientImpact, restart_each, three_behind, use_cluster};
@@ -110,10 +109,8 @@ async fn wait_until_it_balances(balancer: &RunningProxy) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs reverse proxies (.ci/run)"]
 async fn haproxy_hides_restarts_of_nodes() {
-    if !is_requested() {
-        return;
-    }
     check_restarts(|addresses| {
         let bind = format!("bind {}", addresses.listen);
         let shipped = "bind :443 ssl crt /etc/haproxy/id.example.com.pem alpn h2,http/1.1";
@@ -128,10 +125,8 @@ async fn haproxy_hides_restarts_of_nodes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs reverse proxies (.ci/run)"]
 async fn caddy_hides_restarts_of_nodes() {
-    if !is_requested() {
-        return;
-    }
     check_restarts(|addresses| {
         let site = format!("http://{} {{\n\tbind 127.0.0.1", addresses.listen);
         let settings = addresses.adapt("caddyfile", &[("id.example.com {", &site)]);
@@ -144,14 +139,9 @@ async fn caddy_hides_restarts_of_nodes() {
     .await;
 }
 
-/// Debian has no package of Traefik, so this test runs only where somebody has installed it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Traefik (tests/all)"]
 async fn traefik_hides_restarts_of_nodes() {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let is_installed = std::env::split_paths(&path).any(|folder| folder.join("traefik").exists());
-    if !is_requested() || !is_installed {
-        return;
-    }
     check_restarts(|addresses| {
         let changes = [("id.example.com", "127.0.0.1"), ("      tls: {}\n", "")];
         let settings = addresses.adapt("yaml", &changes);
@@ -170,10 +160,8 @@ async fn traefik_hides_restarts_of_nodes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs reverse proxies (.ci/run)"]
 async fn nginx_of_compose_hides_restarts_of_nodes() {
-    if !is_requested() {
-        return;
-    }
     check_restarts(|addresses| {
         let (_, rest) = COMPOSE.split_once("content: |\n").expect("find nginx");
         let (settings, _) = rest.split_once("\nnetworks:").expect("find its end");

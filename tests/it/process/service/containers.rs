@@ -75,11 +75,10 @@ struct Engine {
 }
 
 impl Engine {
-    /// Containers with these names find each other. Without `TEST_NETNS=1`, prints a notice and
-    /// returns `None`.
-    fn start(names: [&str; 3]) -> Option<Self> {
+    /// Containers with these names find each other.
+    fn start(names: [&str; 3]) -> Self {
         let engine = Self {
-            net: NamespaceNetwork::build()?,
+            net: NamespaceNetwork::build(),
             dir: tempfile::tempdir().expect("create a directory"),
             image: Image::build(),
         };
@@ -90,7 +89,7 @@ impl Engine {
         fs::write(engine.dir.path().join("hosts"), hosts.collect::<String>())
             .expect("write the names");
         fs::create_dir(engine.dir.path().join("root")).expect("create a directory");
-        Some(engine)
+        engine
     }
 
     /// The directory of a volume, and whether it is new.
@@ -251,10 +250,9 @@ impl Compose {
 }
 
 #[test]
+#[ignore = "needs root for containers (tests/all)"]
 fn compose_cluster_starts_again_in_any_order() {
-    let Some(engine) = Engine::start(Compose::NODES) else {
-        return;
-    };
+    let engine = Engine::start(Compose::NODES);
     let file = read_yaml(&project("cluster/compose.yaml")).remove(0);
     let mut compose = Compose {
         engine,
@@ -370,15 +368,14 @@ impl StatefulSet {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root for containers (tests/all)"]
 async fn kubernetes_pods_start_again_in_any_order() {
     let names = [
         "sojourn-0.sojourn-nodes",
         "sojourn-1.sojourn-nodes",
         "sojourn-2.sojourn-nodes",
     ];
-    let Some(engine) = Engine::start(names) else {
-        return;
-    };
+    let engine = Engine::start(names);
     let objects = read_yaml(&project("cluster/kubernetes.yaml"));
     let set = objects
         .iter()

@@ -12,7 +12,7 @@ use std::process::Command;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::{are_enabled, project, strings};
+use super::{project, strings};
 
 /// What an engine knows about an image.
 pub struct Image {
@@ -118,10 +118,8 @@ fn unpack(archive: &Path, to: &Path) {
 }
 
 #[test]
+#[ignore = "needs root for containers (tests/all)"]
 fn same_program_gives_identical_images() {
-    if !are_enabled() {
-        return;
-    }
     let dir = tempfile::tempdir().expect("create a directory");
     let archives = ["one", "two"].map(|name| {
         let archive = dir.path().join(name);

@@ -14,7 +14,6 @@ use reqwest::StatusCode;
 use serde_json::Value;
 use tokio::task::JoinSet;
 
-use super::are_enabled;
 use super::debian::BootedDebian;
 use crate::harness::{PASSWORD, TestBrowser};
 use crate::process::cluster::{free_address, until};
@@ -80,13 +79,9 @@ async fn sign_in_admin(url: &str, output: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs root to boot systemd (tests/all)"]
 async fn package_serves_from_installation_to_purge() {
-    if !are_enabled() {
-        return;
-    }
-    let Some(net) = NamespaceNetwork::build() else {
-        return;
-    };
+    let net = NamespaceNetwork::build();
     let share = tempfile::tempdir().expect("create a directory");
     let package = package();
     let previous =

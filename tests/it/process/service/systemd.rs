@@ -6,7 +6,7 @@ use std::fs;
 use std::path::Path;
 
 use super::debian::BootedDebian;
-use super::{are_enabled, project};
+use super::project;
 
 /// The release of this machine, so that the binary of the tests runs there.
 fn own_release() -> String {
@@ -18,10 +18,8 @@ fn own_release() -> String {
 }
 
 #[test]
+#[ignore = "needs root to boot systemd (tests/all)"]
 fn unit_works_as_its_comments_say() {
-    if !are_enabled() {
-        return;
-    }
     let dir = tempfile::tempdir().expect("create a directory");
     let copy = |from: &Path, to: &str| {
         fs::copy(from, dir.path().join(to)).expect("copy a file");
