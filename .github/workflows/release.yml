@@ -25,7 +25,7 @@ jobs:
         run: sudo apt-get update && sudo apt-get install --yes apt-utils buildah dpkg-dev gpg qemu-user-static rpm skopeo xz-utils
 
       - name: Build packages
-        run: benches/package
+        run: cluster/packages/all
 
       - name: Try the binaries
         run: |

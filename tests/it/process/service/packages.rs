@@ -1,8 +1,8 @@
 //! Packages: a bare Debian 11, 12 and 13 with nothing but our package.
 //!
 //! They boot their own systemd and form a cluster behind nginx. One after the other upgrades while
-//! people use it. `benches/package --tests` builds the package. `TEST_PREVIOUS_PACKAGE` names an older
-//! one to upgrade from.
+//! people use it. `cluster/packages/all --tests` builds the package. `TEST_PREVIOUS_PACKAGE`
+//! names an older one to upgrade from.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -51,7 +51,7 @@ fn package() -> PathBuf {
         .max_by_key(|path| fs::metadata(path).and_then(|file| file.modified()).ok())
         .unwrap_or_else(|| {
             panic!(
-                "no package in {}\nhint: benches/package --tests",
+                "no package in {}\nhint: cluster/packages/all --tests",
                 folder.display()
             )
         })
