@@ -30,6 +30,7 @@ cp -a %{sojourn_root}/. %{buildroot}
 /usr/lib/systemd/system/sojourn.service
 /usr/share/sojourn
 /usr/share/doc/sojourn
+%license /usr/share/licenses/sojourn
 /usr/share/man/man1/*
 /usr/share/bash-completion/completions/sojourn
 /usr/share/zsh/site-functions/_sojourn
