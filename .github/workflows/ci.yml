@@ -1,0 +1,49 @@
+# Runs .ci/run and checks the dependencies, for each push and pull request. The release workflow calls it for tags.
+name: ci
+
+on:
+  push:
+    branches: ["**"]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  tests:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    # the tests install Debian packages, some of which Ubuntu offers only as snaps
+    container:
+      image: rust:1.95.0-bookworm
+      # --init reaps the children of killed processes; Chromium needs more shared memory than the default
+      options: --init --shm-size 2g
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+
+      - name: Prepare the container
+        run: |
+          # the checkout belongs to the runner's user, and the container runs as root
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          rustup component add clippy rustfmt
+          apt-get update
+          apt-get install --yes --no-install-recommends sudo
+
+      - run: .ci/run
+
+  dependencies:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+
+      - name: Check advisories, licences and sources against .cargo/deny.toml
+        uses: EmbarkStudios/cargo-deny-action@v2
+        with:
+          rust-version: 1.95.0
+          arguments: --workspace --locked

@@ -1,0 +1,62 @@
+# Runs the long test suites every night, and looks for advisories that have appeared since the last push.
+name: nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  tests:
+    name: ${{ matrix.command }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          # mounts file systems, creates network namespaces and boots systemd
+          - command: tests/all
+            options: --privileged
+          - command: tests/chaos 30m
+          - command: tests/mixed
+            packages: nginx-light
+          - command: tests/mutations
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    # the tests install Debian packages, some of which Ubuntu offers only as snaps
+    container:
+      image: rust:1.95.0-bookworm
+      # --init reaps the children of killed processes; Chromium needs more shared memory than the default
+      options: --init --shm-size 2g ${{ matrix.options }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # tests/mixed builds the last release
+          fetch-depth: 0
+          persist-credentials: false
+
+      - name: Prepare the container
+        run: |
+          # the checkout belongs to the runner's user, and the container runs as root
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          rustup component add clippy rustfmt
+          apt-get update
+          apt-get install --yes --no-install-recommends sudo ${{ matrix.packages }}
+
+      - run: ${{ matrix.command }}
+
+  advisories:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+
+      - uses: EmbarkStudios/cargo-deny-action@v2
+        with:
+          rust-version: 1.95.0
+          arguments: --workspace --locked
+          command-arguments: advisories
