@@ -1,6 +1,7 @@
-# Builds and publishes all packages for each tag such as v0.2.0.
+# Tests, builds and publishes all packages for each tag such as v0.2.0. A tag such as v0.3.0-rc.1 becomes a pre-release.
 #
-# To sign the apt repository, store a private OpenPGP key without a passphrase as the secret APT_SIGNING_KEY.
+# To sign the apt repository and the rpm packages, store a private OpenPGP key (RSA, without a passphrase) as the secret
+# APT_SIGNING_KEY.
 name: release
 
 on:
@@ -8,62 +9,64 @@ on:
     tags: ["v*"]
 
 permissions:
-  contents: write
-  packages: write
+  contents: read
 
 jobs:
+  tests:
+    uses: ./.github/workflows/ci.yml
+
   packages:
+    needs: tests
     runs-on: ubuntu-24.04
     timeout-minutes: 120
+    permissions:
+      contents: write
+      packages: write
+    env:
+      # the version that wrote the profile: cluster/packages/profile/rust-version
+      RUSTUP_TOOLCHAIN: 1.95.0
     steps:
       - uses: actions/checkout@v4
+        with:
+          # all tags, to tell whether this one is the latest
+          fetch-depth: 0
+          persist-credentials: false
 
       - name: Compare the tag with the version
         run: grep --fixed-strings --line-regexp "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
 
       - name: Install tools
-        run: sudo apt-get update && sudo apt-get install --yes apt-utils buildah dpkg-dev gpg qemu-user-static rpm skopeo xz-utils
+        run: |
+          rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
+          sudo apt-get update
+          sudo apt-get install --yes apt-utils binutils buildah dpkg-dev gpg python3-venv qemu-user-static rpm skopeo \
+              uidmap xz-utils
 
-      - name: Build packages
+      - name: Build the packages
         run: cluster/packages/all
 
-      - name: Try the binaries
+      - name: Test the binaries and the packaging
         run: |
           for machine in x86_64 aarch64; do
               tests/smoke "target/$machine-unknown-linux-musl/dist/sojourn"
           done
+          tests/packaging target/package/sojourn
 
-      - name: Sign the apt repository
+      - name: Sign the apt repository and the rpm packages
         env:
           KEY: ${{ secrets.APT_SIGNING_KEY }}
         run: |
-          [ -n "$KEY" ] || exit 0
+          if [ -z "$KEY" ]; then
+              echo "::warning::The secret APT_SIGNING_KEY is not set, so the packages are not signed."
+              exit 0
+          fi
           gpg --batch --import <<< "$KEY"
-          cluster/packages/apt target/package/apt --sign
+          cluster/packages/finish target/package --sign
 
-      - name: Publish the packages
+      - name: Publish the packages and the image
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
-          tar --create --gzip --file sojourn-apt.tar.gz --directory target/package apt
-          gh release create "$GITHUB_REF_NAME" --generate-notes sojourn-apt.tar.gz target/package/SHA256SUMS \
-              target/package/sojourn?*
-
-      - name: Publish the image
-        env:
-          TOKEN: ${{ github.token }}
-        run: |
-          image=ghcr.io/${GITHUB_REPOSITORY,,}
-          skopeo login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<< "$TOKEN"
-          buildah login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<< "$TOKEN"
-          for architecture in amd64 arm64; do
-              skopeo copy "docker-archive:$(echo target/package/sojourn-image-*-"$architecture".tar)" \
-                  "docker://$image:${GITHUB_REF_NAME#v}-$architecture"
-          done
-          for tag in "${GITHUB_REF_NAME#v}" latest; do
-              buildah manifest create "all-$tag"
-              for architecture in amd64 arm64; do
-                  buildah manifest add "all-$tag" "docker://$image:${GITHUB_REF_NAME#v}-$architecture"
-              done
-              buildah manifest push --all "all-$tag" "docker://$image:$tag"
-          done
+          skopeo login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<< "$GH_TOKEN"
+          buildah login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<< "$GH_TOKEN"
+          cluster/packages/publish "$GITHUB_REF_NAME" target/package "ghcr.io/${GITHUB_REPOSITORY,,}"
