@@ -92,7 +92,10 @@ fn bind_error(setting: &str, address: impl Display, e: &std::io::Error) -> Error
         ErrorKind::AddrInUse if is_path => {
             "another program listens there, or the file is no socket"
         }
-        _ if is_path => "the directory must exist, and this user must be allowed to write to it",
+        _ if is_path => {
+            "the directory must exist, and this user must be allowed to write to it; under systemd, \
+             use /run/sojourn, or add the directory to ReadWritePaths in the unit"
+        }
         ErrorKind::AddrInUse => "another program uses this address",
         ErrorKind::AddrNotAvailable => "this machine does not have this address",
         ErrorKind::PermissionDenied => "ports below 1024 need root or CAP_NET_BIND_SERVICE",
