@@ -3,6 +3,12 @@
 //! `tests/golden` had each of these programs write a data directory and a backup into
 //! `tests/data/formats`, and list their content. The tests open both in several ways, and look for
 //! everything through the public interfaces. Unpacking needs tar and gzip.
+//!
+//! `format_8` checks what formats 5 to 8 added. `upgrade` checks what old data refuses until the
+//! cluster changes its format.
+
+mod format_8;
+mod upgrade;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -17,14 +23,14 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use sojourn::clock::ManualClock;
 use sojourn::control::{
-    AppRequest, BackupScope, ClusterRequest, ControlClient, ControlRequest, ControlResponse,
-    SessionRequest, TokenRequest, UserRequest,
+    BackupScope, ClusterRequest, ControlClient, ControlRequest, ControlResponse, SessionRequest,
+    TokenRequest, UserRequest,
 };
 use sojourn::node::{self, RestoredSessions};
 
-use crate::harness::{TestBrowser, TestNode, body, eventually};
-use crate::settings::wiki_rule;
+use crate::harness::{TestBrowser, TestNode, body};
 use crate::wire::RespClient;
+use format_8::{Format8Data, SharedSettings};
 
 /// Names and values, as a browser keeps them.
 type Cookies = Vec<(String, String)>;
@@ -41,6 +47,8 @@ struct GoldenData {
     users: Vec<Value>,
     sessions: Vec<Value>,
     apps: Vec<Value>,
+    /// Present from format 8 on.
+    shared: Option<SharedSettings>,
     parts: Vec<GoldenPart>,
 }
 
@@ -62,6 +70,8 @@ struct GoldenPart {
     ended: Vec<Cookies>,
     /// What came with format 4.
     newer: Option<NewerData>,
+    /// What came with formats 5 to 8.
+    format_8: Option<Format8Data>,
 }
 
 /// What formats 2 to 4 added: second factors, providers, apps with OpenID Connect and their grants.
@@ -103,6 +113,13 @@ impl GoldenData {
         all
     }
 
+    /// The format that the old program wrote, which is the name of the folder.
+    fn format(&self) -> u32 {
+        let name = self.folder.file_name().and_then(|name| name.to_str());
+        name.and_then(|name| name.parse().ok())
+            .expect("read the format from the name of the folder")
+    }
+
     /// Prepares a node with an empty data directory. Its clocks continue from the time at which the
     /// old program ended.
     fn new_node(&self) -> TestNode {
@@ -111,12 +128,16 @@ impl GoldenData {
         // the backup was written a little later
         node.clock = Arc::new(ManualClock::at(self.stopped_at_ms + 60_000));
         node.set("redis.listen", "127.0.0.1:0");
+        if let Some(shared) = &self.shared {
+            node.write_file("sojourn.toml", &shared.file);
+            node.set("web.trusted_proxies", "127.0.0.0/8");
+        }
         node
     }
 
-    /// Starts a node on the data directory, without the files whose names begin with one of `lost`.
-    async fn open_directory(&self, lost: &[&str]) -> TestNode {
-        let mut node = self.new_node();
+    /// Prepares a node with the data directory of the old program.
+    fn unpack_directory(&self) -> TestNode {
+        let node = self.new_node();
         let data = node.data();
         let mut tar = Command::new("tar");
         tar.args(["--extract", "--gzip", "--no-same-owner"])
@@ -130,7 +151,13 @@ impl GoldenData {
             tar.status().expect("run tar").success(),
             "cannot unpack node.tar.gz"
         );
-        for entry in fs::read_dir(&data).expect("list the data directory") {
+        node
+    }
+
+    /// Starts a node on the data directory, without the files whose names begin with one of `lost`.
+    async fn open_directory(&self, lost: &[&str]) -> TestNode {
+        let mut node = self.unpack_directory();
+        for entry in fs::read_dir(node.data()).expect("list the data directory") {
             let path = entry.expect("list the data directory").path();
             let name = path
                 .file_name()
@@ -181,7 +208,10 @@ impl GoldenData {
         )
         .await;
         check_list(node, sessions, "/sessions/sessions", &self.sessions).await;
-        check_list(node, AppRequest::List, "/apps", &self.apps).await;
+        check_output(node, "app list", &json!(self.apps)).await;
+        if let Some(shared) = &self.shared {
+            shared.check(node).await;
+        }
         for part in &self.parts {
             let tokens = TokenRequest::List {
                 email: part.member.clone(),
@@ -190,11 +220,7 @@ impl GoldenData {
         }
         for user in &self.users {
             let email = user["email"].as_str().expect("read the address");
-            let needs_factor = self
-                .parts
-                .iter()
-                .flat_map(|part| &part.newer)
-                .any(|newer| newer.guarded == email);
+            let needs_factor = self.parts.iter().any(|part| part.needs_factor(email));
             let has_password =
                 user["disabled"] == json!(false) && user["password_scheme"] != json!("");
             let can_sign_in = has_password && !needs_factor;
@@ -204,10 +230,17 @@ impl GoldenData {
         for part in &self.parts {
             part.check(node, &self.password).await;
         }
+        format_8::check_queued_emails(node, &self.parts).await;
     }
 }
 
 impl GoldenPart {
+    /// Whether this part has an account with this email address that a password alone does not open.
+    fn needs_factor(&self, email: &str) -> bool {
+        self.newer.iter().any(|newer| newer.guarded == email)
+            || self.format_8.iter().any(|data| data.needs_factor(email))
+    }
+
     async fn check(&self, node: &TestNode, password: &str) {
         let profile = node.visitor().request(Method::GET, "/profile");
         let profile = profile
@@ -251,14 +284,10 @@ impl GoldenPart {
         if let Some(newer) = &self.newer {
             newer.check(node, password).await;
         }
-        let mut app = RespClient::connect(node.redis()).await;
-        assert_eq!(
-            app.run(&["AUTH", &self.name, &self.app_password]).await,
-            "+OK"
-        );
-        for (command, reply) in &self.replies {
-            assert_eq!(app.run_line(command).await, *reply, "{command}");
+        if let Some(data) = &self.format_8 {
+            data.check(node, self, password).await;
         }
+        check_replies(node, &self.name, &self.app_password, &self.replies).await;
     }
 }
 
@@ -291,46 +320,55 @@ impl NewerData {
                 );
             }
         }
-        let mut browser = node.visitor();
-        let response = browser.sign_in(&self.guarded, password).await;
-        assert_eq!(
-            response.status(),
-            StatusCode::FORBIDDEN,
-            "a password alone opens an account with two factors"
-        );
-        let code = json!({"code": self.recovery_code});
-        assert_eq!(
-            browser.post("/api/v1/signin/verify", &code).await.status(),
-            StatusCode::OK,
-            "{}",
-            self.guarded
-        );
-
-        let request = node
-            .visitor()
-            .request(Method::POST, "/oauth/token")
-            .basic_auth(&self.app, Some(&self.app_secret));
-        let fields = [
-            ("grant_type", "refresh_token"),
-            ("refresh_token", self.refresh_token.as_str()),
-        ];
-        let response = request
-            .form(&fields)
-            .send()
-            .await
-            .expect("send the request");
-        assert_eq!(
-            response.status(),
-            StatusCode::OK,
-            "{}: {}",
-            self.app,
-            body(response).await
-        );
+        check_recovery_code(node, &self.guarded, password, &self.recovery_code).await;
+        refresh(node, &self.app, &self.app_secret, &self.refresh_token).await;
         assert!(
             self.accounts
                 .iter()
                 .any(|account| account["email"] == json!(self.linked))
         );
+    }
+}
+
+/// Checks that an account needs a second factor after its password, and accepts this recovery code.
+async fn check_recovery_code(node: &TestNode, email: &str, password: &str, code: &str) {
+    let mut browser = node.visitor();
+    assert_eq!(
+        browser.sign_in(email, password).await.status(),
+        StatusCode::FORBIDDEN,
+        "a password alone opens {email}, which has two factors"
+    );
+    let code = json!({"code": code});
+    let verified = browser.post("/api/v1/signin/verify", &code).await;
+    assert_eq!(verified.status(), StatusCode::OK, "{email}");
+}
+
+/// Exchanges the refresh token of an app for new tokens, and returns these.
+async fn refresh(node: &TestNode, app: &str, secret: &str, refresh_token: &str) -> Value {
+    let fields = [
+        ("grant_type", "refresh_token"),
+        ("refresh_token", refresh_token),
+    ];
+    let request = node.visitor().request(Method::POST, "/oauth/token");
+    let request = request.basic_auth(app, Some(secret)).form(&fields);
+    let response = request.send().await.expect("send the request");
+    let status = response.status();
+    let tokens = body(response).await;
+    assert_eq!(status, StatusCode::OK, "{app}: {tokens}");
+    tokens
+}
+
+/// Checks that an app gets these replies to its Redis commands.
+async fn check_replies(
+    node: &TestNode,
+    app: &str,
+    password: &str,
+    replies: &BTreeMap<String, String>,
+) {
+    let mut client = RespClient::connect(node.redis()).await;
+    assert_eq!(client.run(&["AUTH", app, password]).await, "+OK", "{app}");
+    for (command, reply) in replies {
+        assert_eq!(client.run_line(command).await, *reply, "{command}");
     }
 }
 
@@ -354,7 +392,31 @@ async fn check_list(
         .pointer(path)
         .and_then(Value::as_array)
         .expect("find the list");
-    assert_eq!(listed.len(), expected.len(), "{path}: {listed:?}");
+    check_items(path, listed, expected);
+}
+
+/// Checks that a command prints the expected list or item with `--json`. Items may have more
+/// members.
+async fn check_output(node: &TestNode, command: &str, expected: &Value) {
+    let printed = with_millis(&run_json(node, command).await);
+    check_items(command, as_items(&printed), as_items(expected));
+}
+
+/// Runs a command with `--json`, and returns what it prints. Spaces separate the arguments.
+async fn run_json(node: &TestNode, command: &str) -> Value {
+    let args: Vec<&str> = command.split(' ').chain(["--json"]).collect();
+    serde_json::from_str(&node.done(&args).await).expect("parse the output")
+}
+
+fn as_items(value: &Value) -> &[Value] {
+    match value {
+        Value::Array(items) => items,
+        item => std::slice::from_ref(item),
+    }
+}
+
+fn check_items(what: &str, listed: &[Value], expected: &[Value]) {
+    assert_eq!(listed.len(), expected.len(), "{what}: {listed:?}");
     for item in expected {
         let members = item.as_object().expect("read an item");
         let is_same = |found: &Value| {
@@ -365,7 +427,7 @@ async fn check_list(
         };
         assert!(
             listed.iter().any(is_same),
-            "{path}: {item} is missing in {listed:?}"
+            "{what}: {item} is missing in {listed:?}"
         );
     }
 }
@@ -456,81 +518,5 @@ async fn upgrade_to_newest_format_loses_nothing() {
         node.restart().await;
         golden.check(&node).await;
         golden.check(&golden.restore(backup).await).await;
-    }
-}
-
-#[tokio::test]
-async fn new_fields_of_accounts_wait_for_the_upgrade() {
-    let plain = "email,first_name,password_hash\nnew@example.com,Ida,scrypt:16:8:1$salt$00112233445566778899aabbccddeeff\n";
-    let newer = [
-        "email,username\nnamed@example.com,ida\n",
-        "email,groups\nmember@example.com,staff\n",
-        "email,password_hash\nfast@example.com,{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=\n",
-    ];
-    for golden in GoldenData::all() {
-        let node = golden.open_directory(&[]).await;
-        assert_eq!(node.import(plain, &[]).await["added"], 1);
-        let again = node.import(plain.replace("Ida", "Ada"), &[]).await;
-        assert_eq!((&again["taken"], &again["changed"]), (&json!(1), &json!(0)));
-        for file in newer {
-            let refused = node.run_with(&["user", "import", "-"], file).await;
-            assert!(
-                refused.err.contains("sojourn cluster upgrade"),
-                "{file}: {}",
-                refused.err
-            );
-        }
-        node.done(&["cluster", "upgrade"]).await;
-        for file in newer {
-            assert_eq!(node.import(file, &[]).await["added"], 1, "{file}");
-        }
-        let apps = node.done(&["app", "list"]).await;
-        assert!(!apps.contains("gets user names"), "{apps}");
-    }
-}
-
-#[tokio::test]
-async fn old_data_keeps_to_its_file_until_the_upgrade() {
-    for golden in GoldenData::all() {
-        let mut node = golden.open_directory(&[]).await;
-        node.write_file("sojourn.toml", wiki_rule("staff"));
-        node.restart().await;
-        let member = &golden.parts[0].member;
-        let rename = ["settings", "set", "branding.name=Acme"];
-        let admin = golden
-            .users
-            .iter()
-            .find(|user| user["admin"] == true && user["disabled"] == false);
-        let admin = admin.and_then(|user| user["email"].as_str());
-        let admin = admin.expect("find an admin");
-        let token = ["token", "add", admin, "--name", "ci", "--scope", "settings"];
-        for command in [&rename[..], &token, &["group", "add", "staff"]] {
-            let refused = node.run_with(command, "").await.err;
-            assert!(
-                refused.contains("cluster upgrade"),
-                "{command:?}: {refused}"
-            );
-        }
-
-        node.done(&["cluster", "upgrade"]).await;
-        eventually("the cluster has settings", async || {
-            node.run_with(&rename, "").await.err.is_empty()
-        })
-        .await;
-        node.done(&["user", "admin", member]).await;
-        node.write_file("sojourn.toml", "");
-        node.restart().await;
-        let shown = node.done(&["settings", "show"]).await;
-        for part in ["Acme", "wiki.example.com", &golden.parts[0].name] {
-            assert!(shown.contains(part), "{part}: {shown}");
-        }
-        let request = node.visitor().request(Method::PATCH, "/api/v1/settings");
-        let response = request
-            .bearer_auth(&golden.parts[0].token)
-            .json(&json!({"values": {"branding.name": "Other"}}))
-            .send()
-            .await;
-        let status = response.expect("send the request").status();
-        assert_eq!(status, StatusCode::FORBIDDEN);
     }
 }

@@ -1,0 +1,365 @@
+//! Format 8: uses what formats 5 to 8 added to the data.
+//!
+//! That is shared settings with access rules, groups, apps with several prefixes, Redis lists, user
+//! names, attributes, the history of accounts, optional passkeys, and emails with a code and a return
+//! URL. `add_format_8_data` in `tests/golden` writes them.
+
+use std::collections::BTreeMap;
+
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use reqwest::header::LOCATION;
+use reqwest::{Method, Response, StatusCode};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{
+    Cookies, GoldenData, GoldenPart, browser_with, check_output, check_recovery_code,
+    check_replies, refresh, run_json,
+};
+use crate::harness::{TestBrowser, TestMailbox, TestNode, body, eventually};
+use crate::settings::value;
+use crate::wire::RespClient;
+
+/// The shared settings after all three parts were written.
+#[derive(Deserialize)]
+pub(super) struct SharedSettings {
+    /// The content of the old node's `sojourn.toml`.
+    pub(super) file: String,
+    /// The value of `redis.password`, which the cluster stores encrypted.
+    redis_password: String,
+    /// All settings that differ from their defaults.
+    values: BTreeMap<String, Value>,
+    /// Commands, and what they printed with `--json`.
+    listings: BTreeMap<String, Value>,
+}
+
+/// What formats 5 to 8 added to one part of the files.
+#[derive(Deserialize)]
+pub(super) struct Format8Data {
+    access: Access,
+    people: People,
+    lists: Lists,
+    emails: QueuedEmails,
+}
+
+/// An app behind a proxy, its group, and the access rules for its host.
+#[derive(Deserialize)]
+struct Access {
+    host: String,
+    group: String,
+    /// An email address in the group's `members` that has no account yet.
+    awaited: String,
+    title: String,
+    logo: String,
+    /// The change of the settings that restricted `/archive` to another group.
+    revision: u64,
+    /// An admin's token with the scope `settings`.
+    token: String,
+}
+
+/// User names, an attribute and passkeys.
+#[derive(Deserialize)]
+struct People {
+    /// The user name of the part's member, whose attribute has the value 101.
+    username: String,
+    attribute: String,
+    /// The user name of a deleted account.
+    retired: String,
+    /// The user name of an account that was imported with a SHA-1 hash of its password.
+    imported: String,
+    /// The email address of an account that demands its passkey after the password.
+    demanded: String,
+    recovery_code: String,
+    /// An OpenID Connect app that receives user names, and groups without asking for them.
+    app: String,
+    app_secret: String,
+    refresh_token: String,
+}
+
+/// An app with two prefixes, and a list in each.
+#[derive(Deserialize)]
+struct Lists {
+    app: String,
+    app_password: String,
+    replies: BTreeMap<String, String>,
+}
+
+/// The recipients of emails that the old program could not send yet.
+#[derive(Deserialize)]
+struct QueuedEmails {
+    /// Asked for a new password, with the cookies in `browser`.
+    recovering: String,
+    browser: Cookies,
+    /// Was imported without a password, and invited.
+    welcomed: String,
+    /// Signed up through the identity provider, and waits for approval.
+    waiting: String,
+    /// The return URL of `recovering` and `waiting`.
+    next: String,
+}
+
+impl SharedSettings {
+    /// Must run before anybody signs in or changes a setting.
+    pub(super) async fn check(&self, node: &TestNode) {
+        let shown = run_json(node, "settings show").await;
+        assert_eq!(shown["in_cluster"], true);
+        let values = shown["values"].as_array().expect("list the settings");
+        for (key, expected) in &self.values {
+            let found = values.iter().find(|it| it["key"] == json!(key));
+            assert_eq!(found.map(|it| &it["value"]), Some(expected), "{key}");
+        }
+        for (command, expected) in &self.listings {
+            check_output(node, command, expected).await;
+        }
+        let (_, page) = node.visitor().page("/login").await;
+        assert!(page.contains("Brewery"), "the branding is lost: {page}");
+        let mut client = RespClient::connect(node.redis()).await;
+        assert_eq!(client.run(&["AUTH", &self.redis_password]).await, "+OK");
+    }
+}
+
+impl Format8Data {
+    pub(super) fn needs_factor(&self, email: &str) -> bool {
+        self.people.demanded == email
+    }
+
+    pub(super) async fn check(&self, node: &TestNode, part: &GoldenPart, password: &str) {
+        let mut member = signed_in(node, &self.people.username, password).await;
+        self.access.check_rules(node, &member).await;
+        self.access.check_start_page(&mut member).await;
+        self.access.check_undo(node, &member).await;
+        self.access.check_awaited_member(node).await;
+        self.check_what_services_learn(node, part, &mut member)
+            .await;
+        self.people.check_accounts(node, part, password).await;
+        check_account_history(node, part, password).await;
+        let lists = &self.lists;
+        check_replies(node, &lists.app, &lists.app_password, &lists.replies).await;
+    }
+
+    /// Checks the member's user name, attribute and groups in `/profile`, in the headers of forward
+    /// auth, and in OpenID Connect claims.
+    async fn check_what_services_learn(
+        &self,
+        node: &TestNode,
+        part: &GoldenPart,
+        member: &mut TestBrowser,
+    ) {
+        let people = &self.people;
+        let profile = body(member.get("/profile").await).await;
+        assert_eq!(profile["email"], json!(part.member));
+        assert_eq!(profile["username"], json!(people.username));
+        assert_eq!(profile["attributes"][&people.attribute], "101");
+
+        // the rule for this host has `send_groups`
+        let host = format!("files.{}", self.access.host);
+        let allowed = forward_auth(member, "GET", &host, "/").await;
+        let attribute_header = format!("remote-room-{}", part.name);
+        assert_eq!(allowed.headers()[attribute_header.as_str()], "101");
+        assert_eq!(allowed.headers()["remote-groups"], "staff");
+
+        let tokens = refresh(node, &people.app, &people.app_secret, &people.refresh_token).await;
+        let access_token = tokens["access_token"].as_str().expect("read the token");
+        let request = node.visitor().request(Method::GET, "/oauth/userinfo");
+        let response = request.bearer_auth(access_token).send().await;
+        let claims = body(response.expect("send the request")).await;
+        assert_eq!(claims["preferred_username"], json!(people.username));
+        assert_eq!(claims[&people.attribute], "101");
+        assert_eq!(
+            claims["groups"],
+            json!(["brewers", "staff", self.access.group])
+        );
+    }
+}
+
+impl Access {
+    async fn check_rules(&self, node: &TestNode, member: &TestBrowser) {
+        let host = self.host.as_str();
+        let subdomain = format!("any.{host}");
+        let outsider = node.approved(&format!("outsider@{host}")).await;
+        let stranger = node.visitor();
+        for (method, host, path, expected) in [
+            ("GET", host, "/", [true, false, false]),
+            ("GET", host, "/health", [true, true, true]),
+            ("GET", host, "/news", [true, true, false]),
+            ("POST", host, "/news", [false, false, false]),
+            ("GET", host, "/archive", [false, false, false]),
+            ("GET", subdomain.as_str(), "/", [true, false, false]),
+        ] {
+            let mut allowed = Vec::new();
+            for browser in [member, &outsider, &stranger] {
+                let response = forward_auth(browser, method, host, path).await;
+                allowed.push(response.status() == StatusCode::OK);
+            }
+            assert_eq!(allowed, expected, "{method} {host}{path}");
+        }
+    }
+
+    /// Checks that a member finds the app with its title and logo.
+    async fn check_start_page(&self, member: &mut TestBrowser) {
+        let (_, page) = member.page("/").await;
+        assert!(page.contains(&self.title), "{page}");
+        let logo_path = text_between(&page, "class=\"app-logo\" src=\"", "\"");
+        let (status, logo) = member.page(logo_path).await;
+        assert_eq!((status, &logo), (StatusCode::OK, &self.logo));
+    }
+
+    /// Undoes a change of the old program with a token that it issued.
+    async fn check_undo(&self, node: &TestNode, member: &TestBrowser) {
+        let path = format!("/api/v1/settings/changes/{}/undo", self.revision);
+        let request = node.visitor().request(Method::POST, &path);
+        let response = request.bearer_auth(&self.token).send().await;
+        let status = response.expect("send the request").status();
+        assert_eq!(status, StatusCode::OK, "{path}");
+        eventually("the earlier rule applies again", async || {
+            let response = forward_auth(member, "GET", &self.host, "/archive").await;
+            response.status() == StatusCode::OK
+        })
+        .await;
+    }
+
+    async fn check_awaited_member(&self, node: &TestNode) {
+        let newcomer = node.approved(&self.awaited).await;
+        eventually("the new account joins its group", async || {
+            let response = forward_auth(&newcomer, "GET", &self.host, "/").await;
+            response.status() == StatusCode::OK
+        })
+        .await;
+    }
+}
+
+impl People {
+    async fn check_accounts(&self, node: &TestNode, part: &GoldenPart, password: &str) {
+        signed_in(node, &self.imported, password).await;
+        check_recovery_code(node, &self.demanded, password, &self.recovery_code).await;
+        let rename = ["user", "set", &part.member, "--username", &self.retired];
+        let message = node.refused(&rename).await;
+        assert!(message.contains("is taken"), "{message}");
+    }
+}
+
+impl QueuedEmails {
+    async fn check(&self, node: &TestNode, mailbox: &TestMailbox) {
+        let invitation = mailbox.receive(&self.welcomed, "Your invitation").await;
+        let (status, _) = node.visitor().page(invitation.path()).await;
+        assert_eq!(status, StatusCode::OK, "{}", self.welcomed);
+
+        let recovery = mailbox.receive(&self.recovering, "Choose").await;
+        // another browser has no cookie with the return URL, so it must come from the email
+        let fields = [("password", "another horse battery")];
+        let changed = node.visitor().form(recovery.path(), &fields).await;
+        assert_eq!(changed.headers()[LOCATION], self.next.as_str());
+
+        node.done(&["user", "approve", &self.waiting]).await;
+        let approval = mailbox.receive(&self.waiting, "Your account").await;
+        let next = utf8_percent_encode(&self.next, NON_ALPHANUMERIC);
+        assert_eq!(approval.path(), format!("/login?next={next}"));
+    }
+}
+
+/// Gives the node a mail server, and uses the emails that the old program has queued.
+///
+/// Must run last, because it changes passwords and advances the clock.
+pub(super) async fn check_queued_emails(node: &TestNode, parts: &[GoldenPart]) {
+    if parts.iter().all(|part| part.format_8.is_none()) {
+        return;
+    }
+    let mailbox = connect_mailbox(node).await;
+    for data in parts.iter().flat_map(|part| &part.format_8) {
+        data.emails.check(node, &mailbox).await;
+    }
+}
+
+/// Lets the node send its queued emails to a new mailbox.
+async fn connect_mailbox(node: &TestNode) -> TestMailbox {
+    // the pause after a failed attempt
+    node.pass(120);
+    let mailbox = TestMailbox::start().await;
+    let from = "mail.from=id@example.com";
+    let args = ["settings", "set", from, "--stdin", "mail.smtp"];
+    let output = node.run_with(&args, &mailbox.url).await;
+    assert_eq!(output.status, 0, "{}", output.err);
+    mailbox
+}
+
+/// Checks that an admin sees the last sign-in of the disabled account, and who disabled it.
+async fn check_account_history(node: &TestNode, part: &GoldenPart, password: &str) {
+    let name = &part.name;
+    let account = node.account(&format!("disabled-{name}@example.com")).await;
+    let id = account["id"].as_str().expect("read the id");
+    let mut admin = signed_in(node, &format!("admin-{name}@example.com"), password).await;
+    let (_, page) = admin.page(&format!("/admin/users?id={id}")).await;
+    assert_ne!(
+        text_between(&page, "id=\"last-sign-in\">", "<"),
+        "None recorded"
+    );
+    let history = text_between(&page, "id=\"history\">", "</ul>");
+    assert!(history.contains("a command on a node"), "{history}");
+}
+
+/// Signs in with a new browser. `login` is an email address or a user name.
+async fn signed_in(node: &TestNode, login: &str, password: &str) -> TestBrowser {
+    let mut browser = node.visitor();
+    let status = browser.sign_in(login, password).await.status();
+    assert_eq!(status, StatusCode::OK, "{login}");
+    browser
+}
+
+/// Asks the node about a request of this browser, as a reverse proxy does.
+async fn forward_auth(browser: &TestBrowser, method: &str, host: &str, path: &str) -> Response {
+    let request = browser
+        .request(Method::GET, "/api/authz/forward-auth")
+        .header("x-forwarded-proto", "https")
+        .header("x-forwarded-host", host)
+        .header("x-forwarded-uri", path)
+        .header("x-forwarded-method", method)
+        .header("x-forwarded-for", "127.0.0.1");
+    request.send().await.expect("ask the node")
+}
+
+fn text_between<'a>(page: &'a str, start: &str, end: &str) -> &'a str {
+    let found = page
+        .split_once(start)
+        .and_then(|(_, rest)| rest.split_once(end));
+    found.unwrap_or_else(|| panic!("no {start} in {page}")).0
+}
+
+/// A node compares its file with the digests that the old program wrote at its last start.
+#[tokio::test]
+async fn only_edits_since_old_start_take_effect() {
+    for golden in GoldenData::all() {
+        let Some(shared) = &golden.shared else {
+            continue;
+        };
+        let mut node = golden.unpack_directory();
+        let edited = shared.file.replace("help@example.com", "desk@example.com");
+        node.write_file("sojourn.toml", edited);
+        node.try_open().await.expect("start the node");
+        eventually("the edit takes effect", async || {
+            value(&node, "branding.support").await == "desk@example.com"
+        })
+        .await;
+        // the file has an older name, which a command has replaced
+        assert_eq!(value(&node, "branding.name").await, "Brewery");
+    }
+}
+
+/// Only the data directory keeps the codes valid, because a restored cluster has a new secret.
+#[tokio::test]
+async fn codes_of_old_queued_emails_are_accepted() {
+    for golden in GoldenData::all() {
+        if golden.shared.is_none() {
+            continue;
+        }
+        let node = golden.open_directory(&[]).await;
+        let mailbox = connect_mailbox(&node).await;
+        for data in golden.parts.iter().flat_map(|part| &part.format_8) {
+            let emails = &data.emails;
+            let recovery = mailbox.receive(&emails.recovering, "Choose").await;
+            let code = recovery.code().expect("find the code");
+            let mut asking = browser_with(&node, &emails.browser);
+            let entered = asking.form("/code", &[("code", code)]).await;
+            assert_eq!(entered.status(), StatusCode::SEE_OTHER, "{}", emails.next);
+        }
+    }
+}
