@@ -154,6 +154,12 @@ impl MixedCluster {
     fn use_commands(&self, at: usize, stage: &str, is_old: bool) {
         let refused = run_all_commands(&self.setups[at], stage, is_old);
         println!("{stage}: until the upgrade, node {at} refuses {refused:?}");
+        if !is_old && self.format(at) == u64::from(format::NEWEST) {
+            assert!(
+                refused.is_empty(),
+                "{stage}: both programs write the same format, but a command waits for an upgrade"
+            );
+        }
         self.setups[at].done(&["user", "add", &format!("after-{stage}@example.com")]);
     }
 

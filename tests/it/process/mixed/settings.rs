@@ -1,5 +1,7 @@
 //! Settings: nodes whose files differ keep to them during an upgrade and after it, until an operator
 //! chooses one.
+//!
+//! The old program must be one from before format 8, which introduced shared settings.
 
 use std::fs;
 
@@ -36,10 +38,12 @@ async fn differing_files_count_until_one_is_chosen() {
         setup.set_binary(&old);
         setup
     });
-    if setups[0].run(&["settings", "--help"]).status == 0 {
-        // its clusters have settings from their first start on
-        return;
-    }
+    // the clusters of later programs have shared settings from their first start on
+    assert_ne!(
+        setups[0].run(&["settings", "--help"]).status,
+        0,
+        "the old program already has shared settings; hint: tests/mixed skips this test for such a revision"
+    );
     let mut nodes = together(&setups);
     for (at, setup) in setups.iter_mut().enumerate() {
         assert_eq!(decisions(&nodes).await, [false, false, true]);
