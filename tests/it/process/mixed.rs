@@ -5,12 +5,11 @@
 //! old program and forward again. At each stage, operators run all commands. After the cluster has
 //! changed its format, the old program is refused. If both programs write the same format, there is
 //! nothing to change. `tests/mixed` builds both programs and names them in `TEST_OLD_BINARY` and
-//! `TEST_NEW_BINARY`; without these variables, the test is skipped.
+//! `TEST_NEW_BINARY`.
 
 pub mod operators;
 mod settings;
 
-use std::io::Write as _;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -37,16 +36,15 @@ const PAUSE: Duration = Duration::from_millis(20);
 /// How long no node may accept a command of the app.
 const APP_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Returns the old and the new program, or says that the test is skipped.
-pub fn binaries() -> Option<(PathBuf, PathBuf)> {
-    let binary = |variable| std::env::var_os(variable).map(PathBuf::from);
-    let binaries = binary("TEST_OLD_BINARY").zip(binary("TEST_NEW_BINARY"));
-    if binaries.is_none() {
-        // bypasses the capture of test output, so that the skip is visible
-        _ = std::io::stderr()
-            .write_all(b"skipped: an upgrade from an older program; tests/mixed runs it\n");
-    }
-    binaries
+/// Returns the old and the new program.
+pub fn binaries() -> (PathBuf, PathBuf) {
+    (binary("TEST_OLD_BINARY"), binary("TEST_NEW_BINARY"))
+}
+
+fn binary(variable: &str) -> PathBuf {
+    std::env::var_os(variable)
+        .unwrap_or_else(|| panic!("{variable} is not set\nhint: tests/mixed runs this test"))
+        .into()
 }
 
 /// Whether the program of this setup knows that clusters have a format. The first version does not.
@@ -343,8 +341,9 @@ async fn sign_in_repeatedly(url: String, is_over: Arc<AtomicBool>) -> usize {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "needs the program of a release (tests/mixed)"]
 async fn rolling_upgrade_and_downgrade_lose_nothing() {
-    let Some((old, new)) = binaries() else { return };
+    let (old, new) = binaries();
     let listen = free_address();
     let redis = [free_address(), free_address(), free_address()];
     let mut cluster = MixedCluster::start(&old, &listen, &redis);

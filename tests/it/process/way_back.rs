@@ -27,8 +27,9 @@ fn old_node(old: &std::path::Path) -> NodeSetup {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs the program of a release (tests/mixed)"]
 async fn old_program_opens_data_after_all_commands() {
-    let Some((old, new)) = binaries() else { return };
+    let (old, new) = binaries();
     let mut setup = old_node(&old);
     setup.set_binary(&new);
     let node = setup.start();
@@ -52,8 +53,9 @@ async fn old_program_opens_data_after_all_commands() {
 }
 
 #[test]
+#[ignore = "needs the program of a release (tests/mixed)"]
 fn old_program_restores_backup_before_upgrade() {
-    let Some((old, new)) = binaries() else { return };
+    let (old, new) = binaries();
     let mut setup = old_node(&old);
     setup.set_binary(&new);
     let node = setup.start();

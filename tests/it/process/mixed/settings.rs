@@ -29,8 +29,9 @@ async fn decisions(nodes: &[NodeProcess]) -> Vec<bool> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs the program of a release (tests/mixed)"]
 async fn differing_files_count_until_one_is_chosen() {
-    let Some((old, new)) = binaries() else { return };
+    let (old, new) = binaries();
     let public = "[[access]]\nhost = \"wiki.example.com\"\npublic = true\n";
     let mut setups = [wiki_rule("staff"), wiki_rule("staff"), public.to_owned()].map(|toml| {
         let mut setup = place().with("SOJOURN_METRICS_LISTEN", "127.0.0.1:0");
