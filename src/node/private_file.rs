@@ -104,6 +104,7 @@ fn find_replaceable(target: &Path) -> io::Result<PathBuf> {
 
 #[cfg(test)]
 mod tests {
+    use std::os::fd::AsRawFd as _;
     use std::os::unix::fs::{PermissionsExt, symlink};
 
     use super::*;
@@ -160,7 +161,10 @@ mod tests {
         let dir = tempfile::tempdir().expect("create a directory");
         let socket = dir.path().join("socket");
         let _listener = std::os::unix::net::UnixListener::bind(&socket).expect("create the socket");
-        for other in [&socket, Path::new("/dev/null"), Path::new("/dev/stdout")] {
+        // like /dev/stdout in a pipeline; the output of the tests themselves may go to a file
+        let (_reader, writer) = io::pipe().expect("create a pipe");
+        let pipe = PathBuf::from(format!("/dev/fd/{}", writer.as_raw_fd()));
+        for other in [&socket, Path::new("/dev/null"), &pipe] {
             assert!(PrivateFile::create(other).is_err(), "{}", other.display());
         }
         assert_eq!(names(dir.path()), ["socket"]);

@@ -4,10 +4,13 @@
 //! killed at random moments: while it serves, starts or writes a snapshot. After each restart, all
 //! users check their data. `TEST_KILLS=200` runs longer; `TEST_SEED` repeats the random choices.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use super::clients::{NodeGone, TrackedUser};
 use super::seeded_rng::SeededRng;
+use crate::harness::eventually;
 use crate::program::{NodeProcess, NodeSetup, StartingNode};
 
 const WORKERS: u8 = 8;
@@ -15,6 +18,8 @@ const WORKERS: u8 = 8;
 const USERS: u8 = 4;
 /// Number of kills unless `TEST_KILLS` is set.
 const KILLS: u64 = 5;
+/// Changes that the node acknowledges before each kill, however slow the machine is.
+const CHANGES_MIN: u64 = 20;
 
 /// A task with several users, one of which acts at a time.
 struct KillTestWorker {
@@ -42,8 +47,9 @@ impl KillTestWorker {
         }
     }
 
-    /// Sends requests until the node is killed. Returns the number of acknowledged changes.
-    async fn work(mut self, url: String) -> (Self, u64) {
+    /// Sends requests until the node is killed. Returns the number of acknowledged changes, and
+    /// adds them to `progress` as they happen.
+    async fn work(mut self, url: String, progress: Arc<AtomicU64>) -> (Self, u64) {
         self.moved_to(&url);
         let mut acknowledged = 0;
         loop {
@@ -55,7 +61,10 @@ impl KillTestWorker {
             }
             let chosen = self.rng.below(self.users.len() as u64) as usize;
             match self.users[chosen].act(&mut self.rng).await {
-                Ok(more) => acknowledged += more,
+                Ok(more) => {
+                    acknowledged += more;
+                    progress.fetch_add(more, Ordering::Relaxed);
+                }
                 Err(NodeGone) => return (self, acknowledged),
             }
         }
@@ -113,7 +122,15 @@ async fn run_until_killed(
     kill_point: KillPoint,
 ) -> (Vec<KillTestWorker>, u64) {
     let url = node.url.clone();
-    let work = tokio::spawn(run_all(workers, move |worker| worker.work(url.clone())));
+    let progress = Arc::new(AtomicU64::new(0));
+    let shared = progress.clone();
+    let work = tokio::spawn(run_all(workers, move |worker| {
+        worker.work(url.clone(), shared.clone())
+    }));
+    eventually("the node acknowledges changes", async || {
+        progress.load(Ordering::Relaxed) >= CHANGES_MIN
+    })
+    .await;
     tokio::time::sleep(Duration::from_millis(30 + rng.below(400))).await;
     if let KillPoint::Snapshot = kill_point {
         let target = setup.file("backup");
@@ -195,10 +212,6 @@ async fn acknowledged_changes_survive_kills() {
     println!(
         "{kills} kills in {secs:.0} s, {snapshots} of them during a snapshot: {acknowledged} acknowledged changes of \
          {users} users, {checked} checked sessions"
-    );
-    assert!(
-        acknowledged > kills * 10,
-        "too little load: {acknowledged} acknowledged changes in {kills} kills"
     );
     assert_eq!(node.stop(), Some(0));
 }
