@@ -595,6 +595,36 @@ fn tests_in_security_page_exist() {
     );
 }
 
+/// The scripts select ignored tests by their reason, and only in `tests/it`. A test with another
+/// reason would never run.
+#[test]
+fn some_script_runs_each_ignored_test() {
+    let mut violations = Vec::new();
+    for folder in ["src", "tests/it"] {
+        for source in read_folder(folder) {
+            let lines = source.text.lines().map(str::trim);
+            for attribute in lines.filter(|line| line.starts_with("#[ignore")) {
+                let is_selected = folder == "tests/it" && is_selected_by_a_script(attribute);
+                if !is_selected && !attribute.contains("(not a test)") {
+                    violations.push(format!(
+                        "{folder}/{}.rs: no script runs {attribute}",
+                        source.name
+                    ));
+                }
+            }
+        }
+    }
+    assert_none(&violations);
+}
+
+fn is_selected_by_a_script(attribute: &str) -> bool {
+    if attribute.ends_with("(tests/all)\"]") {
+        let steps = ["needs root ", "needs Prometheus (", "needs Traefik ("];
+        return steps.iter().any(|step| attribute.contains(step));
+    }
+    attribute.ends_with("(.ci/run)\"]") || attribute.ends_with("(tests/mixed)\"]")
+}
+
 #[test]
 fn code_does_not_unwrap() {
     let mut violations = Vec::new();

@@ -29,6 +29,7 @@ async fn backup_after(node: &TestNode, time: i64) -> BackupStatus {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn next_nights_backup_exists_without_its_node() {
     let dir = tempfile::tempdir().expect("create a directory");
     let folder = dir.path().join("backups");

@@ -217,6 +217,7 @@ async fn paused_cluster_ends_sessions_on_time() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn clock_of_one_node_ends_no_session() {
     let cluster = TestCluster::start(3).await;
     let mut ada = cluster.nodes[0].person("ada@example.com").await;

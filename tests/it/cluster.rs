@@ -199,6 +199,7 @@ async fn followers_take_over_when_leader_stops() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn isolated_node_refuses_reads_that_may_be_stale() {
     let mut strict = TestCluster::start(3).await;
     let mut lenient = TestCluster::with(3, &[("cluster.stale_reads", "5s")]).await;

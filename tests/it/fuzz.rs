@@ -180,6 +180,7 @@ fn patterns_match_like_reference_implementation() {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn scripts_end_and_change_no_later_script() {
     fuzz("script");
 }

@@ -12,7 +12,7 @@ check_rust() {
 # The steps that need what `plan_ci_tools` lists.
 check_with_tools() {
     step "shellcheck and ruff" lint_scripts
-    step "tests with browser, proxies and real clients" run_ignored '\(\.ci/run\)$'
+    step "slow tests, and tests with browser, proxies and real clients" run_ignored '\(\.ci/run\)$'
 }
 
 lint_scripts() {

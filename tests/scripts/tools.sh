@@ -48,6 +48,7 @@ plan_ci_tools() {
     need redis-cli redis-tools
     command -v redis-server > /dev/null || plan link_redis_server "into $target/servers: a link named redis-server"
     need curl curl
+    need git git
     # without the package apache2, which would start a server on port 80
     need /usr/sbin/apache2 apache2-bin
     need /usr/lib/apache2/modules/mod_auth_openidc.so libapache2-mod-auth-openidc
@@ -87,6 +88,7 @@ plan_packaging_tools() {
     need gpg gpg
     need gpg-agent gpg-agent
     need xz xz-utils
+    need readelf binutils
     if [ ! -e "$target/zig/installed" ]; then
         descriptions+=("for the packages: Rust's target for musl with rustup, and zig from PyPI into $target/zig")
     fi

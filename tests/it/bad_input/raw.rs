@@ -217,6 +217,7 @@ const RAW: &[(&str, &[&str])] = &[
 ];
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn broken_requests_are_refused_or_disconnected() {
     let (node, mut ada) = node().await;
     for (request, allowed) in RAW {

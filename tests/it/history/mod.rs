@@ -37,6 +37,7 @@ const DEFAULT_SEED: u64 = 20_260_920;
 const DEFAULT_SECS: u64 = 20;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn what_clients_see_keeps_promises_under_faults() {
     let seed = env_number("TEST_SEED").unwrap_or(DEFAULT_SEED);
     let secs = env_number("TEST_HISTORY_SECS").unwrap_or(DEFAULT_SECS);

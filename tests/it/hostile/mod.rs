@@ -36,6 +36,7 @@ fn add_app(setup: &NodeSetup, name: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn hostile_app_stops_neither_nodes_nor_clients() {
     let secs = std::env::var("TEST_HOSTILE_SECS")
         .ok()

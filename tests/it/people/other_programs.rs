@@ -19,6 +19,7 @@ struct KnownHash {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn each_kind_of_hash_signs_in_and_is_replaced() {
     let node = node().await;
     let lines = include_str!("../../data/password-hashes/hashes.jsonl").lines();

@@ -229,6 +229,7 @@ async fn operators_transfer_leadership_and_remove_nodes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn killed_join_succeeds_when_repeated() {
     let first = place();
     let one = first.start();
@@ -340,6 +341,7 @@ fn leading(setups: &[NodeSetup]) -> usize {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn backup_from_lagging_node_contains_acknowledged_writes() {
     let (setups, programs) = three();
     let leader = leading(&setups);
@@ -480,6 +482,7 @@ async fn create_token(browser: &mut TestBrowser) -> (String, String) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn resumed_leader_rejects_revoked_sessions() {
     let redis = [free_address(), free_address(), free_address()];
     let setups = [0, 1, 2].map(|at| {

@@ -191,6 +191,7 @@ async fn check_damages(setup: &NodeSetup, observer: &Observer, files: Vec<PathBu
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "is slow (.ci/run)"]
 async fn stopped_node_detects_damaged_files() {
     let setup = NodeSetup::new();
     let (node, observer) = start_with_snapshot(&setup).await;
@@ -219,6 +220,7 @@ fn truncated_secret_file_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "is slow (.ci/run)"]
 async fn killed_node_detects_damaged_files() {
     let setup = NodeSetup::new();
     let (node, observer) = start_with_snapshot(&setup).await;

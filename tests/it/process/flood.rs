@@ -64,6 +64,7 @@ async fn connect_repeatedly(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "is slow (.ci/run)"]
 async fn cluster_works_during_flood_of_strangers() {
     let (setups, mut programs) = three();
     let ada = signed_up(&programs[0]).await;

@@ -58,6 +58,7 @@ async fn read_and_write(ada: TestBrowser, cluster: Arc<GrowingCluster>) -> (u64,
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "is slow (.ci/run)"]
 async fn reads_succeed_while_cluster_grows_and_shrinks() {
     let setups: Vec<_> = (0..NODES_MAX).map(|_| place()).collect();
     let mut programs = vec![setups[0].start()];

@@ -75,6 +75,7 @@ fn restart_each(setups: &[NodeSetup; 3], programs: &mut Vec<NodeProcess>, args: 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+#[ignore = "is slow (.ci/run)"]
 async fn secret_rotation_causes_no_errors_under_load() {
     let (setups, mut programs) = three();
     let ada = signed_up(&programs[0]).await;
@@ -152,6 +153,7 @@ async fn secret_rotation_causes_no_errors_under_load() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn secret_rotation_waits_for_stopped_node() {
     let (setups, mut programs) = three();
     let ada = signed_up(&programs[0]).await;
@@ -214,6 +216,7 @@ async fn secret_rotation_waits_for_stopped_node() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn killed_nodes_resume_the_secret_rotation() {
     let (setups, mut programs) = three();
     let ada = signed_up(&programs[0]).await;

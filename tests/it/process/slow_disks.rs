@@ -54,6 +54,7 @@ fn elections(programs: &[NodeProcess]) -> usize {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn slow_disks_elect_leader_after_restart_and_kill() {
     let (setups, disks) = places();
     let programs = together(&setups);
@@ -86,6 +87,7 @@ async fn slow_disks_elect_leader_after_restart_and_kill() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn leader_stays_until_it_stops_while_disks_are_slow() {
     let (setups, disks) = places();
     let mut programs = together(&setups);

@@ -29,6 +29,7 @@ fn status(setup: &NodeSetup) -> (bool, String) {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn lost_majority_is_no_success() {
     let (setups, mut programs) = three();
     until("all is well", || setups.iter().all(|setup| status(setup).0));
@@ -78,6 +79,7 @@ fn lost_majority_is_no_success() {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn settings_that_differ_are_named() {
     let rule = |group| format!("[[access]]\nhost = 'intranet.example.com'\ngroups = ['{group}']\n");
     let named = |name: &str, rules: &str| {

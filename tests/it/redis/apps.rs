@@ -327,6 +327,7 @@ async fn failed_auth_revokes_previous_rights() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn app_and_event_changes_apply_immediately_everywhere() {
     let cluster = TestCluster::with(
         3,

@@ -147,6 +147,7 @@ async fn scan_begun_in_script_continues_outside() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn large_replies_do_not_block_other_clients() {
     let cluster = start_three_nodes().await;
     let follower = &cluster.nodes[(cluster.leader().await + 1) % 3];

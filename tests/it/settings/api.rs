@@ -156,6 +156,7 @@ async fn no_value_names_a_file_or_a_program() {
 
 /// Whatever is accepted must also open again.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn values_of_any_type_cause_no_server_error() {
     let (mut node, program) = Program::start().await;
     let (_, shown) = program.call(Method::GET, "settings", json!({})).await;
