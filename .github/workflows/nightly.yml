@@ -22,6 +22,9 @@ jobs:
           - command: tests/chaos 30m
           - command: tests/mixed
             packages: nginx-light
+          # from format 7, so that the format rises and the settings move into the cluster
+          - command: tests/mixed ff5072e0
+            packages: nginx-light
           - command: tests/mutations
     runs-on: ubuntu-24.04
     timeout-minutes: 180

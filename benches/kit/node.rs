@@ -95,7 +95,7 @@ impl Node {
 
 impl Drop for Node {
     fn drop(&mut self) {
-        // a killed process writes no profile for `benches/package`
+        // a killed process writes no profile for `cluster/packages/all`
         if std::env::var_os("LLVM_PROFILE_FILE").is_some() {
             let pid = Pid::from_raw(self.pid().cast_signed()).expect("convert the process id");
             // fails if the process has already ended
