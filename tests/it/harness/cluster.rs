@@ -2,10 +2,11 @@
 
 use std::collections::hash_map::RandomState;
 use std::hash::{BuildHasher as _, Hasher as _};
-use std::net::{SocketAddr, TcpListener};
+use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::sync::Arc;
 use std::time::Duration;
 
+use rustix::process::{Resource, getrlimit, setrlimit};
 use sojourn::clock::{Clock as _, ManualClock};
 use sojourn::control;
 use sojourn::control::protocol::{ClusterNodeDetails, Password, Role};
@@ -143,19 +144,17 @@ fn with_cluster_port(settings: &[(&'static str, String)]) -> Vec<(&'static str, 
 /// Reserves a free port for this process until it ends.
 ///
 /// Tests run at the same time in threads and processes, so two of them could find the same port
-/// free. The port is below the range from which the system assigns ports.
+/// free. The UDP port with the same number serves as a lock, also between users. The port is below
+/// the range from which the system assigns ports.
 pub fn free_address() -> SocketAddr {
-    let reserved = std::env::temp_dir().join("sojourn-test-ports");
-    std::fs::create_dir_all(&reserved).expect("create the directory of reserved ports");
+    allow_many_open_files();
     loop {
         // each hasher has its own random seed
         let random = RandomState::new().build_hasher().finish();
         let port = 10_000 + (random % 20_000) as u16;
-        let lock = std::fs::File::create(reserved.join(port.to_string()))
-            .expect("create the lock file of a port");
-        if lock.try_lock().is_err() {
+        let Ok(lock) = UdpSocket::bind(("127.0.0.1", port)) else {
             continue;
-        }
+        };
         if let Ok(address) =
             TcpListener::bind(("127.0.0.1", port)).and_then(|listener| listener.local_addr())
         {
@@ -164,6 +163,13 @@ pub fn free_address() -> SocketAddr {
             return address;
         }
     }
+}
+
+/// Each reserved port stays open, and together they exceed the usual soft limit of 1,024 files.
+fn allow_many_open_files() {
+    let mut limit = getrlimit(Resource::Nofile);
+    limit.current = limit.maximum;
+    setrlimit(Resource::Nofile, limit).expect("raise the limit of open files");
 }
 
 #[test]
