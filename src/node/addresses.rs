@@ -94,7 +94,7 @@ fn bind_error(setting: &str, address: impl Display, e: &std::io::Error) -> Error
         }
         _ if is_path => {
             "the directory must exist, and this user must be allowed to write to it; under systemd, \
-             use /run/sojourn, or add the directory to ReadWritePaths in the unit"
+             use /run/sojourn-redis, or add the directory to ReadWritePaths in the unit"
         }
         ErrorKind::AddrInUse => "another program uses this address",
         ErrorKind::AddrNotAvailable => "this machine does not have this address",

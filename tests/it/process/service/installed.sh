@@ -80,9 +80,9 @@ hides_token() { [ -s /run/sojourn/join ] && ! runuser -u www-data -- cat /run/so
 has_logged() { journalctl --unit sojourn | grep "$1"; }
 mkdir /run/systemd/system/sojourn.service.d
 echo used > /etc/credstore/sojourn.join
-listen_on /run/sojourn/redis.sock
-check "an app reaches the Redis socket" answers_ping /run/sojourn/redis.sock
-check "it cannot read the join token beside it" hides_token
+listen_on /run/sojourn-redis/redis.sock
+check "an app reaches the Redis socket" answers_ping /run/sojourn-redis/redis.sock
+check "it cannot read the join token" hides_token
 rm /etc/credstore/sojourn.join
 install -d -m 750 -o sojourn -g www-data /srv/sockets
 listen_on /srv/sockets/redis.sock
