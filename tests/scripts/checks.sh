@@ -11,15 +11,17 @@ check_rust() {
 
 # The steps that need what `plan_ci_tools` lists.
 check_with_tools() {
+    # as in .config/nextest.toml
+    local timed='process::(flood|growing|proxies::balancers|rolling|rotation|slow_disks)::|backup_duty::|history::|hostile::'
     step "shellcheck and ruff" lint_scripts
-    step "slow tests, and tests with browser, proxies and real clients" run_ignored '\(\.ci/run\)$'
+    step "slow tests, and tests with browser, proxies and real clients" run_ignored 3 "^(?!$timed).*\(\.ci/run\)$"
+    step "tests that measure how long a cluster is unavailable, one at a time" run_ignored 1 "^($timed).*\(\.ci/run\)$"
 }
 
 lint_scripts() {
     local shell
-    local unlinted=(':!cluster/three' ':!tests/it/process/service/installed.sh')
     mapfile -t shell < <(git grep --files-with-matches -E '^(#!.*[/ ](ba)?sh|# shellcheck shell=.*)$' -- \
-        ':!*.rs' ':!*.md' "${unlinted[@]}")
+        ':!*.rs' ':!*.md' ':!cluster/three')
     "$target/linters/bin/shellcheck" --external-sources "${shell[@]}" &&
         "$target/linters/bin/ruff" check --config .config/ruff.toml --no-cache
 }
@@ -31,24 +33,24 @@ integration_tests() {
         sed -n 's|.*"executable":"\([^"]*/it-[0-9a-f]*\)".*|\1|p'
 }
 
-# ignored_tests PROGRAM PATTERN: prints the tests whose #[ignore = "…"] matches this regular expression
+# ignored_tests PROGRAM PATTERN: prints the ignored tests for which "NAME REASON" matches this Perl regular expression
 ignored_tests() {
     local names
     mapfile -t names < <("$1" --ignored --list | sed -n 's/: test$//p')
     # only a run prints the reasons. It executes none of these tests, because they are ignored
     "$1" --exact --color=never "${names[@]}" | sed -n 's/^test \([^ ]*\) \.\.\. ignored, /\1 /p' |
-        grep -E "$2" | cut -d ' ' -f 1
+        grep -P "$2" | cut -d ' ' -f 1
 }
 
-# run_ignored PATTERN [WRAPPER…]: runs these tests, through the wrapper if there is one
+# run_ignored THREADS PATTERN [WRAPPER…]: runs these tests, through the wrapper if there is one
 run_ignored() {
-    local pattern=$1 program names
-    shift
+    local threads=$1 pattern=$2 program names
+    shift 2
     program=$(integration_tests)
     mapfile -t names < <(ignored_tests "$program" "$pattern")
     if [ ${#names[@]} = 0 ]; then
         echo "no ignored test has a reason that matches $pattern" >&2
         return 1
     fi
-    "$@" "$program" --ignored --exact "${names[@]}"
+    "$@" "$program" --ignored --exact --test-threads="$threads" "${names[@]}"
 }

@@ -116,6 +116,19 @@ plan_root_tools() {
     fi
 }
 
+can_install_packages() {
+    command -v apt-get > /dev/null && can_be_root
+}
+
+# try_plan FUNCTION: adds its tools to the plan. Fails and adds none if it needs packages that cannot be installed.
+try_plan() {
+    if ! can_install_packages && ! ("$1"; [ $((${#packages[@]} + ${#servers[@]})) = 0 ]); then
+        return 1
+    fi
+    "$1"
+    return 0
+}
+
 # confirm_plan yes|no: prints the plan. Asks for consent, unless the argument is yes or this runs in CI.
 confirm_plan() {
     local lines=("${descriptions[@]}") answer
@@ -124,7 +137,7 @@ confirm_plan() {
     [ ${#lines[@]} != 0 ] || return 0
     echo "The tests need tools that are missing. This would install:"
     printf '  %s\n' "${lines[@]}"
-    if [ $((${#packages[@]} + ${#servers[@]})) != 0 ] && ! { command -v apt-get > /dev/null && can_be_root; }; then
+    if [ $((${#packages[@]} + ${#servers[@]})) != 0 ] && ! can_install_packages; then
         echo "cannot install Debian packages without apt-get and root or sudo" >&2
         echo "hint: install what these packages contain: ${packages[*]} ${servers[*]}" >&2
         return 1

@@ -323,9 +323,7 @@ fn failed_restore_from_pipe_leaves_an_empty_directory() {
 #[test]
 #[ignore = "needs root to change the owner of files (tests/all)"]
 fn restore_by_root_keeps_the_owner() {
-    if !rustix::process::geteuid().is_root() {
-        return;
-    }
+    assert!(rustix::process::geteuid().is_root(), "this test needs root");
     let setup = NodeSetup::new();
     let _node = setup.start();
     let file = back_up(&setup, "backup");

@@ -178,7 +178,11 @@ async fn nginx_of_compose_hides_restarts_of_nodes() {
         ];
         let settings = replace_all(settings, &changes);
         // what the image of nginx has around it
-        let settings = format!("daemon off; pid nginx.pid; events {{}} http {{ {settings} }}");
+        let settings = format!(
+            "daemon off; pid nginx.pid; events {{}} http {{ access_log off; \
+             client_body_temp_path temp; proxy_temp_path temp; fastcgi_temp_path temp; \
+             uwsgi_temp_path temp; scgi_temp_path temp; {settings} }}"
+        );
         let dir = dir();
         let file = write(dir.path(), "nginx.conf", &settings);
         let prefix = dir.path().display().to_string();
