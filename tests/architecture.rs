@@ -595,8 +595,7 @@ fn tests_in_security_page_exist() {
     );
 }
 
-/// The scripts select ignored tests by their reason, and only in `tests/it`. A test with another
-/// reason would never run.
+/// The scripts select ignored tests by their reason. A test with another reason would never run.
 #[test]
 fn some_script_runs_each_ignored_test() {
     let mut violations = Vec::new();
@@ -604,8 +603,7 @@ fn some_script_runs_each_ignored_test() {
         for source in read_folder(folder) {
             let lines = source.text.lines().map(str::trim);
             for attribute in lines.filter(|line| line.starts_with("#[ignore")) {
-                let is_selected = folder == "tests/it" && is_selected_by_a_script(attribute);
-                if !is_selected && !attribute.contains("(not a test)") {
+                if !is_selected_by_a_script(attribute) && !attribute.contains("(not a test)") {
                     violations.push(format!(
                         "{folder}/{}.rs: no script runs {attribute}",
                         source.name

@@ -490,6 +490,7 @@ async fn security_log_contains_no_user_input() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn failed_changes_refund_their_attempts() {
     let (identity, log) = with_ada().await;
     log.refuse_ops(|op| matches!(op, Op::ChangeUser { .. }));

@@ -216,6 +216,7 @@ async fn admins_disable_accounts_except_their_own() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn accounts_are_searched_by_address_in_pages() {
     let node = TestNode::start().await;
     let mut root = admin(&node).await;

@@ -160,6 +160,7 @@ async fn wait_for_comparison() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn paused_machine_ends_sessions_on_time() {
     let nodes = [TestNode::start().await];
     let mut ended = nodes[0].person("ada@example.com").await;
@@ -194,6 +195,7 @@ async fn paused_machine_ends_sessions_on_time() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn paused_cluster_ends_sessions_on_time() {
     let cluster = TestCluster::start(3).await;
     let ada = cluster.nodes[0].person("ada@example.com").await;
@@ -306,6 +308,7 @@ async fn check_dates(nodes: &[TestNode], right: &TestNode) {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn dates_in_redis_commands_follow_wall_clock() {
     let nodes = [start_open_node().await];
     check_dates(&nodes, &nodes[0]).await;
@@ -320,6 +323,7 @@ async fn dates_in_redis_commands_follow_wall_clock() {
 /// Cluster time was right; all wall clocks but one are set back. Then the dates follow the majority
 /// on every node.
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn dates_are_equal_on_all_nodes() {
     let cluster = start_three_nodes().await;
     for node in &cluster.nodes[1..] {

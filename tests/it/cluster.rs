@@ -352,6 +352,7 @@ async fn removed_node_stops_and_rejoins_under_new_id() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn node_removed_while_stopped_ends_after_restart() {
     let mut cluster = TestCluster::start(3).await;
     let id = cluster.nodes[2].id().await;
@@ -487,6 +488,7 @@ async fn token_admits_one_node_and_founds_no_cluster() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn commands_find_accounts_created_on_other_nodes() {
     let cluster = TestCluster::start(2).await;
     for n in 0..20 {
@@ -504,6 +506,7 @@ async fn commands_find_accounts_created_on_other_nodes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn node_follows_leader_that_joined_during_its_absence() {
     let mut cluster = TestCluster::start(3).await;
     let ada = cluster.nodes[0].person("ada@example.com").await;

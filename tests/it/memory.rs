@@ -200,6 +200,7 @@ async fn anonymous_sessions_leave_memory_for_apps_and_users() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn accounts_leave_apps_their_reserved_memory() {
     let node = start_small_node().await;
     let mut shop = connect_app(&node, "shop").await;

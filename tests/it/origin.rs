@@ -302,6 +302,7 @@ const REDIRECT_SETTINGS: [(&str, &str); 2] = [
 ];
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn next_redirects_only_to_allowed_addresses() {
     let node = TestNode::with(&REDIRECT_SETTINGS).await;
     node.visitor().sign_up(ADA).await;

@@ -161,6 +161,7 @@ async fn concurrent_attempts_are_limited_too() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn address_is_limited_across_accounts() {
     let node = TestNode::start().await;
     node.visitor().sign_up(ADA).await;
@@ -193,6 +194,7 @@ async fn address_is_limited_across_accounts() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn clients_of_trusted_proxy_are_limited_separately() {
     let node = TestNode::with(&[("web.trusted_proxies", "127.0.0.0/8")]).await;
     let visitor = node.visitor();
@@ -243,6 +245,7 @@ async fn throttled_attempts_write_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn correct_passwords_do_not_limit_address() {
     let node = TestNode::start().await;
     let mut visitor = node.visitor();
@@ -257,6 +260,7 @@ async fn correct_passwords_do_not_limit_address() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn signups_are_limited_per_address() {
     let node = TestNode::start().await;
     let mut visitor = node.visitor();
@@ -288,6 +292,7 @@ async fn signups_are_limited_per_address() {
 /// Concurrent password hashing is bounded. Further sign-ins get a 503, and other requests are not
 /// delayed.
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn signin_overload_does_not_affect_other_requests() {
     let node = TestNode::start().await;
     let mut ada = node.person(ADA).await;

@@ -26,31 +26,23 @@ lint_scripts() {
         "$target/linters/bin/ruff" check --config .config/ruff.toml --no-cache
 }
 
-# Prints the path of the program that has the tests of tests/it.
-integration_tests() {
-    # without a selection of targets, cargo reuses what `cargo test` has built
-    cargo test --locked --no-run --message-format=json 2> /dev/null |
-        sed -n 's|.*"executable":"\([^"]*/it-[0-9a-f]*\)".*|\1|p'
-}
-
-# ignored_tests PROGRAM PATTERN: prints the ignored tests for which "NAME REASON" matches this Perl regular expression
+# ignored_tests PATTERN: prints the ignored tests for which "NAME REASON" matches this Perl regular expression
 ignored_tests() {
     local names
-    mapfile -t names < <("$1" --ignored --list | sed -n 's/: test$//p')
+    mapfile -t names < <(cargo test --locked --tests -- --ignored --list 2> /dev/null | sed -n 's/: test$//p')
+    [ ${#names[@]} != 0 ] || return 1
     # only a run prints the reasons. It executes none of these tests, because they are ignored
-    "$1" --exact --color=never "${names[@]}" | sed -n 's/^test \([^ ]*\) \.\.\. ignored, /\1 /p' |
-        grep -P "$2" | cut -d ' ' -f 1
+    cargo test --locked --tests -- --exact --color=never "${names[@]}" 2> /dev/null |
+        sed -n 's/^test \([^ ]*\) \.\.\. ignored, /\1 /p' | grep -P "$1" | cut -d ' ' -f 1
 }
 
-# run_ignored THREADS PATTERN [WRAPPER…]: runs these tests, through the wrapper if there is one
+# run_ignored THREADS PATTERN [ARGUMENT OF CARGO…]
 run_ignored() {
-    local threads=$1 pattern=$2 program names
-    shift 2
-    program=$(integration_tests)
-    mapfile -t names < <(ignored_tests "$program" "$pattern")
+    local names
+    mapfile -t names < <(ignored_tests "$2")
     if [ ${#names[@]} = 0 ]; then
-        echo "no ignored test has a reason that matches $pattern" >&2
+        echo "the tests do not compile, or no ignored test matches $2" >&2
         return 1
     fi
-    "$@" "$program" --ignored --exact --test-threads="$threads" "${names[@]}"
+    cargo test --locked --tests --no-fail-fast "${@:3}" -- --ignored --test-threads="$1" --exact "${names[@]}"
 }

@@ -138,6 +138,7 @@ fn rule_conflicts_only_with_first_of_its_path() {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn thousands_of_rules_are_checked_quickly() {
     let rule = |at: usize| {
         format!("[[access]]\nhost = \"app{at}.example.com\"\npath = \"/x\"\ngroups = [\"g\"]\n")

@@ -86,6 +86,7 @@ fn code_creates_one_grant() {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn number_of_grants_is_limited() {
     let world = World::new();
     for n in 1..GRANTS_MAX {

@@ -422,6 +422,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "is slow (.ci/run)"]
     fn fuzzy_snapshot_and_later_records_are_complete(history in any_history(), cuts in any::<[Index; 2]>()) {
         let (records, leader, _) = decide_history(&history);
         // the file contains later changes than its label says, because writes went on meanwhile

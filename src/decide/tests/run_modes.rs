@@ -105,6 +105,7 @@ fn script_that_only_computes_gets_no_long_step() {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn script_that_walks_many_keys_finishes_as_long_step() {
     let world = World::new();
     let value = Entry::plain(b"x", crate::state::NEVER, NOW);

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use super::*;
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn endless_scripts_are_stopped() {
     let world = World::new();
     for script in [
@@ -103,6 +104,7 @@ fn instructions_and_arguments_of_scripts_cost_steps() {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn excessive_scripts_fail_with_a_reason() {
     let world = World::new();
     let nested = |end: &str| format!("local t = {{}} for i = 1, 200 do t = {{t}} end {end}");
@@ -236,6 +238,7 @@ fn members_that_scripts_read_cost_steps() {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn scripts_fail_at_their_memory_limit() {
     let world = World::new();
     for script in [

@@ -41,6 +41,7 @@ impl World {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn set_operations_are_limited() {
     let world = World::new();
     world.add_set("k", 10_000);

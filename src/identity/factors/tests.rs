@@ -184,6 +184,7 @@ async fn each_app_code_signs_in_once() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn each_recovery_code_signs_in_once() {
     let (identity, _) = Identity::with_in_memory_log();
     sign_up(&identity).await;
@@ -222,6 +223,7 @@ async fn each_recovery_code_signs_in_once() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn account_makes_few_sets_of_codes() {
     let (identity, _) = Identity::with_in_memory_log();
     sign_up(&identity).await;

@@ -52,6 +52,7 @@ async fn open(dir: &tempfile::TempDir, address: &str, wall_ms: i64) -> RunningLo
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn leader_with_wrong_clock_learns_time_before_deciding() {
     let stopped_nodes = three_stopped_nodes().await;
     // the third node accepts connections and never answers, so the others wait for its clock
@@ -157,6 +158,7 @@ async fn wait_for_wall_clock(nodes: &[RunningLog], right: &RunningLog) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn all_nodes_agree_on_median_wall_clock() {
     let mut nodes = Vec::new();
     let stopped_nodes = three_stopped_nodes().await;

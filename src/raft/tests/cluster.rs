@@ -294,6 +294,7 @@ async fn removed_node_gets_no_read_index() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn nodes_join_from_snapshot_older_than_leader() {
     let one = RaftTestNode::found_cluster().await;
     one.begin_many_sessions().await;
@@ -347,6 +348,7 @@ async fn snapshot_purges_all_but_64_mib_of_log() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn damaged_snapshot_does_not_harm_its_receiver() {
     let one = RaftTestNode::found_cluster().await;
     one.begin_many_sessions().await;
@@ -466,6 +468,7 @@ async fn refused_vote_leaves_no_term_on_disk() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn oversized_requests_of_members_are_refused() {
     let nodes = three_nodes().await;
     let connections = &nodes[1].log.context.connections;
@@ -613,6 +616,7 @@ async fn leader_hands_over_to_reachable_voters_only() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn writes_without_majority_fail_in_time() {
     let nodes = three_nodes_leader_first().await;
     tokio::join!(nodes[1].log.shutdown(), nodes[2].log.shutdown());

@@ -374,6 +374,7 @@ async fn rotation_accepts_both_authorities_until_its_end() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn idle_strangers_do_not_keep_members_out() {
     let server = open_for_member().await;
     let mut strangers = Vec::new();

@@ -15,6 +15,7 @@ use crate::program::NodeSetup;
 const HOUR_MS: i64 = 3_600_000;
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn codes_are_accepted_while_one_clock_is_wrong() {
     let cluster = three_nodes().await;
     let right = &cluster.nodes[0];

@@ -38,6 +38,7 @@ fn assert_one(statuses: &[StatusCode], accepted: StatusCode) {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn each_proof_signs_in_once_on_three_nodes() {
     let cluster = three_nodes().await;
     let mut ada = cluster.nodes[0].person(ADA).await;
@@ -71,6 +72,7 @@ async fn each_proof_signs_in_once_on_three_nodes() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn known_password_buys_no_further_guesses() {
     let cluster = three_nodes().await;
     let mut ada = cluster.nodes[0].person(ADA).await;
@@ -125,6 +127,7 @@ async fn sign_in_until_refused(node: &TestNode) -> Vec<TestBrowser> {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn new_factor_ends_concurrent_sign_ins() {
     let node = node().await;
     node.visitor().sign_up(ADA).await;
@@ -221,6 +224,7 @@ async fn thief_with_password_adds_no_factor() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn mailed_link_confirms_no_replaced_factor() {
     let (node, mailbox) = node_with_mail().await;
     node.visitor().sign_up_by_mail(&mailbox, ADA).await;

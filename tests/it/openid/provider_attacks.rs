@@ -247,6 +247,7 @@ async fn provider_grants_no_groups_of_ours() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn strangers_cost_neither_writes_nor_requests() {
     let provider = TestProvider::start("7", ADA).await;
     let node = provider.node("oidc").await;

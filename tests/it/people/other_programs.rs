@@ -49,6 +49,7 @@ async fn each_kind_of_hash_signs_in_and_is_replaced() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn person_in_each_file_keeps_her_password() {
     let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/accounts");
     let parameters = samples

@@ -182,6 +182,7 @@ async fn restore_refuses_damaged_backup_and_writes_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "is slow (.ci/run)"]
 async fn node_refuses_to_start_after_unfinished_restore() {
     let setup = NodeSetup::new();
     let (_node, observer, file) = backed_up(&setup).await;

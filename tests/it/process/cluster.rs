@@ -186,6 +186,7 @@ async fn cluster_survives_kill_of_each_leader() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn operators_transfer_leadership_and_remove_nodes() {
     let (setups, mut programs) = three();
     let ada = signed_up(&programs[0]).await;
@@ -251,6 +252,7 @@ async fn killed_join_succeeds_when_repeated() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn learner_answers_and_votes_after_promotion() {
     let first = place();
     let second = place();
@@ -300,6 +302,7 @@ async fn learner_answers_and_votes_after_promotion() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn restored_cluster_backup_accepts_new_nodes() {
     let (setups, programs) = three();
     let ada = signed_up(&programs[2]).await;
@@ -384,6 +387,7 @@ async fn backup_from_lagging_node_contains_acknowledged_writes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn backup_without_majority_requires_stale_flag() {
     let (setups, mut programs) = three();
     let ada = signed_up(&programs[0]).await;
@@ -405,6 +409,7 @@ async fn backup_without_majority_requires_stale_flag() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn node_with_outdated_directory_refuses_to_run() {
     let (setups, mut programs) = three();
     let leader = leading(&setups);

@@ -295,6 +295,7 @@ fn groups_are_separated_by_commas_or_spaces() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn imported_password_hash_becomes_argon2id_at_signin() {
     let setup = NodeSetup::new();
     let node = setup.start();

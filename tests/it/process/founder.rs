@@ -23,6 +23,7 @@ fn names() -> [NodeSetup; 3] {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn nodes_with_one_command_form_one_cluster() {
     let setups = names();
     let [one, two, three] = &setups;
@@ -74,6 +75,7 @@ fn signal_ends_the_wait_for_a_token() {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn founder_without_its_data_founds_no_second_cluster() {
     let setups = names();
     let [one, two, three] = &setups;

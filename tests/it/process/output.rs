@@ -46,6 +46,7 @@ fn status_of(mut child: Child) -> Option<i32> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn unread_log_stops_neither_service_nor_exit() {
     let address = free_address();
     let metrics = free_address();

@@ -14,6 +14,7 @@ use crate::harness::TestBrowser;
 use crate::program::{NodeSetup, PATIENCE};
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn nodes_of_a_stopped_cluster_start_in_any_order() {
     let (setups, programs) = three();
     for program in programs.into_iter().rev() {

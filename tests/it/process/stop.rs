@@ -290,6 +290,7 @@ fn count_up(address: &str, key: usize, pipelined: usize) -> (i64, String) {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn stopping_node_answers_every_redis_command() {
     let address = free_address();
     let setup = NodeSetup::new().with("SOJOURN_REDIS_LISTEN", &address);

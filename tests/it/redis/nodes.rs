@@ -93,6 +93,7 @@ async fn scan_across_nodes(clients: &mut [RespClient], count: &str) -> Vec<Strin
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn scan_across_nodes_finds_all_earlier_keys() {
     let cluster = start_three_nodes().await;
     let mut clients = vec![
@@ -124,6 +125,7 @@ async fn scan_across_nodes_finds_all_earlier_keys() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn scan_begun_in_script_continues_outside() {
     let cluster = start_three_nodes().await;
     let mut one = connect(&cluster.nodes[0]).await;

@@ -205,6 +205,7 @@ async fn nodes_agree_if_leader_has_no_redis_port() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn cut_off_node_lets_go_and_returns() {
     let mut cluster = TestCluster::start(2).await;
     // fixed, so that no other test gets these ports while they are closed

@@ -89,6 +89,7 @@ fn publish(
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn renewed_certificate_is_used_without_restart() {
     let old = create_certificate();
     let new = create_certificate();

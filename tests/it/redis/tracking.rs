@@ -216,6 +216,7 @@ async fn redis_gives_the_expected_tracking_replies() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn tracking_across_nodes_answers_like_redis() {
     let cluster = start_three_nodes().await;
     for steps in DIALOGUES {

@@ -250,6 +250,7 @@ async fn unknown_script_in_transaction_does_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn readers_never_see_partial_mset() {
     let node = start_open_node().await;
     let mut writer = connect(&node).await;
@@ -280,6 +281,7 @@ async fn readers_never_see_partial_mset() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn concurrent_transactions_lose_no_update() {
     let cluster = start_three_nodes().await;
     let mut total = 0;

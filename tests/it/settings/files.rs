@@ -18,6 +18,7 @@ async fn node_with(toml: &str) -> TestNode {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn rule_changes_by_file_page_and_command() {
     let mut cluster = three_with_rule().await;
     let staff = member(&cluster.nodes[0], "staff").await;
@@ -40,6 +41,7 @@ async fn rule_changes_by_file_page_and_command() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn simultaneous_changes_lose_nothing() {
     let cluster = three_with_rule().await;
     let [one, two, three] = &cluster.nodes[..] else {
@@ -78,6 +80,7 @@ async fn simultaneous_changes_lose_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn node_with_old_file_changes_nothing() {
     let mut cluster = three_with_rule().await;
     cluster.nodes[2].stop().await;
@@ -95,6 +98,7 @@ async fn node_with_old_file_changes_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn rolling_restart_keeps_later_change_of_page() {
     let mut cluster = three_with_rule().await;
     let staff = member(&cluster.nodes[0], "staff").await;
@@ -125,6 +129,7 @@ async fn rolling_restart_keeps_later_change_of_page() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn edit_waits_for_a_leader() {
     let mut cluster = three_with_rule().await;
     let staff = member(&cluster.nodes[0], "staff").await;

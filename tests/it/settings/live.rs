@@ -101,6 +101,7 @@ async fn cookies_follow_their_settings() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn stale_reads_follow_their_setting() {
     let mut cluster = TestCluster::start(2).await;
     let mut ada = cluster.nodes[0].approved("ada@example.com").await;

@@ -20,6 +20,7 @@ async fn upload(admin: &mut TestBrowser, key: &str, content: &[u8]) -> reqwest::
 
 /// The first steps of a new operator, each step on another node.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn admin_protects_a_service_for_a_group() {
     let cluster = TestCluster::with(3, &[PROXY, ("web.demo", "false")]).await;
     let [one, two, three] = &cluster.nodes[..] else {

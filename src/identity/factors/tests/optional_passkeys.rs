@@ -255,6 +255,7 @@ async fn every_new_password_ends_unconfirmed_passkeys() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn link_confirms_only_the_readers_passkey() {
     for way in ["session", "passkey", "code"] {
         let site = Site::start().await;

@@ -243,6 +243,7 @@ impl Detections {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "is slow (.ci/run)"]
 async fn flipped_bit_in_the_file_is_detected_or_harmless() {
     let mut detections = Detections::default();
     for (files, name) in logs().await.into_iter().zip(["closed", "killed"]) {
@@ -264,6 +265,7 @@ async fn flipped_bit_in_the_file_is_detected_or_harmless() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "is slow (.ci/run)"]
 async fn flipped_bit_in_the_journal_is_detected_or_harmless() {
     let mut detections = Detections::default();
     let [_, killed] = logs().await;

@@ -21,6 +21,7 @@ impl StoreBuilder<TypeConfig, LogStore, StateMachine, TestLogDir> for TestLogSto
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "is slow (.ci/run)"]
 async fn store_passes_openraft_suite() {
     Suite::test_all(TestLogStoreBuilder).await.unwrap();
 }

@@ -127,6 +127,7 @@ async fn new_leader_decides_after_applying_earlier_entries() {
 
 /// A leader that was replaced without noticing may believe that there is nothing to do.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn outcome_without_change_needs_a_majority() {
     let nodes = three_nodes_leader_first().await;
     let end_unknown = || {
@@ -178,6 +179,7 @@ async fn intact_follower_ignores_report_of_lost_entries() {
 
 /// Otherwise a majority could need the vote of a node without data.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn learner_behind_the_log_gets_no_vote() {
     let one = RaftTestNode::found_cluster().await;
     let dir = directory();

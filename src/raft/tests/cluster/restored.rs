@@ -25,6 +25,7 @@ fn copy_as_after_power_cut(from: &Path, to: &Path) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn power_cut_after_a_purge_loses_nothing() {
     let node = RaftTestNode::found_cluster().await;
     let add = Op::ChangeUser {
