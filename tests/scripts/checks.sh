@@ -14,8 +14,10 @@ check_with_tools() {
     # as in .config/nextest.toml
     local timed='process::(flood|growing|proxies::balancers|rolling|rotation|slow_disks)::|backup_duty::|history::|hostile::'
     step "shellcheck and ruff" lint_scripts
-    step "slow tests, and tests with browser, proxies and real clients" run_ignored 3 "^(?!$timed).*\(\.ci/run\)$"
-    step "tests that measure how long a cluster is unavailable, one at a time" run_ignored 1 "^($timed).*\(\.ci/run\)$"
+    step "slow tests, and tests with browser, proxies and real clients" \
+        run_ignored 3 "^(?!$timed).*\(\.ci/run\)$" --tests
+    step "tests that measure how long a cluster is unavailable, one at a time" \
+        run_ignored 1 "^($timed).*\(\.ci/run\)$" --test it
 }
 
 lint_scripts() {
@@ -36,7 +38,7 @@ ignored_tests() {
         sed -n 's/^test \([^ ]*\) \.\.\. ignored, /\1 /p' | grep -P "$1" | cut -d ' ' -f 1
 }
 
-# run_ignored THREADS PATTERN [ARGUMENT OF CARGO…]
+# run_ignored THREADS PATTERN CARGO_ARGUMENT…: runs these tests; the arguments select the test programs
 run_ignored() {
     local names
     mapfile -t names < <(ignored_tests "$2")
@@ -44,5 +46,5 @@ run_ignored() {
         echo "the tests do not compile, or no ignored test matches $2" >&2
         return 1
     fi
-    cargo test --locked --tests --no-fail-fast "${@:3}" -- --ignored --test-threads="$1" --exact "${names[@]}"
+    cargo test --locked --no-fail-fast "${@:3}" -- --ignored --test-threads="$1" --exact "${names[@]}"
 }
