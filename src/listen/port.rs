@@ -6,13 +6,13 @@
 use std::fs::{self, Permissions};
 use std::future::poll_fn;
 use std::io::{self, ErrorKind};
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{Ipv4Addr, Ipv6Addr, Shutdown, SocketAddr};
 use std::os::fd::OwnedFd;
 use std::os::unix::fs::{FileTypeExt as _, PermissionsExt as _};
 use std::path::Path;
 use std::task::{Context, Poll};
 
-use socket2::{Domain, SockAddr, Socket, Type};
+use socket2::{Domain, SockAddr, SockRef, Socket, Type};
 use tokio::net::{TcpListener, UnixListener, UnixStream};
 
 use super::client_stream::{ClientStream, UNIX_ADDRESS};
@@ -170,14 +170,18 @@ fn close_unix_and_accept_rest(listener: UnixListener) -> Vec<(ClientStream, Sock
         return Vec::new();
     };
     let waiting = listener.incoming().map_while(Result::ok);
-    waiting
+    let rest = waiting
         .take(BACKLOG as usize)
         .filter_map(|stream| {
             stream.set_nonblocking(true).ok()?;
             let stream = UnixStream::from_std(stream).ok()?;
             Some((ClientStream::Unix(stream), UNIX_ADDRESS))
         })
-        .collect()
+        .collect();
+    // a child process has a copy of the socket until it calls `exec`, which would keep listening.
+    // If this fails, the file may stay, and the next start removes it
+    let _ = SockRef::from(&listener).shutdown(Shutdown::Both);
+    rest
 }
 
 fn bind_sockets(address: &ListenAddress) -> io::Result<Vec<Socket>> {
