@@ -8,6 +8,7 @@
 mod browser;
 mod cluster;
 mod commands;
+mod forks;
 mod front;
 mod mailbox;
 
@@ -27,6 +28,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 pub use browser::{TestBrowser, body};
 pub use cluster::{TestCluster, free_address};
+use forks::ForkWatch;
 pub use front::TestFront;
 pub use mailbox::TestMailbox;
 
@@ -55,6 +57,8 @@ pub async fn eventually(what: &str, mut is_met: impl AsyncFnMut() -> bool) {
 /// A node in this process. Its clock moves only when the test moves it.
 pub struct TestNode {
     running: Option<RunningNode>,
+    /// Exists while the node runs.
+    forks: Option<ForkWatch>,
     dir: Arc<TempDir>,
     settings: Vec<(&'static str, String)>,
     /// The join token that it starts with.
@@ -79,6 +83,7 @@ impl TestNode {
         let clock = Arc::new(ManualClock::at(START));
         let mut node = Self {
             running: None,
+            forks: None,
             dir,
             settings,
             token: None,
@@ -127,6 +132,7 @@ impl TestNode {
         let clock = Arc::new(ManualClock::at(START));
         Self {
             running: None,
+            forks: None,
             dir,
             settings: Vec::new(),
             token,
@@ -149,7 +155,9 @@ impl TestNode {
             token,
             is_learner: false,
         };
-        let running = node::start_with_clock(self.config(), joining, self.clock.clone()).await?;
+        self.forks = Some(ForkWatch::start());
+        let started = node::start_with_clock(self.config(), joining, self.clock.clone()).await;
+        let running = started.inspect_err(|_| self.wait_for_forks())?;
         self.url = format!("http://{}", running.web);
         self.running = Some(running);
         Ok(())
@@ -161,7 +169,14 @@ impl TestNode {
         let wait = tokio::time::timeout(WAIT_TIMEOUT, running.wait_until_ended());
         let ended = wait.await.expect("wait for the node to end");
         running.stop().await;
+        self.wait_for_forks();
         ended
+    }
+
+    fn wait_for_forks(&mut self) {
+        if let Some(forks) = self.forks.take() {
+            forks.wait();
+        }
     }
 
     fn config(&self) -> Config {
@@ -256,6 +271,7 @@ impl TestNode {
         if let Some(running) = self.running.take() {
             running.stop().await;
         }
+        self.wait_for_forks();
     }
 
     /// Stops gracefully and starts again on the same data. The web address changes.
