@@ -83,6 +83,9 @@ echo used > /etc/credstore/sojourn.join
 listen_on /run/sojourn-redis/redis.sock
 check "an app reaches the Redis socket" answers_ping /run/sojourn-redis/redis.sock
 check "it cannot read the join token" hides_token
+chmod 750 /run/sojourn-redis
+systemctl restart sojourn
+check "a restart keeps a narrower mode of the directory" test "$(stat -c %a /run/sojourn-redis)" = 750
 rm /etc/credstore/sojourn.join
 install -d -m 750 -o sojourn -g www-data /srv/sockets
 listen_on /srv/sockets/redis.sock
