@@ -478,13 +478,11 @@ async fn token_admits_one_node_and_founds_no_cluster() {
         refused.starts_with("the data directory holds a node of another cluster"),
         "{refused}"
     );
-    let roles: Vec<Role> = cluster.nodes[0]
-        .peers()
-        .await
-        .iter()
-        .map(|peer| peer.role)
-        .collect();
-    assert!(roles.contains(&Role::Leader), "{roles:?}");
+    eventually("the cluster has a leader", async || {
+        let peers = cluster.nodes[0].peers().await;
+        peers.iter().any(|peer| peer.role == Role::Leader)
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

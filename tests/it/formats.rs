@@ -193,6 +193,25 @@ impl GoldenData {
         node
     }
 
+    /// The sessions that a node must list. Soon after its start, the leader hides users who are not
+    /// approved from apps. That write renews their sessions, so these have no fixed `expires`.
+    fn expected_sessions(&self) -> Vec<Value> {
+        let mut sessions = self.sessions.clone();
+        for session in &mut sessions {
+            let user = self
+                .users
+                .iter()
+                .find(|user| user["email"] == session["email"]);
+            if user.is_some_and(|user| user["approved"] == false) {
+                session
+                    .as_object_mut()
+                    .expect("read a session")
+                    .remove("expires");
+            }
+        }
+        sessions
+    }
+
     /// Checks that the node has everything, and that people and programs can use it. Afterwards,
     /// the lists differ from those of the old program.
     async fn check(&self, node: &TestNode) {
@@ -207,7 +226,13 @@ impl GoldenData {
             &self.users,
         )
         .await;
-        check_list(node, sessions, "/sessions/sessions", &self.sessions).await;
+        check_list(
+            node,
+            sessions,
+            "/sessions/sessions",
+            &self.expected_sessions(),
+        )
+        .await;
         check_output(node, "app list", &json!(self.apps)).await;
         if let Some(shared) = &self.shared {
             shared.check(node).await;

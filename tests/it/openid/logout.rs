@@ -206,6 +206,12 @@ async fn new_leader_sends_waiting_logout_tokens() {
     .await;
     cluster.nodes[leader].stop().await;
     endpoint.is_down.store(false, Ordering::SeqCst);
+    // the new leader may have tried while the app was down, and then waits for its clock
+    eventually("the new leader reaches the app", async || {
+        cluster.pass(20);
+        !endpoint.tokens.lock().is_empty()
+    })
+    .await;
     endpoint.receive(&app, &tokens).await;
 }
 

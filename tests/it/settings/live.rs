@@ -29,8 +29,14 @@ async fn redis_password_changes_for_open_connections() {
         &[],
     )
     .await;
-    let is_locked = async || client.run_line("GET a").await.starts_with("-NOAUTH");
+    // on other connections, because one that loses its permissions during a command is closed
+    let is_locked = async || {
+        let mut probe = RespClient::connect(two.redis()).await;
+        let reply = probe.try_run(&["GET", "a"]).await;
+        reply.is_some_and(|reply| reply.starts_with("-NOAUTH"))
+    };
     eventually("the port needs the password", is_locked).await;
+    assert!(client.run_line("GET a").await.starts_with("-NOAUTH"));
     assert_eq!(
         client.run(&["AUTH", "the first long password"]).await,
         "+OK"
