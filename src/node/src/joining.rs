@@ -5,9 +5,10 @@
 //! a cluster of its own. A restart with the same flags continues. A member ignores the token it
 //! joined with.
 
+use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-use sojourn_base::config::{Config, Secret};
+use sojourn_base::config::{Config, Secret, Setting};
 use sojourn_base::error::{Error, Result};
 use sojourn_store::raft::{self, JoinToken, RaftLog};
 use sojourn_store::replicated_log::ReplicatedLog as _;
@@ -21,6 +22,9 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(3);
 /// know a loopback address.
 const EXPECTED_WAIT: Duration = Duration::from_secs(2);
 const EXPECTED_WAIT_ON_LOOPBACK: Duration = Duration::from_millis(500);
+/// The wait at the default address, which every first try of Sojourn has. A leader dials four times
+/// meanwhile. Members without a leader dial less often, so the node can miss them.
+const EXPECTED_WAIT_BY_DEFAULT: Duration = Duration::from_millis(200);
 
 /// How a node joins its cluster.
 #[derive(Debug, Default)]
@@ -52,12 +56,7 @@ pub async fn check_not_expected(
     if directory.has_file("log.redb")? || directory.has_file("snapshots")? {
         return Ok(());
     }
-    let is_loopback = address.ip().to_canonical().is_loopback();
-    let wait = if is_loopback {
-        EXPECTED_WAIT_ON_LOOPBACK
-    } else {
-        EXPECTED_WAIT
-    };
+    let wait = expected_wait(address, config.cluster.advertise.as_deref());
     match raft::find_expecting_member(cluster_port, wait).await {
         None => Ok(()),
         Some(member) => Err(Error::Conflict(format!(
@@ -66,6 +65,18 @@ pub async fn check_not_expected(
              one, and start this one with --join TOKEN",
             config.data.display()
         ).into())),
+    }
+}
+
+/// How long a node with these addresses looks for members that expect it.
+fn expected_wait(listen: SocketAddr, advertise: Option<&str>) -> Duration {
+    let is_default = Setting::ClusterListen.default_value() == listen.to_string().as_str();
+    if is_default && advertise.is_none() {
+        EXPECTED_WAIT_BY_DEFAULT
+    } else if listen.ip().to_canonical().is_loopback() {
+        EXPECTED_WAIT_ON_LOOPBACK
+    } else {
+        EXPECTED_WAIT
     }
 }
 
@@ -144,4 +155,26 @@ pub async fn catch_up(log: &RaftLog) -> Result<()> {
         "caught up with the cluster"
     );
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_default_address_has_shortest_wait() {
+        for (listen, advertise, expected) in [
+            ("127.0.0.1:3001", None, EXPECTED_WAIT_BY_DEFAULT),
+            (
+                "127.0.0.1:3001",
+                Some("one:3001"),
+                EXPECTED_WAIT_ON_LOOPBACK,
+            ),
+            ("127.0.0.1:3011", None, EXPECTED_WAIT_ON_LOOPBACK),
+            ("0.0.0.0:3001", None, EXPECTED_WAIT),
+        ] {
+            let address = listen.parse().expect("parse the address");
+            assert_eq!(expected_wait(address, advertise), expected, "{listen}");
+        }
+    }
 }
