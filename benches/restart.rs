@@ -1,31 +1,31 @@
-//! How long does a node with a million sessions need to restart, and how much memory does a session
-//! use?
+//! How long does a node with a million sessions need to restart, and how much memory and disk do
+//! sessions use?
 //!
 //! The sessions are signed in and have values of 300 bytes. A node starts on this data, is killed
 //! with SIGKILL and starts again. The time counts from the start of the process until `/readyz`
 //! answers 200, and includes reading all files from the disk: a node that starts does not trust the
 //! kernel's cache. The memory of a session is the difference to an empty node, per session. It is
 //! compared with a Redis that has as many values of 300 bytes, with keys of the same form and an
-//! expiry time each.
+//! expiry time each. Redis saves them without compression, because the values consist mostly of one
+//! letter.
 
 mod kit;
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpStream;
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use kit::child;
 use kit::figures::median;
 use kit::fill::{self, LARGE_MEMORY, sid, value};
-use kit::node::{Node, ScratchDir, program, rss_bytes};
-use kit::redis::{self, Redis, RedisPersistence};
+use kit::node::{Node, SETTLE_TIME, ScratchDir, rss_bytes};
+use kit::redis::{self, Redis, RedisClient, RedisPersistence};
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 
-const SIZES: [usize; 2] = [100_000, 1_000_000];
+const SIZES: [usize; 3] = [10_000, 100_000, 1_000_000];
 const STARTS: usize = 3;
-/// How long the memory of a process needs to settle.
-const SETTLE_TIME: Duration = Duration::from_secs(3);
 
 fn main() {
     match child::role().as_deref() {
@@ -38,18 +38,20 @@ fn main() {
 struct RestartMeasurement {
     sessions: usize,
     ready_ms: f64,
+    resident_bytes: f64,
     bytes_each: f64,
     redis_bytes_each: Option<f64>,
     snapshot_bytes: u64,
-    log_bytes: u64,
+    directory_bytes: u64,
+    redis_file_bytes: Option<u64>,
 }
 
 fn measure() {
     print_title(
-        "restart: time from exec to ready after SIGKILL, memory of a session compared with Redis, footprint",
+        "restart: time from exec to ready after SIGKILL, memory and disk of sessions compared with Redis",
     );
     let scratch = ScratchDir::new("restart");
-    let idle = footprint(&scratch);
+    let idle = idle_bytes(&scratch);
     if Redis::start(&scratch.path("redis"), RedisPersistence::Nothing).is_none() {
         println!("{}", redis::MISSING);
     }
@@ -60,24 +62,30 @@ fn measure() {
     let mut table = Table::new(&[
         "sessions",
         "exec to ready",
+        "memory",
         "bytes/session",
         "Redis",
         "ratio",
         "snapshot",
-        "log file",
+        "all files",
+        "Redis file",
     ]);
     for result in &results {
         let redis = result.redis_bytes_each;
         table.row([
             thousands(result.sessions as f64),
             format!("{:.0} ms", result.ready_ms),
+            mib(result.resident_bytes),
             thousands(result.bytes_each),
             redis.map_or("-".to_owned(), thousands),
             redis.map_or("-".to_owned(), |redis| {
                 format!("{:.2}", result.bytes_each / redis)
             }),
             mib(result.snapshot_bytes as f64),
-            mib(result.log_bytes as f64),
+            mib(result.directory_bytes as f64),
+            result
+                .redis_file_bytes
+                .map_or("-".to_owned(), |bytes| mib(bytes as f64)),
         ]);
     }
     table.print();
@@ -91,20 +99,9 @@ fn measure() {
         print_target(
             "memory of a session / Redis's",
             largest.bytes_each / redis,
-            TargetBound::AtMost(1.7),
+            TargetBound::AtMost(1.5),
         );
     }
-    print_target(
-        "idle memory, MiB",
-        idle / 1_048_576.0,
-        TargetBound::AtMost(25.0),
-    );
-    let binary = fs::metadata(program()).map_or(0.0, |m| m.len() as f64);
-    print_target(
-        "binary, MiB",
-        binary / 1_048_576.0,
-        TargetBound::AtMost(20.0),
-    );
 }
 
 fn mib(bytes: f64) -> String {
@@ -112,7 +109,7 @@ fn mib(bytes: f64) -> String {
 }
 
 /// Memory of a new, idle node in bytes.
-fn footprint(scratch: &ScratchDir) -> f64 {
+fn idle_bytes(scratch: &ScratchDir) -> f64 {
     let node = Node::start(&scratch.path("empty"));
     std::thread::sleep(SETTLE_TIME);
     rss_bytes(node.pid()) as f64
@@ -130,31 +127,47 @@ fn measure_restart(scratch: &ScratchDir, sessions: usize, idle: f64) -> RestartM
     let mut ready = Vec::new();
     let mut rss = Vec::new();
     Node::with(&dir, &[LARGE_MEMORY]).kill();
-    for _ in 0..STARTS {
+    for _ in 0..kit::rounds(STARTS) {
         let node = Node::with(&dir, &[LARGE_MEMORY]);
         ready.push(node.ready_after.as_secs_f64() * 1_000.0);
         std::thread::sleep(SETTLE_TIME);
         rss.push(rss_bytes(node.pid()) as f64);
         node.kill();
     }
-    let redis = Redis::start(&scratch.path("redis"), RedisPersistence::Nothing);
-    let snapshots = fs::read_dir(dir.join("snapshots"))
-        .into_iter()
-        .flatten()
-        .flatten();
+    let redis_dir = scratch.path(&format!("redis-{sessions}"));
+    let redis = Redis::start(&redis_dir, RedisPersistence::Nothing);
+    let resident_bytes = median(rss);
     let result = RestartMeasurement {
         sessions,
         ready_ms: median(ready),
-        bytes_each: (median(rss) - idle) / sessions as f64,
-        redis_bytes_each: redis.map(|redis| redis_bytes_each(&redis, sessions)),
-        snapshot_bytes: snapshots
-            .filter_map(|file| file.metadata().ok())
-            .map(|m| m.len())
-            .sum(),
-        log_bytes: fs::metadata(dir.join("log.redb")).map_or(0, |m| m.len()),
+        resident_bytes,
+        bytes_each: (resident_bytes - idle) / sessions as f64,
+        redis_bytes_each: redis
+            .as_ref()
+            .map(|redis| redis_bytes_each(redis, sessions)),
+        snapshot_bytes: disk_bytes(&dir.join("snapshots")),
+        directory_bytes: disk_bytes(&dir),
+        redis_file_bytes: redis.map(|redis| redis_file_bytes(&redis, &redis_dir)),
     };
     let _ = fs::remove_dir_all(&dir);
     result
+}
+
+/// The size of a file, or of all files below a directory.
+fn disk_bytes(path: &Path) -> u64 {
+    match fs::read_dir(path) {
+        Ok(files) => files.flatten().map(|file| disk_bytes(&file.path())).sum(),
+        Err(_) => fs::metadata(path).map_or(0, |file| file.len()),
+    }
+}
+
+/// Lets the peer save its values in `dir`, and returns the size of the file.
+fn redis_file_bytes(redis: &Redis, dir: &Path) -> u64 {
+    let mut client = RedisClient::connect(redis.address);
+    let no_compression = ["CONFIG", "SET", "rdbcompression", "no"];
+    client.call(&no_compression).expect("turn compression off");
+    client.call(&["SAVE"]).expect("save the values");
+    disk_bytes(dir)
 }
 
 /// Writes `count` values to the peer, and returns the memory of each in bytes.

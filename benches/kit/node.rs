@@ -14,6 +14,8 @@ use super::load::LoadUser;
 
 /// How long a node may take until it is ready.
 const READY_TIMEOUT: Duration = Duration::from_secs(180);
+/// How long the memory of a process needs to settle.
+pub const SETTLE_TIME: Duration = Duration::from_secs(3);
 /// The password of all users in the benches.
 pub const PASSWORD: &str = "correct horse battery";
 
@@ -245,6 +247,11 @@ pub fn rss_bytes(pid: u32) -> u64 {
     status_bytes(pid, "VmRSS:")
 }
 
+/// Resident memory of a process in bytes, without the pages of its binary and other files.
+pub fn private_bytes(pid: u32) -> u64 {
+    status_bytes(pid, "RssAnon:")
+}
+
 /// Peak resident memory of a process in bytes, since its start or the last [`reset_peak`].
 pub fn peak_bytes(pid: u32) -> u64 {
     status_bytes(pid, "VmHWM:")
@@ -284,6 +291,18 @@ pub fn cpu(pid: u32) -> Duration {
             .map(ns)
             .sum(),
     )
+}
+
+/// Waits up to ten seconds for a process to finish its background work, such as a snapshot.
+pub fn wait_until_idle(pid: u32) {
+    const INTERVAL: Duration = Duration::from_millis(100);
+    for _ in 0..100 {
+        let before = cpu(pid);
+        std::thread::sleep(INTERVAL);
+        if cpu(pid).saturating_sub(before) < INTERVAL / 20 {
+            return;
+        }
+    }
 }
 
 /// The data directory of one bench, removed when dropped. It is below the target directory, because

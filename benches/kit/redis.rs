@@ -1,6 +1,7 @@
 //! Redis: runs redis-server as a peer, and redis-benchmark to measure it and the Redis port of a
 //! node.
 
+use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -84,10 +85,39 @@ impl Drop for Redis {
     }
 }
 
+/// A connection for commands whose reply is one line: a number, a status or an error.
+pub struct RedisClient(BufReader<TcpStream>);
+
+impl RedisClient {
+    pub fn connect(address: SocketAddr) -> Self {
+        let stream = TcpStream::connect(address).expect("connect to the server");
+        stream.set_nodelay(true).expect("set TCP_NODELAY");
+        Self(BufReader::new(stream))
+    }
+
+    /// Sends a command and waits for its reply. The error is the server's.
+    pub fn call(&mut self, words: &[impl AsRef<str>]) -> Result<(), String> {
+        let mut command = format!("*{}\r\n", words.len()).into_bytes();
+        for word in words {
+            let word = word.as_ref();
+            write!(command, "${}\r\n{word}\r\n", word.len()).expect("encode a command");
+        }
+        let stream = self.0.get_mut();
+        stream.write_all(&command).expect("send a command");
+        let mut reply = String::new();
+        self.0.read_line(&mut reply).expect("read a reply");
+        if reply.starts_with(['+', ':']) {
+            Ok(())
+        } else {
+            Err(reply.trim_end().to_owned())
+        }
+    }
+}
+
 /// Arguments of redis-benchmark.
 #[derive(Clone, Copy)]
 pub struct RedisBenchmark {
-    /// `get`, `set`, or `eval` for a Lua script that reads a key.
+    /// `get`, `set`, `eval` for a Lua script that reads a key, or `sadd` for new members of one set.
     pub test: &'static str,
     pub connections: usize,
     /// Commands that each connection sends at once.
@@ -96,9 +126,21 @@ pub struct RedisBenchmark {
 }
 
 impl RedisBenchmark {
+    /// The set to which `sadd` adds members.
+    pub const SET_KEY: &str = "collection";
+
+    /// How many different keys or members the commands name.
+    fn random_values(&self) -> &'static str {
+        match self.test {
+            "sadd" => "2000000000",
+            _ => "10000",
+        }
+    }
+
     fn command(&self) -> Vec<&'static str> {
         match self.test {
             "eval" => vec!["eval", SCRIPT, "1", "key:__rand_int__"],
+            "sadd" => vec!["sadd", Self::SET_KEY, "new:__rand_int__"],
             test => vec!["-t", test],
         }
     }
@@ -120,7 +162,7 @@ impl RedisBenchmark {
                 "-d",
                 "300",
                 "-r",
-                "10000",
+                self.random_values(),
                 "-c",
                 &numbers[0],
                 "-P",
