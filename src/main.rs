@@ -15,8 +15,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 fn main() -> ExitCode {
     #[cfg(target_os = "linux")]
     {
-        // mimalloc asks for huge pages, of which an idle node would use a small part; a failure
-        // only costs memory
+        // some systems give every process huge pages, of which an idle node would use a small
+        // part; a failure only costs memory
         let _ = rustix::thread::disable_transparent_huge_pages(true);
     }
     match sojourn_cli::run(std::env::args_os()) {
