@@ -1,4 +1,4 @@
-//! How many session checks per second does a node answer, compared with a bare warp route?
+//! How many session checks per second does a node answer, compared with a bare hyper server?
 //!
 //! The checks are `GET /profile`, and the forward-auth requests of Caddy and Traefik. The bare
 //! route runs in the same accept loop, on as many threads, and returns the same response without
@@ -10,16 +10,17 @@ mod kit;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use hyper_util::service::TowerToHyperService;
+use bytes::Bytes;
+use hyper::Response;
+use hyper::header::{HeaderName, HeaderValue};
 use kit::child::{self, BenchProcess};
 use kit::figures::median;
 use kit::load::{self, HttpLoad, LoadMeasurement, LoadUser};
 use kit::node::{self, Node, ScratchDir};
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 use serde::{Deserialize, Serialize};
-use sojourn_web::server::accept::{self, HttpListener};
-use warp::Filter as _;
-use warp::http::{HeaderName, HeaderValue, Response};
+use sojourn_http::{Handler, HttpListener, complete_body, serve_listener};
+use sojourn_web::server::metrics::open_connections_gauge;
 
 const ROUNDS: usize = 7;
 const ROUND_MILLIS: u64 = 1_200;
@@ -69,7 +70,7 @@ impl BareResponse {
     }
 }
 
-/// The peer, in its own process: a warp route in the accept loop of Sojourn.
+/// The peer, in its own process: a fixed response in the accept loop of Sojourn.
 fn bare() {
     let BareResponse { headers, body } = child::read_input();
     let header = |(name, value): &(String, String)| {
@@ -79,15 +80,19 @@ fn bare() {
         )
     };
     let headers: Arc<Vec<_>> = Arc::new(headers.iter().map(header).collect());
-    let body: Arc<str> = body.into();
-    let route = warp::get().and(warp::path::full()).map(move |_| {
-        let mut reply = Response::new(body.to_string());
-        reply.headers_mut().reserve(headers.len());
-        for (name, value) in &*headers {
-            reply.headers_mut().insert(name.clone(), value.clone());
-        }
-        reply
-    });
+    let body = Bytes::from(body);
+    let make_handler = move |_| -> Handler {
+        let headers = headers.clone();
+        let body = body.clone();
+        Box::new(move |_| {
+            let mut reply = Response::new(complete_body(body.clone()));
+            reply.headers_mut().reserve(headers.len());
+            for (name, value) in &*headers {
+                reply.headers_mut().insert(name.clone(), value.clone());
+            }
+            Box::pin(std::future::ready(reply))
+        })
+    };
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .build()
@@ -98,9 +103,13 @@ fn bare() {
             .expect("bind a free port");
         child::write_result(&listener.local_addr().expect("read the address"));
         let listener = HttpListener::plain(listener);
-        accept::serve_listener(listener, std::future::pending(), |_| {
-            TowerToHyperService::new(warp::service(route.clone()))
-        })
+        let never = Box::pin(std::future::pending());
+        serve_listener(
+            listener,
+            open_connections_gauge(),
+            never,
+            Box::new(make_handler),
+        )
         .await;
     });
 }
@@ -157,7 +166,7 @@ impl ReadContender {
 
 fn measure() {
     print_title(
-        "session_read: authenticated GET /profile and forward-auth, compared with a bare warp route",
+        "session_read: authenticated GET /profile and forward-auth, compared with a bare hyper server",
     );
     let scratch = ScratchDir::new("session_read");
     let settings = [

@@ -58,6 +58,7 @@ const OWNED: &[(&str, &[&str])] = &[
     (
         "hyper_util",
         &[
+            "http/",
             "web/",
             "store/src/raft/transport",
             "identity/src/http_client",

@@ -468,7 +468,7 @@ pub fn check_tls_files(config: &Config) -> Result<()> {
 fn load_tls(config: &Config) -> Result<(Option<PortTls>, Option<PortTls>)> {
     let web = config.web.tls.as_ref();
     let web = web
-        .map(|files| sojourn_web::server::accept::load_tls(&files.cert, &files.key))
+        .map(|files| sojourn_http::load_tls(&files.cert, &files.key))
         .transpose()?;
     let redis = config.redis.tls.as_ref();
     let redis = redis

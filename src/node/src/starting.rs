@@ -24,9 +24,9 @@ use sojourn_control::protocol::{
     ClusterRequest, ControlRequest, ControlResponse, Health, MAJORITY_LOST, NodeRequest,
 };
 use sojourn_control::{BackupScope, Caller, ControlHandler, ControlServer, ProgressSender};
+use sojourn_http::HttpListener;
 use sojourn_store::raft::RaftLog;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog as _};
-use sojourn_web::server::accept::HttpListener;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
 use tokio::task::JoinSet;

@@ -1,13 +1,13 @@
 //! Web: the HTTP server: pages for people, a JSON API for programs, and forward auth for reverse
 //! proxies.
 //!
-//! It may use `sojourn-identity`, `sojourn-languages`, `sojourn-base`, and for the admin console
-//! `sojourn-control`, `sojourn-import` and `sojourn-mail`. It reaches the store only through
-//! `sojourn-identity`.
+//! It may use `sojourn-http`, `sojourn-identity`, `sojourn-languages`, `sojourn-base`, and for the
+//! admin console `sojourn-control`, `sojourn-import` and `sojourn-mail`. It reaches the store only
+//! through `sojourn-identity`.
 //!
 //! The path of a request:
 //!
-//! 1. `server/accept` accepts the connection; it bounds how many there are, how long they idle, and
+//! 1. `sojourn-http` accepts the connection; it bounds how many there are, how long they idle, and
 //!    how they end.
 //! 2. `server/mod` takes the head of the request and finds its endpoint in the table of
 //!    `server/route`.

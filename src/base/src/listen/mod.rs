@@ -6,7 +6,7 @@
 //!
 //! A new connection passes these steps in order:
 //!
-//! 1. The server's own loop (`web/server/accept.rs`, `resp/accept.rs`) waits until the server has a
+//! 1. The server's own loop (`http/accept.rs`, `resp/accept.rs`) waits until the server has a
 //!    free connection permit, then accepts. Excess connections stay in the kernel's backlog, so they
 //!    cost this process neither memory nor file descriptors. The Redis port is a [`Port`], which can
 //!    have two addresses or a Unix socket, and can close for a while.

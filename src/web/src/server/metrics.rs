@@ -64,7 +64,7 @@ pub(super) fn process() -> Collector {
 }
 
 /// The gauge of open HTTP connections.
-pub(crate) fn open_connections_gauge() -> Gauge {
+pub fn open_connections_gauge() -> Gauge {
     install_recorder();
     metrics::gauge!(CONNECTIONS)
 }

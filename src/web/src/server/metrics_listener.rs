@@ -1,53 +1,48 @@
 //! Serves `/metrics` on a listener of its own, so that it is not public.
 
-use std::convert::Infallible;
+use std::future::ready;
 
 use bytes::Bytes;
-use http_body_util::Full;
 use hyper::body::Incoming;
 use hyper::header::{self, HeaderValue};
-use hyper::service::{Service, service_fn};
-use hyper::{Method, Response, StatusCode};
-use metrics_exporter_prometheus::PrometheusHandle;
+use hyper::{Method, Request, Response, StatusCode};
 use sojourn_base::logging;
+use sojourn_http::{Handler, HttpListener, complete_body, serve_listener};
 
-use super::accept::{self, HttpListener};
-use super::metrics::{DROPPED_LOG_LINES, install_recorder, process};
+use super::metrics::{DROPPED_LOG_LINES, install_recorder, open_connections_gauge, process};
 
 /// Serves `GET /metrics`, and nothing else, until `stop` is ready.
-pub async fn serve(port: HttpListener, stop: impl Future<Output = ()>) {
-    let handle = install_recorder();
-    accept::serve_listener(port, stop, |_| metrics_service(handle)).await;
+pub async fn serve(port: HttpListener, stop: impl Future<Output = ()> + Send + 'static) {
+    let make_handler = Box::new(|_| metrics_handler());
+    serve_listener(port, open_connections_gauge(), Box::pin(stop), make_handler).await;
 }
 
-fn metrics_service(
-    handle: &'static PrometheusHandle,
-) -> impl Service<hyper::Request<Incoming>, Response = MetricsResponse, Error = Infallible, Future: Send>
-+ Send {
-    service_fn(move |request: hyper::Request<Incoming>| async move {
-        let mut response = MetricsResponse::default();
-        let status = match (request.uri().path(), request.method()) {
-            ("/metrics", &Method::GET | &Method::HEAD) => {
-                metrics::counter!(DROPPED_LOG_LINES).absolute(logging::dropped_lines());
-                process().collect();
-                *response.body_mut() = Full::from(handle.render());
-                response.headers_mut().insert(
-                    header::CONTENT_TYPE,
-                    HeaderValue::from_static("text/plain; version=0.0.4"),
-                );
-                StatusCode::OK
-            }
-            ("/metrics", _) => {
-                response
-                    .headers_mut()
-                    .insert(header::ALLOW, HeaderValue::from_static("GET, HEAD"));
-                StatusCode::METHOD_NOT_ALLOWED
-            }
-            _ => StatusCode::NOT_FOUND,
-        };
-        *response.status_mut() = status;
-        Ok(response)
-    })
+fn metrics_handler() -> Handler {
+    Box::new(|request| Box::pin(ready(respond(&request).map(complete_body))))
 }
 
-type MetricsResponse = Response<Full<Bytes>>;
+fn respond(request: &Request<Incoming>) -> Response<Bytes> {
+    let mut response = Response::default();
+    let status = match (request.uri().path(), request.method()) {
+        ("/metrics", &Method::GET | &Method::HEAD) => {
+            let recorder = install_recorder();
+            metrics::counter!(DROPPED_LOG_LINES).absolute(logging::dropped_lines());
+            process().collect();
+            *response.body_mut() = Bytes::from(recorder.render());
+            response.headers_mut().insert(
+                header::CONTENT_TYPE,
+                HeaderValue::from_static("text/plain; version=0.0.4"),
+            );
+            StatusCode::OK
+        }
+        ("/metrics", _) => {
+            response
+                .headers_mut()
+                .insert(header::ALLOW, HeaderValue::from_static("GET, HEAD"));
+            StatusCode::METHOD_NOT_ALLOWED
+        }
+        _ => StatusCode::NOT_FOUND,
+    };
+    *response.status_mut() = status;
+    response
+}

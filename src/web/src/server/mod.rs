@@ -1,7 +1,7 @@
 //! Server: the path of a request from the connection to its response.
 //!
-//! warp connects hyper to this server, and passes on the body. The headers are taken from the
-//! request before warp sees it, because warp only lends them. Everything after that happens here:
+//! `sojourn-http` passes on each request, and warp its body if it has one. The headers are taken from
+//! the request before warp sees it, because warp only lends them. Everything after that happens here:
 //! routing, the cross-site check, the body and its content type, the handler with a time limit and
 //! a guard against panics, errors, security headers, and metrics. The order matters: the body of a
 //! request that is refused anyway is never read.
@@ -9,12 +9,9 @@
 //! A client that wrote on one node reads its write on the next (`read_your_writes`). Until the node
 //! can serve, `starting` answers on the same port.
 
-pub mod accept;
 pub(crate) mod authenticate;
 pub(crate) mod body;
 pub(crate) mod form;
-pub mod http_limits;
-pub(crate) mod idle_timeout;
 pub(crate) mod json;
 pub mod metrics;
 pub mod metrics_listener;
@@ -25,21 +22,20 @@ pub mod response;
 pub mod route;
 pub mod starting;
 
-use std::convert::Infallible;
 use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, Once};
 use std::task::Poll;
 use std::time::{Duration, Instant};
 
-use accept::{HttpListener, HttpPeer};
 use arc_swap::{ArcSwap, Guard};
 use bytes::{Buf, Bytes};
 use futures_util::future::BoxFuture;
-use futures_util::{FutureExt as _, Stream, poll};
-use hyper::body::Incoming;
+use futures_util::stream::{self, BoxStream};
+use futures_util::{FutureExt as _, Stream, StreamExt as _, TryStreamExt as _, poll};
+use hyper::body::{Body as _, Incoming};
 use hyper::header::{self, HeaderValue};
-use hyper::service::{Service, service_fn};
+use hyper::service::Service as _;
 use hyper::{Method, StatusCode, Uri, Version};
 use hyper_util::service::TowerToHyperService;
 use parking_lot::Mutex;
@@ -51,6 +47,7 @@ use sojourn_base::limits;
 use sojourn_base::listen::slots::SlotPool;
 use sojourn_base::logging::LogLimit;
 use sojourn_base::text::{Text, text};
+use sojourn_http::{Handler, HttpListener, HttpPeer, ResponseBody};
 use sojourn_identity::{Event, Permission, Scopes};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
@@ -150,17 +147,16 @@ pub fn serve(
     mut port: HttpListener,
     stop: BoxFuture<'static, ()>,
 ) -> BoxFuture<'static, ()> {
-    Box::pin(async move {
-        port.exempt_networks
-            .extend_from_slice(&server.context().settings.trusted_proxies);
-        accept::serve_listener(port, stop, |peer| {
-            connection_service(Arc::new(ConnectionContext {
-                server: server.clone(),
-                peer,
-            }))
-        })
-        .await;
-    })
+    port.exempt_networks
+        .extend_from_slice(&server.context().settings.trusted_proxies);
+    let make_handler = move |peer| {
+        connection_handler(Arc::new(ConnectionContext {
+            server: server.clone(),
+            peer,
+        }))
+    };
+    let open_connections = metrics::open_connections_gauge();
+    sojourn_http::serve_listener(port, open_connections, stop, Box::new(make_handler))
 }
 
 /// What all requests of one connection share.
@@ -171,34 +167,54 @@ struct ConnectionContext {
 
 type RawHttpRequest = hyper::Request<Incoming>;
 
-fn connection_service(
-    connection: Arc<ConnectionContext>,
-) -> impl Service<RawHttpRequest, Response = warp::reply::Response, Error = Infallible, Future: Send>
-+ Send
-+ 'static {
-    service_fn(move |mut raw_request: RawHttpRequest| {
+type RequestBody = BoxStream<'static, Result<Bytes, warp::Error>>;
+
+fn connection_handler(connection: Arc<ConnectionContext>) -> Handler {
+    Box::new(move |mut raw_request| {
         normalize_target(&mut raw_request);
         // moved, not copied: warp only lends headers to filters, and a copy is a tenth of the cost
         // of an access check
-        let request = connection.take_head(&mut raw_request);
-        // a warp filter is `Fn` and cannot give away what it owns, so its only call takes the
-        // request out of a mutex
-        let shared = Arc::new((connection.clone(), Mutex::new(request)));
-        let filter = warp::body::stream().then(move |body| {
-            let shared = shared.clone();
-            // boxed: hyper, warp and the accept loop each move this future before it is polled
-            Box::pin(async move {
-                let (connection, request) = &*shared;
-                let request = request.lock().take();
-                response::into_warp_response(match request {
-                    Some(request) => connection.respond(request, body).await,
-                    // `take_head` found too many headers
-                    None => connection.reject_oversized_head(),
-                })
-            })
-        });
-        TowerToHyperService::new(warp::service(filter)).call(raw_request)
+        let Some(request) = connection.take_head(&mut raw_request) else {
+            let response = connection.reject_oversized_head();
+            return Box::pin(std::future::ready(response::into_hyper_response(response)));
+        };
+        let connection = connection.clone();
+        if !raw_request.body().is_end_stream() {
+            return respond_with_body(connection, request, raw_request);
+        }
+        // session checks have no body, and save warp's allocations
+        Box::pin(async move {
+            let response = connection.respond(request, stream::empty().boxed()).await;
+            response::into_hyper_response(response)
+        })
     })
+}
+
+/// Responds to `request`, whose body is still in `raw_request`.
+fn respond_with_body(
+    connection: Arc<ConnectionContext>,
+    request: Request,
+    raw_request: RawHttpRequest,
+) -> BoxFuture<'static, hyper::Response<ResponseBody>> {
+    // a warp filter is `Fn` and cannot give away what it owns, so its only call takes the request
+    // out of a mutex
+    let shared = Arc::new(Mutex::new(Some((connection, request))));
+    let filter = warp::body::stream().map(chunks_of).then(move |body| {
+        let (connection, request) = shared.lock().take().expect("call the filter only once");
+        // boxed: warp moves this future several times before it is polled
+        Box::pin(
+            async move { response::into_warp_response(connection.respond(request, body).await) },
+        )
+    });
+    let response = TowerToHyperService::new(warp::service(filter)).call(raw_request);
+    Box::pin(response.map(|Ok(response)| response::from_warp_response(response)))
+}
+
+fn chunks_of(
+    body: impl Stream<Item = Result<impl Buf, warp::Error>> + Send + 'static,
+) -> RequestBody {
+    body.map_ok(|mut chunk| chunk.copy_to_bytes(chunk.remaining()))
+        .boxed()
 }
 
 /// Normalizes request targets that warp does not handle. HTTP/2 names the host in `:authority`, and
@@ -224,11 +240,7 @@ fn normalize_target(request: &mut RawHttpRequest) {
 }
 
 impl ConnectionContext {
-    async fn respond<S, B, E>(&self, mut request: Request, body: S) -> HttpResponse
-    where
-        S: Stream<Item = Result<B, E>> + Send,
-        B: Buf,
-    {
+    async fn respond(&self, mut request: Request, body: RequestBody) -> HttpResponse {
         let started_at = Instant::now();
         let mut is_auth_check = false;
         let mut is_cross_origin = false;
@@ -368,16 +380,12 @@ impl ConnectionContext {
     }
 
     /// Runs the checks of a route, reads the body, and calls the handler.
-    async fn run_route<S, B, E>(
+    async fn run_route(
         &self,
         endpoint: &Endpoint,
         request: &mut Request,
-        body: S,
-    ) -> HttpResponse
-    where
-        S: Stream<Item = Result<B, E>> + Send,
-        B: Buf,
-    {
+        body: RequestBody,
+    ) -> HttpResponse {
         let context = &self.server.context();
         let route = &endpoint.route;
         if route.kind == RouteKind::Page
@@ -409,16 +417,12 @@ impl ConnectionContext {
     }
 
     /// Reads the body of a change. Only admins may send one of the size of a logo.
-    async fn receive_body<S, B, E>(
+    async fn receive_body(
         &self,
         route: &Route,
         request: &mut Request,
-        body: S,
-    ) -> Result<(), ProblemDetails>
-    where
-        S: Stream<Item = Result<B, E>> + Send,
-        B: Buf,
-    {
+        body: RequestBody,
+    ) -> Result<(), ProblemDetails> {
         let awaited_bodies = &self.server.awaited_bodies;
         if route.body_type.is_upload() && !may_upload(&self.server.context(), request).await {
             // the handler refuses the sender, and says why

@@ -160,7 +160,7 @@ impl Request {
     pub(crate) fn cookie_pairs(&self) -> impl Iterator<Item = &[u8]> {
         let headers = self.headers.get_all(header::COOKIE).iter();
         headers
-            .flat_map(|header| header.as_bytes().split(|b| *b == b';'))
+            .flat_map(|header| split_cookies(header.as_bytes()))
             .map(<[u8]>::trim_ascii)
     }
 
@@ -258,6 +258,18 @@ fn charsets(content_type: &str) -> impl Iterator<Item = String> {
         let parameter = parameter.trim().to_ascii_lowercase();
         let set = parameter.strip_prefix("charset=")?;
         Some(set.trim_matches('"').to_owned())
+    })
+}
+
+/// Splits a `Cookie` header at its semicolons. With memchr, because browsers send hundreds of bytes
+/// that every session check reads several times.
+fn split_cookies(header: &[u8]) -> impl Iterator<Item = &[u8]> {
+    let mut start = 0;
+    let ends = memchr::memchr_iter(b';', header).chain([header.len()]);
+    ends.map(move |end| {
+        let pair = &header[start..end];
+        start = end + 1;
+        pair
     })
 }
 

@@ -2,21 +2,17 @@
 //!
 //! `/healthz` says that the process lives, so that nothing restarts a node that reads a long log or
 //! waits for others. Everything else is refused with the reason, and its connection closes. The
-//! limits of `accept` apply here, too, and no body is read.
+//! limits of `sojourn-http` apply here, too, and no body is read.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
-use bytes::Bytes;
-use http_body_util::Full;
-use hyper::body::Incoming;
 use hyper::header::{self, HeaderValue};
-use hyper::service::{Service, service_fn};
-use hyper::{Method, Request, Response, StatusCode, Version};
+use hyper::{Method, Request, StatusCode, Version};
 use sojourn_base::text::text;
+use sojourn_http::{Handler, HttpListener, complete_body, serve_listener};
 use sojourn_languages::Language;
 
-use super::accept::{self, HttpListener};
+use super::metrics::open_connections_gauge;
 use super::{problem, response};
 use crate::{HttpResponse, WebSettings};
 
@@ -25,24 +21,20 @@ pub async fn serve(
     mut port: HttpListener,
     settings: WebSettings,
     reason: impl Fn() -> String + Clone + Send + Sync + 'static,
-    stop: impl Future<Output = ()>,
+    stop: impl Future<Output = ()> + Send + 'static,
 ) {
     port.exempt_networks
         .extend_from_slice(&settings.trusted_proxies);
     let settings = Arc::new(settings);
-    accept::serve_listener(port, stop, |_| {
-        refusing_service(settings.clone(), reason.clone())
-    })
-    .await;
+    let make_handler = Box::new(move |_| refusing_handler(settings.clone(), reason.clone()));
+    serve_listener(port, open_connections_gauge(), Box::pin(stop), make_handler).await;
 }
 
-fn refusing_service(
+fn refusing_handler(
     settings: Arc<WebSettings>,
     reason: impl Fn() -> String + Send + Sync + 'static,
-) -> impl Service<Request<Incoming>, Response = Response<Full<Bytes>>, Error = Infallible, Future: Send>
-+ Send
-+ 'static {
-    service_fn(move |request: Request<Incoming>| {
+) -> Handler {
+    Box::new(move |request| {
         let mut response = respond(&request, &settings, &reason());
         response::add_security_headers(response.headers_mut(), &settings);
         if request.version() < Version::HTTP_2 {
@@ -51,7 +43,7 @@ fn refusing_service(
                 .headers_mut()
                 .insert(header::CONNECTION, HeaderValue::from_static("close"));
         }
-        std::future::ready(Ok(response.map(Full::from)))
+        Box::pin(std::future::ready(response.map(complete_body)))
     })
 }
 

@@ -1,5 +1,7 @@
 //! Limits on requests whose bodies have not arrived yet.
 
+use std::convert::Infallible;
+
 use futures_util::stream::{self, StreamExt as _};
 use http_body_util::StreamBody;
 use hyper::body::Frame;

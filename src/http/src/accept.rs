@@ -1,12 +1,9 @@
 //! Accept: the connections of one HTTP listener, and the limits on what each of them may cost.
 //!
-//! warp has no limits of its own. They are enforced here: the number of connections, in total and
+//! hyper has few limits of its own. Others are enforced here: the number of connections, in total and
 //! by address, and the time that each may spend idle, on a request head, or after the server began
 //! to stop. One timer per connection watches this (`idle_timeout`). It covers HTTP/2 and version
 //! detection, which hyper's head timeout does not, and costs nothing per request.
-//!
-//! `accept`, `idle_timeout` and `metrics` import each other: a listener's limits include its
-//! timeouts, and `/metrics`, which reports the open connections, is served by a listener too.
 
 use std::convert::Infallible;
 use std::future::poll_fn;
@@ -18,14 +15,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use bytes::Bytes;
-use hyper::body::{Body, Incoming};
+use futures_util::future::BoxFuture;
+use hyper::body::Incoming;
 use hyper::header::{self, HeaderValue};
 use hyper::service::{Service, service_fn};
 use hyper::{Request, Response, Version};
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
 use ipnet::IpNet;
+use metrics::Gauge;
 use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_base::listen::{self, AcceptedConnection, PerAddressLimit, PortTls};
@@ -40,7 +38,7 @@ use super::http_limits::HttpLimits;
 use super::idle_timeout::{
     ConnectionActivity, HttpConnections, IdleTimeout, TrackedBody, TrackedStream,
 };
-use super::metrics;
+use super::{Handler, HandlerFactory, ResponseBody};
 
 /// How long the last accepted connections have to send their first request when the server stops.
 const FIRST_REQUEST_WAIT: Duration = Duration::from_millis(50);
@@ -97,23 +95,27 @@ const EVICTION_RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Accepts and serves connections until `stop` is ready, then lets running requests finish within
 /// the drain timeout.
-///
-/// `make_service` is called once per connection and must not panic. A panic inside a service closes
-/// its own connection without a response.
-pub async fn serve_listener<M, S, B>(
+#[inline(never)] // keeps its code in this crate; see docs/project/architecture.md
+pub fn serve_listener(
     port: HttpListener,
-    stop: impl Future<Output = ()>,
-    make_service: M,
-) where
-    M: Fn(HttpPeer) -> S,
-    S: Service<Request<Incoming>, Response = Response<B>, Error = Infallible, Future: Send>
-        + Send
-        + 'static,
-    B: Body<Data = Bytes, Error: Into<Box<dyn std::error::Error + Send + Sync>>>
-        + Send
-        + Unpin
-        + 'static,
-{
+    open_connections: Gauge,
+    stop: BoxFuture<'static, ()>,
+    make_handler: HandlerFactory,
+) -> BoxFuture<'static, ()> {
+    Box::pin(accept_until_stop(
+        port,
+        open_connections,
+        stop,
+        make_handler,
+    ))
+}
+
+async fn accept_until_stop(
+    port: HttpListener,
+    open_connections: Gauge,
+    mut stop: BoxFuture<'static, ()>,
+    make_handler: HandlerFactory,
+) {
     let HttpListener {
         listener,
         tls,
@@ -129,18 +131,17 @@ pub async fn serve_listener<M, S, B>(
     let permits = Arc::new(Semaphore::new(limits.connections_max));
     let (stop_signal, stopped) = watch::channel(());
     let server = ConnectionServer {
-        make_service,
+        make_handler,
         tls,
         limits,
         per_address_limit,
-        open_connections: metrics::open_connections_gauge(),
+        open_connections,
         is_draining,
         builder: Arc::new(new_http_builder()),
         stopped,
     };
     let mut tasks = JoinSet::new();
     let mut activities = HttpConnections::default();
-    let mut stop = pin!(stop);
     loop {
         if permits.available_permits() == 0 {
             activities.evict_idle_or_stalled();
@@ -189,35 +190,26 @@ pub async fn serve_listener<M, S, B>(
 }
 
 /// What all connections of a listener share.
-struct ConnectionServer<M> {
-    make_service: M,
+struct ConnectionServer {
+    make_handler: HandlerFactory,
     tls: Option<TlsAcceptor>,
     limits: HttpLimits,
     per_address_limit: Arc<PerAddressLimit>,
-    open_connections: ::metrics::Gauge,
+    open_connections: Gauge,
     is_draining: Arc<AtomicBool>,
     builder: Arc<Builder<TokioExecutor>>,
     /// Closed when the listener stops.
     stopped: watch::Receiver<()>,
 }
 
-impl<M> ConnectionServer<M> {
+impl ConnectionServer {
     /// Serves a connection in its own task. Closes it at once if its address already has too many.
-    fn spawn<S, B>(
+    fn spawn(
         &self,
         tasks: &mut JoinSet<()>,
         activity: Arc<ConnectionActivity>,
         (stream, address, permit): AcceptedConnection,
-    ) where
-        M: Fn(HttpPeer) -> S,
-        S: Service<Request<Incoming>, Response = Response<B>, Error = Infallible, Future: Send>
-            + Send
-            + 'static,
-        B: Body<Data = Bytes, Error: Into<Box<dyn std::error::Error + Send + Sync>>>
-            + Send
-            + Unpin
-            + 'static,
-    {
+    ) {
         let Some(address_permit) = self.per_address_limit.acquire(address.ip()) else {
             return;
         };
@@ -228,7 +220,8 @@ impl<M> ConnectionServer<M> {
             address,
             is_tls: self.tls.is_some(),
         };
-        let service = close_when_draining(self.is_draining.clone(), (self.make_service)(peer));
+        let handler = (self.make_handler)(peer);
+        let service = connection_service(handler, activity.clone(), self.is_draining.clone());
         let tls = self.tls.clone();
         let builder = self.builder.clone();
         let stopped = self.stopped.clone();
@@ -269,46 +262,42 @@ fn set_unacked_data_timeout(stream: &TcpStream, limit: Duration) {
 #[cfg(not(target_os = "linux"))]
 fn set_unacked_data_timeout(_: &TcpStream, _: Duration) {}
 
-/// Wraps a service: once `is_draining` is true, its responses close their HTTP/1.1 connection.
-fn close_when_draining<S, B>(
+/// Passes requests to the handler, and reports their progress to `activity`. Once `is_draining` is
+/// true, responses close their HTTP/1.1 connection.
+fn connection_service(
+    handler: Handler,
+    activity: Arc<ConnectionActivity>,
     is_draining: Arc<AtomicBool>,
-    service: S,
-) -> impl Service<Request<Incoming>, Response = Response<B>, Error = Infallible, Future: Send>
+) -> impl Service<Request<Incoming>, Response = TrackedResponse, Error = Infallible, Future: Send>
 + Send
-+ 'static
-where
-    B: Body<Data = Bytes, Error: Into<Box<dyn std::error::Error + Send + Sync>>>
-        + Send
-        + Unpin
-        + 'static,
-    S: Service<Request<Incoming>, Response = Response<B>, Error = Infallible, Future: Send>
-        + Send
-        + 'static,
-{
++ 'static {
     service_fn(move |request: Request<Incoming>| {
+        let active_request = activity.start_request(request.version());
         let is_http1 = request.version() < Version::HTTP_2;
         let is_draining = is_draining.clone();
-        let response = service.call(request);
+        let response = handler(request);
         async move {
-            let mut response = response.await?;
+            let mut response = response.await;
             if is_http1 && is_draining.load(Ordering::Relaxed) {
                 response
                     .headers_mut()
                     .insert(header::CONNECTION, HeaderValue::from_static("close"));
             }
-            Ok(response)
+            Ok(response.map(|body| TrackedBody::new(body, active_request)))
         }
     })
 }
 
+type TrackedResponse = Response<TrackedBody<ResponseBody>>;
+
 /// An open connection in the limit and in the gauge; counted until dropped.
 struct OpenHttpConnection {
     _permit: OwnedSemaphorePermit,
-    gauge: ::metrics::Gauge,
+    gauge: Gauge,
 }
 
 impl OpenHttpConnection {
-    fn new(permit: OwnedSemaphorePermit, gauge: ::metrics::Gauge) -> Self {
+    fn new(permit: OwnedSemaphorePermit, gauge: Gauge) -> Self {
         gauge.increment(1.0);
         Self {
             _permit: permit,
@@ -351,7 +340,7 @@ struct CloseTriggers {
 }
 
 /// Serves one connection until it ends, exceeds a limit, or the listener stops.
-async fn serve_connection<IO, S, B>(
+async fn serve_connection<IO, S>(
     stream: IO,
     builder: &Builder<TokioExecutor>,
     service: S,
@@ -362,25 +351,11 @@ async fn serve_connection<IO, S, B>(
     }: CloseTriggers,
 ) where
     IO: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    S: Service<Request<Incoming>, Response = Response<B>, Error = Infallible, Future: Send>
+    S: Service<Request<Incoming>, Response = TrackedResponse, Error = Infallible, Future: Send>
         + Send
-        + 'static,
-    B: Body<Data = Bytes, Error: Into<Box<dyn std::error::Error + Send + Sync>>>
-        + Send
-        + Unpin
         + 'static,
 {
     let io = TokioIo::new(TrackedStream::new(stream, activity.clone()));
-    let service_activity = activity.clone();
-    let service = service_fn(move |request: Request<Incoming>| {
-        let active_request = service_activity.start_request(request.version());
-        let response = service.call(request);
-        async move {
-            response
-                .await
-                .map(|response| response.map(|body| TrackedBody::new(body, active_request)))
-        }
-    });
     let mut connection = pin!(builder.serve_connection(io, service));
     let mut idle_timeout = pin!(IdleTimeout::new(activity, limits));
     let stop_signal = stopped.clone();

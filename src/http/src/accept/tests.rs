@@ -3,8 +3,7 @@
 
 use bytes::Bytes;
 use futures_util::stream::{self, Stream, StreamExt as _};
-use http_body_util::combinators::UnsyncBoxBody;
-use http_body_util::{BodyExt as _, Full, StreamBody};
+use http_body_util::{BodyExt as _, Either, StreamBody};
 use hyper::body::Frame;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::oneshot;
@@ -12,6 +11,7 @@ use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use super::*;
+use crate::complete_body;
 
 /// A listener that answers every request with `hello`: `/slow` after a minute, `/panic` never.
 /// `/dots` sends a dot per minute, ten times, and `/flood` an endless body.
@@ -35,23 +35,12 @@ async fn test_listener(limits: HttpLimits) -> HttpTestListener {
     let stopped = async {
         stopped.await.ok();
     };
-    let task = tokio::spawn(serve_listener(port, stopped, |_| {
-        service_fn(|request: Request<Incoming>| async move {
-            match request.uri().path() {
-                "/slow" => tokio::time::sleep(Duration::from_secs(60)).await,
-                "/panic" => panic!("on purpose"),
-                _ => {}
-            }
-            Ok(Response::new(match request.uri().path() {
-                "/dots" => streamed(stream::iter(0..10).then(|_| async {
-                    tokio::time::sleep(Duration::from_secs(60)).await;
-                    Bytes::from_static(b".")
-                })),
-                "/flood" => streamed(stream::repeat_with(|| Bytes::from_static(&[0; 1 << 16]))),
-                _ => Full::new(Bytes::from_static(b"hello")).boxed_unsync(),
-            }))
-        })
-    }));
+    let task = tokio::spawn(serve_listener(
+        port,
+        Gauge::noop(),
+        Box::pin(stopped),
+        Box::new(|_| Box::new(|request| Box::pin(respond(request)))),
+    ));
     HttpTestListener {
         address,
         stop: Some(stop),
@@ -59,10 +48,24 @@ async fn test_listener(limits: HttpLimits) -> HttpTestListener {
     }
 }
 
-fn streamed(
-    chunks: impl Stream<Item = Bytes> + Send + 'static,
-) -> UnsyncBoxBody<Bytes, Infallible> {
-    StreamBody::new(chunks.map(|chunk| Ok(Frame::data(chunk)))).boxed_unsync()
+async fn respond(request: Request<Incoming>) -> Response<ResponseBody> {
+    match request.uri().path() {
+        "/slow" => tokio::time::sleep(Duration::from_secs(60)).await,
+        "/panic" => panic!("on purpose"),
+        _ => {}
+    }
+    Response::new(match request.uri().path() {
+        "/dots" => streamed(stream::iter(0..10).then(|_| async {
+            tokio::time::sleep(Duration::from_secs(60)).await;
+            Bytes::from_static(b".")
+        })),
+        "/flood" => streamed(stream::repeat_with(|| Bytes::from_static(&[0; 1 << 16]))),
+        _ => complete_body(Bytes::from_static(b"hello")),
+    })
+}
+
+fn streamed(chunks: impl Stream<Item = Bytes> + Send + 'static) -> ResponseBody {
+    Either::Right(StreamBody::new(chunks.map(|chunk| Ok(Frame::data(chunk)))).boxed_unsync())
 }
 
 impl HttpTestListener {
@@ -456,14 +459,17 @@ async fn listening_tls(dir: &Path) -> SocketAddr {
         tls,
         ..HttpListener::plain(listener)
     };
-    tokio::spawn(serve_listener(port, std::future::pending(), |peer| {
-        service_fn(move |_| async move {
-            Ok(Response::new(Full::new(Bytes::from(format!(
-                "tls: {}",
-                peer.is_tls
-            )))))
-        })
-    }));
+    tokio::spawn(serve_listener(
+        port,
+        Gauge::noop(),
+        Box::pin(std::future::pending()),
+        Box::new(|peer| {
+            Box::new(move |_| {
+                let body = complete_body(format!("tls: {}", peer.is_tls).into());
+                Box::pin(std::future::ready(Response::new(body)))
+            })
+        }),
+    ));
     address
 }
 

@@ -1,0 +1,37 @@
+//! HTTP: accepts connections, speaks HTTP/1.1 and HTTP/2 on them, and limits what each may cost.
+//!
+//! It may use `sojourn-base`. What a request means is decided by a [`Handler`] of `sojourn-web`.
+//!
+//! Nothing public here is generic, so hyper's code is compiled once for all listeners, and in this
+//! crate. The release build compiles `sojourn-web` incrementally, which inlines less and would slow
+//! down every request.
+
+mod accept;
+mod http_limits;
+mod idle_timeout;
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use http_body_util::combinators::UnsyncBoxBody;
+use http_body_util::{Either, Full};
+use hyper::body::Incoming;
+use hyper::{Request, Response};
+
+pub use accept::{HttpListener, HttpPeer, load_tls, serve_listener};
+pub use http_limits::HttpLimits;
+
+/// Answers the requests of one connection. If it panics, the connection closes without a response.
+pub type Handler =
+    Box<dyn Fn(Request<Incoming>) -> BoxFuture<'static, Response<ResponseBody>> + Send + Sync>;
+
+/// Creates the handler of each new connection. It must not panic.
+pub type HandlerFactory = Box<dyn Fn(HttpPeer) -> Handler + Send + Sync>;
+
+/// A body that is complete, or one that is sent while it is produced.
+pub type ResponseBody =
+    Either<Full<Bytes>, UnsyncBoxBody<Bytes, Box<dyn std::error::Error + Send + Sync>>>;
+
+/// The body of a response that is known in full.
+pub fn complete_body(bytes: Bytes) -> ResponseBody {
+    Either::Left(Full::new(bytes))
+}
