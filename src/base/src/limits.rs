@@ -263,9 +263,13 @@ pub const GUEST_COOKIES_MAX: usize = 8;
 
 /// Fewest bytes of `redis.password`. Shorter ones can be guessed even at one attempt a second.
 pub const REDIS_PASSWORD_BYTES_MIN: usize = 8;
-/// Most bytes of one value; a hash, a list, a set or a sorted set counts as one. Larger values would
-/// delay the log for all clients.
+/// Most bytes of a string, and of one member of a hash, a list, a set or a sorted set. Larger values
+/// would delay the log for all clients.
 pub const REDIS_VALUE_BYTES_MAX: usize = 1 << 20;
+/// Most bytes of a collection: millions of members.
+pub const REDIS_COLLECTION_BYTES_MAX: usize = 256 << 20;
+/// Most bytes of a collection that one command creates, such as `COPY`: the log carries all of it.
+pub const REDIS_NEW_COLLECTION_BYTES_MAX: usize = REDIS_REQUEST_BYTES_MAX;
 /// Most keys for which one command such as `BLPOP` waits. All are looked up each time that it wakes.
 pub const REDIS_BLOCKING_KEYS_MAX: usize = 256;
 /// Most bytes of a key.
@@ -459,6 +463,8 @@ pub const PIPELINE_YIELD_WORK: usize = 1_500_000;
 pub const READ_YIELD_WORK: usize = 25_000;
 /// Work after which a page of `SCAN` ends: more than a thousand keys, in about 1 ms.
 pub const SCAN_PAGE_WORK: usize = 250_000;
+/// Most work of a read that runs on a thread of its own: enough to list a million members.
+pub const SLOW_READ_WORK_MAX: usize = 2 * STEP_WORK_MAX;
 /// Most work of a `KEYS`, which runs on a thread of its own: a million keys of 100 bytes.
 pub const KEYS_WORK_MAX: usize = 100_000_000;
 /// Approximate bytes after which a transaction or a pipeline may write no more: they go into one

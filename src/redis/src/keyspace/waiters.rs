@@ -56,9 +56,13 @@ impl NotificationReceiver for Waiters {
 
     fn record_applied(&self, record: &Record, _: &Entries) {
         for effect in record.changes.iter().flat_map(|change| &change.effects) {
-            if let Effect::Put(key, entry) = effect
-                && matches!(entry.kind(), EntryKind::List | EntryKind::SortedSet)
-                && let Some(queue) = self.0.lock().by_name.get(&(key.clone(), entry.kind()))
+            let (key, kind) = match effect {
+                Effect::Put(key, entry) => (key, entry.kind()),
+                Effect::Edit(key, edit) => (key, edit.head.kind()),
+                Effect::Remove(_) | Effect::Notify(_) => continue,
+            };
+            if matches!(kind, EntryKind::List | EntryKind::SortedSet)
+                && let Some(queue) = self.0.lock().by_name.get(&(key.clone(), kind))
             {
                 wake_first(queue);
             }

@@ -38,9 +38,9 @@ impl LongStep {
     pub fn confirm(self, view: &Overlay<'_>) -> Option<(Change, Outcome)> {
         // nodes remove such entries whenever they like
         let is_kept = |entry: &&Entry| view.now < entry.kept_until();
-        // a save of this session would revive it
+        // a save of such a session would revive it, and an edit needs its collection on every node
         let has_just_ended = |entry: &Entry| {
-            entry.kept_until() > entry.deadline()
+            (entry.kept_until() > entry.deadline() || entry.large().is_some())
                 && entry.is_live(self.decided_at)
                 && !entry.is_live(view.now)
         };

@@ -26,7 +26,8 @@ pub(crate) fn add_notifications(view: &Overlay<'_>, op: &Op, effects: &mut Vec<E
         let (key, new) = match effect {
             Effect::Put(key, entry) => (key, Some(entry).filter(|entry| !entry.is_tombstone())),
             Effect::Remove(key) => (key, None),
-            Effect::Notify(_) => continue,
+            // only commands edit collections, and they add their own events
+            Effect::Notify(_) | Effect::Edit(..) => continue,
         };
         if key.is_internal() {
             continue;

@@ -422,16 +422,21 @@ impl<'a> Overlay<'a> {
         self.grown
     }
 
-    /// Adds a decided effect, so that later Ops of the batch see it. Returns the entry that it
-    /// replaces.
-    pub(crate) fn stage(&mut self, effect: &Effect) -> Option<Entry> {
+    /// Adds a decided effect, so that later Ops of the batch see it.
+    pub(crate) fn stage(&mut self, effect: &Effect) {
         let (key, entry) = match effect {
-            Effect::Put(key, entry) => (key, Some(entry)),
+            Effect::Put(key, entry) => (key, Some(entry.clone())),
             Effect::Remove(key) => (key, None),
-            Effect::Notify(_) => return None,
+            Effect::Notify(_) => return,
+            Effect::Edit(key, edit) => (key, edit.result(key, |base| self.get(base))),
         };
+        self.stage_entry(key, entry);
+    }
+
+    /// Shows this entry under the key from now on. Returns the entry that it replaces.
+    pub(crate) fn stage_entry(&mut self, key: &Key, entry: Option<Entry>) -> Option<Entry> {
         let existing = self.get(key);
-        for (entry, sign) in [(entry, 1), (existing.as_ref(), -1)] {
+        for (entry, sign) in [(entry.as_ref(), 1), (existing.as_ref(), -1)] {
             let Some(entry) = entry else { continue };
             let bytes = sign * entry.memory_cost_under(key).cast_signed();
             self.grown += bytes;
@@ -446,7 +451,7 @@ impl<'a> Overlay<'a> {
                 self.added_grants += sign as isize;
             }
         }
-        self.pending.insert(key.clone(), entry.cloned());
+        self.pending.insert(key.clone(), entry);
         existing
     }
 }

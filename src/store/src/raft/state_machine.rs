@@ -24,7 +24,7 @@ use super::snapshot::paths::{
 use crate::raft::rpc::body::TempFile;
 use crate::raft::store::approx_entry_bytes;
 use crate::raft::types::{self, Applied, LogId, SnapshotMeta, StoredMembership, TypeConfig};
-use crate::state::{Generation, Record, State, UserOutcome, codec, files, snapshot};
+use crate::state::{Entry, Generation, Record, State, UserOutcome, codec, files, snapshot};
 
 /// A snapshot with its metadata, as openraft passes it on.
 pub type Snapshot = types::SnapshotOf<SnapshotFile>;
@@ -213,6 +213,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
         SnapshotBuilder {
             generation: self.state.generation(),
+            large_collections: self.state.current().entries.large_collections().into(),
             snapshots: self.snapshots.clone(),
             stamp: self.state.stamp(),
             meta: SnapshotMeta {
@@ -267,6 +268,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 /// Writes one snapshot while the state machine continues to apply entries.
 pub struct SnapshotBuilder {
     generation: Arc<Generation>,
+    /// As they were at the index of the snapshot.
+    large_collections: Arc<[Entry]>,
     snapshots: Arc<SnapshotControl>,
     stamp: i64,
     meta: SnapshotMeta,
@@ -286,9 +289,10 @@ impl SnapshotBuilder {
             label: codec::encode(&(&self.meta.last_log_id, &self.meta.last_membership)),
         };
         let generation = self.generation.clone();
+        let large = self.large_collections.clone();
         let target = path_for_meta(&self.snapshots.dir, &self.meta);
         let build = move || {
-            snapshot::write(&generation, &head, &target)?;
+            snapshot::write_while_applying(&generation, &head, &large, &target)?;
             remove_older_snapshots(&target);
             Ok(())
         };
@@ -343,7 +347,7 @@ mod tests {
     use std::fs;
 
     use super::*;
-    use crate::state::{Change, Effect, Entry, Key, NEVER};
+    use crate::state::{Change, Effect, Key, NEVER};
 
     fn put(machine: &mut StateMachine, index: u64, key: &str) {
         let effects = vec![Effect::Put(Key::new(key), Entry::plain(b"", NEVER, 1))];

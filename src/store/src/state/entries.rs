@@ -3,7 +3,8 @@
 //! moka removes expired entries by its own clock, and at least a minute late; sessions stay longer,
 //! because late saves are recognized by them. What counts is the deadline in the entry: every
 //! reader compares it with cluster time. The cache has no capacity limit, because eviction would
-//! end live sessions.
+//! end live sessions. Large collections are removed by the stamps in the log instead: a node that was
+//! cut off for long still needs them, to apply the edits that it has missed.
 //!
 //! The cache finds an entry by a hash of 16 bytes. The key itself is inside the entry, so that each
 //! entry needs one allocation besides moka's own.
@@ -18,7 +19,7 @@ use foldhash::quality::RandomState;
 use moka::Expiry;
 use moka::notification::RemovalCause;
 use moka::sync::Cache;
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use sojourn_base::clock::Millis;
 
 use super::KeyPrefixes;
@@ -28,7 +29,7 @@ use super::key_hash::{KeyHash, NoOpHasher};
 use super::key_index::KeyIndex;
 use super::memory_usage::{MemoryOwner, MemoryUsage, memory_cost};
 use super::user_sessions::UserSessionIndex;
-use super::{AppRecord, Entry, Key, NEVER, key};
+use super::{AppRecord, CollectionEdit, Effect, Entry, Key, NEVER, key};
 
 /// The shortest time between the moment until which an entry is kept and its removal by moka.
 const GRACE_MS: i64 = 60_000;
@@ -58,6 +59,8 @@ pub struct Entries {
     mails: Arc<KeyIndex>,
     /// The keys of all grants.
     grants: Arc<KeyIndex>,
+    /// The deadlines and key hashes of all large collections.
+    large: Arc<Mutex<BTreeSet<(Millis, KeyHash)>>>,
     /// Number of random numbers drawn so far.
     random_counter: AtomicU64,
     /// Stops the sweeper thread when dropped.
@@ -79,6 +82,8 @@ impl Entries {
         let expired_total: Arc<AtomicU64> = Arc::default();
         let [mails, grants] =
             [key::MAIL_PREFIX, key::GRANT_PREFIX].map(|prefix| Arc::new(KeyIndex::new(prefix)));
+        let large: Arc<Mutex<BTreeSet<_>>> = Arc::default();
+        let large_index = large.clone();
         let sessions = user_sessions.clone();
         let memory = usage.clone();
         let indexes = [mails.clone(), grants.clone()];
@@ -94,6 +99,9 @@ impl Entries {
                     entry.deadline() <= now.load(Ordering::Relaxed) && !entry.is_tombstone();
                 if has_expired && key::split_database(entry.key()).is_some() {
                     expired.fetch_add(1, Ordering::Relaxed);
+                }
+                if entry.large().is_some() {
+                    large_index.lock().remove(&(entry.deadline(), *hash));
                 }
                 if cause != RemovalCause::Replaced {
                     sessions.remove(*hash, &entry);
@@ -116,6 +124,7 @@ impl Entries {
             apps: RwLock::default(),
             mails,
             grants,
+            large,
             random_counter: AtomicU64::new(0),
             _alive: alive,
         }
@@ -152,6 +161,27 @@ impl Entries {
     /// applying never uses this.
     pub(crate) fn next_random(&self) -> u64 {
         self.hash_seeds[0].hash_one(self.random_counter.fetch_add(1, Ordering::Relaxed))
+    }
+
+    /// Applies an effect of the record with this log index.
+    pub fn apply(&self, effect: &Effect, index: u64) {
+        match effect {
+            Effect::Put(key, entry) => self.put(key, entry, index),
+            Effect::Remove(key) => self.remove(key),
+            Effect::Notify(_) => {}
+            Effect::Edit(key, edit) => self.edit(key, edit, index),
+        }
+    }
+
+    pub(super) fn edit(&self, key: &Key, edit: &CollectionEdit, index: u64) {
+        let Some(entry) = edit.result(key, |base| self.get(base)) else {
+            tracing::error!(
+                index,
+                "the log changes a large collection that this node lacks; hint: replace this node"
+            );
+            return self.remove(key);
+        };
+        self.put(key, &entry, index);
     }
 
     /// Stores an entry, and replaces any other. `index` is the log index of the write.
@@ -200,7 +230,12 @@ impl Entries {
                 .write()
                 .insert(Key::new(entry.key()), entry.clone());
         }
+        let large_deadline = entry.large().map(|_| entry.deadline());
         self.cache.insert(hash, entry);
+        // afterwards: the listener has removed the replaced version, which may have had the same deadline
+        if let Some(deadline) = large_deadline {
+            self.large.lock().insert((deadline, hash));
+        }
         if let Some(entry) = epoch_entry {
             self.epochs.put(&entry);
         }
@@ -361,6 +396,23 @@ impl Entries {
             .count() as u64
     }
 
+    /// Removes the large collections whose grace period is over at the stamp of an applied record.
+    pub(super) fn remove_expired_collections(&self, stamp: Millis) {
+        let due = ..(stamp.saturating_sub(GRACE_MS), KeyHash::MIN);
+        let expired: Vec<_> = self.large.lock().range(due).copied().collect();
+        for (_, hash) in expired {
+            self.cache.invalidate(&hash);
+        }
+    }
+
+    /// All large collections. Between two records, they are those of one log index.
+    pub fn large_collections(&self) -> Vec<Entry> {
+        let all: Vec<_> = self.large.lock().iter().copied().collect();
+        all.iter()
+            .filter_map(|(_, hash)| self.cache.get(hash))
+            .collect()
+    }
+
     /// The sessions of a user that have not expired by `now`, in no particular order. They may
     /// include sessions that ended with an older epoch.
     pub fn sessions_of_user(&self, user: &str, now: Millis) -> Vec<(Key, Entry)> {
@@ -450,7 +502,7 @@ struct DelayedExpiry {
 
 impl DelayedExpiry {
     fn remaining(&self, entry: &Entry) -> Option<Duration> {
-        if entry.deadline() == NEVER {
+        if entry.deadline() == NEVER || entry.large().is_some() {
             return None;
         }
         let now = entry.stamp().max(self.log_time.load(Ordering::Relaxed));
@@ -552,6 +604,8 @@ mod tests {
             "1 % longer"
         );
         assert_eq!(remaining_ms(NEVER), None);
+        let large = Entry::plain(b"", 2_000, 1_000).with_members(Default::default());
+        assert_eq!(expiry.remaining(&large), None, "only the log removes it");
         log_time.store(601_000, Ordering::Relaxed);
         assert_eq!(
             remaining_ms(1_000 + 600_000),

@@ -6,7 +6,8 @@
 //! the write.
 //!
 //! Layout, little-endian: deadline i64 · stamp i64 · index u64 · kind u8 · metadata length u16 ·
-//! (in memory: key length u32 · key) · metadata · value.
+//! (in memory: key length u32 · key) · metadata · value. A large collection has no value, and keeps its
+//! members beside these bytes.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -16,6 +17,7 @@ use smallvec::SmallVec;
 use sojourn_base::clock::Millis;
 
 use super::key::Key;
+use super::large_collection::LargeCollection;
 use super::session_meta::{ClientHash, SessionMeta, SessionMetaRef};
 
 /// The deadline of entries that never expire.
@@ -53,7 +55,20 @@ pub enum EntryKind {
 
 /// An entry. Cheap to clone, and immutable.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Entry(Arc<[u8]>);
+pub struct Entry(Form);
+
+#[derive(Clone, PartialEq, Eq)]
+enum Form {
+    Packed(Arc<[u8]>),
+    Large(Arc<LargeEntry>),
+}
+
+#[derive(PartialEq, Eq)]
+struct LargeEntry {
+    /// A packed entry without a value.
+    head: Box<[u8]>,
+    members: LargeCollection,
+}
 
 impl Entry {
     /// A string, written at `stamp`.
@@ -126,20 +141,55 @@ impl Entry {
         bytes.extend_from_slice(&(key.len() as u32).to_le_bytes());
         bytes.extend_from_slice(key);
         rest.iter().for_each(|piece| bytes.extend_from_slice(piece));
-        Self(Arc::from(&*bytes))
+        Self(Form::Packed(Arc::from(&*bytes)))
+    }
+
+    /// A large collection with the header and the key of this entry, which has no value.
+    #[must_use]
+    pub fn with_members(&self, members: LargeCollection) -> Self {
+        let head = self.bytes().into();
+        Self(Form::Large(Arc::new(LargeEntry { head, members })))
+    }
+
+    /// This entry without the members that it has as a large collection.
+    pub(super) fn without_members(&self) -> Self {
+        Self(Form::Packed(self.bytes().into()))
+    }
+
+    /// The members of a large collection; `None` for all other entries.
+    pub fn large(&self) -> Option<&LargeCollection> {
+        match &self.0 {
+            Form::Packed(_) => None,
+            Form::Large(large) => Some(&large.members),
+        }
+    }
+
+    /// This entry with another header and key.
+    fn with_header(&self, header: &[u8; HEADER_BYTES], key: &[u8]) -> Self {
+        let entry = Self::joined(header, key, &[self.packed().1]);
+        match self.large() {
+            Some(members) => entry.with_members(members.clone()),
+            None => entry,
+        }
+    }
+
+    fn bytes(&self) -> &[u8] {
+        match &self.0 {
+            Form::Packed(bytes) => bytes,
+            Form::Large(large) => &large.head,
+        }
     }
 
     /// This entry as a node stores it: with its key and the log index of the write.
     pub(crate) fn with_key(&self, key: &Key, index: u64) -> Self {
-        let (header, rest) = self.packed();
-        let mut header = *header;
+        let mut header = *self.packed().0;
         header[16..24].copy_from_slice(&index.to_le_bytes());
-        Self::joined(&header, key.as_bytes(), &[rest])
+        self.with_header(&header, key.as_bytes())
     }
 
     /// The key; empty until the entry is applied.
     pub fn key(&self) -> &[u8] {
-        &self.0[KEY_START..self.key_end()]
+        &self.bytes()[KEY_START..self.key_end()]
     }
 
     /// When the entry expires, in cluster time; [`NEVER`] without a deadline.
@@ -167,7 +217,7 @@ impl Entry {
     }
 
     pub fn kind(&self) -> EntryKind {
-        match self.0[24] {
+        match self.bytes()[24] {
             1 => EntryKind::Session,
             2 => EntryKind::Tombstone,
             3 => EntryKind::Hash,
@@ -180,12 +230,11 @@ impl Entry {
 
     /// This entry with another deadline, written at `stamp`.
     pub fn with_deadline(&self, deadline: Millis, stamp: Millis) -> Self {
-        let (header, rest) = self.packed();
-        let mut header = *header;
+        let mut header = *self.packed().0;
         header[..8].copy_from_slice(&deadline.to_le_bytes());
         header[8..16].copy_from_slice(&stamp.to_le_bytes());
         header[16..24].fill(0);
-        Self::joined(&header, &[], &[rest])
+        self.with_header(&header, &[])
     }
 
     pub fn is_tombstone(&self) -> bool {
@@ -207,7 +256,7 @@ impl Entry {
             return None;
         }
         let from = self.key_end();
-        SessionMetaRef::parse(&self.0[from..from + self.meta_len()])
+        SessionMetaRef::parse(&self.bytes()[from..from + self.meta_len()])
     }
 
     /// The metadata of a session; [`SessionMetaRef::EMPTY`] for other entries.
@@ -244,11 +293,12 @@ impl Entry {
     }
 
     pub fn value(&self) -> &[u8] {
-        &self.0[self.key_end() + self.meta_len()..]
+        &self.bytes()[self.key_end() + self.meta_len()..]
     }
 
+    /// Size of the packed bytes, which do not include the members of a large collection.
     pub fn len(&self) -> usize {
-        self.0.len()
+        self.bytes().len()
     }
 
     /// Always `false`: an entry has a header.
@@ -258,8 +308,11 @@ impl Entry {
 
     /// The packed bytes without the key, as in the log: the header, then metadata and value.
     pub(super) fn packed(&self) -> (&[u8; HEADER_BYTES], &[u8]) {
-        let header = self.0.first_chunk().expect("read the header of an entry");
-        (header, &self.0[self.key_end()..])
+        let header = self
+            .bytes()
+            .first_chunk()
+            .expect("read the header of an entry");
+        (header, &self.bytes()[self.key_end()..])
     }
 
     /// Reads packed bytes, and adds the key.
@@ -281,17 +334,17 @@ impl Entry {
 
     fn key_end(&self) -> usize {
         let mut four = [0; 4];
-        four.copy_from_slice(&self.0[HEADER_BYTES..KEY_START]);
+        four.copy_from_slice(&self.bytes()[HEADER_BYTES..KEY_START]);
         KEY_START + u32::from_le_bytes(four) as usize
     }
 
     fn meta_len(&self) -> usize {
-        usize::from(u16::from_le_bytes([self.0[25], self.0[26]]))
+        usize::from(u16::from_le_bytes([self.bytes()[25], self.bytes()[26]]))
     }
 
     fn i64_at(&self, at: usize) -> i64 {
         let mut eight = [0; 8];
-        eight.copy_from_slice(&self.0[at..at + 8]);
+        eight.copy_from_slice(&self.bytes()[at..at + 8]);
         i64::from_le_bytes(eight)
     }
 }
@@ -302,7 +355,7 @@ impl std::fmt::Debug for Entry {
         write!(
             f,
             "Entry({} bytes, deadline {}, tombstone {})",
-            self.0.len(),
+            self.len(),
             self.deadline(),
             self.is_tombstone()
         )
@@ -311,6 +364,11 @@ impl std::fmt::Debug for Entry {
 
 impl Serialize for Entry {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if self.large().is_some() {
+            return Err(serde::ser::Error::custom(
+                "a large collection is written as an edit",
+            ));
+        }
         let (header, rest) = self.packed();
         let mut bytes = SmallVec::<[u8; 1_024]>::from_slice(header);
         bytes.extend_from_slice(rest);

@@ -50,6 +50,8 @@ pub const TOKEN_SALT: u32 = 9;
 pub const MAIL_OUTAGES: u32 = 9;
 /// Invitations name the cluster secret that sealed them, and those of imports are listed.
 pub const INVITATION_SECRETS: u32 = 9;
+/// The log and snapshots contain edits of large collections.
+pub const LARGE_COLLECTIONS: u32 = 9;
 /// Attributes have a type in claims.
 pub const ATTRIBUTE_TYPES: u32 = 9;
 /// The log contains the events of the audit log. Users have a role and an expiry date, and tokens

@@ -2,19 +2,16 @@
 //!
 //! Sessions that Sojourn created, and their tombstones, count for a client: the account if it is
 //! approved, otherwise the address. All other keys that apps can name count for the apps. The
-//! counts change with each entry, so that the leader can check them at each write. Sorted maps in
-//! shards need half the memory of a hash map, which doubles when it is full.
+//! counts change with each entry, so that the leader can check them at each write.
 
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use parking_lot::Mutex;
-
 use super::app_usage::AppUsage;
+use super::client_usage::ClientUsage;
 use super::entry::Entry;
 use super::key::{ENDED_IMPORT_PREFIX, GRANT_PREFIX, Key, split_database};
+use super::large_collection::LargeCollection;
 use super::session_meta::ClientHash;
-use super::sharded::Sharded;
 
 /// For whom the memory of an entry counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -52,7 +49,7 @@ pub struct MemoryUsage {
     system: AtomicU64,
     grants: AtomicU64,
     apps: AtomicU64,
-    by_client: Sharded<Mutex<BTreeMap<ClientHash, u64>>>,
+    by_client: ClientUsage,
     pub by_app: AppUsage,
 }
 
@@ -77,14 +74,7 @@ impl MemoryUsage {
                 change(&self.apps);
                 self.by_app.add_bytes(entry.key(), bytes);
             }
-            MemoryOwner::Client(client) => {
-                let mut clients = self.by_client.shard(client).lock();
-                let used = clients.entry(client).or_default();
-                *used = used.saturating_add_signed(bytes);
-                if *used == 0 {
-                    clients.remove(&client);
-                }
-            }
+            MemoryOwner::Client(client) => self.by_client.add_bytes(client, bytes),
         }
     }
 
@@ -97,13 +87,7 @@ impl MemoryUsage {
             MemoryOwner::System => self.system.load(Ordering::Relaxed),
             MemoryOwner::Grants => self.grants.load(Ordering::Relaxed),
             MemoryOwner::Apps => self.apps.load(Ordering::Relaxed),
-            MemoryOwner::Client(client) => self
-                .by_client
-                .shard(client)
-                .lock()
-                .get(&client)
-                .copied()
-                .unwrap_or(0),
+            MemoryOwner::Client(client) => self.by_client.bytes_of(client),
         }
     }
 }
@@ -114,7 +98,8 @@ impl MemoryUsage {
 pub const ENTRY_OVERHEAD_BYTES: u64 = 520;
 
 pub(super) fn memory_cost(entry: &Entry) -> u64 {
-    entry.len() as u64 + ENTRY_OVERHEAD_BYTES
+    let members = entry.large().map_or(0, LargeCollection::memory_bytes);
+    (entry.len() + members) as u64 + ENTRY_OVERHEAD_BYTES
 }
 
 impl Entry {

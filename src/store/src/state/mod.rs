@@ -11,10 +11,11 @@
 //! 2. [`State::apply`] gives the user changes of a batch to SQLite, in one transaction (`users`,
 //!    `user_changes`, `user_tables`, `user_meta`, `user_rows`, `token_rows`, `factor_rows`,
 //!    `provider_rows`).
-//! 3. It puts and removes entries (`entries`, `entry`, `key`) and updates what is derived from
-//!    them: sessions by user (`user_sessions`), emails and grants (`key_index`), session epochs
-//!    (`epochs`), memory by owner (`memory_usage`, `app_usage`) and the order of deadlines
-//!    (`expiry_queue`).
+//! 3. It puts and removes entries (`entries`, `entry`, `key`), edits large collections
+//!    (`collection_edit`, `large_collection`, `rope`), and updates what is derived from them:
+//!    sessions by user (`user_sessions`), emails and grants (`key_index`), session epochs
+//!    (`epochs`), memory by owner (`memory_usage`, `app_usage`, `client_usage`) and the order of
+//!    deadlines (`expiry_queue`).
 //! 4. It passes notifications to the subscribers (`notification`).
 //!
 //! # Reading
@@ -36,7 +37,8 @@
 //!   the same transaction, and the log is purged only after a checkpoint. A damaged database is
 //!   rebuilt from the snapshot and the log.
 //! - **Snapshots are fuzzy.** `snapshot` reads entries while writes go on, and the log is replayed
-//!   from the index at which it began. That is correct because effects are unconditional.
+//!   from the index at which it began. That is correct because effects are unconditional. Edits of
+//!   large collections cannot be repeated, so these are captured at that index.
 //! - **New fields are only ever appended.** A frame (`codec`) of an older version lacks the newest
 //!   fields, which then read as zeros. Rows in SQLite contain frames, too, and all other columns
 //!   are derived from them (`frame_rows`): a program rebuilds the tables that another version
@@ -49,7 +51,9 @@
 pub mod activity;
 pub mod app;
 mod app_usage;
+mod client_usage;
 pub mod codec;
+mod collection_edit;
 pub mod entries;
 pub mod entry;
 mod epochs;
@@ -64,6 +68,7 @@ pub mod key;
 mod key_hash;
 mod key_index;
 pub mod key_prefixes;
+mod large_collection;
 pub(crate) mod memory_usage;
 mod notification;
 mod previous_rows;
@@ -72,6 +77,7 @@ mod proof;
 mod provider_account;
 mod provider_rows;
 pub mod record;
+mod rope;
 mod row_crc;
 pub mod session_meta;
 mod sharded;
@@ -102,6 +108,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::fault_injection::{self, Fault};
 
 pub use app::{AppRecord, OauthClient};
+pub use collection_edit::{CollectionEdit, EditBase};
 pub use entries::Entries;
 pub use entry::{Entry, EntryKind, LATE_SAVE_MS, NEVER};
 pub use epochs::read_epoch;
@@ -110,11 +117,13 @@ pub use format::ClusterFormat;
 pub use history::{ChangeKind, History, RecordedChange};
 pub use key::Key;
 pub use key_prefixes::KeyPrefixes;
+pub use large_collection::{LargeCollection, Order, Splice};
 pub use notification::{Notification, SessionEvent};
 pub use profile::Profile;
 pub use proof::{AuthMethods, Proof};
 pub use provider_account::ProviderAccount;
 pub use record::{Change, Effect, LinkUse, NewUser, Record, UserChange, UserOutcome};
+pub use rope::Rope;
 pub use session_meta::{AuthMethod, SessionMeta, SessionMetaRef, SignedIn, UserId};
 pub use snapshot::Generation;
 pub use token::{GuestLink, PersonalAccessToken, Scopes, TokenKind};
@@ -263,14 +272,9 @@ impl State {
             generation.entries.advance_log_time(record.stamp);
             let effects = || record.changes.iter().flat_map(|change| &change.effects);
             let write_guard = self.apply_lock.write();
-            for effect in effects() {
-                match effect {
-                    Effect::Put(key, entry) => generation.entries.put(key, entry, *index),
-                    Effect::Remove(key) => generation.entries.remove(key),
-                    Effect::Notify(_) => {}
-                }
-            }
+            effects().for_each(|effect| generation.entries.apply(effect, *index));
             drop(write_guard);
+            generation.entries.remove_expired_collections(record.stamp);
             let receivers = self.receivers.load();
             for receiver in receivers.iter() {
                 receiver.record_applied(record, &generation.entries);

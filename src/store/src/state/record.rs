@@ -1,9 +1,9 @@
 //! Record: what the replicated log carries, and the effects of each `Op`.
 //!
 //! The leader decides an `Op` once (module `decide`). The resulting [`Change`] is its whole effect:
-//! store this entry with this absolute deadline, or remove these keys. It contains no condition and
-//! no relative value. Replaying changes in log order therefore gives the same state on every node,
-//! whatever each node has removed meanwhile. Only [`UserChange`]s are checked when they are
+//! store this entry with this absolute deadline, remove these keys, or replace these members of a
+//! large collection. It contains no condition. Replaying changes in log order therefore gives the same
+//! state on every node, whatever each node has removed meanwhile. Only [`UserChange`]s are checked when they are
 //! applied, by SQLite, which is deterministic. Effects on entries never depend on the result.
 //!
 //! These types contain password hashes and session ids, which libraries could log. `Debug`
@@ -16,6 +16,7 @@ use sojourn_base::clock::Millis;
 
 use super::activity::{ActivityEvent, ActivityKind};
 use super::codec::{self, Framed};
+use super::collection_edit::CollectionEdit;
 use super::history::RecordedChange;
 use super::profile::{Profile, stored_names};
 use super::{
@@ -55,6 +56,14 @@ pub enum Effect {
     Remove(Key),
     /// Notifies subscribers. Nothing is stored.
     Notify(Notification),
+    /// Stores a large collection under the key, and replaces any other entry.
+    Edit(Key, Box<Framed<CollectionEdit>>),
+}
+
+impl Effect {
+    pub fn edit(key: Key, edit: CollectionEdit) -> Self {
+        Self::Edit(key, Box::new(Framed(edit)))
+    }
 }
 
 /// A new user from a sign-up, an operator or an import. `identity` has normalised and checked all

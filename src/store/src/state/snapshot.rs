@@ -1,13 +1,15 @@
 //! Snapshot: the whole state in one file.
 //!
 //! The file has its format and a list of blocks, each with its type, length and CRC-32: a head,
-//! entries, the users' database, in backups also the log records since the head's index, and an end
+//! entries, large collections, the users' database, in backups also the log records since the head's index, and an end
 //! with the number of blocks. A file without a valid end is rejected.
 //!
 //! Entries are read while writes go on. The head contains the log index from *before* that, and
-//! replaying the log from there completes what changed meanwhile. Entries that nobody needs any
-//! more are left out ([`Entry::kept_until`]).
+//! replaying the log from there completes what changed meanwhile. Large collections are
+//! written as they were at that index, because an edit must not be applied twice. Entries that nobody
+//! needs any more are left out ([`Entry::kept_until`]).
 
+use std::collections::HashSet;
 use std::fs::{self, File};
 use std::io::{self, BufReader, BufWriter, Read, Write};
 use std::path::Path;
@@ -19,7 +21,7 @@ use sojourn_base::clock::Millis;
 
 use super::files::{damaged_file, remove_users_database, rename_durably};
 use super::format::{self, ClusterFormat};
-use super::{Entries, Entry, Record, Users, codec};
+use super::{CollectionEdit, EditBase, Entries, Entry, Key, Record, Users, codec};
 
 /// The first bytes of a file. The number of its format follows.
 const MAGIC: &[u8; 7] = b"SOJOURN";
@@ -46,6 +48,8 @@ enum BlockKind {
     Users = 3,
     Records = 4,
     End = 5,
+    /// A part of a large collection: its key, its log index and an edit.
+    Edit = 6,
 }
 
 /// A complete state: the content of a snapshot. Installing a snapshot replaces it.
@@ -55,19 +59,34 @@ pub struct Generation {
     pub(super) number: u64,
 }
 
+/// Writes a snapshot of a generation to which no records are applied meanwhile.
+///
+/// # Errors
+/// As [`write_while_applying`].
+pub fn write(generation: &Generation, head: &SnapshotHead, path: &Path) -> io::Result<()> {
+    let large = generation.entries.large_collections();
+    write_while_applying(generation, head, &large, path)
+}
+
 /// Writes a snapshot of `generation` to a temporary file, makes it durable and renames it to
 /// `path`.
 ///
-/// The caller must have read the head's index before this call.
+/// The caller must have read the head's index before this call, and the `large` collections at that
+/// index.
 ///
 /// # Errors
 /// When the disk or the users' database fails, or a reader blocks the checkpoint. Temporary files
 /// are removed then, because a full disk needs the space.
-pub fn write(generation: &Generation, head: &SnapshotHead, path: &Path) -> io::Result<()> {
+pub fn write_while_applying(
+    generation: &Generation,
+    head: &SnapshotHead,
+    large: &[Entry],
+    path: &Path,
+) -> io::Result<()> {
     let draft = path.with_extension("partial");
     let copy = path.with_extension("users");
-    let written =
-        write_draft(generation, head, &draft, &copy).and_then(|()| rename_durably(&draft, path));
+    let written = write_draft(generation, head, large, &draft, &copy)
+        .and_then(|()| rename_durably(&draft, path));
     if written.is_err() {
         // what cannot be removed now will be removed at the next start
         let _ = (fs::remove_file(&draft), remove_users_database(&copy));
@@ -78,6 +97,7 @@ pub fn write(generation: &Generation, head: &SnapshotHead, path: &Path) -> io::R
 fn write_draft(
     generation: &Generation,
     head: &SnapshotHead,
+    large: &[Entry],
     draft: &Path,
     copy: &Path,
 ) -> io::Result<()> {
@@ -85,7 +105,15 @@ fn write_draft(
     let format = ClusterFormat::read(&generation.entries);
     let mut out = BlockWriter::create(draft, &format)?;
     out.write_block(BlockKind::Head, &codec::encode(head))?;
-    write_entries(&generation.entries, head.stamp, &mut out)?;
+    let is_kept = |entry: &Entry| head.stamp < entry.kept_until();
+    let large_keys: HashSet<&[u8]> = large.iter().map(Entry::key).collect();
+    // a collection that has become large since the index is created again by the replay
+    let is_packed = |entry: &Entry| entry.large().is_none() && !large_keys.contains(entry.key());
+    let entries = generation.entries.iter_entries();
+    write_entries(entries.filter(is_kept).filter(is_packed), &mut out)?;
+    for collection in large.iter().filter(|entry| is_kept(entry)) {
+        write_large_collection(collection, &mut out)?;
+    }
     generation.users.mark_applied(head.index)?;
     if format.number < format::FRAMED_USERS {
         generation.users.copy_in_previous_layout(copy)?;
@@ -118,12 +146,27 @@ pub fn write_backup(
     blocks.finish()
 }
 
-fn write_entries(entries: &Entries, stamp: Millis, out: &mut BlockWriter) -> io::Result<()> {
-    let mut block = Vec::with_capacity(BLOCK_BYTES + (BLOCK_BYTES >> 2));
-    for entry in entries
-        .iter_entries()
-        .filter(|entry| stamp < entry.kept_until())
+fn write_large_collection(entry: &Entry, out: &mut BlockWriter) -> io::Result<()> {
+    let key = Key::new(entry.key());
+    let mut base = EditBase::Empty;
+    for splice in entry
+        .large()
+        .iter()
+        .flat_map(|members| members.to_splices())
     {
+        let edit = CollectionEdit::new(entry, base, vec![splice]);
+        out.write_block(
+            BlockKind::Edit,
+            &codec::encode(&(&key, entry.index(), edit)),
+        )?;
+        base = EditBase::SameKey;
+    }
+    Ok(())
+}
+
+fn write_entries(entries: impl Iterator<Item = Entry>, out: &mut BlockWriter) -> io::Result<()> {
+    let mut block = Vec::with_capacity(BLOCK_BYTES + (BLOCK_BYTES >> 2));
+    for entry in entries {
         let (header, rest) = entry.packed();
         block.extend_from_slice(&(entry.key().len() as u32).to_le_bytes());
         block.extend_from_slice(&((header.len() + rest.len()) as u32).to_le_bytes());
@@ -180,6 +223,11 @@ pub fn read(path: &Path, entries: &Entries, users: Option<&Path>) -> io::Result<
         for block in BlockReader::open(path)? {
             match block? {
                 (BlockKind::Entries, payload) => send.send(payload).map_err(io::Error::other)?,
+                (BlockKind::Edit, payload) => {
+                    let (key, index, edit) =
+                        codec::decode(&payload).map_err(|e| damaged_file(path, &e))?;
+                    entries.edit(&key, &edit, index);
+                }
                 (BlockKind::Users, payload) => {
                     if let Some(file) = &mut database {
                         file.write_all(&payload)?;
@@ -381,6 +429,7 @@ impl<'a> BlockReader<'a> {
             3 => BlockKind::Users,
             4 => BlockKind::Records,
             5 => BlockKind::End,
+            6 => BlockKind::Edit,
             other => {
                 return Err(damaged_file(
                     self.path,

@@ -74,6 +74,7 @@ impl Table {
             for effect in &change.effects {
                 let (key, deadline) = match effect {
                     Effect::Put(key, entry) if !entry.is_tombstone() => (key, entry.deadline()),
+                    Effect::Edit(key, edit) => (key, edit.head.deadline()),
                     Effect::Put(key, _) | Effect::Remove(key) => (key, NEVER),
                     Effect::Notify(_) => continue,
                 };

@@ -1,33 +1,36 @@
 //! Collection: the members of a hash, a set or a sorted set, while a command changes them.
 //!
-//! Collections are small, and are read and written whole. One name is found by a linear search, many
-//! by an index.
+//! A packed collection is `decoded` and written whole. Of a large collection, only the changed members
+//! are noted, and written as an edit.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 
-use sojourn_base::limits::REDIS_VALUE_BYTES_MAX;
+use sojourn_base::limits::REDIS_NEW_COLLECTION_BYTES_MAX;
 
-use super::members::{CollectionValue, members_of, read_steps};
-use super::reply::{Reply, errors};
+use super::collection_write::CollectionWrite;
+use super::decoded::Decoded;
+use super::large::{self, Editor};
+use super::members::{CollectionValue, decode_member, encode_member, large_members_from};
+use super::reply::Reply;
 use super::txn::Txn;
-use super::work_limit;
-use crate::decide::notify::KeyspaceEvent;
-use crate::state::Entry;
-use crate::state::varint::write_string;
+use super::work_limit::{BUILD_STEPS, LOOKUP_STEPS, SPLICE_STEPS};
+use crate::state::{Entry, EntryKind, LargeCollection};
 
-/// Up to this many lookups, a linear search is used instead of an index.
-const LINEAR_LOOKUPS_MAX: usize = 8;
+/// Whether building a large collection of this size is less work than making this many changes to it.
+pub(super) fn is_cheaper_to_rewrite(changes: usize, members: usize, bytes: usize) -> bool {
+    changes > 1_000
+        && changes * (LOOKUP_STEPS + SPLICE_STEPS) > members * BUILD_STEPS
+        && bytes <= REDIS_NEW_COLLECTION_BYTES_MAX / 2
+}
 
-/// The decoded members of a collection, for changes.
-pub(super) struct Collection<'a, V> {
-    members: Vec<Option<(&'a [u8], V)>>,
-    /// Position of each name, if there are many lookups.
-    index: Option<HashMap<&'a [u8], usize>>,
-    removed: usize,
+/// The members of a collection, for lookups and changes.
+pub(super) enum Collection<'a, V> {
+    Decoded(Decoded<'a, V>),
+    Large(Changes<'a, V>),
 }
 
 impl<'a, V: CollectionValue<'a>> Collection<'a, V> {
-    /// Decodes an entry for `lookups` lookups.
+    /// Opens an entry for `lookups` lookups or changes.
     ///
     /// # Errors
     /// If the lookups would exceed the work limit.
@@ -36,86 +39,51 @@ impl<'a, V: CollectionValue<'a>> Collection<'a, V> {
         entry: Option<&'a Entry>,
         lookups: usize,
     ) -> Result<Self, Reply> {
-        let steps_per_member = if lookups > LINEAR_LOOKUPS_MAX {
-            work_limit::MEMBER_STEPS
-        } else {
-            lookups
-        };
-        txn.work
-            .charge(entry.map_or(0, read_steps) * steps_per_member)?;
-        Ok(Self::decode(entry, lookups))
-    }
-
-    fn decode(entry: Option<&'a Entry>, lookups: usize) -> Self {
-        let members: Vec<_> = members_of(entry).map(Some).collect();
-        let name_and_position =
-            |(at, member): (usize, &Option<(&'a [u8], V)>)| member.map(|(name, _)| (name, at));
-        let index = (lookups > LINEAR_LOOKUPS_MAX).then(|| {
-            members
-                .iter()
-                .enumerate()
-                .filter_map(name_and_position)
-                .collect()
-        });
-        Self {
-            members,
-            index,
-            removed: 0,
+        match entry.and_then(Entry::large) {
+            Some(base) if !is_cheaper_to_rewrite(lookups, base.len(), base.bytes()) => {
+                txn.work.charge(lookups * LOOKUP_STEPS)?;
+                Ok(Self::Large(Changes {
+                    base,
+                    changed: BTreeMap::new(),
+                    len: base.len(),
+                }))
+            }
+            _ => Decoded::load(txn, entry, lookups).map(Self::Decoded),
         }
     }
 
     pub fn len(&self) -> usize {
-        self.members.len() - self.removed
-    }
-
-    pub fn iter(&self) -> impl Iterator<Item = (&'a [u8], V)> {
-        self.members.iter().flatten().copied()
-    }
-
-    fn position(&self, name: &[u8]) -> Option<usize> {
-        match &self.index {
-            Some(index) => index.get(name).copied(),
-            None => self
-                .members
-                .iter()
-                .position(|member| member.is_some_and(|(existing, _)| existing == name)),
+        match self {
+            Self::Decoded(decoded) => decoded.len(),
+            Self::Large(changes) => changes.len,
         }
     }
 
     pub fn get(&self, name: &[u8]) -> Option<V> {
-        self.members[self.position(name)?].map(|(_, value)| value)
+        match self {
+            Self::Decoded(decoded) => decoded.get(name),
+            Self::Large(changes) => changes.find(name).map(|(_, value)| value),
+        }
     }
 
     pub fn contains(&self, name: &[u8]) -> bool {
-        self.position(name).is_some()
+        self.get(name).is_some()
     }
 
-    /// Sets the value of a name; returns the old one.
-    pub fn insert(&mut self, name: &'a [u8], value: V) -> Option<V> {
-        match self.position(name) {
-            Some(position) => self.members[position]
-                .replace((name, value))
-                .map(|(_, old)| old),
-            None => {
-                if let Some(index) = &mut self.index {
-                    index.insert(name, self.members.len());
-                }
-                self.members.push(Some((name, value)));
-                None
-            }
+    /// Sets the value of a name; returns whether the name is new.
+    pub fn insert(&mut self, name: &'a [u8], value: V) -> bool {
+        match self {
+            Self::Decoded(decoded) => decoded.insert(name, value),
+            Self::Large(changes) => changes.insert(name, value),
         }
     }
 
+    /// Removes a name; returns whether it existed.
     pub fn remove(&mut self, name: &[u8]) -> bool {
-        let Some(at) = self.position(name) else {
-            return false;
-        };
-        self.members[at] = None;
-        if let Some(index) = &mut self.index {
-            index.remove(name);
+        match self {
+            Self::Decoded(decoded) => decoded.remove(name),
+            Self::Large(changes) => changes.remove(name),
         }
-        self.removed += 1;
-        true
     }
 
     /// Removes these names from the collection `entry` at a key; returns how many existed.
@@ -137,131 +105,95 @@ impl<'a, V: CollectionValue<'a>> Collection<'a, V> {
         Ok(removed)
     }
 
-    /// Keeps only members whose names satisfy `keep`.
-    pub fn retain(&mut self, keep: impl Fn(&[u8]) -> bool) {
-        for member in &mut self.members {
-            if let Some((name, _)) = member.filter(|(name, _)| !keep(name)) {
-                *member = None;
-                self.removed += 1;
-                if let Some(index) = &mut self.index {
-                    index.remove(name);
-                }
-            }
+    /// What must be written for the changes so far.
+    ///
+    /// # Errors
+    /// If the collection is too large, or the changes exceed the work limit.
+    pub fn prepare(&self, txn: &Txn<'_, '_>) -> Result<CollectionWrite, Reply> {
+        match self {
+            Self::Decoded(decoded) => decoded.prepare(txn),
+            Self::Large(changes) => changes.prepare(txn),
         }
-    }
-
-    /// Fails if the encoded collection would be too large.
-    pub fn check_size(&self) -> Result<(), Reply> {
-        self.encode().map(drop)
-    }
-
-    fn encode(&self) -> Result<Vec<u8>, Reply> {
-        let mut all: Vec<_> = self.iter().collect();
-        V::sort(&mut all);
-        let mut out = Vec::new();
-        for (name, value) in all {
-            write_string(&mut out, name);
-            value.encode(&mut out);
-            if out.len() > REDIS_VALUE_BYTES_MAX {
-                return Err(errors::collection_too_large());
-            }
-        }
-        Ok(out)
     }
 
     /// Writes the members to a key and keeps its deadline. An empty collection removes the key.
     ///
     /// # Errors
-    /// If the collection is too large. Then nothing is written.
+    /// As [`prepare`](Self::prepare). Then nothing is written.
     pub fn store(&self, txn: &mut Txn<'_, '_>, raw: &[u8], event: &str) -> Result<(), Reply> {
-        let event = KeyspaceEvent {
-            class: V::EVENT_CLASS,
-            name: event,
-        };
-        if self.len() > 0 {
-            txn.put_collection(raw, V::KIND, &self.encode()?, event);
-        } else if !txn.is_tombstone(raw) {
-            txn.notify_keyspace_event(event, raw);
-            txn.remove(raw, KeyspaceEvent::DEL);
-        }
+        Self::store_prepared(txn, raw, self.prepare(txn)?, event);
         Ok(())
     }
 
-    /// Replaces whatever the key held by these members, without a deadline; returns their number.
-    ///
-    /// # Errors
-    /// If the collection is too large. Then nothing is written.
-    pub fn overwrite(
-        &self,
-        txn: &mut Txn<'_, '_>,
-        raw: &[u8],
-        event: &str,
-    ) -> Result<usize, Reply> {
-        if self.len() > 0 {
-            let event = KeyspaceEvent {
-                class: V::EVENT_CLASS,
-                name: event,
-            };
-            txn.replace_with_collection(raw, V::KIND, &self.encode()?, event);
-        } else {
-            txn.remove(raw, KeyspaceEvent::DEL);
-        }
-        Ok(self.len())
+    pub fn store_prepared(txn: &mut Txn<'_, '_>, raw: &[u8], write: CollectionWrite, event: &str) {
+        txn.store_collection(raw, V::KIND, write, V::event(event));
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::state::EntryKind;
+/// What to write for a large hash, set or sorted set after these changes.
+///
+/// # Errors
+/// If it has become too large.
+pub(super) fn prepare_edited(editor: Editor) -> Result<CollectionWrite, Reply> {
+    if large::stays_large(&editor.members) {
+        return CollectionWrite::edited(editor);
+    }
+    let members = large_members_from(&editor.members, 0);
+    CollectionWrite::packed(members.flatten().copied().collect())
+}
 
-    #[test]
-    fn encoded_members_are_decoded_in_order() {
-        let long = vec![b'x'; 70_000];
-        let mut hash = Collection::<&[u8]>::decode(None, 0);
-        let mut zset = Collection::<f64>::decode(None, 100);
-        for (name, score) in [
-            (&b"b"[..], 1.0),
-            (b"", -0.5),
-            (&long, 1.0),
-            (b"a", f64::INFINITY),
-        ] {
-            hash.insert(name, &long[..name.len()]);
-            zset.insert(name, score);
+/// A large collection, and the members that a command has changed.
+pub(super) struct Changes<'a, V> {
+    base: &'a LargeCollection,
+    /// `None` for a removed member.
+    changed: BTreeMap<&'a [u8], Option<V>>,
+    len: usize,
+}
+
+impl<'a, V: CollectionValue<'a>> Changes<'a, V> {
+    fn find(&self, name: &[u8]) -> Option<(&'a [u8], V)> {
+        match self.changed.get_key_value(name) {
+            Some((name, value)) => value.map(|value| (*name, value)),
+            None => decode_member(large::locate(self.base, name).1?),
         }
-        zset.remove(b"absent");
-        zset.insert(b"gone", 7.0);
-        zset.remove(b"gone");
-        let entry = |kind, packed: Vec<u8>| Entry::collection(kind, &packed, 1, 0);
-        let hash = entry(EntryKind::Hash, hash.encode().expect("encode the hash"));
-        let names: Vec<_> = members_of::<&[u8]>(Some(&hash))
-            .map(|(n, v)| (n.len(), v.len()))
-            .collect();
-        assert_eq!(names, [(1, 1), (0, 0), (70_000, 70_000), (1, 1)]);
-        let zset = entry(
-            EntryKind::SortedSet,
-            zset.encode().expect("encode the sorted set"),
-        );
-        let names: Vec<_> = members_of::<f64>(Some(&zset))
-            .map(|(n, s)| (n.len(), s))
-            .collect();
-        assert_eq!(
-            names,
-            [(0, -0.5), (1, 1.0), (70_000, 1.0), (1, f64::INFINITY)]
-        );
     }
 
-    /// A fixed seed would let an app choose names that collide.
-    #[test]
-    fn each_index_hashes_names_with_its_own_seed() {
-        use std::hash::BuildHasher as _;
-        let hash = || {
-            Collection::<()>::decode(None, 100)
-                .index
-                .expect("build an index")
-                .hasher()
-                .hash_one("name")
+    fn insert(&mut self, name: &'a [u8], value: V) -> bool {
+        let old = self.find(name).map(|(_, old)| old);
+        if old != Some(value) {
+            self.changed.insert(name, Some(value));
+        }
+        self.len += usize::from(old.is_none());
+        old.is_none()
+    }
+
+    fn remove(&mut self, name: &[u8]) -> bool {
+        let Some((name, _)) = self.find(name) else {
+            return false;
         };
-        assert_ne!(hash(), hash());
+        self.changed.insert(name, None);
+        self.len -= 1;
+        true
+    }
+
+    fn prepare(&self, txn: &Txn<'_, '_>) -> Result<CollectionWrite, Reply> {
+        // a new score moves the member in the ranked rope
+        let splices = if V::KIND == EntryKind::SortedSet {
+            3
+        } else {
+            1
+        };
+        txn.work
+            .charge(self.changed.len() * splices * (LOOKUP_STEPS + SPLICE_STEPS))?;
+        let mut editor = Editor::new(self.base.clone());
+        let mut encoded = Vec::new();
+        for (name, value) in &self.changed {
+            encoded.clear();
+            if let Some(value) = value {
+                encode_member(&mut encoded, name, *value)?;
+            }
+            editor.set(V::KIND, name, value.map(|_| encoded.as_slice()));
+        }
+        prepare_edited(editor)
     }
 }

@@ -1,24 +1,39 @@
 //! Effects: what the commands of one step have done so far, and how to undo it.
 //!
-//! Only the last effect on each key is kept. Each effect is also staged in the overlay, where later
-//! commands and later Ops see it.
+//! An effect that replaces a whole entry also replaces the last effect on its key, unless an edit
+//! builds on that one. Each effect is also staged in the overlay, where later commands and later Ops
+//! see it.
 
 use std::collections::HashMap;
 
 use crate::decide::overlay::Overlay;
-use crate::state::{Effect, Entry, Key, Notification};
+use crate::state::{EditBase, Effect, Entry, Key, Notification};
 
 #[derive(Default)]
 pub(super) struct Effects {
     all: Vec<Effect>,
-    /// For each written key: the position of its effect, and its entry before the step.
-    written: HashMap<Key, (usize, Option<Entry>)>,
+    written: HashMap<Key, WrittenKey>,
     /// Approximate size of `all`.
     bytes: usize,
-    /// Number of effects when the last script began.
-    script_start: usize,
-    /// The effects from before that script that were replaced since, by position.
+    /// How to undo the last script.
+    script: Option<ScriptStart>,
+}
+
+struct WrittenKey {
+    /// Its entry before the step.
+    before: Option<Entry>,
+    /// The position of its last effect, if the next one may replace it.
+    replaceable: Option<usize>,
+}
+
+#[derive(Default)]
+struct ScriptStart {
+    /// Number of effects when the script began.
+    effects: usize,
+    /// Those of them that it has replaced, by position.
     replaced: HashMap<usize, Effect>,
+    /// The entries that its keys had then.
+    entries: HashMap<Key, Option<Entry>>,
 }
 
 impl Effects {
@@ -34,51 +49,88 @@ impl Effects {
         self.all
     }
 
-    /// Adds an effect. It replaces an earlier effect on the same key.
     pub fn add(&mut self, overlay: &mut Overlay<'_>, effect: Effect) {
-        let before = overlay.stage(&effect);
+        let result = match &effect {
+            Effect::Put(_, entry) => Some(entry.clone()),
+            Effect::Edit(key, edit) => edit.result(key, |base| overlay.get(base)),
+            Effect::Remove(_) | Effect::Notify(_) => None,
+        };
+        self.add_with_result(overlay, effect, result);
+    }
+
+    /// Adds an effect that leaves this entry under its key.
+    pub fn add_with_result(
+        &mut self,
+        overlay: &mut Overlay<'_>,
+        effect: Effect,
+        result: Option<Entry>,
+    ) {
         self.bytes += effect_bytes(&effect);
-        let (Effect::Put(key, _) | Effect::Remove(key)) = &effect else {
+        let (key, base) = match &effect {
+            Effect::Put(key, _) | Effect::Remove(key) => (key, &EditBase::Empty),
+            Effect::Edit(key, edit) => (key, &edit.base),
+            Effect::Notify(_) => return self.all.push(effect),
+        };
+        if let EditBase::OtherKey(source) = base
+            && let Some(source) = self.written.get_mut(source)
+        {
+            source.replaceable = None;
+        }
+        let before = overlay.stage_entry(key, result);
+        if let Some(script) = &mut self.script {
+            script
+                .entries
+                .entry(key.clone())
+                .or_insert_with(|| before.clone());
+        }
+        let written = self.written.entry(key.clone()).or_insert(WrittenKey {
+            before,
+            replaceable: None,
+        });
+        if *base != EditBase::Empty {
+            written.replaceable = None;
+            return self.all.push(effect);
+        }
+        let at = *written.replaceable.get_or_insert(self.all.len());
+        let Some(earlier) = self.all.get_mut(at) else {
             return self.all.push(effect);
         };
-        let Some(&(at, _)) = self.written.get(key) else {
-            self.written.insert(key.clone(), (self.all.len(), before));
-            return self.all.push(effect);
-        };
-        let earlier = std::mem::replace(&mut self.all[at], effect);
+        let earlier = std::mem::replace(earlier, effect);
         self.bytes -= effect_bytes(&earlier);
-        if at < self.script_start {
-            self.replaced.entry(at).or_insert(earlier);
+        if let Some(script) = self.script.as_mut().filter(|script| at < script.effects) {
+            script.replaced.entry(at).or_insert(earlier);
         }
     }
 
     /// Marks the state to which [`undo_script`](Self::undo_script) returns.
     pub fn begin_script(&mut self) {
-        self.script_start = self.all.len();
-        self.replaced.clear();
+        self.script = Some(ScriptStart {
+            effects: self.all.len(),
+            ..ScriptStart::default()
+        });
     }
 
     pub fn undo_script(&mut self, overlay: &mut Overlay<'_>) {
-        for (at, earlier) in self.replaced.drain() {
-            overlay.stage(&earlier);
-            self.bytes += effect_bytes(&earlier);
-            self.bytes -= effect_bytes(&std::mem::replace(&mut self.all[at], earlier));
+        let Some(script) = self.script.take() else {
+            return;
+        };
+        self.all.truncate(script.effects);
+        for (at, earlier) in script.replaced {
+            self.all[at] = earlier;
         }
-        for effect in self.all.drain(self.script_start..) {
-            self.bytes -= effect_bytes(&effect);
-            if let Effect::Put(key, _) | Effect::Remove(key) = effect {
-                overlay.stage(&match self.written.remove(&key) {
-                    Some((_, Some(before))) => Effect::Put(key, before),
-                    _ => Effect::Remove(key),
-                });
-            }
+        self.bytes = self.all.iter().map(effect_bytes).sum();
+        for (key, entry) in script.entries {
+            overlay.stage_entry(&key, entry);
+            self.written
+                .entry(key)
+                .and_modify(|written| written.replaceable = None);
         }
     }
 
     pub fn undo_all(&mut self, overlay: &mut Overlay<'_>) {
-        self.script_start = 0;
-        self.replaced.clear();
-        self.undo_script(overlay);
+        for (key, written) in std::mem::take(self).written {
+            overlay.stage_entry(&key, written.before);
+        }
     }
 }
 
@@ -86,6 +138,7 @@ impl Effects {
 pub(super) fn effect_bytes(effect: &Effect) -> usize {
     match effect {
         Effect::Put(key, entry) => key.as_bytes().len() + entry.len(),
+        Effect::Edit(key, edit) => key.as_bytes().len() + edit.approx_bytes(),
         Effect::Remove(key) => key.as_bytes().len(),
         Effect::Notify(
             Notification::Message { channel, payload }

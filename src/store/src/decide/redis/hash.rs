@@ -3,10 +3,10 @@
 use bytes::Bytes;
 
 use super::collection::Collection;
-use super::members::members_of;
+use super::collection_scan::scan_collection;
+use super::listing::{list_all, sample_members};
+use super::members::{CollectionValue as _, find_member, member_count};
 use super::number::add_floats;
-use super::rng::MemberRng;
-use super::set::scan_collection;
 use super::{CommandResult, Reply, Txn, errors, parse_float, parse_int};
 use crate::state::{Entry, EntryKind};
 
@@ -21,9 +21,7 @@ fn bulk_or_null(value: Option<&[u8]>) -> Reply {
 }
 
 fn find_field<'a>(entry: Option<&'a Entry>, field: &[u8]) -> Option<&'a [u8]> {
-    members_of::<&[u8]>(entry)
-        .find(|(name, _)| *name == field)
-        .map(|(_, value)| value)
+    find_member(entry, field)
 }
 
 /// Sets pairs of fields and values; returns how many fields are new.
@@ -70,23 +68,21 @@ fn set_field(
 }
 
 pub(super) fn hget(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    Ok(bulk_or_null(find_field(
-        read_hash(txn, &args[0])?.as_ref(),
-        &args[1],
-    )))
+    let entry = read_hash(txn, &args[0])?;
+    Ok(bulk_or_null(find_field(entry.as_ref(), &args[1])))
 }
 
 pub(super) fn hmget(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let entry = read_hash(txn, &args[0])?;
     let fields = HashFields::load(txn, entry.as_ref(), args.len() - 1)?;
-    let values = || args[1..].iter().map(|field| fields.get(field));
-    txn.charge_reply(values().map(|value| value.map_or(0, <[u8]>::len)))?;
-    Ok(Reply::Array(values().map(bulk_or_null).collect()))
+    let values: Vec<_> = args[1..].iter().map(|field| fields.get(field)).collect();
+    txn.charge_reply(values.iter().map(|value| value.map_or(0, <[u8]>::len)))?;
+    Ok(Reply::Array(values.into_iter().map(bulk_or_null).collect()))
 }
 
 pub(super) fn hgetall(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let entry = read_hash(txn, &args[0])?;
-    let all = members_of::<&[u8]>(entry.as_ref())
+    let all = list_all::<&[u8]>(txn, entry.as_ref())?
         .map(|(field, value)| (Reply::bulk(field), Reply::bulk(value)));
     Ok(Reply::Map(all.collect()))
 }
@@ -94,7 +90,7 @@ pub(super) fn hgetall(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 pub(super) fn hkeys(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let entry = read_hash(txn, &args[0])?;
     Ok(Reply::Array(
-        members_of::<&[u8]>(entry.as_ref())
+        list_all::<&[u8]>(txn, entry.as_ref())?
             .map(|(field, _)| Reply::bulk(field))
             .collect(),
     ))
@@ -103,7 +99,7 @@ pub(super) fn hkeys(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 pub(super) fn hvals(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let entry = read_hash(txn, &args[0])?;
     Ok(Reply::Array(
-        members_of::<&[u8]>(entry.as_ref())
+        list_all::<&[u8]>(txn, entry.as_ref())?
             .map(|(_, value)| Reply::bulk(value))
             .collect(),
     ))
@@ -122,9 +118,9 @@ pub(super) fn hexists(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 }
 
 pub(super) fn hlen(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    Ok(Reply::count(
-        members_of::<&[u8]>(read_hash(txn, &args[0])?.as_ref()).count(),
-    ))
+    Ok(Reply::count(member_count(
+        read_hash(txn, &args[0])?.as_ref(),
+    )))
 }
 
 pub(super) fn hstrlen(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
@@ -165,11 +161,11 @@ pub(super) fn hincrbyfloat(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResu
 }
 
 pub(super) fn hscan(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    scan_collection(txn, args, EntryKind::Hash, |entry, is_match| {
-        let matching = members_of::<&[u8]>(Some(entry)).filter(|(field, _)| is_match(field));
-        matching
-            .flat_map(|(field, value)| [Reply::bulk(field), Reply::bulk(value)])
-            .collect()
+    scan_collection(txn, args, EntryKind::Hash, |items, field, mut value| {
+        items.extend([
+            Reply::bulk(field),
+            bulk_or_null(<&[u8]>::decode(&mut value)),
+        ]);
     })
 }
 
@@ -185,19 +181,10 @@ pub(super) fn hrandfield(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult
         _ => return Err(errors::syntax()),
     };
     let entry = read_hash(txn, &args[0])?;
-    let all: Vec<(&[u8], &[u8])> = members_of(entry.as_ref()).collect();
-    let mut rng = MemberRng::new(txn.overlay);
-    let Some(count) = count else {
-        return Ok(rng
-            .choose(&all)
-            .map_or(Reply::Null, |(field, _)| Reply::bulk(field)));
-    };
-    let sample = rng.sample(&all, count)?;
-    txn.charge_reply(
-        sample
-            .iter()
-            .map(|(field, value)| field.len() + value.len()),
-    )?;
+    let sample = sample_members::<&[u8]>(txn, entry.as_ref(), count.unwrap_or(1))?;
+    if count.is_none() {
+        return Ok(bulk_or_null(sample.first().map(|(field, _)| *field)));
+    }
     if with_values {
         return Ok(Reply::Pairs(
             sample

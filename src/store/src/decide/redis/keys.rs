@@ -3,13 +3,13 @@
 
 use bytes::Bytes;
 use sojourn_base::clock::Millis;
-use sojourn_base::limits::FLUSHED_KEYS_MAX;
+use sojourn_base::limits::{FLUSHED_KEYS_MAX, REDIS_NEW_COLLECTION_BYTES_MAX};
 
-use super::members::{members_of, read_steps};
+use super::members::{lookup_steps, members_of, read_steps};
 use super::txn::RequestedDeadline;
-use super::{CommandResult, KeyState, Reply, Txn, errors, parse_int, sessions};
+use super::{CommandResult, KeyState, Reply, Txn, errors, parse_int, sessions, work_limit};
 use crate::decide::notify::KeyspaceEvent;
-use crate::state::{Effect, Entry, EntryKind, NEVER};
+use crate::state::{EditBase, Effect, Entry, EntryKind, NEVER};
 
 pub(super) fn del(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     Ok(Reply::count(
@@ -207,8 +207,17 @@ fn move_key(txn: &mut Txn<'_, '_>, from: &Bytes, to: &Bytes, entry: &Entry) -> R
     {
         txn.require_memory(to)?;
     }
-    txn.remove(from, KeyspaceEvent::generic("rename_from"));
-    copy_entry(txn, to, entry, KeyspaceEvent::generic("rename_to"));
+    let [removed, added] = ["rename_from", "rename_to"].map(KeyspaceEvent::generic);
+    if entry.large().is_some() && !txn.is_tombstone(to) {
+        // the log names the old key instead of carrying the members
+        let moved = entry.with_deadline(entry.deadline(), txn.now());
+        txn.edit(to, moved, EditBase::OtherKey(txn.key(from)), Vec::new());
+        txn.remove(from, removed);
+        txn.notify_keyspace_event(added, to);
+    } else {
+        txn.remove(from, removed);
+        copy_entry(txn, to, entry, added);
+    }
     Ok(())
 }
 
@@ -256,6 +265,13 @@ pub(super) fn copy(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     };
     if !is_replace && !matches!(txn.key_state(&args[1]), KeyState::Absent) {
         return Ok(Reply::Int(0));
+    }
+    if let Some(members) = entry.large() {
+        if members.bytes() > REDIS_NEW_COLLECTION_BYTES_MAX {
+            return Err(errors::collection_too_large());
+        }
+        txn.work
+            .charge(read_steps(&entry) * work_limit::MEMBER_STEPS)?;
     }
     copy_entry(txn, &args[1], &entry, KeyspaceEvent::generic("copy_to"));
     Ok(Reply::Int(1))
@@ -321,7 +337,7 @@ pub(super) fn object(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     };
     match subcommand.as_slice() {
         b"encoding" => {
-            txn.work.charge(read_steps(&entry))?;
+            txn.work.charge(lookup_steps(&entry))?;
             Ok(Reply::bulk(encoding(&entry)))
         }
         b"refcount" => Ok(Reply::Int(1)),
@@ -349,6 +365,8 @@ fn encoding(entry: &Entry) -> &'static str {
             "listpack"
         }
         EntryKind::SortedSet => "skiplist",
+        // more than `set-max-intset-entries`
+        EntryKind::Set if entry.large().is_some_and(|members| members.len() > 512) => "hashtable",
         EntryKind::Set
             if members_of::<()>(Some(entry)).all(|(member, ())| parse_int(member).is_some()) =>
         {

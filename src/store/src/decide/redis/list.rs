@@ -1,21 +1,27 @@
 //! Lists: the commands for elements in the order that the app gives them.
 //!
-//! Like other collections, a list is read and written whole. `blocking` has the commands that wait
+//! A command works on a rope, also if the list is stored packed. `blocking` has the commands that wait
 //! for an element.
 
-use std::collections::VecDeque;
+use std::ops::Range;
 
 use bytes::Bytes;
 use sojourn_base::limits::REDIS_VALUE_BYTES_MAX;
 
-use super::members::{members_of, read_steps};
+use super::collection::is_cheaper_to_rewrite;
+use super::collection_write::CollectionWrite;
+use super::large::{self, Editor};
+use super::members::{member_count, read_steps};
 use super::number::index_range;
 use super::set::parse_count;
+use super::work_limit::SPLICE_STEPS;
 use super::{CommandResult, Reply, Txn, errors, parse_int};
 use crate::decide::notify::KeyspaceEvent;
 use crate::state::varint::write_string;
-use crate::state::{Entry, EntryKind};
+use crate::state::{Entry, EntryKind, Order, Rope};
 
+/// Elements that a search reads at a time.
+const SEARCH_WINDOW: usize = 256;
 /// Steps to decode an element and to encode it again.
 const ELEMENT_STEPS: usize = 4;
 
@@ -50,27 +56,90 @@ impl ListEnd {
     }
 }
 
-/// The decoded elements of a list.
-struct List<'a>(VecDeque<&'a [u8]>);
+/// The elements of a list, and the changes to them.
+struct List {
+    editor: Editor,
+    /// Whether the key holds the list as a large collection.
+    was_large: bool,
+}
 
-impl<'a> List<'a> {
-    fn load(txn: &Txn<'_, '_>, entry: Option<&'a Entry>) -> Result<Self, Reply> {
-        txn.work
-            .charge(entry.map_or(0, read_steps) * ELEMENT_STEPS)?;
-        Ok(Self(elements(entry).collect()))
+impl List {
+    fn load(txn: &Txn<'_, '_>, entry: Option<&Entry>) -> Result<Self, Reply> {
+        let large = entry.and_then(Entry::large);
+        let mut editor = Editor::new(large.cloned().unwrap_or_default());
+        if let Some(packed) = entry.filter(|_| large.is_none()) {
+            txn.work.charge(read_steps(packed) * ELEMENT_STEPS)?;
+            editor.members.ranked.splice(0..0, packed.value());
+        }
+        Ok(Self {
+            editor,
+            was_large: large.is_some(),
+        })
     }
 
-    fn push(&mut self, end: ListEnd, element: &'a [u8]) {
+    fn elements(&self) -> &Rope {
+        &self.editor.members.ranked
+    }
+
+    fn len(&self) -> usize {
+        self.elements().len()
+    }
+
+    fn range(&self, positions: Range<usize>) -> impl Iterator<Item = &[u8]> {
+        self.elements()
+            .iter_from(positions.start)
+            .take(positions.len())
+    }
+
+    /// The positions at these distances from an end.
+    fn next_to(&self, end: ListEnd, distances: Range<usize>) -> Range<usize> {
+        let [near, far] = [distances.start, distances.end].map(|distance| distance.min(self.len()));
         match end {
-            ListEnd::Left => self.0.push_front(element),
-            ListEnd::Right => self.0.push_back(element),
+            ListEnd::Left => near..far,
+            ListEnd::Right => self.len() - far..self.len() - near,
         }
     }
 
-    fn pop(&mut self, end: ListEnd) -> Option<&'a [u8]> {
+    /// The elements at these positions, as replies.
+    ///
+    /// # Errors
+    /// If they exceed the work limit, or the size of a reply.
+    fn replies(&self, txn: &Txn<'_, '_>, positions: Range<usize>) -> Result<Vec<Reply>, Reply> {
+        txn.work.charge(positions.len())?;
+        txn.charge_reply(self.range(positions.clone()).map(<[u8]>::len))?;
+        Ok(self.range(positions).map(Reply::bulk).collect())
+    }
+
+    /// Replaces the elements at these positions.
+    ///
+    /// # Errors
+    /// If an element is too large.
+    fn replace<T: AsRef<[u8]>>(
+        &mut self,
+        positions: Range<usize>,
+        elements: impl IntoIterator<Item = T>,
+    ) -> Result<(), Reply> {
+        let mut packed = Vec::new();
+        for element in elements {
+            let start = packed.len();
+            write_string(&mut packed, element.as_ref());
+            if packed.len() - start > REDIS_VALUE_BYTES_MAX {
+                return Err(errors::collection_too_large());
+            }
+        }
+        self.editor.splice(Order::Ranked, positions, packed);
+        Ok(())
+    }
+
+    fn remove(&mut self, positions: Range<usize>) {
+        self.editor.splice(Order::Ranked, positions, Vec::new());
+    }
+
+    /// Adds the elements at an end, one after another.
+    fn push(&mut self, end: ListEnd, elements: &[Bytes]) -> Result<(), Reply> {
         match end {
-            ListEnd::Left => self.0.pop_front(),
-            ListEnd::Right => self.0.pop_back(),
+            ListEnd::Left => self.replace(0..0, elements.iter().rev()),
+            ListEnd::Right => self.replace(self.len()..self.len(), elements),
         }
     }
 
@@ -78,42 +147,96 @@ impl<'a> List<'a> {
     fn position(&self, index: i64) -> Option<usize> {
         let distance = usize::try_from(index.unsigned_abs()).ok()?;
         if index < 0 {
-            self.0.len().checked_sub(distance)
+            self.len().checked_sub(distance)
         } else {
-            (distance < self.0.len()).then_some(distance)
+            (distance < self.len()).then_some(distance)
         }
     }
 
-    /// The positions of the elements that equal `wanted`, among the `searched` ones next to `end`.
-    /// The nearest comes first.
-    fn find(&self, wanted: &[u8], end: ListEnd, searched: usize) -> impl Iterator<Item = usize> {
-        let length = self.0.len();
-        (0..length.min(searched))
-            .map(move |distance| match end {
-                ListEnd::Left => distance,
-                ListEnd::Right => length - 1 - distance,
-            })
-            .filter(move |at| self.0[*at] == wanted)
+    /// The positions of the first `count` elements that equal `wanted`, among the `searched` ones next to
+    /// `end`. The nearest comes first.
+    ///
+    /// # Errors
+    /// If the search exceeds the work limit.
+    fn find(
+        &self,
+        txn: &Txn<'_, '_>,
+        wanted: &[u8],
+        end: ListEnd,
+        searched: usize,
+        count: usize,
+    ) -> Result<Vec<usize>, Reply> {
+        let searched = searched.min(self.len());
+        let mut found = Vec::new();
+        for distance in (0..searched).step_by(SEARCH_WINDOW) {
+            let window = self.next_to(end, distance..searched.min(distance + SEARCH_WINDOW));
+            let known = found.len();
+            for (at, element) in window.clone().zip(self.range(window)) {
+                txn.work.charge(2 + element.len().min(wanted.len()) / 64)?;
+                if element == wanted {
+                    found.push(at);
+                }
+            }
+            if end == ListEnd::Right {
+                found[known..].reverse();
+            }
+            if found.len() >= count {
+                break;
+            }
+        }
+        found.truncate(count);
+        Ok(found)
+    }
+
+    /// Removes the elements at these positions.
+    ///
+    /// # Errors
+    /// If that exceeds the work limit.
+    fn remove_each(&mut self, txn: &Txn<'_, '_>, mut positions: Vec<usize>) -> Result<(), Reply> {
+        positions.sort_unstable();
+        let old = self.elements().clone();
+        if is_cheaper_to_rewrite(positions.len(), old.len() / ELEMENT_STEPS, old.bytes()) {
+            txn.work.charge(old.len() * ELEMENT_STEPS)?;
+            let mut removed = positions.into_iter().peekable();
+            let kept = old
+                .iter_from(0)
+                .enumerate()
+                .filter(|(at, _)| removed.next_if_eq(at).is_none());
+            return self.replace(0..old.len(), kept.map(|(_, element)| element));
+        }
+        txn.work.charge(positions.len() * SPLICE_STEPS)?;
+        positions
+            .into_iter()
+            .rev()
+            .for_each(|at| self.remove(at..at + 1));
+        Ok(())
+    }
+
+    /// What must be written for the changes so far.
+    ///
+    /// # Errors
+    /// If the list is too large.
+    fn prepare(self, txn: &Txn<'_, '_>) -> Result<CollectionWrite, Reply> {
+        let members = &self.editor.members;
+        if self.was_large && large::stays_large(members) {
+            return CollectionWrite::edited(self.editor);
+        }
+        if txn.writes_large(members.len(), members.bytes()) {
+            return Ok(CollectionWrite::Large(self.editor.members));
+        }
+        let mut packed = Vec::with_capacity(members.bytes());
+        self.range(0..self.len())
+            .for_each(|element| write_string(&mut packed, element));
+        CollectionWrite::packed(packed)
     }
 
     /// Writes the elements to a key and keeps its deadline. An empty list removes the key.
     ///
     /// # Errors
     /// If the list is too large. Then nothing is written.
-    fn store(&self, txn: &mut Txn<'_, '_>, raw: &[u8], event: &str) -> Result<(), Reply> {
-        if self.0.is_empty() {
-            txn.notify_keyspace_event(list_event(event), raw);
-            txn.remove(raw, KeyspaceEvent::DEL);
-            return Ok(());
-        }
-        let mut packed = Vec::new();
-        for element in &self.0 {
-            write_string(&mut packed, element);
-            if packed.len() > REDIS_VALUE_BYTES_MAX {
-                return Err(errors::collection_too_large());
-            }
-        }
-        txn.put_collection(raw, EntryKind::List, &packed, list_event(event));
+    fn store(self, txn: &mut Txn<'_, '_>, raw: &[u8], event: &str) -> Result<(), Reply> {
+        let write = self.prepare(txn)?;
+        txn.store_collection(raw, EntryKind::List, write, list_event(event));
         Ok(())
     }
 }
@@ -124,10 +247,6 @@ fn list_event(name: &str) -> KeyspaceEvent<'_> {
 
 fn read_list(txn: &Txn<'_, '_>, raw: &[u8]) -> Result<Option<Entry>, Reply> {
     txn.collection(raw, EntryKind::List)
-}
-
-fn elements(entry: Option<&Entry>) -> impl Iterator<Item = &[u8]> {
-    members_of::<()>(entry).map(|(element, ())| element)
 }
 
 fn parse_integer(text: &[u8]) -> Result<i64, Reply> {
@@ -154,9 +273,10 @@ fn all_if_zero(count: usize) -> usize {
 pub(super) fn push(txn: &mut Txn<'_, '_>, args: &[Bytes], end: ListEnd) -> CommandResult {
     let entry = read_list(txn, &args[0])?;
     let mut list = List::load(txn, entry.as_ref())?;
-    args[1..].iter().for_each(|element| list.push(end, element));
+    list.push(end, &args[1..])?;
+    let len = list.len();
     list.store(txn, &args[0], end.push_name())?;
-    Ok(Reply::count(list.0.len()))
+    Ok(Reply::count(len))
 }
 
 /// `LPUSHX` and `RPUSHX`.
@@ -178,22 +298,24 @@ pub(super) fn pop(txn: &mut Txn<'_, '_>, args: &[Bytes], end: ListEnd) -> Comman
         return Ok(count.map_or(Reply::Null, |_| Reply::NullArray));
     };
     let mut list = List::load(txn, Some(&entry))?;
-    let popped: Vec<&[u8]> = std::iter::from_fn(|| list.pop(end))
-        .take(count.unwrap_or(1))
-        .collect();
-    txn.charge_reply(popped.iter().map(|element| element.len()))?;
+    let positions = list.next_to(end, 0..count.unwrap_or(1));
+    let mut popped = list.replies(txn, positions.clone())?;
+    if end == ListEnd::Right {
+        popped.reverse();
+    }
     if !popped.is_empty() {
+        list.remove(positions);
         list.store(txn, &args[0], end.pop_name())?;
     }
     Ok(match count {
-        Some(_) => Reply::Array(popped.iter().map(Reply::bulk).collect()),
-        None => popped.first().map_or(Reply::Null, Reply::bulk),
+        Some(_) => Reply::Array(popped),
+        None => popped.pop().unwrap_or(Reply::Null),
     })
 }
 
 pub(super) fn llen(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let entry = read_list(txn, &args[0])?;
-    Ok(Reply::count(elements(entry.as_ref()).count()))
+    Ok(Reply::count(member_count(entry.as_ref())))
 }
 
 pub(super) fn lindex(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
@@ -202,7 +324,7 @@ pub(super) fn lindex(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     };
     let index = parse_integer(&args[1])?;
     let list = List::load(txn, Some(&entry))?;
-    let element = list.position(index).map(|at| list.0[at]);
+    let element = list.position(index).and_then(|at| list.elements().get(at));
     Ok(element.map_or(Reply::Null, Reply::bulk))
 }
 
@@ -211,9 +333,8 @@ pub(super) fn lrange(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let to = parse_integer(&args[2])?;
     let entry = read_list(txn, &args[0])?;
     let list = List::load(txn, entry.as_ref())?;
-    let range = list.0.range(index_range(list.0.len(), from, to));
-    txn.charge_reply(range.clone().map(|element| element.len()))?;
-    Ok(Reply::Array(range.map(Reply::bulk).collect()))
+    list.replies(txn, index_range(list.len(), from, to))
+        .map(Reply::Array)
 }
 
 pub(super) fn lset(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
@@ -222,7 +343,7 @@ pub(super) fn lset(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let mut list = List::load(txn, Some(&entry))?;
     let at = list.position(index);
     let at = at.ok_or_else(|| Reply::err("ERR index out of range"))?;
-    list.0[at] = &args[2];
+    list.replace(at..at + 1, [&args[2]])?;
     list.store(txn, &args[0], "lset")?;
     Ok(Reply::OK)
 }
@@ -234,13 +355,15 @@ pub(super) fn ltrim(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
         return Ok(Reply::OK);
     };
     let mut list = List::load(txn, Some(&entry))?;
-    let kept = index_range(list.0.len(), from, to);
-    if kept.len() == list.0.len() {
+    let kept = index_range(list.len(), from, to);
+    if kept.len() == list.len() {
         // Redis publishes the event even then
         txn.notify_keyspace_event(list_event("ltrim"), &args[0]);
         return Ok(Reply::OK);
     }
-    List(list.0.drain(kept).collect()).store(txn, &args[0], "ltrim")?;
+    list.remove(kept.end..list.len());
+    list.remove(0..kept.start);
+    list.store(txn, &args[0], "ltrim")?;
     Ok(Reply::OK)
 }
 
@@ -248,16 +371,12 @@ pub(super) fn ltrim(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 pub(super) fn lrem(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let (end, count) = split_sign(parse_integer(&args[1])?);
     let entry = read_list(txn, &args[0])?;
-    let list = List::load(txn, entry.as_ref())?;
-    let mut is_kept = vec![true; list.0.len()];
-    list.find(&args[2], end, usize::MAX)
-        .take(all_if_zero(count))
-        .for_each(|at| is_kept[at] = false);
-    let kept = list.0.iter().zip(is_kept).filter(|(_, is_kept)| *is_kept);
-    let kept = List(kept.map(|(element, _)| *element).collect());
-    let removed = list.0.len() - kept.0.len();
+    let mut list = List::load(txn, entry.as_ref())?;
+    let positions = list.find(txn, &args[2], end, usize::MAX, all_if_zero(count))?;
+    let removed = positions.len();
     if removed > 0 {
-        kept.store(txn, &args[0], "lrem")?;
+        list.remove_each(txn, positions)?;
+        list.store(txn, &args[0], "lrem")?;
     }
     Ok(Reply::count(removed))
 }
@@ -273,12 +392,16 @@ pub(super) fn linsert(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
         return Ok(Reply::Int(0));
     };
     let mut list = List::load(txn, Some(&entry))?;
-    let Some(pivot) = list.0.iter().position(|element| *element == args[2]) else {
+    let Some(pivot) = list
+        .find(txn, &args[2], ListEnd::Left, usize::MAX, 1)?
+        .pop()
+    else {
         return Ok(Reply::Int(-1));
     };
-    list.0.insert(pivot + offset, &args[3]);
+    list.replace(pivot + offset..pivot + offset, [&args[3]])?;
+    let len = list.len();
     list.store(txn, &args[0], "linsert")?;
-    Ok(Reply::count(list.0.len()))
+    Ok(Reply::count(len))
 }
 
 /// `LPOS key element [RANK rank] [COUNT count] [MAXLEN length]`. With a count, the reply is a list.
@@ -301,10 +424,12 @@ pub(super) fn lpos(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let (end, rank) = split_sign(rank);
     let entry = read_list(txn, &args[0])?;
     let list = List::load(txn, entry.as_ref())?;
-    let found = list.find(&args[1], end, all_if_zero(searched));
-    let mut found = found.skip(rank - 1).map(Reply::count);
+    let wanted = all_if_zero(count.unwrap_or(1)).saturating_add(rank - 1);
+    let found = list.find(txn, &args[1], end, all_if_zero(searched), wanted)?;
+    txn.charge_reply(found.iter().skip(rank - 1).map(|_| 0))?;
+    let mut found = found.into_iter().skip(rank - 1).map(Reply::count);
     Ok(match count {
-        Some(count) => Reply::Array(found.take(all_if_zero(count)).collect()),
+        Some(_) => Reply::Array(found.collect()),
         None => found.next().unwrap_or(Reply::Null),
     })
 }
@@ -339,20 +464,31 @@ fn move_element(
 ) -> CommandResult {
     let entry = read_list(txn, &keys[0])?;
     let mut source = List::load(txn, entry.as_ref())?;
-    let Some(element) = source.pop(from) else {
+    let position = source.next_to(from, 0..1);
+    let Some(element) = source
+        .range(position.clone())
+        .next()
+        .map(Bytes::copy_from_slice)
+    else {
         return Ok(Reply::Null);
     };
+    source.remove(position);
     if keys[0] == keys[1] {
-        source.push(to, element);
+        source.push(to, std::slice::from_ref(&element))?;
         source.store(txn, &keys[0], to.push_name())?;
         txn.notify_keyspace_event(list_event(from.pop_name()), &keys[0]);
-        return Ok(Reply::bulk(element));
+        return Ok(Reply::Bulk(element));
     }
     let target_entry = read_list(txn, &keys[1])?;
     let mut target = List::load(txn, target_entry.as_ref())?;
-    target.push(to, element);
-    // first: if the target becomes too large, the element stays where it is
+    target.push(to, std::slice::from_ref(&element))?;
+    let source_write = source.prepare(txn)?;
     target.store(txn, &keys[1], to.push_name())?;
-    source.store(txn, &keys[0], from.pop_name())?;
-    Ok(Reply::bulk(element))
+    txn.store_collection(
+        &keys[0],
+        EntryKind::List,
+        source_write,
+        list_event(from.pop_name()),
+    );
+    Ok(Reply::Bulk(element))
 }

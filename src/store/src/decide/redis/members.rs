@@ -1,22 +1,38 @@
-//! Members: how hashes, lists, sets and sorted sets are encoded in an entry.
+//! Members: how the members of hashes, sets and sorted sets are encoded, and how commands read them.
 //!
-//! Members follow one another: the name with its length in front (LEB128), then its value: a hash's
+//! In a packed entry, members follow one another: the name with its length in front (LEB128), then its value: a hash's
 //! value in the same form, a score as eight bytes, nothing in a set or a list. Hashes and sets
-//! keep insertion order; sorted sets are ordered by score, then name.
+//! keep insertion order; sorted sets are ordered by score, then name. The functions here also read
+//! `large` collections, without a look at members that they do not return.
 
+use sojourn_base::limits::REDIS_VALUE_BYTES_MAX;
+
+use super::reply::{Reply, errors};
+use super::{large, work_limit};
+use crate::decide::notify::KeyspaceEvent;
 use crate::state::varint::{read_string, write_string};
-use crate::state::{Entry, EntryKind};
+use crate::state::{Entry, EntryKind, LargeCollection};
 
 /// The value of a member.
-pub(super) trait CollectionValue<'a>: Copy {
+pub(super) trait CollectionValue<'a>: Copy + PartialEq {
     const KIND: EntryKind;
     /// Class of the keyspace events of this type.
     const EVENT_CLASS: u8;
     /// Decodes a value from the front of `rest`; `None` if it is malformed.
     fn decode(rest: &mut &'a [u8]) -> Option<Self>;
     fn encode(self, out: &mut Vec<u8>);
+    /// Bytes that it adds to a reply.
+    fn reply_bytes(self) -> usize {
+        0
+    }
     /// Sorts members into their stored order.
     fn sort(_: &mut [(&'a [u8], Self)]) {}
+    fn event(name: &str) -> KeyspaceEvent<'_> {
+        KeyspaceEvent {
+            class: Self::EVENT_CLASS,
+            name,
+        }
+    }
 }
 
 /// Members of a set have no value.
@@ -42,6 +58,10 @@ impl<'a> CollectionValue<'a> for &'a [u8] {
 
     fn encode(self, out: &mut Vec<u8>) {
         write_string(out, self);
+    }
+
+    fn reply_bytes(self) -> usize {
+        self.len()
     }
 }
 
@@ -70,29 +90,116 @@ impl<'a> CollectionValue<'a> for f64 {
     }
 }
 
-/// Decodes the members of an entry, in stored order.
-pub(super) fn members_of<'a, V: CollectionValue<'a>>(
-    entry: Option<&'a Entry>,
-) -> impl Iterator<Item = (&'a [u8], V)> {
-    let mut rest = entry.map_or(&[][..], Entry::value);
+/// Appends an encoded member.
+///
+/// # Errors
+/// If it is too large.
+pub(super) fn encode_member<'a>(
+    out: &mut Vec<u8>,
+    name: &[u8],
+    value: impl CollectionValue<'a>,
+) -> Result<(), Reply> {
+    let start = out.len();
+    write_string(out, name);
+    value.encode(out);
+    if out.len() - start > REDIS_VALUE_BYTES_MAX {
+        return Err(errors::collection_too_large());
+    }
+    Ok(())
+}
+
+/// Decodes a member from the front of `rest`.
+fn take_member<'a, V: CollectionValue<'a>>(rest: &mut &'a [u8]) -> Option<(&'a [u8], V)> {
+    read_string(rest).zip(V::decode(rest))
+}
+
+pub(super) fn decode_member<'a, V: CollectionValue<'a>>(
+    mut encoded: &'a [u8],
+) -> Option<(&'a [u8], V)> {
+    take_member(&mut encoded)
+}
+
+/// Splits the value of a packed entry into its encoded members.
+pub(super) fn encoded_members(kind: EntryKind, mut rest: &[u8]) -> impl Iterator<Item = &[u8]> {
     std::iter::from_fn(move || {
-        if rest.is_empty() {
-            None
-        } else {
-            read_string(&mut rest).zip(V::decode(&mut rest))
+        let start = rest;
+        match kind {
+            EntryKind::Hash => drop(take_member::<&[u8]>(&mut rest)?),
+            EntryKind::Set | EntryKind::List => drop(take_member::<()>(&mut rest)?),
+            EntryKind::SortedSet => drop(take_member::<f64>(&mut rest)?),
+            EntryKind::Plain | EntryKind::Session | EntryKind::Tombstone => return None,
         }
+        Some(&start[..start.len() - rest.len()])
     })
 }
 
-/// Steps to read a collection once.
-pub(super) fn read_steps(entry: &Entry) -> usize {
-    let members = match entry.kind() {
-        EntryKind::Hash => members_of::<&[u8]>(Some(entry)).count(),
-        EntryKind::Set | EntryKind::List => members_of::<()>(Some(entry)).count(),
-        EntryKind::SortedSet => members_of::<f64>(Some(entry)).count(),
-        EntryKind::Plain | EntryKind::Session | EntryKind::Tombstone => 0,
+/// The encoded members of a large hash, set or sorted set from this rank on.
+pub(super) fn large_members_from(
+    members: &LargeCollection,
+    rank: usize,
+) -> impl Iterator<Item = &[u8]> {
+    let hashed = members
+        .ranked
+        .is_empty()
+        .then(|| members.hashed.iter_from(rank));
+    let hashed = hashed
+        .into_iter()
+        .flatten()
+        .map(|item| large::split_hashed(item).1);
+    members.ranked.iter_from(rank).chain(hashed)
+}
+
+/// Decodes the members of an entry from this rank on, in stored order.
+pub(super) fn members_from<'a, V: CollectionValue<'a>>(
+    entry: Option<&'a Entry>,
+    rank: usize,
+) -> impl Iterator<Item = (&'a [u8], V)> {
+    let mut rest = entry.map_or(&[][..], Entry::value);
+    let packed = std::iter::from_fn(move || take_member(&mut rest)).skip(rank);
+    let large = entry.and_then(Entry::large).into_iter();
+    let large = large.flat_map(move |members| large_members_from(members, rank));
+    packed.chain(large.filter_map(decode_member))
+}
+
+/// Decodes all members of an entry. The caller has charged [`read_steps`].
+pub(super) fn members_of<'a, V: CollectionValue<'a>>(
+    entry: Option<&'a Entry>,
+) -> impl Iterator<Item = (&'a [u8], V)> {
+    members_from(entry, 0)
+}
+
+/// The value of the member with this name.
+pub(super) fn find_member<'a, V: CollectionValue<'a>>(
+    entry: Option<&'a Entry>,
+    name: &[u8],
+) -> Option<V> {
+    let found = match entry?.large() {
+        Some(members) => decode_member(large::locate(members, name).1?),
+        None => members_of(entry).find(|(other, _)| *other == name),
     };
-    members + entry.len() / 64
+    found.map(|(_, value)| value)
+}
+
+pub(super) fn member_count(entry: Option<&Entry>) -> usize {
+    let Some(entry) = entry else { return 0 };
+    match entry.large() {
+        Some(members) => members.len(),
+        None => encoded_members(entry.kind(), entry.value()).count(),
+    }
+}
+
+/// Steps to read all members of a collection once.
+pub(super) fn read_steps(entry: &Entry) -> usize {
+    let bytes = entry.large().map_or(entry.len(), LargeCollection::bytes);
+    member_count(Some(entry)) + bytes / 64
+}
+
+/// Steps to find one member.
+pub(super) fn lookup_steps(entry: &Entry) -> usize {
+    match entry.large() {
+        Some(_) => work_limit::LOOKUP_STEPS,
+        None => read_steps(entry),
+    }
 }
 
 #[cfg(test)]

@@ -12,6 +12,10 @@
 //! 4. The function reads and writes through a [`Txn`], the entries as one app sees them. `sessions`
 //!    has the rules for entries that are sessions, and `effects` collects what is written.
 //!
+//! Commands on hashes, lists, sets and sorted sets read them through `members`, and change them through
+//! `collection` or `list`. Small ones are rewritten whole, `large` ones change by member, and
+//! `collection_write` stores both.
+//!
 //! The semantics are those of Redis 7.0, except for sessions.
 //!
 //! `EVAL` is a command that calls others. Therefore `scripts`, `call` and `command_table` import each
@@ -21,13 +25,18 @@ mod absent;
 mod blocking;
 mod call;
 mod collection;
+mod collection_scan;
+mod collection_write;
 mod command_table;
 mod commands;
+mod decoded;
 mod effects;
 mod glob;
 mod hash;
 mod keys;
+mod large;
 mod list;
+mod listing;
 mod members;
 mod messages;
 mod name_table;

@@ -4,7 +4,7 @@
 
 use bytes::Bytes;
 use sojourn_base::clock::Millis;
-use sojourn_base::limits::SCAN_PAGE_WORK;
+use sojourn_base::limits::{SCAN_PAGE_WORK, SLOW_READ_WORK_MAX};
 
 use super::call::Call;
 use super::commands::WatchedKey;
@@ -59,7 +59,12 @@ impl<'a> CommandReader<'a> {
                 .iter()
                 .for_each(|raw| overlay.pin(Key::in_database(self.scope.db, raw)));
         }
-        Txn::new(&mut overlay, self.scope, &WorkLimit::default()).run(call)
+        Txn::new(
+            &mut overlay,
+            self.scope,
+            &WorkLimit::new(SLOW_READ_WORK_MAX),
+        )
+        .run(call)
     }
 
     /// Bytes that a live key uses, as `memory_max` counts them.

@@ -3,7 +3,10 @@
 //! Nodes need not draw the same members: only the leader draws what a command removes, and the log
 //! carries the result.
 
+use std::collections::HashMap;
+
 use super::reply::{Reply, errors};
+use super::work_limit::{MEMBER_STEPS, WorkLimit};
 use crate::decide::overlay::Overlay;
 
 /// Most members in one sample with repetition.
@@ -35,38 +38,46 @@ impl MemberRng {
         all.get(self.below(all.len()))
     }
 
-    /// `count` random items without repetition.
-    pub fn sample_distinct<T: Copy>(&mut self, all: &[T], count: usize) -> Vec<T> {
-        let mut remaining = all.to_vec();
-        let count = count.min(remaining.len());
-        for index in 0..count {
-            let other = index + self.below(remaining.len() - index);
-            remaining.swap(index, other);
-        }
-        remaining.truncate(count);
-        remaining
+    /// `count` different random ranks below `len`, or all of them.
+    fn distinct_ranks(&mut self, len: usize, count: usize) -> Vec<usize> {
+        // Fisher and Yates's shuffle, which stores only the ranks that it has moved
+        let mut moved = HashMap::new();
+        let mut draw = |index| {
+            let other = index + self.below(len - index);
+            let displaced = moved.remove(&index).unwrap_or(index);
+            if other == index {
+                return displaced;
+            }
+            moved.insert(other, displaced).unwrap_or(other)
+        };
+        (0..count.min(len)).map(&mut draw).collect()
     }
 
-    /// `count` items without repetition, or `-count` items with repetition if `count` is negative.
+    /// `count` ranks below `len` without repetition, or `-count` with repetition if `count` is negative.
     ///
     /// # Errors
-    /// If the negative count is out of range.
-    pub fn sample<T: Copy>(&mut self, all: &[T], count: i64) -> Result<Vec<T>, Reply> {
-        if count >= 0 {
-            // a sample of all items keeps their order
-            let count = usize::try_from(count).unwrap_or(usize::MAX);
-            return Ok(if count >= all.len() {
-                all.to_vec()
-            } else {
-                self.sample_distinct(all, count)
-            });
-        }
+    /// If the negative count is out of range, or the sample exceeds the work limit.
+    pub fn sample(
+        &mut self,
+        work: &WorkLimit,
+        len: usize,
+        count: i64,
+    ) -> Result<Vec<usize>, Reply> {
         if count < -SAMPLE_MAX {
             return Err(errors::out_of_range());
         }
-        Ok((count..0)
-            .filter_map(|_| self.choose(all).copied())
-            .collect())
+        let size = usize::try_from(count.unsigned_abs()).unwrap_or(usize::MAX);
+        if count < 0 && len > 0 {
+            work.charge(size)?;
+            return Ok((0..size).map(|_| self.below(len)).collect());
+        }
+        work.charge(size.min(len) * MEMBER_STEPS)?;
+        // a sample of all members keeps their order
+        Ok(if size >= len {
+            (0..len).collect()
+        } else {
+            self.distinct_ranks(len, size)
+        })
     }
 }
 
@@ -104,15 +115,20 @@ mod tests {
     #[test]
     fn every_member_is_equally_likely() {
         assert!(chi_square(1, |rng, all| rng.choose(all).into_iter().copied().collect()) < 44.0);
-        assert!(chi_square(3, |rng, all| rng.sample_distinct(all, 3)) < 44.0);
-        assert!(chi_square(15, |rng, all| rng.sample_distinct(all, 15)) < 44.0);
-        assert!(chi_square(5, |rng, all| rng.sample(all, -5).expect("draw a sample")) < 44.0);
+        assert!(chi_square(3, |rng, all| rng.distinct_ranks(all.len(), 3)) < 44.0);
+        assert!(chi_square(15, |rng, all| rng.distinct_ranks(all.len(), 15)) < 44.0);
+        assert!(
+            chi_square(5, |rng, all| rng
+                .sample(&WorkLimit::default(), all.len(), -5)
+                .expect("draw a sample"))
+                < 44.0
+        );
     }
 
     #[test]
     fn distinct_sample_repeats_no_member() {
-        let mut sample = MemberRng::from_seed(7).sample_distinct(&[1, 2, 3, 4, 5], 5);
+        let mut sample = MemberRng::from_seed(7).distinct_ranks(5, 5);
         sample.sort_unstable();
-        assert_eq!(sample, [1, 2, 3, 4, 5]);
+        assert_eq!(sample, [0, 1, 2, 3, 4]);
     }
 }

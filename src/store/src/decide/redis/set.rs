@@ -5,10 +5,12 @@ use std::collections::HashSet;
 use bytes::Bytes;
 
 use super::collection::Collection;
-use super::members::{members_of, read_steps};
-use super::number::parse_cursor;
-use super::rng::MemberRng;
-use super::{CommandResult, Glob, Reply, Txn, errors, parse_int, work_limit};
+use super::collection_scan::scan_collection;
+use super::decoded::Decoded;
+use super::listing::{list_all, sample_members};
+use super::members::{find_member, member_count, members_of, read_steps};
+use super::work_limit::{LOOKUP_STEPS, MEMBER_STEPS};
+use super::{CommandResult, Reply, Txn, errors, parse_int};
 use crate::state::{Entry, EntryKind};
 
 type Set<'a> = Collection<'a, ()>;
@@ -21,8 +23,14 @@ fn member_names(entry: Option<&Entry>) -> impl Iterator<Item = &[u8]> {
     members_of::<()>(entry).map(|(name, ())| name)
 }
 
-fn bulk_replies<'a>(all: impl IntoIterator<Item = &'a [u8]>) -> Vec<Reply> {
-    all.into_iter().map(Reply::bulk).collect()
+fn has_member(entry: Option<&Entry>, name: &[u8]) -> bool {
+    find_member::<()>(entry, name).is_some()
+}
+
+fn bulk_replies<'a>(all: impl IntoIterator<Item = (&'a [u8], ())>) -> Vec<Reply> {
+    all.into_iter()
+        .map(|(name, ())| Reply::bulk(name))
+        .collect()
 }
 
 pub(super) fn sadd(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
@@ -45,15 +53,13 @@ pub(super) fn srem(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 }
 
 pub(super) fn smembers(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    Ok(Reply::Set(bulk_replies(member_names(
-        read_set(txn, &args[0])?.as_ref(),
-    ))))
+    let entry = read_set(txn, &args[0])?;
+    Ok(Reply::Set(bulk_replies(list_all(txn, entry.as_ref())?)))
 }
 
 pub(super) fn sismember(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    Ok(Reply::one_or_zero(
-        member_names(read_set(txn, &args[0])?.as_ref()).any(|name| name == args[1]),
-    ))
+    let entry = read_set(txn, &args[0])?;
+    Ok(Reply::one_or_zero(has_member(entry.as_ref(), &args[1])))
 }
 
 pub(super) fn smismember(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
@@ -68,9 +74,9 @@ pub(super) fn smismember(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult
 }
 
 pub(super) fn scard(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    Ok(Reply::count(
-        member_names(read_set(txn, &args[0])?.as_ref()).count(),
-    ))
+    Ok(Reply::count(member_count(
+        read_set(txn, &args[0])?.as_ref(),
+    )))
 }
 
 /// `SPOP key [count]`.
@@ -81,13 +87,15 @@ pub(super) fn spop(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
         _ => return Err(errors::syntax()),
     };
     let entry = read_set(txn, &args[0])?;
-    let all: Vec<&[u8]> = member_names(entry.as_ref()).collect();
-    let sample = MemberRng::new(txn.overlay).sample_distinct(&all, count.unwrap_or(1));
-    Set::remove_members(txn, &args[0], entry.as_ref(), sample.iter(), "spop")?;
-    match count {
-        Some(_) => Ok(Reply::Set(bulk_replies(sample))),
-        None => Ok(sample.first().map_or(Reply::Null, Reply::bulk)),
-    }
+    let size = i64::try_from(count.unwrap_or(1)).unwrap_or(i64::MAX);
+    let sample = sample_members(txn, entry.as_ref(), size)?;
+    let names = sample.iter().map(|(name, ())| name);
+    Set::remove_members(txn, &args[0], entry.as_ref(), names, "spop")?;
+    let mut names = bulk_replies(sample);
+    Ok(match count {
+        Some(_) => Reply::Set(names),
+        None => names.pop().unwrap_or(Reply::Null),
+    })
 }
 
 /// Parses a count of at least 0.
@@ -105,16 +113,11 @@ pub(super) fn srandmember(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResul
         _ => return Err(errors::syntax()),
     };
     let entry = read_set(txn, &args[0])?;
-    let all: Vec<&[u8]> = member_names(entry.as_ref()).collect();
-    let mut rng = MemberRng::new(txn.overlay);
-    match count {
-        Some(count) => {
-            let sample = rng.sample(&all, count)?;
-            txn.charge_reply(sample.iter().map(|name| name.len()))?;
-            Ok(Reply::Array(bulk_replies(sample)))
-        }
-        None => Ok(rng.choose(&all).map_or(Reply::Null, Reply::bulk)),
-    }
+    let mut names = bulk_replies(sample_members(txn, entry.as_ref(), count.unwrap_or(1))?);
+    Ok(match count {
+        Some(_) => Reply::Array(names),
+        None => names.pop().unwrap_or(Reply::Null),
+    })
 }
 
 pub(super) fn smove(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
@@ -134,20 +137,19 @@ pub(super) fn smove(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     if !source.remove(name) {
         return Ok(Reply::Int(0));
     }
-    let is_new = target.insert(name, ()).is_none();
-    // checked before the member is removed from its old set
-    target.check_size()?;
+    let is_new = target.insert(name, ());
+    let target_write = target.prepare(txn)?;
     if is_target_new && (source.len() > 0 || to.len() > from.len()) {
         txn.require_memory(to)?;
     }
     source.store(txn, from, "srem")?;
     if is_new {
-        target.store(txn, to, "sadd")?;
+        Set::store_prepared(txn, to, target_write, "sadd");
     }
     Ok(Reply::Int(1))
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub(super) enum SetOperation {
     Union,
     Inter,
@@ -159,22 +161,32 @@ fn combine_sets<T>(
     txn: &mut Txn<'_, '_>,
     keys: &[Bytes],
     operation: SetOperation,
-    then: impl FnOnce(&mut Txn<'_, '_>, Set<'_>) -> Result<T, Reply>,
+    then: impl FnOnce(&mut Txn<'_, '_>, Decoded<'_, ()>) -> Result<T, Reply>,
 ) -> Result<T, Reply> {
-    let entries = keys
+    let mut entries = keys
         .iter()
         .map(|raw| read_set(txn, raw))
         .collect::<Result<Vec<_>, _>>()?;
-    let lookups = entries
+    let is_large = |entry: &Option<Entry>| entry.as_ref().and_then(Entry::large).is_some();
+    if operation == SetOperation::Inter && is_large(&entries[0]) {
+        // only the first set is read whole
+        entries.sort_by_cached_key(|entry| member_count(entry.as_ref()));
+    }
+    let lookups = entries[1..]
         .iter()
-        .skip(1)
-        .flatten()
-        .map(|entry| entry.value().len())
+        .map(|entry| member_count(entry.as_ref()))
         .sum();
-    let mut first = Set::load(txn, entries[0].as_ref(), lookups)?;
+    let mut first = Decoded::load(txn, entries[0].as_ref(), lookups)?;
     for other in &entries[1..] {
-        txn.work
-            .charge(other.as_ref().map_or(0, read_steps) * work_limit::MEMBER_STEPS)?;
+        let search_steps = first.len() * LOOKUP_STEPS;
+        let decode_steps = other.as_ref().map_or(0, read_steps) * MEMBER_STEPS;
+        if operation != SetOperation::Union && is_large(other) && search_steps < decode_steps {
+            txn.work.charge(search_steps)?;
+            let keeps_shared = operation == SetOperation::Inter;
+            first.retain(|name| has_member(other.as_ref(), name) == keeps_shared);
+            continue;
+        }
+        txn.work.charge(decode_steps)?;
         match operation {
             SetOperation::Union => member_names(other.as_ref()).for_each(|name| {
                 first.insert(name, ());
@@ -197,8 +209,9 @@ pub(super) fn reply_combined(
     keys: &[Bytes],
     operation: SetOperation,
 ) -> CommandResult {
-    combine_sets(txn, keys, operation, |_, all| {
-        Ok(Reply::Set(bulk_replies(all.iter().map(|(name, ())| name))))
+    combine_sets(txn, keys, operation, |txn, all| {
+        txn.charge_reply(all.iter().map(|(name, ())| name.len()))?;
+        Ok(Reply::Set(bulk_replies(all.iter())))
     })
 }
 
@@ -243,44 +256,7 @@ pub(super) fn store_combined(
 }
 
 pub(super) fn sscan(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    scan_collection(txn, args, EntryKind::Set, |entry, is_match| {
-        bulk_replies(member_names(Some(entry)).filter(|name| is_match(name)))
+    scan_collection(txn, args, EntryKind::Set, |items, name, _| {
+        items.push(Reply::bulk(name))
     })
-}
-
-/// `HSCAN`, `SSCAN`, `ZSCAN`: `key cursor [MATCH pattern] [COUNT n]`. Collections are small, so one
-/// page holds all members, as in Redis for small ones. `list_members` gets the entry and a filter
-/// for names.
-pub(super) fn scan_collection(
-    txn: &Txn<'_, '_>,
-    args: &[Bytes],
-    kind: EntryKind,
-    list_members: impl FnOnce(&Entry, &dyn Fn(&[u8]) -> bool) -> Vec<Reply>,
-) -> CommandResult {
-    parse_cursor(&args[1])?;
-    let page = |all| Ok(Reply::Array(vec![Reply::bulk("0"), Reply::Array(all)]));
-    let Some(entry) = txn.collection(&args[0], kind)? else {
-        return page(Vec::new());
-    };
-    let mut pattern = None;
-    for pair in args[2..].chunks(2) {
-        let [word, value] = pair else {
-            return Err(errors::syntax());
-        };
-        if word.eq_ignore_ascii_case(b"COUNT") {
-            if parse_int(value).ok_or_else(errors::not_an_integer)? < 1 {
-                return Err(errors::syntax());
-            }
-        } else if word.eq_ignore_ascii_case(b"MATCH") {
-            pattern = Some(value);
-        } else {
-            return Err(errors::syntax());
-        }
-    }
-    // only the last pattern counts, and compiling one is work
-    let Some(pattern) = pattern.map(|pattern| Glob::new(pattern)).transpose()? else {
-        return page(list_members(&entry, &|_| true));
-    };
-    txn.work.charge(pattern.steps(entry.len()) / 4)?;
-    page(list_members(&entry, &|name| pattern.matches(name)))
 }

@@ -1,13 +1,20 @@
 //! Sorted sets: the commands for members with scores. Ranges are in `sorted_set_range`.
 
+use std::ops::Range;
+
 use bytes::Bytes;
 
-use super::collection::Collection;
+use super::collection::{Collection, is_cheaper_to_rewrite, prepare_edited};
+use super::collection_scan::scan_collection;
+use super::decoded::Decoded;
 use super::keys::fits_listpack;
-use super::members::members_of;
-use super::set::{parse_count, scan_collection};
+use super::large::{self, Editor};
+use super::listing::list_members;
+use super::members::{CollectionValue as _, find_member, member_count, members_from, members_of};
+use super::set::parse_count;
+use super::work_limit::{LOOKUP_STEPS, MEMBER_STEPS, SPLICE_STEPS};
 use super::{CommandResult, Reply, Txn, errors, format_double, parse_float};
-use crate::state::{Entry, EntryKind};
+use crate::state::{Entry, EntryKind, LargeCollection};
 
 pub(super) type Scores<'a> = Collection<'a, f64>;
 
@@ -167,8 +174,7 @@ fn score_or_null(score: Option<f64>) -> Reply {
 
 pub(super) fn zscore(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let entry = read_sorted_set(txn, &args[0])?;
-    let found = members_of::<f64>(entry.as_ref()).find(|(member, _)| *member == args[1]);
-    Ok(score_or_null(found.map(|(_, score)| score)))
+    Ok(score_or_null(find_member(entry.as_ref(), &args[1])))
 }
 
 pub(super) fn zmscore(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
@@ -183,24 +189,67 @@ pub(super) fn zmscore(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 }
 
 pub(super) fn zcard(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    Ok(Reply::count(
-        members_of::<f64>(read_sorted_set(txn, &args[0])?.as_ref()).count(),
-    ))
+    Ok(Reply::count(member_count(
+        read_sorted_set(txn, &args[0])?.as_ref(),
+    )))
+}
+
+fn find_rank(entry: Option<&Entry>, name: &[u8]) -> Option<usize> {
+    match entry?.large() {
+        Some(members) => Some(large::rank_of(members, large::locate(members, name).1?)),
+        None => members_of::<f64>(entry).position(|(member, _)| member == name),
+    }
 }
 
 pub(super) fn zrank(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let entry = read_sorted_set(txn, &args[0])?;
-    let rank = members_of::<f64>(entry.as_ref()).position(|(member, _)| member == args[1]);
-    Ok(rank.map_or(Reply::Null, Reply::count))
+    Ok(find_rank(entry.as_ref(), &args[1]).map_or(Reply::Null, Reply::count))
 }
 
 pub(super) fn zrevrank(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let entry = read_sorted_set(txn, &args[0])?;
-    let all: Vec<&[u8]> = members_of::<f64>(entry.as_ref())
-        .map(|(member, _)| member)
-        .collect();
-    let rank = all.iter().rev().position(|member| *member == args[1]);
-    Ok(rank.map_or(Reply::Null, Reply::count))
+    let reversed = |rank| Reply::count(member_count(entry.as_ref()) - 1 - rank);
+    Ok(find_rank(entry.as_ref(), &args[1]).map_or(Reply::Null, reversed))
+}
+
+/// Removes the members with these ranks from the sorted set `entry` at a key.
+///
+/// # Errors
+/// If that exceeds the work limit.
+pub(super) fn remove_ranks(
+    txn: &mut Txn<'_, '_>,
+    raw: &[u8],
+    entry: Option<&Entry>,
+    ranks: Range<usize>,
+    event: &str,
+) -> Result<(), Reply> {
+    if ranks.is_empty() {
+        return Ok(());
+    }
+    let kept = member_count(entry) - ranks.len();
+    let edit_steps = ranks.len() * (LOOKUP_STEPS + SPLICE_STEPS);
+    let write = match entry.and_then(Entry::large) {
+        Some(members) if !prefers_rest(members, ranks.len(), kept) => {
+            txn.work.charge(edit_steps)?;
+            let mut editor = Editor::new(members.clone());
+            editor.remove_ranks(ranks);
+            prepare_edited(editor)?
+        }
+        _ => {
+            txn.work.charge(kept * MEMBER_STEPS)?;
+            let before = members_of(entry).take(ranks.start);
+            Decoded::<f64>::of_distinct(before.chain(members_from(entry, ranks.end)))
+                .prepare(txn)?
+        }
+    };
+    Scores::store_prepared(txn, raw, write, event);
+    Ok(())
+}
+
+/// Whether a large sorted set is better built anew from the members that it keeps.
+fn prefers_rest(members: &LargeCollection, removed: usize, kept: usize) -> bool {
+    let kept_bytes = members.bytes() / members.len() * kept;
+    is_cheaper_to_rewrite(removed, kept, kept_bytes)
 }
 
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -222,18 +271,17 @@ pub(super) fn pop_members(
         _ => return Err(errors::syntax()),
     };
     let entry = read_sorted_set(txn, &args[0])?;
-    let mut all: Vec<(&[u8], f64)> = members_of(entry.as_ref()).collect();
+    let len = member_count(entry.as_ref());
+    let popped = count.unwrap_or(1).min(len);
+    let ranks = match end {
+        PopEnd::Min => 0..popped,
+        PopEnd::Max => len - popped..len,
+    };
+    let mut all: Vec<_> = list_members::<f64>(txn, entry.as_ref(), ranks.clone())?.collect();
     if end == PopEnd::Max {
         all.reverse();
     }
-    all.truncate(count.unwrap_or(1));
-    Scores::remove_members(
-        txn,
-        &args[0],
-        entry.as_ref(),
-        all.iter().map(|(member, _)| member),
-        event,
-    )?;
+    remove_ranks(txn, &args[0], entry.as_ref(), ranks, event)?;
     let pairs = all
         .iter()
         .map(|(member, score)| (Reply::bulk(member), Reply::Double(*score)));
@@ -244,19 +292,22 @@ pub(super) fn pop_members(
 }
 
 pub(super) fn zscan(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    scan_collection(txn, args, EntryKind::SortedSet, |entry, is_match| {
-        let is_listpack =
-            fits_listpack(members_of::<f64>(Some(entry)).map(|(member, _)| member.len()));
-        let format = |score| {
-            if is_listpack {
-                format_listpack_score(score)
-            } else {
-                format_double(score)
-            }
-        };
-        let matching = members_of::<f64>(Some(entry)).filter(|(member, _)| is_match(member));
-        matching
-            .flat_map(|(member, score)| [Reply::bulk(member), Reply::bulk(format(score))])
-            .collect()
-    })
+    let entry = txn
+        .live(&args[0])
+        .filter(|entry| entry.kind() == EntryKind::SortedSet);
+    let lengths = members_of::<f64>(entry.as_ref()).map(|(member, _)| member.len());
+    let format = if fits_listpack(lengths) {
+        format_listpack_score
+    } else {
+        format_double
+    };
+    scan_collection(
+        txn,
+        args,
+        EntryKind::SortedSet,
+        |items, member, mut score| {
+            let score = f64::decode(&mut score).unwrap_or_default();
+            items.extend([Reply::bulk(member), Reply::bulk(format(score))]);
+        },
+    )
 }

@@ -6,8 +6,8 @@ use std::collections::HashMap;
 
 use bytes::Bytes;
 
-use super::members::{members_of, read_steps};
-use super::sorted_set::Scores;
+use super::decoded::Decoded;
+use super::members::{member_count, members_of, read_steps};
 use super::{CommandResult, Reply, Txn, errors, parse_float, parse_int, work_limit};
 use crate::state::{Entry, EntryKind};
 
@@ -105,7 +105,7 @@ pub(super) fn store_combined(
     let mut sources = sources.collect::<Result<Vec<_>, _>>()?;
     let aggregate = parse_options(options, &mut sources)?;
     // Redis adds in this order, on which the last digits of a sum depend
-    sources.sort_by_cached_key(|source| source.members().count());
+    sources.sort_by_cached_key(|source| member_count(source.entry.as_ref()));
     // the score of each member, and in how many sources it is
     let mut combined: HashMap<&[u8], (f64, usize)> = HashMap::new();
     for (name, score) in sources.iter().flat_map(Source::members) {
@@ -122,12 +122,10 @@ pub(super) fn store_combined(
             })
             .or_insert((zero_if_nan(score), 1));
     }
-    let mut result = Scores::load(txn, None, combined.len())?;
-    for (name, (score, found)) in combined {
-        if combination == Combination::Union || found == count {
-            // adding 0 turns -0 into 0
-            result.insert(name, score + 0.0);
-        }
-    }
+    let kept = combined
+        .into_iter()
+        .filter(|(_, (_, found))| combination == Combination::Union || *found == count);
+    // adding 0 turns -0 into 0
+    let result = Decoded::of_distinct(kept.map(|(name, (score, _))| (name, score + 0.0)));
     result.overwrite(txn, &args[0], command).map(Reply::count)
 }

@@ -4,10 +4,12 @@ use std::ops::Range;
 
 use bytes::Bytes;
 
-use super::members::members_of;
+use super::listing::list_members;
+use super::members::{decode_member, member_count, members_of};
 use super::number::index_range;
-use super::sorted_set::{Scores, read_sorted_set};
+use super::sorted_set::{read_sorted_set, remove_ranks};
 use super::{CommandResult, Reply, Txn, errors, parse_int};
+use crate::state::Entry;
 
 /// What the bounds of a range refer to.
 #[derive(Clone, Copy, PartialEq)]
@@ -90,19 +92,33 @@ impl<'a> SortedSetRange<'a> {
         })
     }
 
-    fn positions_in(&self, all: &[(&[u8], f64)]) -> Range<usize> {
+    /// The ranks of the members in this range.
+    fn ranks_in(&self, entry: Option<&Entry>) -> Range<usize> {
         let range = match self {
-            Self::Ranks(from, to) => index_range(all.len(), *from, *to),
+            Self::Ranks(from, to) => index_range(member_count(entry), *from, *to),
             Self::Scores(low, high) => {
-                let from = all.partition_point(|(_, score)| !low.is_below(score));
-                from..all.partition_point(|(_, score)| high.is_above(score))
+                let from = partition_point(entry, |_, score| !low.is_below(&score));
+                from..partition_point(entry, |_, score| high.is_above(&score))
             }
             Self::Lex(low, high) => {
-                let from = all.partition_point(|(name, _)| !low.is_below(name));
-                from..all.partition_point(|(name, _)| high.is_above(name))
+                let from = partition_point(entry, |name, _| !low.is_below(&name));
+                from..partition_point(entry, |name, _| high.is_above(&name))
             }
         };
         range.start..range.end.max(range.start)
+    }
+}
+
+/// The number of members for which `is_before` holds. These must come before all others.
+fn partition_point(entry: Option<&Entry>, is_before: impl Fn(&[u8], f64) -> bool) -> usize {
+    let is_before = |(name, score): (&[u8], f64)| is_before(name, score);
+    match entry.and_then(Entry::large) {
+        Some(members) => members
+            .ranked
+            .partition_point(|member| decode_member(member).is_some_and(is_before)),
+        None => members_of(entry)
+            .take_while(|member| is_before(*member))
+            .count(),
     }
 }
 
@@ -169,19 +185,27 @@ impl RangeQuery {
         }
         let range = SortedSetRange::parse(self.by, low, high)?;
         let entry = read_sorted_set(txn, &args[0])?;
-        let mut all: Vec<(&[u8], f64)> = members_of(entry.as_ref()).collect();
-        if self.is_reverse && self.by == RangeBy::Rank {
-            all.reverse();
-        }
-        let mut selected = all[range.positions_in(&all)].to_vec();
+        let len = member_count(entry.as_ref());
+        let mirrored = |ranks: Range<usize>| len - ranks.end..len - ranks.start;
+        // counted from the end at which the reply begins
+        let mut ranks = range.ranks_in(entry.as_ref());
         if self.is_reverse && self.by != RangeBy::Rank {
-            selected.reverse();
+            ranks = mirrored(ranks);
         }
         let (skip, count) = self.limit.unwrap_or((0, -1));
         // a negative `skip` skips all members
         let skip = usize::try_from(skip).unwrap_or(usize::MAX);
         let count = usize::try_from(count).unwrap_or(usize::MAX);
-        let page = selected.into_iter().skip(skip).take(count);
+        let start = ranks.start.saturating_add(skip).min(ranks.end);
+        ranks = start..start.saturating_add(count).min(ranks.end);
+        if self.is_reverse {
+            ranks = mirrored(ranks);
+        }
+        let mut page: Vec<_> = list_members::<f64>(txn, entry.as_ref(), ranks)?.collect();
+        if self.is_reverse {
+            page.reverse();
+        }
+        let page = page.into_iter();
         Ok(if self.with_scores {
             Reply::Pairs(
                 page.map(|(name, score)| (Reply::bulk(name), Reply::Double(score)))
@@ -217,8 +241,7 @@ pub(super) fn reply_range(
 pub(super) fn count_range(txn: &Txn<'_, '_>, args: &[Bytes], by: RangeBy) -> CommandResult {
     let range = SortedSetRange::parse(by, &args[1], &args[2])?;
     let entry = read_sorted_set(txn, &args[0])?;
-    let all: Vec<(&[u8], f64)> = members_of(entry.as_ref()).collect();
-    Ok(Reply::count(range.positions_in(&all).len()))
+    Ok(Reply::count(range.ranks_in(entry.as_ref()).len()))
 }
 
 /// `ZREMRANGEBYRANK`, `ZREMRANGEBYSCORE` and `ZREMRANGEBYLEX`.
@@ -230,7 +253,7 @@ pub(super) fn remove_range(txn: &mut Txn<'_, '_>, args: &[Bytes], by: RangeBy) -
     };
     let range = SortedSetRange::parse(by, &args[1], &args[2])?;
     let entry = read_sorted_set(txn, &args[0])?;
-    let all: Vec<(&[u8], f64)> = members_of(entry.as_ref()).collect();
-    let names = all[range.positions_in(&all)].iter().map(|(name, _)| name);
-    Scores::remove_members(txn, &args[0], entry.as_ref(), names, event).map(Reply::count)
+    let ranks = range.ranks_in(entry.as_ref());
+    remove_ranks(txn, &args[0], entry.as_ref(), ranks.clone(), event)?;
+    Ok(Reply::count(ranks.len()))
 }

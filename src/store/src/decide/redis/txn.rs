@@ -12,7 +12,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::limits::REDIS_REPLY_BYTES_MAX;
 
 use super::effects::{Effects, effect_bytes};
-use super::members::read_steps;
+use super::members::lookup_steps;
 use super::reply::{Reply, errors};
 use super::scope::{AppScope, Scope};
 use super::sorted_keys::SortedKeys;
@@ -21,7 +21,7 @@ use crate::decide::RunMode;
 use crate::decide::notify::{self, KeyspaceEvent};
 use crate::decide::overlay::{MemoryClass, Overlay, Stopwatch};
 use crate::state::memory_usage::MemoryOwner;
-use crate::state::{Effect, Entry, EntryKind, Key, NEVER};
+use crate::state::{CollectionEdit, EditBase, Effect, Entry, EntryKind, Key, NEVER, Splice};
 
 #[derive(Debug, Clone)]
 pub enum KeyState {
@@ -181,11 +181,11 @@ impl<'v, 'e> Txn<'v, 'e> {
     /// The collection at a key; `None` if the key does not exist.
     ///
     /// # Errors
-    /// `WRONGTYPE`, or too much work to read it.
+    /// `WRONGTYPE`, or too much work to find a member in it.
     pub fn collection(&self, raw: &[u8], kind: EntryKind) -> Result<Option<Entry>, Reply> {
         match self.live(raw) {
             Some(entry) if entry.kind() == kind => {
-                self.work.charge(read_steps(&entry))?;
+                self.work.charge(lookup_steps(&entry))?;
                 Ok(Some(entry))
             }
             Some(_) => Err(errors::wrong_type()),
@@ -232,47 +232,26 @@ impl<'v, 'e> Txn<'v, 'e> {
     }
 
     /// Writes an entry to a key that has no tombstone.
-    fn write(&mut self, raw: &[u8], entry: Entry, event: KeyspaceEvent<'_>) {
-        self.add_effect(Effect::Put(self.key(raw), entry));
+    pub(super) fn write(&mut self, raw: &[u8], entry: Entry, event: KeyspaceEvent<'_>) {
+        match entry.large().map(|members| members.to_splices().collect()) {
+            Some(splices) => self.edit(raw, entry, EditBase::Empty, splices),
+            None => self.add_effect(Effect::Put(self.key(raw), entry)),
+        }
         self.notify_keyspace_event(event, raw);
     }
 
-    /// Writes a collection's members and keeps its deadline. A tombstone stays as it is.
-    pub fn put_collection(
-        &mut self,
-        raw: &[u8],
-        kind: EntryKind,
-        packed: &[u8],
-        event: KeyspaceEvent<'_>,
-    ) {
-        let deadline = match self.key_state(raw) {
-            KeyState::Tombstone => return,
-            KeyState::Live(entry) => entry.deadline(),
-            KeyState::Absent => NEVER,
-        };
-        self.write(
-            raw,
-            Entry::collection(kind, packed, deadline, self.now()),
-            event,
-        );
-    }
-
-    /// Replaces whatever the key held by a collection without a deadline.
-    pub fn replace_with_collection(
-        &mut self,
-        raw: &[u8],
-        kind: EntryKind,
-        packed: &[u8],
-        event: KeyspaceEvent<'_>,
-    ) {
-        self.replace(raw, event, |txn, _| {
-            Entry::collection(kind, packed, NEVER, txn.now())
-        });
+    /// Writes a large collection, which these splices make of `base`, to a key that has no tombstone.
+    pub(super) fn edit(&mut self, raw: &[u8], entry: Entry, base: EditBase, splices: Vec<Splice>) {
+        let edit = CollectionEdit::new(&entry, base, splices);
+        let effect = Effect::edit(self.key(raw), edit);
+        self.work.count(effect_bytes(&effect) / 64);
+        self.effects
+            .add_with_result(self.overlay, effect, Some(entry));
     }
 
     /// Replaces the live entry of a key by what `new` returns. The user of a session may change.
     /// Returns whether it was written: a tombstone stays as it is.
-    fn replace(
+    pub(super) fn replace(
         &mut self,
         raw: &[u8],
         event: KeyspaceEvent<'_>,
@@ -315,6 +294,10 @@ impl<'v, 'e> Txn<'v, 'e> {
             KeyspaceEvent::EXPIRE
         };
         match self.entry_with_deadline(raw, entry, deadline) {
+            Some(extended) if extended.large().is_some() => {
+                self.edit(raw, extended, EditBase::SameKey, Vec::new());
+                self.notify_keyspace_event(event, raw);
+            }
             Some(extended) => self.write(raw, extended, event),
             // the present deadline is close enough: subscribers are notified, but nothing is
             // written
@@ -360,7 +343,7 @@ impl<'v, 'e> Txn<'v, 'e> {
             .is_some_and(|(stopwatch, ends_at)| stopwatch() > ends_at)
     }
 
-    /// Records an effect. It replaces an earlier effect on the same key.
+    /// Records an effect that is no edit.
     pub(super) fn add_effect(&mut self, effect: Effect) {
         self.work.count(effect_bytes(&effect) / 64);
         self.effects.add(self.overlay, effect);

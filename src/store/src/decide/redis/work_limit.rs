@@ -14,6 +14,11 @@ use super::reply::{Reply, errors};
 pub(super) const KEY_STEPS: usize = 64;
 /// Steps to index a member, or to add it to a reply.
 pub(super) const MEMBER_STEPS: usize = 16;
+/// Steps to find a member of a large collection, and to change one of its ropes in one place.
+pub(super) const LOOKUP_STEPS: usize = 192;
+pub(super) const SPLICE_STEPS: usize = 256;
+/// Steps for each member from which a large collection is built.
+pub(super) const BUILD_STEPS: usize = 64;
 /// Steps for each entry in a scan of all entries, whichever app they belong to.
 pub(super) const ENTRY_STEPS: usize = 64;
 

@@ -7,40 +7,33 @@ use crate::decide::notify;
 use crate::state::{Notification, SessionEvent};
 
 #[test]
-fn collections_are_limited_to_size_of_values() {
+fn members_are_limited_to_size_of_values() {
     let world = World::new();
-    let large = "x".repeat(1 << 19);
-    for (first, second) in [
-        (["HSET", "h", "a", &large], ["HSET", "h", "b", &large]),
-        (
-            ["SADD", "s", &large, "a"],
-            ["SADD", "s", &format!("y{large}"), "b"],
-        ),
-        (
-            ["ZADD", "z", "1", &large],
-            ["ZADD", "z", "2", &format!("y{large}")],
-        ),
-    ] {
-        assert!(!world.command(&first).is_error());
-        let (change, outcome) = world.decide(&commands(Scope::of_admin(), &[&second]));
-        assert!(change.is_empty(), "a refusal must change nothing");
-        assert_eq!(
-            replies(outcome),
-            [Reply::err("ERR collection exceeds maximum allowed size")]
-        );
+    let half = "x".repeat(1 << 19);
+    let large = half.repeat(2);
+    let add_all = |member: &str| {
+        [
+            &["HSET", "h", "a", member][..],
+            &["SADD", "s", "a", member],
+            &["ZADD", "z", "1", "a", "2", member],
+            &["RPUSH", "l", "a", member],
+        ]
+        .map(|call| world.decide(&commands(Scope::of_admin(), &[call])))
+    };
+    // first for new keys, then for large collections
+    for _ in 0..2 {
+        for (change, outcome) in add_all(&large) {
+            assert!(change.is_empty(), "a refusal must change nothing");
+            assert_eq!(
+                replies(outcome),
+                [Reply::err("ERR collection exceeds maximum allowed size")]
+            );
+        }
+        for (change, outcome) in add_all(&half) {
+            assert!(!replies(outcome)[0].is_error());
+            world.apply(&change);
+        }
     }
-    world.command(&["SADD", "t", &format!("y{large}")]);
-    assert!(world.command(&["SUNIONSTORE", "u", "s", "t"]).is_error());
-    assert!(
-        world
-            .command(&["SMOVE", "t", "s", &format!("y{large}")])
-            .is_error()
-    );
-    assert_eq!(
-        world.command(&["SCARD", "t"]),
-        Reply::Int(1),
-        "a member that cannot move stays"
-    );
 }
 
 #[test]

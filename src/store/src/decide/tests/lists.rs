@@ -23,19 +23,6 @@ fn no_list_is_written_before_the_upgrade() {
 }
 
 #[test]
-fn element_stays_if_its_target_is_full() {
-    let world = World::new();
-    let large = "x".repeat(600_000);
-    world.command(&["RPUSH", "from", &large]);
-    world.command(&["RPUSH", "to", &large]);
-    for call in [&["RPUSH", "to", &large][..], &["RPOPLPUSH", "from", "to"]] {
-        assert!(text(&world.command(call)).contains("exceeds maximum allowed size"));
-    }
-    assert_eq!(world.command(&["LLEN", "from"]), Reply::Int(1));
-    assert_eq!(world.command(&["LLEN", "to"]), Reply::Int(1));
-}
-
-#[test]
 fn list_does_not_replace_a_tombstone() {
     let world = World::new();
     world.begin("a", "ada");

@@ -10,6 +10,7 @@ mod events;
 mod formats;
 mod grants;
 mod histories;
+mod large_collections;
 mod late_saves;
 mod lists;
 mod mails;
@@ -186,12 +187,8 @@ impl World {
     }
 
     fn apply(&self, change: &Change) {
-        for effect in change.effects.clone() {
-            match effect {
-                Effect::Put(key, entry) => self.entries.put(&key, &entry, 1),
-                Effect::Remove(key) => self.entries.remove(&key),
-                Effect::Notify(_) => {}
-            }
+        for effect in &change.effects {
+            self.entries.apply(effect, 1);
         }
     }
 

@@ -46,8 +46,13 @@ impl World {
 fn set_operations_are_limited() {
     let world = World::new();
     world.add_set("k", 10_000);
-    for command in ["SINTER", "SUNION", "SDIFF"] {
-        let joined = |times| world.command(&[&[command][..], &vec!["k"; times]].concat());
+    let others = (10_000..20_000).map(|n| n.to_string());
+    let others = ["SADD".to_owned(), "other".to_owned()]
+        .into_iter()
+        .chain(others);
+    world.send(vec![Call::new(others)], true);
+    for (command, first) in [("SINTER", "k"), ("SUNION", "k"), ("SDIFF", "other")] {
+        let joined = |times| world.command(&[&[command, first][..], &vec!["k"; times]].concat());
         assert!(!joined(5).is_error());
         assert!(
             text(&joined(1_000)).contains("too much work for one step"),
@@ -60,32 +65,24 @@ fn set_operations_are_limited() {
 fn work_grows_with_members_read() {
     let world = World::new();
     world.add_set("small", 10);
+    world.add_set("packed", 400);
     world.add_set("large", 10_000);
     let steps = |args: &[&[u8]]| world.read(args, STEP_WORK_MAX).1;
-    assert!(steps(&[b"SISMEMBER", b"small", b"1"]) < 500);
-    assert!(steps(&[b"SISMEMBER", b"large", b"1"]) >= 10_000);
+    assert!(steps(&[b"SISMEMBER", b"small", b"1"]) < 200);
+    assert!(steps(&[b"SISMEMBER", b"packed", b"1"]) >= 400);
     assert!(steps(&[b"SMEMBERS", b"large"]) >= 100_000);
-    let nine = [
-        b"SMISMEMBER".as_slice(),
-        b"large",
-        b"1",
-        b"2",
-        b"3",
-        b"4",
-        b"5",
-        b"6",
-        b"7",
-        b"8",
-        b"9",
-    ];
+    let lookups = |key: &[u8], count| {
+        steps(&[&[&b"SMISMEMBER"[..], key][..], &vec![&b"1"[..]; count]].concat())
+    };
     assert!(
-        steps(&nine) >= 100_000,
+        lookups(b"packed", 9) >= 6_400,
         "nine arguments build an index of all members"
     );
     assert!(
-        steps(&nine[..9]) >= 70_000,
+        lookups(b"packed", 7) >= 2_800,
         "fewer arguments search all members, one by one"
     );
+    assert!(lookups(b"large", 500) >= 50_000);
     assert!(steps(&[b"GET", b"nothing"]) < 200);
 }
 

@@ -206,6 +206,7 @@ pub fn approx_change_bytes(change: &Change) -> usize {
     const EFFECT: usize = 32;
     let effects = change.effects.iter().map(|effect| match effect {
         Effect::Put(key, entry) => EFFECT + key.as_bytes().len() + entry.len(),
+        Effect::Edit(key, edit) => EFFECT + key.as_bytes().len() + edit.approx_bytes(),
         Effect::Remove(key) => EFFECT + key.as_bytes().len(),
         Effect::Notify(Notification::Origin { .. }) => EFFECT,
         Effect::Notify(

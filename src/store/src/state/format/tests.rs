@@ -102,13 +102,14 @@ fn first_format_contains_only_what_first_version_reads() {
         }),
         [1, 0, 1, 0, 0]
     );
-    // the others are `Put`, which begins with a key, and `Notify`
+    // the others are `Put`, which begins with a key, `Notify`, and `Edit` of `LARGE_COLLECTIONS`
     assert_eq!(
         codec::encode(&Effect::Remove(Key::new("a"))),
         [1, 1, 1, b'a']
     );
     assert!(
-        codec::decode::<Effect>(&[codec::FORMAT, 3]).is_err(),
+        codec::decode::<Effect>(&[codec::FORMAT, 4])
+            .is_err_and(|e| e.to_string().contains("variant")),
         "a new effect needs a format"
     );
     assert_eq!(

@@ -1,0 +1,111 @@
+//! Collection write: stores what a command has made of a hash, a list, a set or a sorted set.
+//!
+//! A command first prepares a [`CollectionWrite`] for each of its keys, which can fail. Storing them
+//! cannot, so a command that moves a member between two keys never does half of it.
+
+use sojourn_base::limits::{REDIS_COLLECTION_BYTES_MAX, REDIS_VALUE_BYTES_MAX};
+
+use super::large::{self, Editor};
+use super::reply::{Reply, errors};
+use super::txn::{KeyState, Txn};
+use crate::decide::notify::KeyspaceEvent;
+use crate::state::format::LARGE_COLLECTIONS;
+use crate::state::{EditBase, Entry, EntryKind, LargeCollection, NEVER};
+
+/// The new content of a collection.
+pub(super) enum CollectionWrite {
+    /// No members are left, so the key is removed.
+    Empty,
+    Packed(Vec<u8>),
+    /// A large collection, of which the log carries all members.
+    Large(LargeCollection),
+    /// The large collection of the key, with changes.
+    Edited(Editor),
+}
+
+impl CollectionWrite {
+    /// # Errors
+    /// If the members are too large to be packed, which only a cluster before its upgrade attempts.
+    pub fn packed(packed: Vec<u8>) -> Result<Self, Reply> {
+        match packed.len() {
+            0 => Ok(Self::Empty),
+            1..=REDIS_VALUE_BYTES_MAX => Ok(Self::Packed(packed)),
+            _ => Err(errors::collection_too_large()),
+        }
+    }
+
+    /// # Errors
+    /// If the collection has become too large.
+    pub fn edited(editor: Editor) -> Result<Self, Reply> {
+        if editor.members.bytes() > REDIS_COLLECTION_BYTES_MAX {
+            return Err(errors::collection_too_large());
+        }
+        Ok(Self::Edited(editor))
+    }
+}
+
+impl Txn<'_, '_> {
+    /// Whether a collection of this size is written as a large one.
+    pub(super) fn writes_large(&self, members: usize, bytes: usize) -> bool {
+        self.overlay.format >= LARGE_COLLECTIONS && large::is_large(members, bytes)
+    }
+
+    /// Writes a collection's members and keeps its deadline. A tombstone stays as it is.
+    pub(super) fn store_collection(
+        &mut self,
+        raw: &[u8],
+        kind: EntryKind,
+        write: CollectionWrite,
+        event: KeyspaceEvent<'_>,
+    ) {
+        let deadline = match self.key_state(raw) {
+            KeyState::Tombstone => return,
+            KeyState::Live(entry) => entry.deadline(),
+            KeyState::Absent => NEVER,
+        };
+        let now = self.now();
+        let entry = |packed: &[u8]| Entry::collection(kind, packed, deadline, now);
+        match write {
+            CollectionWrite::Empty => {
+                self.notify_keyspace_event(event, raw);
+                self.remove(raw, KeyspaceEvent::DEL);
+            }
+            CollectionWrite::Packed(packed) => self.write(raw, entry(&packed), event),
+            CollectionWrite::Large(members) => {
+                self.write(raw, entry(&[]).with_members(members), event);
+            }
+            CollectionWrite::Edited(Editor { members, splices }) => {
+                self.edit(
+                    raw,
+                    entry(&[]).with_members(members),
+                    EditBase::SameKey,
+                    splices,
+                );
+                self.notify_keyspace_event(event, raw);
+            }
+        }
+    }
+
+    /// Replaces whatever the key held by a collection without a deadline.
+    pub(super) fn replace_with_collection(
+        &mut self,
+        raw: &[u8],
+        kind: EntryKind,
+        write: CollectionWrite,
+        event: KeyspaceEvent<'_>,
+    ) {
+        let now = self.now();
+        let entry = |packed: &[u8]| Entry::collection(kind, packed, NEVER, now);
+        let entry = match write {
+            CollectionWrite::Empty => {
+                self.remove(raw, KeyspaceEvent::DEL);
+                return;
+            }
+            CollectionWrite::Packed(packed) => entry(&packed),
+            CollectionWrite::Large(members) | CollectionWrite::Edited(Editor { members, .. }) => {
+                entry(&[]).with_members(members)
+            }
+        };
+        self.replace(raw, event, |_, _| entry);
+    }
+}

@@ -1,0 +1,381 @@
+//! Large collections: what they cost in work and in the log, and that every node has the same ones.
+//!
+//! `tests/it/redis/large_collections.rs` compares their replies with those of Redis.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use super::*;
+use crate::decide::redis::{CommandReader, WorkLimit};
+use crate::state::format::LARGE_COLLECTIONS;
+use crate::state::{EditBase, Record, State, codec, snapshot};
+
+/// The commands that add a member, each with a key of its type.
+const ADD_COMMANDS: [[&str; 2]; 4] = [["SADD", "s"], ["HSET", "h"], ["ZADD", "z"], ["RPUSH", "l"]];
+
+fn name(number: usize) -> String {
+    format!("member:{number:013}")
+}
+
+/// The call that adds the members with these numbers.
+fn add_call([command, raw]: [&str; 2], numbers: Range<usize>) -> Call {
+    let words = numbers.flat_map(|number| match command {
+        "HSET" => vec![name(number), number.to_string()],
+        "ZADD" => vec![number.to_string(), name(number)],
+        _ => vec![name(number)],
+    });
+    Call::new(
+        [command.to_owned(), raw.to_owned()]
+            .into_iter()
+            .chain(words),
+    )
+}
+
+fn add_op(command: [&str; 2], numbers: Range<usize>) -> Op {
+    transaction(Scope::of_admin(), vec![add_call(command, numbers)])
+}
+
+fn admin(calls: &[&[&str]]) -> Op {
+    commands(Scope::of_admin(), calls)
+}
+
+impl World {
+    /// A world with a collection of each type.
+    fn with_collections(members: usize) -> Self {
+        let world = Self::new();
+        for command in ADD_COMMANDS {
+            assert!(!replies(world.run(&add_op(command, 0..members)))[0].is_error());
+        }
+        world
+    }
+
+    fn is_large(&self, raw: &str) -> bool {
+        let entry = self.entries.get(&Key::new(raw));
+        entry.is_some_and(|entry| entry.large().is_some())
+    }
+
+    /// One page of an `SSCAN`: the next cursor and the members.
+    fn scan(&self, cursor: &str, count: &str) -> (String, Vec<String>) {
+        let reply = self.command(&["SSCAN", "s", cursor, "COUNT", count]);
+        let Reply::Array(page) = &reply else {
+            panic!("{reply:?}")
+        };
+        let [next, Reply::Array(members)] = page.as_slice() else {
+            panic!("{reply:?}")
+        };
+        (text(next), members.iter().map(text).collect())
+    }
+}
+
+#[test]
+fn log_carries_only_what_changes() {
+    let world = World::with_collections(5_000);
+    let first = name(0);
+    for call in [
+        &["SADD", "s", "new"][..],
+        &["SPOP", "s"],
+        &["HSET", "h", &first, "v"],
+        &["ZINCRBY", "z", "9", &first],
+        &["ZREMRANGEBYSCORE", "z", "10", "12"],
+        &["LPUSH", "l", "new"],
+        &["LTRIM", "l", "1000", "-1000"],
+        &["EXPIRE", "l", "100"],
+        &["RENAME", "h", "other"],
+    ] {
+        let (change, _) = world.decide(&admin(&[call]));
+        let bytes = codec::encode(&change).len();
+        assert!((30..200).contains(&bytes), "{call:?}: {bytes}");
+    }
+}
+
+#[test]
+fn reading_few_members_needs_little_work() {
+    let world = World::with_collections(5_000);
+    let reader = CommandReader {
+        entries: &world.entries,
+        scope: &Scope::of_admin(),
+        now: NOW,
+        unix_epoch: 0,
+    };
+    let read = |call: &[&str]| reader.run(&Call::new(call).0, &WorkLimit::new(2_000));
+    let member = name(4_000);
+    for call in [
+        &["SISMEMBER", "s", &member][..],
+        &["SCARD", "s"],
+        &["SRANDMEMBER", "s", "3"],
+        &["SSCAN", "s", "123456789"],
+        &["HGET", "h", &member],
+        &["ZRANK", "z", &member],
+        &["ZCOUNT", "z", "-inf", "+inf"],
+        &["ZREVRANGEBYSCORE", "z", "+inf", "5", "LIMIT", "3000", "5"],
+        &["LRANGE", "l", "3000", "3005"],
+        &["OBJECT", "ENCODING", "s"],
+    ] {
+        assert!(!read(call).is_error(), "{call:?}");
+    }
+    for call in [
+        &["SMEMBERS", "s"][..],
+        &["SUNION", "s"],
+        &["SRANDMEMBER", "s", "4000"],
+        &["SSCAN", "s", "0", "COUNT", "4000"],
+        &["HGETALL", "h"],
+        &["ZRANGE", "z", "0", "-1"],
+        &["LRANGE", "l", "0", "-1"],
+        &["LPOS", "l", "absent"],
+    ] {
+        assert!(text(&read(call)).contains("too much work"), "{call:?}");
+    }
+}
+
+#[test]
+fn scan_returns_each_lasting_member_once() {
+    let world = World::with_collections(3_000);
+    let mut cursor = "0".to_owned();
+    let mut seen = Vec::new();
+    for round in 0.. {
+        let (next, page) = world.scan(&cursor, "100");
+        assert!(page.len() <= 100);
+        // as Symfony empties a tag, while new members arrive
+        let remove = ["SREM", "s"]
+            .into_iter()
+            .chain(page.iter().map(String::as_str));
+        world.command(&remove.collect::<Vec<_>>());
+        world.command(&["SADD", "s", &format!("new:{round}")]);
+        seen.extend(page.into_iter().filter(|name| name.starts_with("member")));
+        cursor = next;
+        if cursor == "0" {
+            break;
+        }
+    }
+    seen.sort();
+    assert_eq!(seen, (0..3_000).map(name).collect::<Vec<_>>());
+}
+
+#[test]
+fn members_with_equal_hashes_share_a_page() {
+    let world = World::with_collections(200);
+    assert_eq!(crc32fast::hash(b"plumless"), crc32fast::hash(b"buckeroo"));
+    assert_eq!(
+        world.command(&["SADD", "s", "plumless", "buckeroo"]),
+        Reply::Int(2)
+    );
+    let cursor = crc32fast::hash(b"plumless").to_string();
+    assert_eq!(world.scan(&cursor, "1").1, ["buckeroo", "plumless"]);
+    assert_eq!(
+        world.command(&["SREM", "s", "plumless", "plumless"]),
+        Reply::Int(1)
+    );
+    assert_eq!(
+        world.command(&["SISMEMBER", "s", "buckeroo"]),
+        Reply::Int(1)
+    );
+}
+
+#[test]
+fn collections_stay_packed_until_the_upgrade() {
+    let world = World::new();
+    let run_before_upgrade = |op: &Op| {
+        let mut view = Overlay::new(&world.entries, NOW).with_format(LARGE_COLLECTIONS - 1);
+        let (change, outcome) = decide(&mut view, op);
+        world.apply(&change);
+        replies(outcome).remove(0)
+    };
+    for command @ [_, raw] in ADD_COMMANDS {
+        assert_eq!(
+            run_before_upgrade(&add_op(command, 0..2_500)),
+            Reply::Int(2_500)
+        );
+        let too_large = add_op(command, 2_500..55_000);
+        assert!(text(&run_before_upgrade(&too_large)).contains("exceeds maximum"));
+        assert!(!world.is_large(raw));
+    }
+    let (cursor, first_page) = world.scan("0", "1000");
+    for command @ [_, raw] in ADD_COMMANDS {
+        world.run(&add_op(command, 2_500..2_501));
+        assert!(world.is_large(raw));
+    }
+    let rest = world.scan(&cursor, "5000").1;
+    let all: BTreeSet<_> = first_page.iter().chain(&rest).collect();
+    assert!(first_page.len() == 1_000 && (0..2_500).all(|number| all.contains(&name(number))));
+}
+
+#[test]
+fn shrunken_collection_is_packed_again() {
+    let world = World::with_collections(200);
+    assert!(ADD_COMMANDS.iter().all(|[_, raw]| world.is_large(raw)));
+    world.command(&["EXPIRE", "z", "100"]);
+    world.command(&["ZPOPMIN", "z", "80"]);
+    assert!(
+        world.is_large("z"),
+        "not at the first member below the limit"
+    );
+    world.command(&["ZPOPMIN", "z", "80"]);
+    world.command(&["SPOP", "s", "160"]);
+    world.command(&["LPOP", "l", "160"]);
+    assert!(!["s", "z", "l"].iter().any(|raw| world.is_large(raw)));
+    assert_eq!(world.command(&["TTL", "z"]), Reply::Int(100));
+}
+
+#[test]
+fn members_count_as_memory_until_removed() {
+    let world = World::with_collections(5_000);
+    let used = world.entries.used_bytes();
+    assert!((600_000..1_200_000).contains(&used), "{used}");
+    world.command(&["RENAME", "s", "t"]);
+    world.command(&["EXPIRE", "t", "100"]);
+    assert_eq!(world.entries.used_bytes(), used);
+    world.command(&["DEL", "t", "h", "z", "l"]);
+    assert_eq!(world.entries.used_bytes(), 0);
+    assert!(world.entries.large_collections().is_empty());
+}
+
+#[test]
+fn full_collection_refuses_only_growth() {
+    let world = World::new();
+    let element = "x".repeat((1 << 20) - 3);
+    for _ in 0..256 {
+        assert!(!world.command(&["RPUSH", "l", &element]).is_error());
+    }
+    world.command(&["RPUSH", "from", "x"]);
+    for call in [
+        &["RPUSH", "l", "x"][..],
+        &["RPOPLPUSH", "from", "l"],
+        &["COPY", "l", "copy"],
+    ] {
+        let (change, outcome) = world.decide(&admin(&[call]));
+        assert!(change.is_empty() && text(&replies(outcome)[0]).contains("exceeds maximum"));
+    }
+    assert_eq!(world.command(&["RENAME", "l", "m"]), Reply::OK);
+    assert_eq!(text(&world.command(&["LPOP", "m"])), element);
+}
+
+#[test]
+fn stopped_script_leaves_no_edit() {
+    let world = World::with_collections(200);
+    let script = "redis.call('SADD', 's', 'b') redis.call('RENAME', 's', 't') \
+                  redis.call('DEL', 'l') while true do end";
+    let replies = replies(world.run(&admin(&[
+        &["SADD", "s", "a"],
+        &["COPY", "z", "l", "REPLACE"],
+        &["EVAL", script, "0"],
+        &["SADD", "s", "c"],
+    ])));
+    assert!(replies[2].is_error() && replies[3] == Reply::Int(1));
+    let found = world.command(&["SMISMEMBER", "s", "a", "b", "c"]);
+    assert_eq!(found, Reply::Array([1, 0, 1].map(Reply::Int).into()));
+    assert_eq!(world.command(&["EXISTS", "t"]), Reply::Int(0));
+    assert_eq!(world.command(&["ZCARD", "l"]), Reply::Int(200));
+}
+
+#[test]
+fn renaming_keeps_the_effect_that_it_builds_on() {
+    let world = World::new();
+    let calls = vec![
+        add_call(["SADD", "s"], 0..300),
+        add_call(["SADD", "s"], 0..2_000),
+        Call::new(["RENAME", "s", "t"]),
+        Call::new(["SET", "s", "text"]),
+    ];
+    let (change, _) = world.decide(&transaction(Scope::of_admin(), calls));
+    let is_whole =
+        |effect: &&Effect| matches!(effect, Effect::Edit(_, edit) if edit.base == EditBase::Empty);
+    assert_eq!(change.effects.iter().filter(is_whole).count(), 1);
+    world.apply(&change);
+    assert_eq!(world.command(&["SCARD", "t"]), Reply::Int(2_000));
+    assert_eq!(text(&world.command(&["GET", "s"])), "text");
+}
+
+/// A state that decides Ops and keeps their records.
+struct Leader {
+    state: State,
+    records: Vec<Record>,
+    dir: tempfile::TempDir,
+}
+
+impl Leader {
+    fn new() -> Self {
+        let dir = tempfile::tempdir().expect("create a directory");
+        Self {
+            state: State::open(dir.path()).expect("open the state"),
+            records: Vec::new(),
+            dir,
+        }
+    }
+
+    fn run(&mut self, stamp: Millis, op: &Op) {
+        let generation = self.state.generation();
+        let (change, _) = decide(&mut Overlay::new(&generation.entries, stamp), op);
+        let changes = vec![change];
+        let encoded = codec::encode(&Record { stamp, changes });
+        self.apply(codec::decode(&encoded).expect("decode the record"));
+    }
+
+    fn apply(&mut self, record: Record) {
+        let index = self.records.len() as u64 + 1;
+        self.state
+            .apply(&[(index, &record)])
+            .expect("apply the record");
+        self.records.push(record);
+    }
+
+    fn entries(&self) -> Vec<(Key, Entry)> {
+        let mut all: Vec<_> = self.state.generation().entries.iter().collect();
+        all.sort_by(|(a, _), (b, _)| a.cmp(b));
+        all
+    }
+}
+
+#[test]
+fn replay_after_a_fuzzy_snapshot_repeats_no_edit() {
+    let mut leader = Leader::new();
+    leader.run(NOW, &add_op(["RPUSH", "long"], 0..60_000));
+    ADD_COMMANDS
+        .into_iter()
+        .for_each(|command| leader.run(NOW, &add_op(command, 0..300)));
+    leader.run(NOW, &add_op(["SADD", "grows"], 0..5));
+    let index = leader.records.len();
+    let large = leader.state.generation().entries.large_collections();
+
+    leader.run(
+        NOW,
+        &admin(&[&["LPUSH", "long", "a"], &["LPOP", "l", "290"]]),
+    );
+    leader.run(NOW, &admin(&[&["RENAME", "s", "t"], &["SET", "s", "text"]]));
+    leader.run(NOW, &admin(&[&["ZPOPMIN", "z"], &["RENAME", "h", "moved"]]));
+    leader.run(NOW, &add_op(["SADD", "grows"], 5..300));
+    leader.run(NOW, &admin(&[&["SPOP", "grows"]]));
+    let head = snapshot::SnapshotHead {
+        index: index as u64,
+        stamp: NOW,
+        label: Vec::new(),
+    };
+    let path = leader.dir.path().join("snapshot");
+    snapshot::write_while_applying(&leader.state.generation(), &head, &large, &path)
+        .expect("write the snapshot");
+
+    let mut follower = Leader::new();
+    follower.state.install(&path).expect("install the snapshot");
+    follower.records = leader.records[..index].to_vec();
+    leader.records[index..]
+        .iter()
+        .for_each(|record| follower.apply(record.clone()));
+    assert_eq!(follower.entries(), leader.entries());
+}
+
+#[test]
+fn stamps_in_the_log_remove_expired_collections() {
+    let mut leader = Leader::new();
+    ADD_COMMANDS
+        .into_iter()
+        .for_each(|command| leader.run(NOW, &add_op(command, 0..300)));
+    leader.run(
+        NOW,
+        &admin(&[&["EXPIRE", "s", "60"], &["EXPIRE", "h", "60"]]),
+    );
+    leader.run(NOW, &admin(&[&["PERSIST", "h"]]));
+    leader.run(NOW + 2 * MINUTE, &admin(&[]));
+    assert_eq!(leader.entries().len(), 4, "kept for the notification");
+    leader.run(NOW + 2 * MINUTE + 1, &admin(&[]));
+    let keys: Vec<_> = leader.entries().into_iter().map(|(key, _)| key).collect();
+    assert_eq!(keys, ["h", "l", "z"].map(Key::new));
+}
