@@ -8,6 +8,7 @@ mod channels;
 mod dialogue;
 mod handshake;
 mod keys;
+mod large_collections;
 mod nodes;
 mod operators;
 mod passwords;

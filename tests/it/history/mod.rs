@@ -5,7 +5,8 @@
 //! (`slow_disk`), and proxies between them can hold back their messages (`network`). `workload`
 //! runs users (`client`) who sign up, write and sign out. They ask with every kind of credential
 //! (`credentials`), and use two apps (`apps`), one of which saves sessions that have ended
-//! (`late_saves`). `record` keeps every request with its result. `nemesis` injects the faults.
+//! (`late_saves`) and changes large `collections`.
+//! `record` keeps every request with its result. `nemesis` injects the faults.
 //! Finally, `check` and `logout_tokens` verify the promises from the record alone; for each
 //! session, `check` uses a linearizability checker (`session_model`).
 //!
@@ -16,6 +17,7 @@ pub mod apps;
 mod check;
 mod client;
 mod cluster;
+mod collections;
 pub mod credentials;
 mod late_saves;
 mod logout_tokens;
@@ -45,6 +47,8 @@ async fn what_clients_see_keeps_promises_under_faults() {
     let mut rng = SeededRng::of(seed);
     let cluster = cluster::FaultyCluster::start().await;
     let apps = apps::HistoryApps::add(async |command| cluster.send_command(0, command).await).await;
+    let collections =
+        collections::CollectionApp::start(&cluster, &apps.shop_password, SeededRng::of(seed));
     let workload = workload::Workload::start(&cluster, apps, &mut rng);
     workload.wait_until_signed_in().await;
     let faults = nemesis::run(&cluster, &mut rng, Duration::from_secs(secs)).await;
@@ -56,7 +60,8 @@ async fn what_clients_see_keeps_promises_under_faults() {
     );
     cluster.recover().await;
     let history = workload.finish(&cluster).await;
-    let violations = check::violations(&history);
+    let mut violations = check::violations(&history);
+    violations.extend(collections.finish().await);
     println!("{}", history.summary());
     println!("{faults}");
     // `tests/mutations` searches for this line

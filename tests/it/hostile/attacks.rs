@@ -109,7 +109,7 @@ fn pick_attack(rng: &mut SeededRng) -> (&'static str, Vec<AttackCommand>) {
     let pattern = |length: usize| [b"*".to_vec(), vec![b'a'; length], b"b".to_vec()].concat();
     let many = |line: &str, count: usize| vec![words(line); count];
     let over = |line: &str, args: Vec<Vec<u8>>| [words(line), args].concat();
-    match rng.below(33) {
+    match rng.below(36) {
         0..8 => {
             let (name, script) = SCRIPTS[rng.below(SCRIPTS.len() as u64) as usize];
             (name, vec![eval(script, [])])
@@ -253,6 +253,30 @@ fn pick_attack(rng: &mut SeededRng) -> (&'static str, Vec<AttackCommand>) {
             let script = "return(redis.call('INCR','hostile:undeclared'))";
             let eval = format!("EVAL {script} 1 hostile:x");
             ("undeclared keys", many(&eval, 100))
+        }
+        32 => {
+            let first = rng.below(2_000_000);
+            let scored = (first..first + 10_000).flat_map(|n| words(&format!("{n} member:{n}")));
+            (
+                "growing sorted set",
+                vec![over("ZADD hostile:ranks", scored.collect())],
+            )
+        }
+        33 => {
+            let reads = [
+                "ZRANGE hostile:ranks 0 -1",
+                "LPOS hostile:list x COUNT 0",
+                "ZSCAN hostile:ranks 0 COUNT 1000000",
+            ];
+            ("reads of large collections", reads.map(words).into())
+        }
+        34 => {
+            let writes = [
+                "ZPOPMAX hostile:ranks 9000",
+                "LREM hostile:list 0 x",
+                "COPY hostile:ranks hostile:ranks2 REPLACE",
+            ];
+            ("writes of large collections", writes.map(words).into())
         }
         _ => ("SETRANGE", many("SETRANGE hostile:range 1048575 x", 200)),
     }
