@@ -473,6 +473,9 @@ pub const STEP_WRITE_BYTES_MAX: usize = 4 << 20;
 /// Approximate bytes of replies after which no further command runs: they are sent to another node
 /// in one message.
 pub const STEP_REPLY_BYTES_MAX: usize = 8 << 20;
+/// Approximate bytes that a command such as `LPOP` removes and returns. With the replies before it, they
+/// must fit into that message.
+pub const POPPED_BYTES_MAX: usize = 2 * STEP_REPLY_BYTES_MAX;
 /// Most keys that a log entry of a flush removes.
 pub const FLUSHED_KEYS_MAX: usize = 5_000;
 

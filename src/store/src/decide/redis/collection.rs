@@ -5,22 +5,19 @@
 
 use std::collections::BTreeMap;
 
-use sojourn_base::limits::REDIS_NEW_COLLECTION_BYTES_MAX;
-
 use super::collection_write::CollectionWrite;
 use super::decoded::Decoded;
 use super::large::{self, Editor};
 use super::members::{CollectionValue, decode_member, encode_member, large_members_from};
 use super::reply::Reply;
 use super::txn::Txn;
-use super::work_limit::{BUILD_STEPS, LOOKUP_STEPS, SPLICE_STEPS};
+use super::work_limit::{LOOKUP_STEPS, SPLICE_STEPS};
 use crate::state::{Entry, EntryKind, LargeCollection};
 
-/// Whether building a large collection of this size is less work than making this many changes to it.
-pub(super) fn is_cheaper_to_rewrite(changes: usize, members: usize, bytes: usize) -> bool {
-    changes > 1_000
-        && changes * (LOOKUP_STEPS + SPLICE_STEPS) > members * BUILD_STEPS
-        && bytes <= REDIS_NEW_COLLECTION_BYTES_MAX / 2
+/// Most steps to change one member of a large collection. A new score moves it in the ranked rope, too.
+fn change_steps(kind: EntryKind) -> usize {
+    let splices = if kind == EntryKind::SortedSet { 3 } else { 1 };
+    splices * (LOOKUP_STEPS + SPLICE_STEPS)
 }
 
 /// The members of a collection, for lookups and changes.
@@ -39,8 +36,9 @@ impl<'a, V: CollectionValue<'a>> Collection<'a, V> {
         entry: Option<&'a Entry>,
         lookups: usize,
     ) -> Result<Self, Reply> {
+        let edit_steps = lookups * (LOOKUP_STEPS + change_steps(V::KIND));
         match entry.and_then(Entry::large) {
-            Some(base) if !is_cheaper_to_rewrite(lookups, base.len(), base.bytes()) => {
+            Some(base) if !txn.prefers_rewrite(edit_steps, base.len(), base.bytes()) => {
                 txn.work.charge(lookups * LOOKUP_STEPS)?;
                 Ok(Self::Large(Changes {
                     base,
@@ -134,8 +132,8 @@ impl<'a, V: CollectionValue<'a>> Collection<'a, V> {
 ///
 /// # Errors
 /// If it has become too large.
-pub(super) fn prepare_edited(editor: Editor) -> Result<CollectionWrite, Reply> {
-    if large::stays_large(&editor.members) {
+pub(super) fn prepare_edited(kind: EntryKind, editor: Editor) -> Result<CollectionWrite, Reply> {
+    if large::stays_large(kind, &editor.members) {
         return CollectionWrite::edited(editor);
     }
     let members = large_members_from(&editor.members, 0);
@@ -177,14 +175,8 @@ impl<'a, V: CollectionValue<'a>> Changes<'a, V> {
     }
 
     fn prepare(&self, txn: &Txn<'_, '_>) -> Result<CollectionWrite, Reply> {
-        // a new score moves the member in the ranked rope
-        let splices = if V::KIND == EntryKind::SortedSet {
-            3
-        } else {
-            1
-        };
         txn.work
-            .charge(self.changed.len() * splices * (LOOKUP_STEPS + SPLICE_STEPS))?;
+            .charge(self.changed.len() * change_steps(V::KIND))?;
         let mut editor = Editor::new(self.base.clone());
         let mut encoded = Vec::new();
         for (name, value) in &self.changed {
@@ -194,6 +186,6 @@ impl<'a, V: CollectionValue<'a>> Changes<'a, V> {
             }
             editor.set(V::KIND, name, value.map(|_| encoded.as_slice()));
         }
-        prepare_edited(editor)
+        prepare_edited(V::KIND, editor)
     }
 }

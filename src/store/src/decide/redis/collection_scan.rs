@@ -34,7 +34,7 @@ pub(super) fn scan_collection(
     let sorted;
     let (page, next_cursor) = match entry.large() {
         Some(members) => read_page(txn, members, cursor, count)?,
-        None if large::is_large(member_count(Some(&entry)), entry.value().len()) => {
+        None if large::is_large(kind, member_count(Some(&entry)), entry.value().len()) => {
             sorted = sort_packed(txn, &entry)?;
             read_page(txn, &sorted, cursor, count.max(SORTED_COUNT_MIN))?
         }

@@ -3,11 +3,14 @@
 //! A command first prepares a [`CollectionWrite`] for each of its keys, which can fail. Storing them
 //! cannot, so a command that moves a member between two keys never does half of it.
 
-use sojourn_base::limits::{REDIS_COLLECTION_BYTES_MAX, REDIS_VALUE_BYTES_MAX};
+use sojourn_base::limits::{
+    REDIS_COLLECTION_BYTES_MAX, REDIS_NEW_COLLECTION_BYTES_MAX, REDIS_VALUE_BYTES_MAX,
+};
 
 use super::large::{self, Editor};
 use super::reply::{Reply, errors};
 use super::txn::{KeyState, Txn};
+use super::work_limit::BUILD_STEPS;
 use crate::decide::notify::KeyspaceEvent;
 use crate::state::format::LARGE_COLLECTIONS;
 use crate::state::{EditBase, Entry, EntryKind, LargeCollection, NEVER};
@@ -45,9 +48,17 @@ impl CollectionWrite {
 }
 
 impl Txn<'_, '_> {
+    /// Whether to build a large collection of this size anew, instead of changing it in `edit_steps`.
+    /// That writes more to the log, so it is only for changes that might exceed the work limit.
+    pub(super) fn prefers_rewrite(&self, edit_steps: usize, members: usize, bytes: usize) -> bool {
+        edit_steps > self.work.remaining() / 2
+            && edit_steps > members * BUILD_STEPS
+            && bytes <= REDIS_NEW_COLLECTION_BYTES_MAX / 2
+    }
+
     /// Whether a collection of this size is written as a large one.
-    pub(super) fn writes_large(&self, members: usize, bytes: usize) -> bool {
-        self.overlay.format >= LARGE_COLLECTIONS && large::is_large(members, bytes)
+    pub(super) fn writes_large(&self, kind: EntryKind, members: usize, bytes: usize) -> bool {
+        self.overlay.format >= LARGE_COLLECTIONS && large::is_large(kind, members, bytes)
     }
 
     /// Writes a collection's members and keeps its deadline. A tombstone stays as it is.

@@ -119,6 +119,11 @@ impl<'a, V: CollectionValue<'a>> Decoded<'a, V> {
         true
     }
 
+    /// Steps to pass over all members, the removed ones included.
+    pub fn pass_steps(&self) -> usize {
+        self.members.len()
+    }
+
     /// Keeps only members whose names satisfy `keep`.
     pub fn retain(&mut self, keep: impl Fn(&[u8]) -> bool) {
         for member in &mut self.members {
@@ -151,7 +156,7 @@ impl<'a, V: CollectionValue<'a>> Decoded<'a, V> {
     /// If they are too large, or exceed the work limit.
     pub fn prepare(&self, txn: &Txn<'_, '_>) -> Result<CollectionWrite, Reply> {
         let packed = self.encode()?;
-        if !txn.writes_large(self.len(), packed.len()) {
+        if !txn.writes_large(V::KIND, self.len(), packed.len()) {
             return CollectionWrite::packed(packed);
         }
         txn.work.charge(self.len() * BUILD_STEPS)?;

@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use super::collection::Collection;
 use super::collection_scan::scan_collection;
-use super::listing::{list_all, sample_members};
+use super::listing::{Shown, list_all, sample_members};
 use super::members::{CollectionValue as _, find_member, member_count};
 use super::number::add_floats;
 use super::{CommandResult, Reply, Txn, errors, parse_float, parse_int};
@@ -82,7 +82,7 @@ pub(super) fn hmget(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 
 pub(super) fn hgetall(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let entry = read_hash(txn, &args[0])?;
-    let all = list_all::<&[u8]>(txn, entry.as_ref())?
+    let all = list_all::<&[u8]>(txn, entry.as_ref(), Shown::Values)?
         .map(|(field, value)| (Reply::bulk(field), Reply::bulk(value)));
     Ok(Reply::Map(all.collect()))
 }
@@ -90,7 +90,7 @@ pub(super) fn hgetall(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 pub(super) fn hkeys(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let entry = read_hash(txn, &args[0])?;
     Ok(Reply::Array(
-        list_all::<&[u8]>(txn, entry.as_ref())?
+        list_all::<&[u8]>(txn, entry.as_ref(), Shown::Names)?
             .map(|(field, _)| Reply::bulk(field))
             .collect(),
     ))
@@ -99,7 +99,7 @@ pub(super) fn hkeys(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 pub(super) fn hvals(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let entry = read_hash(txn, &args[0])?;
     Ok(Reply::Array(
-        list_all::<&[u8]>(txn, entry.as_ref())?
+        list_all::<&[u8]>(txn, entry.as_ref(), Shown::Values)?
             .map(|(_, value)| Reply::bulk(value))
             .collect(),
     ))
@@ -181,7 +181,12 @@ pub(super) fn hrandfield(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult
         _ => return Err(errors::syntax()),
     };
     let entry = read_hash(txn, &args[0])?;
-    let sample = sample_members::<&[u8]>(txn, entry.as_ref(), count.unwrap_or(1))?;
+    let shown = if with_values {
+        Shown::Values
+    } else {
+        Shown::Names
+    };
+    let sample = sample_members::<&[u8]>(txn, entry.as_ref(), count.unwrap_or(1), shown)?;
     if count.is_none() {
         return Ok(bulk_or_null(sample.first().map(|(field, _)| *field)));
     }

@@ -13,20 +13,26 @@ use crate::state::{EntryKind, LargeCollection, Order, Splice};
 /// Up to this many members, a collection stays packed, as it does in Redis. It then keeps the order in
 /// which they were added.
 const PACKED_MEMBERS_MAX: usize = 128;
-/// Room for that many fields and values of 64 bytes, which is the other limit of Redis.
+const PACKED_FIELDS_MAX: usize = 512;
+/// Room for 128 fields and values of 64 bytes, which is the other limit of Redis.
 const PACKED_BYTES_MAX: usize = 17 << 10;
 /// Up to this size, rewriting a collection costs no more than changing it.
 const ALWAYS_PACKED_BYTES: usize = 2 << 10;
 
 /// Whether a collection of this size changes by member.
-pub(super) fn is_large(members: usize, bytes: usize) -> bool {
-    bytes > PACKED_BYTES_MAX || members > PACKED_MEMBERS_MAX && bytes > ALWAYS_PACKED_BYTES
+pub(super) fn is_large(kind: EntryKind, members: usize, bytes: usize) -> bool {
+    let members_max = if kind == EntryKind::Hash {
+        PACKED_FIELDS_MAX
+    } else {
+        PACKED_MEMBERS_MAX
+    };
+    bytes > PACKED_BYTES_MAX || members > members_max && bytes > ALWAYS_PACKED_BYTES
 }
 
 /// Whether a large collection has not shrunk so far that it is packed again. The margin keeps a
 /// collection near the limit from changing its form with each command.
-pub(super) fn stays_large(members: &LargeCollection) -> bool {
-    is_large(2 * members.len(), 2 * members.bytes())
+pub(super) fn stays_large(kind: EntryKind, members: &LargeCollection) -> bool {
+    is_large(kind, 2 * members.len(), 2 * members.bytes())
 }
 
 fn name_of(mut member: &[u8]) -> &[u8] {

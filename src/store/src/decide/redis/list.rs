@@ -8,9 +8,9 @@ use std::ops::Range;
 use bytes::Bytes;
 use sojourn_base::limits::REDIS_VALUE_BYTES_MAX;
 
-use super::collection::is_cheaper_to_rewrite;
 use super::collection_write::CollectionWrite;
 use super::large::{self, Editor};
+use super::listing::check_popped;
 use super::members::{member_count, read_steps};
 use super::number::index_range;
 use super::set::parse_count;
@@ -195,7 +195,9 @@ impl List {
     fn remove_each(&mut self, txn: &Txn<'_, '_>, mut positions: Vec<usize>) -> Result<(), Reply> {
         positions.sort_unstable();
         let old = self.elements().clone();
-        if is_cheaper_to_rewrite(positions.len(), old.len() / ELEMENT_STEPS, old.bytes()) {
+        let edit_steps = positions.len() * SPLICE_STEPS;
+        // a list needs no sorting, so an element is much less work than a member
+        if txn.prefers_rewrite(edit_steps, old.len() / 16, old.bytes()) {
             txn.work.charge(old.len() * ELEMENT_STEPS)?;
             let mut removed = positions.into_iter().peekable();
             let kept = old
@@ -204,7 +206,7 @@ impl List {
                 .filter(|(at, _)| removed.next_if_eq(at).is_none());
             return self.replace(0..old.len(), kept.map(|(_, element)| element));
         }
-        txn.work.charge(positions.len() * SPLICE_STEPS)?;
+        txn.work.charge(edit_steps)?;
         positions
             .into_iter()
             .rev()
@@ -218,10 +220,10 @@ impl List {
     /// If the list is too large.
     fn prepare(self, txn: &Txn<'_, '_>) -> Result<CollectionWrite, Reply> {
         let members = &self.editor.members;
-        if self.was_large && large::stays_large(members) {
+        if self.was_large && large::stays_large(EntryKind::List, members) {
             return CollectionWrite::edited(self.editor);
         }
-        if txn.writes_large(members.len(), members.bytes()) {
+        if txn.writes_large(EntryKind::List, members.len(), members.bytes()) {
             return Ok(CollectionWrite::Large(self.editor.members));
         }
         let mut packed = Vec::with_capacity(members.bytes());
@@ -299,6 +301,8 @@ pub(super) fn pop(txn: &mut Txn<'_, '_>, args: &[Bytes], end: ListEnd) -> Comman
     };
     let mut list = List::load(txn, Some(&entry))?;
     let positions = list.next_to(end, 0..count.unwrap_or(1));
+    txn.work.charge(positions.len())?;
+    check_popped(list.range(positions.clone()).map(<[u8]>::len))?;
     let mut popped = list.replies(txn, positions.clone())?;
     if end == ListEnd::Right {
         popped.reverse();

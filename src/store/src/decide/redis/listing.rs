@@ -2,12 +2,43 @@
 
 use std::ops::Range;
 
+use sojourn_base::limits::POPPED_BYTES_MAX;
+
 use super::members::{CollectionValue, member_count, members_from, members_of};
-use super::reply::Reply;
+use super::reply::{Reply, errors};
 use super::rng::MemberRng;
 use super::txn::Txn;
 use super::work_limit;
 use crate::state::{Entry, LargeCollection};
+
+/// What a reply copies of each member.
+#[derive(Clone, Copy)]
+pub(super) enum Shown {
+    Names,
+    /// The values of a hash, too.
+    Values,
+}
+
+impl Shown {
+    fn bytes<'a>(self, (name, value): (&[u8], impl CollectionValue<'a>)) -> usize {
+        match self {
+            Self::Names => name.len(),
+            Self::Values => name.len() + value.reply_bytes(),
+        }
+    }
+}
+
+/// Checks the lengths of the members that a command is about to remove and return.
+///
+/// # Errors
+/// If the reply might not reach the client's node. The members would be lost then.
+pub(super) fn check_popped(lengths: impl Iterator<Item = usize>) -> Result<(), Reply> {
+    // the overhead is that of `Reply::approx_bytes` for a member with a score
+    if lengths.map(|length| length + 32).sum::<usize>() > POPPED_BYTES_MAX {
+        return Err(errors::reply_too_large());
+    }
+    Ok(())
+}
 
 /// The members with these ranks, for a reply.
 ///
@@ -17,12 +48,13 @@ pub(super) fn list_members<'a, V: CollectionValue<'a>>(
     txn: &Txn<'_, '_>,
     entry: Option<&'a Entry>,
     ranks: Range<usize>,
+    shown: Shown,
 ) -> Result<impl Iterator<Item = (&'a [u8], V)> + use<'a, V>, Reply> {
     let members = || members_from::<V>(entry, ranks.start).take(ranks.len());
     // `Txn::collection` has charged for a packed entry
     if let Some(large) = entry.and_then(Entry::large) {
         txn.work.charge(ranks.len().min(large.len()))?;
-        txn.charge_reply(members().map(|(name, value)| name.len() + value.reply_bytes()))?;
+        txn.charge_reply(members().map(|member| shown.bytes(member)))?;
     }
     Ok(members())
 }
@@ -34,8 +66,9 @@ pub(super) fn list_members<'a, V: CollectionValue<'a>>(
 pub(super) fn list_all<'a, V: CollectionValue<'a>>(
     txn: &Txn<'_, '_>,
     entry: Option<&'a Entry>,
+    shown: Shown,
 ) -> Result<impl Iterator<Item = (&'a [u8], V)> + use<'a, V>, Reply> {
-    list_members(txn, entry, 0..usize::MAX)
+    list_members(txn, entry, 0..usize::MAX, shown)
 }
 
 /// `count` random members without repetition, or `-count` with repetition, for a reply.
@@ -46,6 +79,7 @@ pub(super) fn sample_members<'a, V: CollectionValue<'a>>(
     txn: &Txn<'_, '_>,
     entry: Option<&'a Entry>,
     count: i64,
+    shown: Shown,
 ) -> Result<Vec<(&'a [u8], V)>, Reply> {
     let ranks = MemberRng::new(txn.overlay).sample(txn.work, member_count(entry), count)?;
     let lookup_steps = ranks.len() * work_limit::LOOKUP_STEPS;
@@ -65,10 +99,6 @@ pub(super) fn sample_members<'a, V: CollectionValue<'a>>(
                 .collect()
         }
     };
-    txn.charge_reply(
-        picked
-            .iter()
-            .map(|(name, value)| name.len() + value.reply_bytes()),
-    )?;
+    txn.charge_reply(picked.iter().map(|member| shown.bytes(*member)))?;
     Ok(picked)
 }

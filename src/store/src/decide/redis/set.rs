@@ -7,7 +7,7 @@ use bytes::Bytes;
 use super::collection::Collection;
 use super::collection_scan::scan_collection;
 use super::decoded::Decoded;
-use super::listing::{list_all, sample_members};
+use super::listing::{Shown, check_popped, list_all, sample_members};
 use super::members::{find_member, member_count, members_of, read_steps};
 use super::work_limit::{LOOKUP_STEPS, MEMBER_STEPS};
 use super::{CommandResult, Reply, Txn, errors, parse_int};
@@ -54,7 +54,11 @@ pub(super) fn srem(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 
 pub(super) fn smembers(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let entry = read_set(txn, &args[0])?;
-    Ok(Reply::Set(bulk_replies(list_all(txn, entry.as_ref())?)))
+    Ok(Reply::Set(bulk_replies(list_all(
+        txn,
+        entry.as_ref(),
+        Shown::Names,
+    )?)))
 }
 
 pub(super) fn sismember(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
@@ -88,7 +92,8 @@ pub(super) fn spop(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     };
     let entry = read_set(txn, &args[0])?;
     let size = i64::try_from(count.unwrap_or(1)).unwrap_or(i64::MAX);
-    let sample = sample_members(txn, entry.as_ref(), size)?;
+    let sample = sample_members(txn, entry.as_ref(), size, Shown::Names)?;
+    check_popped(sample.iter().map(|(name, ())| name.len()))?;
     let names = sample.iter().map(|(name, ())| name);
     Set::remove_members(txn, &args[0], entry.as_ref(), names, "spop")?;
     let mut names = bulk_replies(sample);
@@ -113,7 +118,12 @@ pub(super) fn srandmember(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResul
         _ => return Err(errors::syntax()),
     };
     let entry = read_set(txn, &args[0])?;
-    let mut names = bulk_replies(sample_members(txn, entry.as_ref(), count.unwrap_or(1))?);
+    let mut names = bulk_replies(sample_members(
+        txn,
+        entry.as_ref(),
+        count.unwrap_or(1),
+        Shown::Names,
+    )?);
     Ok(match count {
         Some(_) => Reply::Array(names),
         None => names.pop().unwrap_or(Reply::Null),
@@ -178,9 +188,16 @@ fn combine_sets<T>(
         .sum();
     let mut first = Decoded::load(txn, entries[0].as_ref(), lookups)?;
     for other in &entries[1..] {
-        let search_steps = first.len() * LOOKUP_STEPS;
         let decode_steps = other.as_ref().map_or(0, read_steps) * MEMBER_STEPS;
-        if operation != SetOperation::Union && is_large(other) && search_steps < decode_steps {
+        let mut search_steps = usize::MAX;
+        if operation != SetOperation::Union {
+            txn.work.charge(first.pass_steps())?;
+            search_steps = first
+                .iter()
+                .map(|(name, ())| LOOKUP_STEPS + name.len() / 4)
+                .sum();
+        }
+        if is_large(other) && search_steps < decode_steps {
             txn.work.charge(search_steps)?;
             let keeps_shared = operation == SetOperation::Inter;
             first.retain(|name| has_member(other.as_ref(), name) == keeps_shared);

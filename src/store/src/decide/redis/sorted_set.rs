@@ -4,12 +4,12 @@ use std::ops::Range;
 
 use bytes::Bytes;
 
-use super::collection::{Collection, is_cheaper_to_rewrite, prepare_edited};
+use super::collection::{Collection, prepare_edited};
 use super::collection_scan::scan_collection;
 use super::decoded::Decoded;
 use super::keys::fits_listpack;
 use super::large::{self, Editor};
-use super::listing::list_members;
+use super::listing::{Shown, check_popped, list_members};
 use super::members::{CollectionValue as _, find_member, member_count, members_from, members_of};
 use super::set::parse_count;
 use super::work_limit::{LOOKUP_STEPS, MEMBER_STEPS, SPLICE_STEPS};
@@ -228,12 +228,13 @@ pub(super) fn remove_ranks(
     }
     let kept = member_count(entry) - ranks.len();
     let edit_steps = ranks.len() * (LOOKUP_STEPS + SPLICE_STEPS);
+    let kept_bytes = |members: &LargeCollection| members.bytes() / members.len() * kept;
     let write = match entry.and_then(Entry::large) {
-        Some(members) if !prefers_rest(members, ranks.len(), kept) => {
+        Some(members) if !txn.prefers_rewrite(edit_steps, kept, kept_bytes(members)) => {
             txn.work.charge(edit_steps)?;
             let mut editor = Editor::new(members.clone());
             editor.remove_ranks(ranks);
-            prepare_edited(editor)?
+            prepare_edited(EntryKind::SortedSet, editor)?
         }
         _ => {
             txn.work.charge(kept * MEMBER_STEPS)?;
@@ -244,12 +245,6 @@ pub(super) fn remove_ranks(
     };
     Scores::store_prepared(txn, raw, write, event);
     Ok(())
-}
-
-/// Whether a large sorted set is better built anew from the members that it keeps.
-fn prefers_rest(members: &LargeCollection, removed: usize, kept: usize) -> bool {
-    let kept_bytes = members.bytes() / members.len() * kept;
-    is_cheaper_to_rewrite(removed, kept, kept_bytes)
 }
 
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -277,10 +272,12 @@ pub(super) fn pop_members(
         PopEnd::Min => 0..popped,
         PopEnd::Max => len - popped..len,
     };
-    let mut all: Vec<_> = list_members::<f64>(txn, entry.as_ref(), ranks.clone())?.collect();
+    let mut all: Vec<_> =
+        list_members::<f64>(txn, entry.as_ref(), ranks.clone(), Shown::Names)?.collect();
     if end == PopEnd::Max {
         all.reverse();
     }
+    check_popped(all.iter().map(|(member, _)| member.len()))?;
     remove_ranks(txn, &args[0], entry.as_ref(), ranks, event)?;
     let pairs = all
         .iter()

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use bytes::Bytes;
 
-use super::listing::list_members;
+use super::listing::{Shown, list_members};
 use super::members::{decode_member, member_count, members_of};
 use super::number::index_range;
 use super::sorted_set::{read_sorted_set, remove_ranks};
@@ -201,7 +201,8 @@ impl RangeQuery {
         if self.is_reverse {
             ranks = mirrored(ranks);
         }
-        let mut page: Vec<_> = list_members::<f64>(txn, entry.as_ref(), ranks)?.collect();
+        let mut page: Vec<_> =
+            list_members::<f64>(txn, entry.as_ref(), ranks, Shown::Names)?.collect();
         if self.is_reverse {
             page.reverse();
         }

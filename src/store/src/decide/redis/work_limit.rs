@@ -67,6 +67,10 @@ impl WorkLimit {
         self.done.get()
     }
 
+    pub fn remaining(&self) -> usize {
+        self.max.get().saturating_sub(self.done.get())
+    }
+
     pub fn is_spent(&self) -> bool {
         self.done.get() >= self.max.get()
     }

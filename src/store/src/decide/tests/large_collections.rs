@@ -20,7 +20,7 @@ fn name(number: usize) -> String {
 /// The call that adds the members with these numbers.
 fn add_call([command, raw]: [&str; 2], numbers: Range<usize>) -> Call {
     let words = numbers.flat_map(|number| match command {
-        "HSET" => vec![name(number), number.to_string()],
+        "HSET" => vec![name(number), format!("{number:0100}")],
         "ZADD" => vec![number.to_string(), name(number)],
         _ => vec![name(number)],
     });
@@ -220,7 +220,7 @@ fn shrunken_collection_is_packed_again() {
 fn members_count_as_memory_until_removed() {
     let world = World::with_collections(5_000);
     let used = world.entries.used_bytes();
-    assert!((600_000..1_200_000).contains(&used), "{used}");
+    assert!((1_200_000..2_000_000).contains(&used), "{used}");
     world.command(&["RENAME", "s", "t"]);
     world.command(&["EXPIRE", "t", "100"]);
     assert_eq!(world.entries.used_bytes(), used);
@@ -245,8 +245,50 @@ fn full_collection_refuses_only_growth() {
         let (change, outcome) = world.decide(&admin(&[call]));
         assert!(change.is_empty() && text(&replies(outcome)[0]).contains("exceeds maximum"));
     }
+    let (change, outcome) = world.decide(&admin(&[&["LPOP", "l", "17"]]));
+    assert!(change.is_empty() && text(&replies(outcome)[0]).contains("reply would be too large"));
     assert_eq!(world.command(&["RENAME", "l", "m"]), Reply::OK);
     assert_eq!(text(&world.command(&["LPOP", "m"])), element);
+}
+
+#[test]
+fn long_members_cost_work_where_they_are_read() {
+    let world = World::new();
+    let long = |number: usize| number.to_string().repeat(1_000_000);
+    for number in 0..7 {
+        world.command(&["SADD", "s", &long(number)]);
+    }
+    let intersect = [&["SINTERSTORE", "result"][..], &["s"; 3_000]].concat();
+    assert!(text(&world.command(&intersect)).contains("too much work"));
+    for field in 0..70 {
+        world.command(&["HSET", "h", &name(field), &long(0)]);
+    }
+    assert!(world.command(&["HVALS", "h"]).is_error());
+    assert_eq!(world.command(&["HKEYS", "h"]).item_count(), 70);
+}
+
+#[test]
+fn changes_beyond_the_work_limit_rebuild_the_collection() {
+    let world = World::new();
+    let is_rewrite = |op: &Op| {
+        let (change, outcome) = world.decide(op);
+        assert!(!replies(outcome)[0].is_error());
+        world.apply(&change);
+        matches!(&change.effects[0], Effect::Edit(_, edit) if edit.base == EditBase::Empty)
+    };
+    world.run(&add_op(["ZADD", "z"], 0..200));
+    assert!(!is_rewrite(&add_op(["ZADD", "z"], 200..2_000)));
+    assert!(is_rewrite(&add_op(["ZADD", "z"], 2_000..45_000)));
+    assert!(is_rewrite(&admin(&[&[
+        "ZREMRANGEBYRANK",
+        "z",
+        "100",
+        "-101"
+    ]])));
+    assert_eq!(
+        world.command(&["ZRANK", "z", &name(44_999)]),
+        Reply::Int(199)
+    );
 }
 
 #[test]
@@ -272,6 +314,7 @@ fn renaming_keeps_the_effect_that_it_builds_on() {
     let world = World::new();
     let calls = vec![
         add_call(["SADD", "s"], 0..300),
+        Call::new(["DEL", "s"]),
         add_call(["SADD", "s"], 0..2_000),
         Call::new(["RENAME", "s", "t"]),
         Call::new(["SET", "s", "text"]),
