@@ -99,7 +99,8 @@ impl RespClient {
                 let rest = self.buffer.split_off(end);
                 return Some(std::mem::replace(&mut self.buffer, rest));
             }
-            let mut chunk = [0; 4096];
+            // large, because each chunk parses the reply from its start
+            let mut chunk = vec![0; 1 << 18];
             let read =
                 tokio::time::timeout(REPLY_TIMEOUT, Pin::new(&mut self.stream).read(&mut chunk))
                     .await;

@@ -35,7 +35,7 @@ const SCRIPT: &str = "
     repeat
         n = redis.call('INCR', KEYS[1])
         local new, old = string.format('%020d', n), string.format('%020d', math.max(n - members, 0))
-        redis.call('HSET', KEYS[2], new, n) redis.call('HDEL', KEYS[2], old)
+        redis.call('HSET', KEYS[2], new, new:rep(5)) redis.call('HDEL', KEYS[2], old)
         redis.call('RPUSH', KEYS[3], new) redis.call('LTRIM', KEYS[3], -members, -1)
         redis.call('SADD', KEYS[4], new) redis.call('SREM', KEYS[4], old)
         redis.call('ZADD', KEYS[5], n, new) redis.call('ZREMRANGEBYSCORE', KEYS[5], 0, n - members)

@@ -182,8 +182,8 @@ async fn large_collections_match_redis_across_restarts() {
             {
                 let count = run_on_both(&mut clients, &format!("{count} {key}")).await;
                 let count: usize = count[1..].parse().expect("parse the count");
-                let is_large = count > 128;
-                if !(65..=128).contains(&count)
+                let is_large = count > 512;
+                if !(65..=512).contains(&count)
                     && was_large.insert(key, is_large) == Some(!is_large)
                 {
                     crossings.insert((key.trim_end_matches(['0', '1']), is_large));
