@@ -24,6 +24,7 @@ const MODULES: &[(&str, &[&str])] = &[
             "config",
             "error",
             "text",
+            "locale",
             "limits",
             "clock",
             "random",

@@ -168,12 +168,21 @@ each('details.person', menu => {
   addEventListener('pagehide', () => { menu.open = false; });
 });
 
+// --- the language switch: <details class="languages"> ---
+
+each('.languages', list => {
+  list.addEventListener('toggle', () => { if (list.open) list.scrollIntoView({ block: 'nearest' }); });
+  // browsers keep the part after # over the redirect back to this page
+  list.addEventListener('submit', ({ target }) => { target.action = `/language${location.hash}`; });
+});
+
 // --- times: <time datetime="…"> ---
 
 // the English texts write the day before the month
 const { lang } = document.documentElement;
 const locale = lang === 'en' ? 'en-GB' : lang;
-const clock = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
+// the texts of all languages have the digits 0 to 9
+const clock = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short', numberingSystem: 'latn' });
 each('time[datetime]', time => {
   const local = clock.format(new Date(time.dateTime));
   if (time.textContent.includes('UTC')) time.textContent = local;

@@ -1,4 +1,4 @@
-### All texts that people read, in pages and mails. The syntax is that of https://projectfluent.org.
+### All texts that people read, in pages and emails. The syntax is that of https://projectfluent.org.
 ###
 ### An id is a whole sentence or label, on one line. Texts are markup: write “ ” for quotes, and no ampersand.
 ### <strong>, <em>, <code> and <bdi> mean what they mean in HTML; any other tag is a link.
@@ -24,7 +24,7 @@ common-optional = optional
 common-show-password = Show the password
 common-first-name = First name
 common-last-name = Last name
-common-username = User name
+common-username = Username
 common-username-hint = Services show it, and you can sign in with it. Up to 20 letters, digits, dots, - and _.
 common-code = Code
 common-continue-with = Continue with { $provider }
@@ -32,8 +32,8 @@ common-copied = Copied
 common-copy = Copy
 common-copy-all = Copy all
 common-no-passkey = { $create ->
-    [true] No passkey was added. Try again, or use another way.
-   *[false] No passkey was used. Try again, or use another way.
+    [true] No passkey was added. Try again, or use another method.
+   *[false] No passkey was used. Try again, or use another method.
 }
 common-action = Action
 common-session = Session
@@ -44,21 +44,21 @@ common-session-seconds = { $count ->
 }
 common-session-time-left = Time left
 common-session-ends = { $fixed ->
-    [true] The session ends in { $duration }, even if you use it.
-   *[false] The session ends in { $duration } if you do not use it.
+    [true] The session expires in { $duration }, even if you use it.
+   *[false] The session expires in { $duration } if you do not use it.
 }
 common-device = { $browser } on { $system }
 common-device-unknown = Unknown browser
-common-session-times = Signed in { $begun }, ends { $ends }
-common-session-end = End the session of { $device } at { $address }
-common-end = End
+common-session-times = Signed in { $begun }, expires { $ends }
+common-session-end = Revoke the session of { $device } at { $address }
+common-end = Revoke
 
 ## Signing in and out.
 
 signin-title = Sign in
 signin-to-service = to continue to <strong>{ $service }</strong>
-signin-email = E-mail address
-signin-email-or-username = E-mail address or user name
+signin-email = Email address
+signin-email-or-username = Email address or username
 signin-password = Password
 signin-remember = Stay signed in on this device
 signin-with-passkey = Sign in with a passkey
@@ -67,38 +67,38 @@ signin-ask-admin = Can't sign in? An administrator can give you a link to set a 
 signin-new-here = New here? <signup>Sign up</signup>
 signin-back = Back to sign-in
 signin-no-match = { $has_usernames ->
-    [true] Name and password don't match. Check both, or set a new password.
-   *[false] E-mail and password don't match. Check both, or set a new password.
+    [true] The username and password don't match. Check both, or set a new password.
+   *[false] The email address and password don't match. Check both, or set a new password.
 }
 signin-passkey-refused = This passkey was not accepted. It may have been removed from your account. Try again, or sign in with your password.
-signin-passkey-unconfirmed = This passkey is not confirmed yet. Sign in another way, and then open the link in the mail about it.
-signin-provider-unproved = { $provider } does not confirm your e-mail address.
+signin-passkey-unconfirmed = This passkey is not confirmed yet. Sign in another way, and then open the link in the email about it.
+signin-provider-unproved = { $provider } does not confirm your email address.
 signin-connect-provider = { $can_sign_up ->
     [true] Sign in or sign up here once to connect your { $provider } account { $account }.
    *[false] Sign in here once to connect your { $provider } account { $account }.
 }
 signin-notice-password-set = Your password is set. Sign in with it.
 signin-notice-second-step = Your password is set. Sign in with it, and then use your passkey, your app or a recovery code.
-signin-notice-account-created = Your account is created. You can sign in now.
+signin-notice-account-created = Your account has been created. You can sign in now.
 signin-notice-expired = The sign-in took too long. Please start again.
 signin-notice-link-shortened = Your link is too long to be kept. Open it again after you have signed in.
 signin-cookies-blocked = You are not signed in, because your browser did not keep the cookie. Allow cookies for this site, open it at { $url }, and sign in again.
-signin-cookie-domain-refused = You are not signed in, because your browser refused the cookie for { $domain }. Sign in at { $url }. If you are there already, tell the people who run this site: browsers do not accept their setting sessions.domain.
+signin-cookie-domain-refused = You are not signed in, because your browser refused the cookie for { $domain }. Sign in at { $url }. If you are already there, tell the people who run this site: browsers do not accept their sessions.domain setting.
 
 signout-title = Sign out
 signout-question = Sign out?
 signout-asked-by = { $app } has asked to sign you out.
-signout-as = You are signed in as { $email }. Signing out also ends your session in the services that share it.
-signout-guest = This ends the session of this browser.
+signout-as = You are signed in as { $email }. This also signs you out of the services that share this session.
+signout-guest = This signs you out in this browser.
 signout-stay = Stay signed in
 signout-cancel = Cancel
 
-## Signing up, forgotten passwords, and the pages that links in mails open.
+## Signing up, forgotten passwords, and the pages that links in emails open.
 
 signup-title = Sign up
 signup-have-account = Have an account? <signin>Sign in</signin>
 signup-needs-approval = An administrator must approve your new account before you can use it.
-signup-enter-address = Enter your address. We send you an e-mail to create your account.
+signup-enter-address = Enter your email address. We will send you an email to create your account.
 signup-closed-title = Sign-up is closed
 signup-closed-why = Only an administrator can create accounts here. Ask them if you need one.
 signup-closed-home = Go to the home page
@@ -112,7 +112,7 @@ signup-first-name-missing = Please fill in all the fields.
 waiting-title = Waiting for approval
 waiting-for-service = Your account { $email } is ready. An administrator of { $name } must approve it before you can open { $service }.
 waiting-for-apps = Your account { $email } is ready. An administrator of { $name } must approve it before you can open the apps.
-waiting-mail = You get an e-mail when that is done.
+waiting-mail = You will get an email when that is done.
 waiting-support = To ask about it: <support>{ $label }</support>
 waiting-check = Check again
 waiting-account = Your account
@@ -121,57 +121,57 @@ enter-title = One more step
 enter-needs-factor = This page needs a passkey or a code from an authenticator app.
 enter-needs-factor-for = This page of { $service } needs a passkey or a code from an authenticator app.
 enter-add-factor = Your account { $email } has neither yet. Add one, and then continue.
-enter-unconfirmed = You have added one, but not confirmed it yet. Open the link in the e-mail that we have sent to { $email }.
+enter-unconfirmed = You have added one, but not confirmed it yet. Open the link in the email that we have sent to { $email }.
 enter-bad-link = This link has an invalid value for { $name }. Open the page that you wanted again.
 enter-to-security = Go to your sign-in methods
 
-ask-verify-title = Confirm your address
-ask-verify-why = We send you an e-mail that proves that the address is yours.
-ask-recover-why = Did you forget your password? We send you an e-mail to set a new one.
-ask-recover-no-mail = An administrator can give you a link to set a new password, also if you lost your passkey or your phone.
+ask-verify-title = Confirm your email address
+ask-verify-why = We will send you an email to confirm that this email address is yours.
+ask-recover-why = Did you forget your password? We will send you an email to set a new one.
+ask-recover-no-mail = An administrator can give you a link to set a new password, even if you lost your passkey or your phone.
 ask-no-mail = An administrator can do this for you.
-ask-send = Send the e-mail
+ask-send = Send the email
 
 code-title = Check your inbox
 code-sent = { $purpose ->
-    [sign_up] We have sent an e-mail to <strong>{ $email }</strong>, to create your account.
-    [recover] We have sent an e-mail to <strong>{ $email }</strong>, to set a new password.
-    [change_email] We have sent an e-mail to <strong>{ $email }</strong>, to make this your address.
-    [confirm_factor] We have sent an e-mail to <strong>{ $email }</strong>, to confirm your new passkey or app.
-   *[verify_email] We have sent an e-mail to <strong>{ $email }</strong>, to confirm that it is you.
+    [sign_up] We have sent an email to <strong>{ $email }</strong> to create your account.
+    [recover] We have sent an email to <strong>{ $email }</strong> to set a new password.
+    [change_email] We have sent an email to <strong>{ $email }</strong> to make this your email address.
+    [confirm_factor] We have sent an email to <strong>{ $email }</strong> to confirm your new passkey or app.
+   *[verify_email] We have sent an email to <strong>{ $email }</strong> to confirm that it is you.
 }
-code-sent-by-username = If an account has the user name <strong>{ $name }</strong>, we have sent an e-mail to its address, to set a new password.
-code-label = Code from the e-mail
+code-sent-by-username = If an account has the username <strong>{ $name }</strong>, we have sent it an email to set a new password.
+code-label = Code from the email
 code-instead-of-link = Or enter the code from it
-code-hint = { $digits } digits. If the e-mail has no code, open its link.
+code-hint = { $digits } digits. If the email has no code, open its link.
 code-continue = Continue
 code-open-link = Open the link in it to continue.
-code-delay = It can take a few minutes. Look in the spam folder, too.
+code-delay = It can take a few minutes. Check your spam folder, too.
 code-send-again = Send it again
-code-wrong-address = Wrong address? <again>Enter it again</again>
-code-wrong-username = Wrong user name? <again>Enter it again</again>
+code-wrong-address = Wrong email address? <again>Enter it again</again>
+code-wrong-username = Wrong username? <again>Enter it again</again>
 code-not-now = Not now
-code-malformed = Enter the { $digits } digits from the e-mail.
-code-wrong = This code is wrong. Use the one from the newest e-mail, or open its link.
-code-expired = This code no longer works: it counts for ten minutes, and only in the browser that asked for it. Open the link in the e-mail, or ask for a new one.
-code-used-up = This code was tried too often. Open the link in the e-mail, or ask for a new one.
-code-links-only = Too many wrong codes were entered. Open the link in the e-mail instead.
-code-unknown = This browser is not waiting for a code. If you asked for an e-mail, open the link in it.
+code-malformed = Enter the { $digits } digits from the email.
+code-wrong = This code is wrong. Use the one from the newest email, or open its link.
+code-expired = This code no longer works: it is valid for ten minutes, and only in the browser that asked for it. Open the link in the email, or ask for a new one.
+code-used-up = This code was tried too often. Open the link in the email, or ask for a new one.
+code-links-only = Too many wrong codes were entered. Open the link in the email instead.
+code-unknown = This browser is not waiting for a code. If you asked for an email, open the link in it.
 code-done-title = This step is done
-code-done = The link or the code from the e-mail to <strong>{ $email }</strong> was used.
+code-done = The link or the code from the email to <strong>{ $email }</strong> was used.
 code-done-sign-in = To continue in this browser, sign in.
 
 link-confirm-title = { $purpose ->
-    [change_email] Change your address
-   *[verify_email] Confirm your address
+    [change_email] Change your email address
+   *[verify_email] Confirm your email address
 }
 link-confirm-why = { $purpose ->
-    [change_email] From now on, you sign in with this address.
-   *[verify_email] This address belongs to you. If you are changing your account, this also confirms that it is you. If you did not ask for the mail, leave this page: someone else may have used this browser.
+    [change_email] From now on, you sign in with this email address.
+   *[verify_email] This email address belongs to you. If you are changing your account, this also confirms that it is you. If you did not ask for the email, leave this page: someone else may have used this browser.
 }
 link-confirm-button = { $purpose ->
-    [change_email] Change the address
-   *[verify_email] Confirm the address
+    [change_email] Change email address
+   *[verify_email] Confirm email address
 }
 link-invalid-title = This link does not work
 link-invalid-factor = It was already used, or the passkey or app that it confirms was removed or replaced.
@@ -187,26 +187,26 @@ link-other-next = Sign out, then sign in to the account that this link belongs t
 
 link-password-title = Set a password
 link-password-effect = { $has_second_factor ->
-    [true] This link works once. It ends all other sessions and all tokens of this account. Then sign in with the new password, and use your passkey, your app or a recovery code.
-   *[false] This link works once. It ends all other sessions and all tokens of this account. Then you are signed in here.
+    [true] This link works once. It revokes all other sessions and all tokens of this account. Then sign in with the new password, and use your passkey, your app or a recovery code.
+   *[false] This link works once. It revokes all other sessions and all tokens of this account. Then you are signed in here.
 }
 link-password-button = Set password
-link-admin-title = Make the first admin
+link-admin-title = Create the first admin
 link-admin-why = There is no admin yet. This account will be the first.
-link-admin-has-account = If you have already signed up, enter the address and password of your account.
+link-admin-has-account = If you have already signed up, enter the email address and password of your account.
 link-admin-once = This link works once, and only while there is no admin.
 link-admin-own-password = Password of your account
 link-admin-become = Become the admin
-link-admin-create = Make the admin account
-link-admin-other-password = This address already has an account with another password.
+link-admin-create = Create the admin account
+link-admin-other-password = This email address already has an account with another password.
 
 recover-title = Set a new password
 recover-first-title = Choose your password
 recover-welcome = Welcome to { $name }
 recover-first-for = Choose a password for <strong>{ $email }</strong>
 recover-effect = { $keeps_factor ->
-    [true] This ends all other sessions and removes access tokens, passkeys and authenticator apps, except the one that you use here. You can add them again afterwards.
-   *[false] This ends all other sessions and removes access tokens, passkeys and authenticator apps. You can add them again afterwards.
+    [true] This signs you out everywhere else and removes access tokens, passkeys and authenticator apps, except the one that you use here. You can add them again afterwards.
+   *[false] This signs you out everywhere else and removes access tokens, passkeys and authenticator apps. You can add them again afterwards.
 }
 recover-new-password = New password
 recover-code = Code
@@ -215,7 +215,7 @@ recover-button = Set the password
 recover-with-passkey = Set the password with your passkey
 recover-use-code = Use a code instead
 recover-use-passkey = Use a passkey instead of a code
-recover-lost-all = Lost your device and your codes? An administrator can reset this step.
+recover-lost-all = Lost your device and your codes? An administrator can reset two-step verification.
 
 ## The second step of a sign-in, and confirming that it is you.
 
@@ -227,79 +227,79 @@ factor-not-now = Not now
 second-step-service = to continue to <strong>{ $service }</strong>
 second-step-app-code = Code from your authenticator app
 second-step-recovery-code = Recovery code
-second-step-recovery-hint = You saved these codes when you set up the second step. Each one works once.
+second-step-recovery-hint = You saved these codes when you set up two-step verification. Each one works once.
 second-step-passkey = This account has a passkey. Your device asks for your fingerprint, your face or its PIN.
 second-step-use-app = Use your authenticator app instead
-second-step-no-codes = No codes left? An administrator can reset this step.
+second-step-no-codes = No codes left? An administrator can reset two-step verification.
 second-step-lost = Lost your device? <recovery>Use a recovery code</recovery>
-second-step-lost-without-codes = Lost your device? An administrator can reset this step.
-second-step-wrong-passkey = This passkey was not accepted. Try again, or use another way.
+second-step-lost-without-codes = Lost your device? An administrator can reset two-step verification.
+second-step-wrong-passkey = This passkey was not accepted. Try again, or use another method.
 second-step-wrong-app-code = This code is wrong, or it was already used. An app shows a new one every 30 seconds.
 second-step-wrong-recovery-code = This recovery code is wrong, or it was already used. Each one works once.
 
 confirm-title = Confirm that it is you
-confirm-to-continue = Confirm that it is you, to continue
-confirm-to-continue-to = Confirm that it is you, to continue to { $service }
-confirm-to-change-email = Confirm that it is you, to change your e-mail address
-confirm-to-set-password = Confirm that it is you, to set a new password
-confirm-to-delete-account = Confirm that it is you, to delete your account
-confirm-to-add-app = Confirm that it is you, to add an authenticator app
-confirm-to-add-passkey = Confirm that it is you, to add a passkey
-confirm-to-remove-app = Confirm that it is you, to remove your authenticator app
-confirm-to-remove-passkey = Confirm that it is you, to remove the passkey “{ $name }”
-confirm-to-remove-lost = Confirm that it is you, to remove what you lost
-confirm-to-make-codes = Confirm that it is you, to make new recovery codes
+confirm-to-continue = Confirm that it is you to continue
+confirm-to-continue-to = Confirm that it is you to continue to { $service }
+confirm-to-change-email = Confirm that it is you to change your email address
+confirm-to-set-password = Confirm that it is you to set a new password
+confirm-to-delete-account = Confirm that it is you to delete your account
+confirm-to-add-app = Confirm that it is you to add an authenticator app
+confirm-to-add-passkey = Confirm that it is you to add a passkey
+confirm-to-remove-app = Confirm that it is you to remove your authenticator app
+confirm-to-remove-passkey = Confirm that it is you to remove the passkey “{ $name }”
+confirm-to-remove-lost = Confirm that it is you to remove what you lost
+confirm-to-make-codes = Confirm that it is you to create new recovery codes
 confirm-to-choose-second-step = { $demanded ->
-    [true] Confirm that it is you, to turn on the second step
-   *[false] Confirm that it is you, to turn off the second step
+    [true] Confirm that it is you to turn on two-step verification
+   *[false] Confirm that it is you to turn off two-step verification
 }
-confirm-to-connect = Confirm that it is you, to connect an account elsewhere
-confirm-to-disconnect = Confirm that it is you, to remove your { $provider } account
-confirm-to-make-token = Confirm that it is you, to make a token
-confirm-to-make-key = Confirm that it is you, to make a key
-confirm-to-make-guest-link = Confirm that it is you, to make a guest link
-confirm-to-end-key = Confirm that it is you, to end the key “{ $name }”
-confirm-to-end-guest-link = Confirm that it is you, to end the guest link “{ $name }”
-confirm-to-end-token = Confirm that it is you, to end the token “{ $name }”
-confirm-to-invite = Confirm that it is you, to invite someone
-confirm-to-withdraw = Confirm that it is you, to withdraw an invitation
-confirm-to-change-group = Confirm that it is you, to change the group
-confirm-to-change-app = Confirm that it is you, to change the app
-confirm-to-change-access = Confirm that it is you, to change access rules
-confirm-to-change-settings = Confirm that it is you, to change the settings
-confirm-to-approve = Confirm that it is you, to approve { $email }
-confirm-to-disable = Confirm that it is you, to disable { $email }
-confirm-to-enable = Confirm that it is you, to enable { $email }
-confirm-to-make-admin = Confirm that it is you, to make { $email } an admin
-confirm-to-remove-admin = Confirm that it is you, to take the admin role from { $email }
-confirm-to-reset-factors = Confirm that it is you, to remove the passkeys, the app and the codes of { $email }
-confirm-to-sign-out-user = Confirm that it is you, to sign out { $email }
-confirm-to-recover-user = Confirm that it is you, to let { $email } set a new password
-confirm-to-delete-user = Confirm that it is you, to delete { $email }
-confirm-to-set-groups = Confirm that it is you, to change the groups of { $email }
-confirm-to-change-user = Confirm that it is you, to change the account of { $email }
+confirm-to-connect = Confirm that it is you to connect an external account
+confirm-to-disconnect = Confirm that it is you to remove your { $provider } account
+confirm-to-make-token = Confirm that it is you to create a token
+confirm-to-make-key = Confirm that it is you to create a key
+confirm-to-make-guest-link = Confirm that it is you to create a guest link
+confirm-to-end-key = Confirm that it is you to revoke the key “{ $name }”
+confirm-to-end-guest-link = Confirm that it is you to revoke the guest link “{ $name }”
+confirm-to-end-token = Confirm that it is you to revoke the token “{ $name }”
+confirm-to-invite = Confirm that it is you to invite someone
+confirm-to-withdraw = Confirm that it is you to withdraw an invitation
+confirm-to-change-group = Confirm that it is you to change the group
+confirm-to-change-app = Confirm that it is you to change the app
+confirm-to-change-access = Confirm that it is you to change access rules
+confirm-to-change-settings = Confirm that it is you to change the settings
+confirm-to-approve = Confirm that it is you to approve { $email }
+confirm-to-disable = Confirm that it is you to disable { $email }
+confirm-to-enable = Confirm that it is you to enable { $email }
+confirm-to-make-admin = Confirm that it is you to make { $email } an admin
+confirm-to-remove-admin = Confirm that it is you to take the admin role from { $email }
+confirm-to-reset-factors = Confirm that it is you to remove the passkeys, the app and the codes of { $email }
+confirm-to-sign-out-user = Confirm that it is you to sign out { $email }
+confirm-to-recover-user = Confirm that it is you to let { $email } set a new password
+confirm-to-delete-user = Confirm that it is you to delete { $email }
+confirm-to-set-groups = Confirm that it is you to change the groups of { $email }
+confirm-to-change-user = Confirm that it is you to change the account of { $email }
 confirm-why = This protects { $email } if another person uses your browser.
 confirm-code = Code from your authenticator app, or a recovery code
 confirm-password = Password
 confirm-continue = Continue
 confirm-with-provider = Continue with { $provider }
-confirm-by-mail = A link in a mail to { $email } confirms it, too.
-confirm-send-mail = Send the mail
+confirm-by-mail = You can also confirm it with a link that we email to { $email }.
+confirm-send-mail = Send the email
 confirm-use-code = Confirm with the code
-confirm-mailed = We have sent a mail to { $email }. Open the link in it in this browser, and then continue here.
-confirm-no-password = This account has no password yet. Set one by a link that an administrator gives you, and confirm it with that.
+confirm-mailed = We have sent an email to { $email }. Open the link in it in this browser, and then continue here.
+confirm-no-password = This account has no password yet. Ask an administrator for a link to set one, and then confirm with that password.
 confirm-no-password-command = On the server, this command prints the link: <code>{ $command }</code>
 confirm-wrong-password = This is not your password.
 confirm-wrong-code = This code is wrong, or was already used.
 confirm-wrong-passkey = This passkey was not accepted.
 
 confirm-factor-title = { $step ->
-    [true] Turn on the second step
+    [true] Turn on two-step verification
    *[false] Confirm your passkey
 }
 confirm-factor-explained = { $step ->
     [true] From now on, signing in also needs the passkey or the app that you have just added. If you did not add one, someone else knows your password: leave this page, and change it.
-   *[false] Then it counts as two factors, and stays when you change your password. If you did not add one, someone else knows your password: leave this page, and change it.
+   *[false] It then works as two factors, and is kept when you change your password. If you did not add one, someone else knows your password: leave this page, and change it.
 }
 confirm-factor-code = Code from your new app, or a new recovery code
 confirm-factor-submit = Confirm it
@@ -311,7 +311,7 @@ offer-title = Sign in faster next time
 offer-explained = With a passkey, your fingerprint, your face or the PIN of this device signs you in. Your password keeps working.
 offer-accept = Create a passkey
 offer-effects = Create it only on a device of your own. It signs you out on your other devices once.
-offer-confirm = Afterwards, open the link that we e-mail to you. Until you do, the passkey is not confirmed, and a new password removes it.
+offer-confirm = Afterwards, open the link that we email to you. Until you do, the passkey is not confirmed, and a new password removes it.
 offer-decline = No thanks, continue
 offer-decline-to = No thanks, continue to { $service }
 
@@ -330,7 +330,7 @@ lost-replace = Replace it with a new passkey
 lost-remove = Only remove it
 lost-remove-hint = { $required ->
     [true] One passkey or app must stay. You can also <app>set up a new authenticator app</app>.
-   *[false] If you only remove your last passkey or app, the second step ends. You can also <app>set up a new authenticator app</app>.
+   *[false] If you only remove your last passkey or app, two-step verification is turned off. You can also <app>set up a new authenticator app</app>.
 }
 lost-nothing-chosen = First choose what you lost.
 lost-nothing = I lost nothing, continue
@@ -338,23 +338,23 @@ lost-nothing-to = I lost nothing, continue to { $service }
 
 security-title = Security
 security-continue-to = Continue to { $service }
-security-did-password = Your password is changed, and your other sessions have ended.
-security-did-disconnected = Your password is changed, and your other sessions have ended. Your accounts elsewhere are disconnected: connect them again if you sign in with them. Groups from there come back when you next sign in with them.
-security-did-added = You can sign in with it from now on. Your other sessions have ended.
-security-did-removed = It is removed, and your other sessions have ended.
-security-did-chosen = Your choice is saved, and your other sessions have ended.
-security-did-mail = We have sent you a mail. Open the link in it to finish.
-security-did-confirmed = It is confirmed, and counts from now on.
+security-did-password = Your password has been changed, and your other sessions are signed out.
+security-did-disconnected = Your password has been changed, and your other sessions are signed out. Your external accounts are disconnected: connect them again if you sign in with them. You get their groups back the next time you sign in with them.
+security-did-added = You can sign in with it from now on. Your other sessions are signed out.
+security-did-removed = It is removed, and your other sessions are signed out.
+security-did-chosen = Your choice is saved, and your other sessions are signed out.
+security-did-mail = We have sent you an email. Open the link in it to finish.
+security-did-confirmed = It is confirmed, and active from now on.
 security-did-confirm-nothing = There is nothing to confirm: what you added was removed.
-security-did-shown = These codes were shown once. Make new ones if you did not save them.
+security-did-shown = These codes were shown once. Create new ones if you did not save them.
 security-did-proved = Thank you. Now enter the new password.
 security-did-expired = That took too long. Please start again.
 security-factor-required = { $name } requires a second way to confirm who you are. Add a passkey or an authenticator app to continue.
 security-mail-title = One step is left
-security-mail-passkey = Your new passkey signs you in already. To keep it when your password changes, and to use it as a second step, open the link in the mail to { $email }.
-security-mail-second-step = Open the link in the mail that we have sent to { $email }. What you added counts from then on, and your password alone is no longer enough.
-security-mail-again = Send the mail again
-security-mail-missing = If no mail arrives, ask an administrator for a link that sets a new password. What you add right afterwards counts at once.
+security-mail-passkey = Your new passkey signs you in already. To keep it when your password changes, and to use it for two-step verification, open the link in the email to { $email }.
+security-mail-second-step = Open the link in the email that we have sent to { $email }. What you added is active from then on, and your password alone is no longer enough.
+security-mail-again = Send the email again
+security-mail-missing = If no email arrives, ask an administrator for a link that sets a new password. What you add right afterwards is active at once.
 security-next-title = Your next sign-in
 security-next-plain = { $password ->
     [true] Your password is enough.
@@ -369,15 +369,15 @@ security-next-demanded-passkey = { $app ->
    *[false] A passkey is enough. Your password alone is not: on a device without a passkey, you also need a recovery code.
 }
 security-next-demanded-app = After your password, you need a code from your authenticator app.
-security-step-on = Second step on
-security-step-off = Second step off
-security-step-explained = With the second step, someone who learns your password still cannot sign in. You then need a passkey or a recovery code on every device.
-security-step-demand = Turn on the second step
-security-step-end = Turn off the second step
-security-step-end-question = Your password alone then signs you in, and anyone else who knows it. All your other sessions end.
+security-step-on = Two-step verification on
+security-step-off = Two-step verification off
+security-step-explained = With two-step verification, someone who learns your password still cannot sign in. You then need a passkey or a recovery code on every device.
+security-step-demand = Turn on two-step verification
+security-step-end = Turn off two-step verification
+security-step-end-question = Anyone who knows your password can then sign in with it alone. All your other sessions are signed out.
 security-step-end-yes = Yes, turn it off
-security-step-by-policy = { $name } requires the second step.
-security-step-impossible = For a second step after the password, add and confirm a passkey or an authenticator app.
+security-step-by-policy = { $name } requires two-step verification.
+security-step-impossible = To use two-step verification, add and confirm a passkey or an authenticator app.
 security-added = Added { $added }
 security-added-used = Added { $added }, last used { $used }
 security-unconfirmed = Not confirmed
@@ -387,45 +387,45 @@ security-passkeys-title = Passkeys
 security-passkeys-explained = Sign in with your fingerprint, your face or the PIN of your device. A passkey replaces the password and the code. It cannot be guessed, and fake pages cannot steal it.
 security-passkey-add = Add a passkey
 security-passkey-required = You need it here. To remove it, first add another passkey or an app.
-security-passkey-remove-question = You can no longer sign in with this passkey. All your other sessions end.
+security-passkey-remove-question = You can no longer sign in with this passkey. All your other sessions are signed out.
 security-app-title = Authenticator app
 security-app-explained = An app on your phone shows a new code every 30 seconds. You enter it after your password.
 security-app-add = Add an authenticator app
 security-app-move = Move to another app
 security-app-required = You need it here. To remove it, first add a passkey.
-security-app-remove-question = You can no longer sign in with codes from this app. All your other sessions end.
+security-app-remove-question = You can no longer sign in with codes from this app. All your other sessions are signed out.
 security-codes-title = Recovery codes
-security-codes-explained = If you lose your device, each of these codes replaces it once in the second step.
-security-codes-few = Only a few of your codes are left. Make new ones before you need them.
-security-codes-none = You have no codes. Make some before you need them.
-security-codes-left = Codes left: { $count }, made { $made }
-security-codes-new = Make new codes
+security-codes-explained = If you lose your device, each of these codes replaces it once in two-step verification.
+security-codes-few = Only a few of your codes are left. Create new ones before you need them.
+security-codes-none = You have no codes. Create some before you need them.
+security-codes-left = Codes left: { $count }, created { $made }
+security-codes-new = Create new codes
 security-codes-new-question = The codes that you have now stop working.
-security-codes-new-yes = Yes, make new codes
-security-providers-title = Accounts elsewhere
-security-providers-explained = Sign in with an account that you have already.
+security-codes-new-yes = Yes, create new codes
+security-providers-title = External accounts
+security-providers-explained = Sign in with an account that you already have.
 security-connected = Connected { $connected }
 security-connected-used = Connected { $connected }, last used { $used }
 security-provider-connect = Connect { $provider }
 security-provider-remove-question = { $waiting ->
-    [true] You can no longer sign in with this { $provider } account. All your other sessions end, and what still waits for the mail is removed.
-   *[false] You can no longer sign in with this { $provider } account. All your other sessions end.
+    [true] You can no longer sign in with this { $provider } account. All your other sessions are signed out, and sign-in methods that you have not yet confirmed by email are removed.
+   *[false] You can no longer sign in with this { $provider } account. All your other sessions are signed out.
 }
 security-password-title = Password
 security-password-explained = { $password ->
-    [true] A new password ends all your other sessions.
-   *[false] You sign in without a password. If you set one, all your other sessions end.
+    [true] A new password signs out all your other sessions.
+   *[false] You sign in without a password. If you set one, all your other sessions are signed out.
 }
-security-password-disconnects = It also disconnects your accounts elsewhere. You can connect them again afterwards. Groups from there come back when you next sign in with them.
-security-password-removes = It also removes what still waits for the mail.
+security-password-disconnects = It also disconnects your external accounts. You can connect them again afterwards. You get their groups back the next time you sign in with them.
+security-password-removes = It also removes sign-in methods that you have not yet confirmed by email.
 security-password-keeps = Your other passkeys stay: remove any that you do not know.
 security-password-current = Current password
 security-password-new = New password
 security-password-change = Change password
 security-password-set = Set password
 security-password-end-tokens = { $count ->
-    [one] Also end my token, key or guest link: whoever uses it loses access
-   *[other] Also end my { $count } tokens, keys and guest links: whoever uses them loses access
+    [one] Also revoke my token, key or guest link: whoever uses it loses access
+   *[other] Also revoke my { $count } tokens, keys and guest links: whoever uses them loses access
 }
 security-wrong-password = This is not your current password.
 
@@ -441,7 +441,7 @@ new-passkey-unsupported = If there is no button, this browser does not support p
 
 new-app-next-time = From then on, you need a code from it after your password.
 new-app-replaces = It replaces the app that you have now. The codes of that app stop working.
-new-app-scan = Scan this code with an authenticator app. Many password managers are one, too.
+new-app-scan = Scan this code with an authenticator app. Many password managers can do this, too.
 new-app-qr = QR code for your authenticator app
 new-app-here = Is the app on this device? <open>Open it here</open>, or enter this key:
 new-app-wait = Wait until your app shows the next code. If it shows none for this site, <again>start again</again>.
@@ -449,10 +449,10 @@ new-app-code = Code that the app shows now
 new-app-submit = Add the app
 
 recovery-codes-title = Your recovery codes
-recovery-codes-explained = They replace a lost device in the second step. Each one works once. <strong>They are shown only now.</strong>
+recovery-codes-explained = They replace a lost device in two-step verification. Each one works once. <strong>They are shown only now.</strong>
 recovery-codes-owner = { $name }, { $email }
 recovery-codes-save = Save them in your password manager, or print this page.
-recovery-codes-wait = One step is left: open the link in the mail that we have sent to { $email }.
+recovery-codes-wait = One step is left: open the link in the email that we have sent to { $email }.
 recovery-codes-saved = I have saved them
 
 ## The other pages of one's own account.
@@ -470,65 +470,65 @@ account-home-welcome = Welcome
 account-home-lead = You are signed in, on every server that shares this session.
 account-home-waits = Your account is waiting for approval. You can open the services behind this sign-in once an administrator has approved it.
 account-home-name = Name
-account-home-email = E-mail
+account-home-email = Email
 account-home-to-demo = To the demo
 
 account-profile-waits = Your account is waiting for approval. You can use this page. You can open the services behind this sign-in once an administrator has approved your account.
 account-profile-name = Name
 account-profile-unsaved = You had to sign in again, so your name is not saved yet. Check it, then save it.
-account-profile-save-names = Save names
+account-profile-save-names = Save name
 account-profile-details = Details
 account-profile-username-hint = You can sign in with it.
 account-profile-fixed = An administrator can change this.
 account-profile-save-details = Save details
 
-account-email = E-mail address
+account-email = Email address
 account-email-confirmed = Confirmed
 account-email-unconfirmed = Not confirmed
-account-email-confirm = This address is not confirmed yet, so services do not see it. <send>Send a mail to confirm it</send>
-account-email-admin-confirms = Services see your address once an administrator has confirmed that it is yours.
+account-email-confirm = This email address is not confirmed yet, so services do not see it. <send>Send an email to confirm it</send>
+account-email-admin-confirms = Services see your email address once an administrator has confirmed that it is yours.
 account-email-hint = { $mail ->
-    [true] You sign in with it. We mail you a link to confirm a new one.
+    [true] You sign in with it. We email you a link to confirm a new one.
    *[false] You sign in with it.
 }
-account-email-change = Change address
+account-email-change = Change email address
 
 account-data = Your data
 account-data-hint = You have been a member since { $date }. The file contains everything that is stored here about you. Services keep their own data.
 account-data-download = Download your data
 
 account-delete = Delete account
-account-delete-question = This deletes your account, and ends all your sessions and tokens. It cannot be undone.
+account-delete-question = This deletes your account, and revokes all your sessions and tokens. It cannot be undone.
 account-delete-yes = Yes, delete my account
 
 account-deleted = Your account is deleted
 account-deleted-lead = You are signed out everywhere. Services that you have used may keep data of their own: ask them to delete it.
-account-deleted-to-start = Go to the start
+account-deleted-to-start = Go to the start page
 
 account-connect-title = Connect an account
 account-connect-question = Connect your { $provider } account?
-account-connect-effect = From now on, you can sign in to { $email } with it. Your other sessions end. Continue only if this account at { $provider } is yours.
+account-connect-effect = From now on, you can sign in to { $email } with it. Your other sessions are signed out. Continue only if this account at { $provider } is yours.
 account-connect = Connect
 account-connect-not-now = Not now
 
 account-sessions = Where you are signed in
-account-sessions-hint = End any session that you do not recognize, then <change>change your password</change>.
+account-sessions-hint = Revoke any session that you do not recognize, then <change>change your password</change>.
 account-sessions-current = This one
-account-sessions-end-others = End all others
+account-sessions-end-others = Revoke all others
 account-sessions-end-question = This signs you out everywhere except here.
-account-sessions-end-yes = Yes, end them
+account-sessions-end-yes = Yes, revoke them
 
 account-apps-title = Connected apps
 account-apps = Apps that know you
 account-apps-none = No connected apps
-account-apps-hint = You signed in to these apps with this account. If you end the access of an app, it may keep you signed in until its own session ends. You can sign in there again at any time.
+account-apps-hint = You signed in to these apps with this account. If you revoke the access of an app, it may keep you signed in until its own session expires. You can sign in there again at any time.
 account-apps-current = This session
 account-apps-since = { $offline ->
     [true] Since { $date }, also while you are signed out
    *[false] Since { $date }
 }
 account-apps-receives = Receives
-account-apps-end = End the access of { $app }
+account-apps-end = Revoke the access of { $app }
 account-apps-none-hint = Apps that you sign in to with this account appear here.
 
 account-tokens = Your tokens
@@ -539,21 +539,21 @@ account-tokens-new = { $kind ->
    *[token] Your new token
 }
 account-tokens-copy = Copy it now: it is shown only once.
-account-tokens-hint = Tokens let programs act for you without your password. A token is valid until it expires or you end it. When you change your password, you choose whether your tokens end, too. Resetting it with a link ends them.
+account-tokens-hint = Tokens let programs act for you without your password. A token is valid until it expires or you revoke it. When you change your password, you choose whether to revoke your tokens, too. Resetting it with a link revokes them.
 account-tokens-until = For { $scopes }, until { $date }
-account-tokens-endless = For { $scopes }, without an end
+account-tokens-endless = For { $scopes }, with no expiry date
 account-tokens-used = Created { $created }, last used { $used }
 account-tokens-unused = Created { $created }, never used
 account-tokens-end = { $kind ->
-    [key] End the key { $name }
-    [guest_link] End the guest link { $name }
-   *[token] End the token { $name }
+    [key] Revoke the key { $name }
+    [guest_link] Revoke the guest link { $name }
+   *[token] Revoke the token { $name }
 }
 account-tokens-create-title = Create a token
 account-tokens-name = Name
 account-tokens-valid-for = Valid for
 account-tokens-year = a year
-account-tokens-never = until I end it
+account-tokens-never = until I revoke it
 account-tokens-scopes = What may it do?
 account-tokens-scope-profile = See who you are
 account-tokens-scope-sessions = List and end your sessions
@@ -566,22 +566,22 @@ account-tokens-create = Create token
 
 account-keys = Keys for apps
 account-keys-hint = A key is for a phone app or a program that cannot show the sign-in page. It opens one app for you, and nothing else.
-account-keys-how = If the program asks for a user name and a password, enter any name, and this key as the password. If it lets you add a header, call it Sojourn-Token, with this key as its value.
+account-keys-how = If the program asks for a username and a password, enter any name, and this key as the password. If it lets you add a header, call it Sojourn-Token, with this key as its value.
 account-keys-create-title = Create a key
-account-keys-only = Address of the app
+account-keys-only = URL of the app
 account-keys-only-hint = For example photos.example.com, or files.example.com/dav for only that part.
 account-keys-name-hint = Where you use it, such as “My phone”.
 account-keys-create = Create key
 
 account-guest-links = Guest links
-account-guest-links-hint = A guest link lets people without an account look at a page that you can open. When you end it, they lose access at once.
+account-guest-links-hint = A guest link lets people without an account look at a page that you can open. When you revoke it, they lose access at once.
 account-guest-links-how = Send it only to people who may see the page: anyone who has the link can use it.
 account-guest-links-left = { $count ->
     [0] No uses left. Guests who have opened it still have access.
    *[other] { $count } of { $all } uses left
 }
 account-guest-links-create-title = Create a guest link
-account-guest-links-url = Address of the page
+account-guest-links-url = URL of the page
 account-guest-links-url-hint = Copy it from your browser. Guests can also open everything below it, such as /2026/may below /2026. What follows a ? or # does not limit them.
 account-guest-links-also = Other parts of the app
 account-guest-links-also-hint = If the page needs pictures or styles from elsewhere, name those parts, such as /assets /images.
@@ -601,15 +601,15 @@ guest-again = Have you used this link in this browser before? <page>Go straight 
 guest-used-title = This link is used up
 guest-used-text = It cannot let another browser in. Ask the person who sent it for a new one.
 guest-invalid-title = This link does not work
-guest-invalid-text = It has expired, was ended, or is incomplete. Ask the person who sent it for a new one.
+guest-invalid-text = It has expired, was revoked, or is incomplete. Ask the person who sent it for a new one.
 
 account-did-details = Your details are saved.
 account-did-names = Your name is saved.
-account-did-address = Your e-mail address is changed.
-account-did-email = Your e-mail address is confirmed.
-account-did-end-session = The session has ended.
-account-did-end-others = All your other sessions have ended.
-account-did-gone = The session had already ended.
+account-did-address = Your email address is changed.
+account-did-email = Your email address is confirmed.
+account-did-end-session = The session was revoked.
+account-did-end-others = All your other sessions are signed out.
+account-did-gone = The session was already signed out.
 account-did-end-app = The app has no access to your account any more.
 account-did-end-token = The token is no longer valid.
 account-did-end-key = The key is no longer valid.
@@ -622,7 +622,7 @@ account-wrong-lifetime = Choose one of the times offered.
 admin-history-deleted-admin = an admin whose account is deleted
 admin-history-operator = a command on a node
 admin-history-approved = Approved
-admin-history-verified = Approved, and address confirmed
+admin-history-verified = Approved, and email address confirmed
 admin-history-disabled = Disabled
 admin-history-enabled = Enabled
 admin-history-made-admin = Made an admin
@@ -632,7 +632,7 @@ admin-history-ended-sessions = All sessions ended
 admin-history-ended-session = One session ended
 admin-history-groups = Groups changed
 admin-history-details = Details changed
-admin-history-email = Address changed
+admin-history-email = Email address changed
 admin-history-password = Password set
 admin-history-link = Link for a new password made
 
@@ -656,7 +656,7 @@ oauth-consent-deny = Do not allow
 oauth-consent-other-account = Not you? <other>Use another account</other>
 oauth-scope-openid = An identifier of your account
 oauth-scope-profile = Your name
-oauth-scope-email = Your e-mail address
+oauth-scope-email = Your email address
 oauth-scope-groups = Your groups
 oauth-scope-offline = Access to this also after you sign out
 oauth-refused-title = This app cannot sign you in
@@ -671,7 +671,7 @@ oauth-departure-title = One moment
 oauth-continue = Continue
 oauth-continue-in-app = You continue in the app.
 oauth-signed-out-title = You are signed out
-oauth-signed-out-text = Your session has ended, here and in the apps that use it.
+oauth-signed-out-text = You are signed out here, and in the apps that use this session.
 oauth-signed-out-no-way-back = You can close this page. For the people who run the app: { $why }
 oauth-sign-in-again = Sign in again
 oauth-request-too-long = The request of the app is too long.
@@ -702,9 +702,9 @@ proxy-cookies-advice = Allow cookies for this site, and load this page again. If
 proxy-setup-explanation = You are signed in, but { $host } is not set up to accept that.
 proxy-setup-advice = Please tell the people who run this site.
 proxy-ambiguous-title = Ambiguous request
-proxy-ambiguous-advice = Check the address, or start from the home page of this site.
-proxy-ambiguous-host = The host of this address cannot be compared with an access rule.
-proxy-ambiguous-path = The path of this address is ambiguous, so access is denied.
+proxy-ambiguous-advice = Check the URL, or start from the home page of this site.
+proxy-ambiguous-host = The host of this URL cannot be compared with an access rule.
+proxy-ambiguous-path = The path of this URL is ambiguous, so access is denied.
 
 ## Error pages, and errors that any form can have.
 
@@ -715,13 +715,13 @@ error-invalid-token = The token is invalid or has expired.
 error-proof-required = Confirm who you are, then try again.
 error-rate-limited = Too many attempts. Try again in { $seconds } s.
 error-store-full = The session store is full. Nothing was changed.
-error-quota = Your sessions use as much memory as one address or account may. Nothing was changed. Store less, or sign out where you no longer need to be signed in.
+error-quota = Your sessions use as much memory as one IP address or account may. Nothing was changed. Store less, or sign out where you no longer need to be signed in.
 error-outcome-unknown = It is unknown whether this was done. Check before you try again.
 # $reason is a message for operators, in English.
 error-starting = This server is starting: { $reason }.
 error-internal = Internal error. Please report { $id } to the operator of this server.
 
-error-page-to-start = Go to the start
+error-page-to-start = Go to the start page
 error-page-sign-in = Sign in
 error-page-retry-in = Please try again in { $duration }.
 error-page-retry-soon = Please try again in a moment.
@@ -739,10 +739,10 @@ error-403-title = Not allowed
 error-403-explanation = You do not have permission to do this.
 error-403-advice = If you followed a link from another site, start from the home page of this site.
 error-404-title = Page not found
-error-404-explanation = There is no page at this address. It may have moved, or the link was already used.
-error-404-advice = Check the address for mistakes.
+error-404-explanation = There is no page at this URL. It may have moved, or the link was already used.
+error-404-advice = Check the URL for mistakes.
 error-405-title = Method not allowed
-error-405-explanation = This address does not support this request method.
+error-405-explanation = This URL does not support this request method.
 error-413-title = Too large
 error-413-explanation = The request is larger than this server accepts.
 error-413-advice = Send less data.
@@ -772,9 +772,9 @@ error-5xx-advice = You can try again.
 
 # Requests that reach no page.
 error-cross-site = This was sent from another site.
-error-public-url = This page was opened at an address that does not match the server's public_url. Hint for the operator: set public_url to the address that people see.
-error-no-page = There is no page at this address.
-error-redirect = The address to continue at is invalid.
+error-public-url = This page was opened at a URL that does not match the server's public_url. Hint for the operator: set public_url to the URL that people see.
+error-no-page = There is no page at this URL.
+error-redirect = The return URL is invalid.
 # $name and $reason are English words for operators.
 error-not-done = Not done: { $reason }
 error-not-found = { $kind ->
@@ -797,21 +797,21 @@ refusal-fields-missing = Please fill in all the fields.
 refusal-done-already = This was done already, or your account has changed just now. Please check and try again.
 refusal-account-changed = This account was changed just now. Please try again.
 refusal-account-cookie = This also needs the account cookie that signing in sets. Sign in again to get one.
-refusal-signup-needs-link = To sign up here, first ask for a link by e-mail.
-refusal-email-taken = There is an account with this e-mail address already.
-refusal-email-unchanged = This is your e-mail address already.
-refusal-email-change-needs-proof = First add and confirm a passkey or an app, or set a new password by a mailed link.
+refusal-signup-needs-link = To sign up here, first ask for a link by email.
+refusal-email-taken = There is already an account with this email address.
+refusal-email-unchanged = This is already your email address.
+refusal-email-change-needs-proof = First add and confirm a passkey or an app, or set a new password with a link from an email.
 refusal-only-admin = You are the only administrator. Make someone else an administrator first.
-refusal-login-unknown = No account has this user name, and an e-mail address must contain one @.
+refusal-login-unknown = No account has this username, and an email address must contain one @.
 refusal-name-too-long = A name may have at most { $count } characters.
 refusal-name-control = A name may not contain control characters.
-refusal-username-missing = Please choose a user name.
-refusal-username-characters = A user name may contain only the letters a to z, digits, dots, - and _.
-refusal-username-first-sign = A user name must not begin with a dot or -.
-refusal-username-first-letter = A user name must begin with a letter.
+refusal-username-missing = Please choose a username.
+refusal-username-characters = A username may contain only the letters a to z, digits, dots, - and _.
+refusal-username-first-sign = A username must not begin with a dot or -.
+refusal-username-first-letter = A username must begin with a letter.
 refusal-username-signs = Dots, - and _ must stand alone between letters or digits.
-refusal-username-taken = This user name is taken, or was another person's. Please choose another one.
-refusal-username-too-long = A user name may have at most { $count } characters.
+refusal-username-taken = This username is taken, or was another person's. Please choose another one.
+refusal-username-too-long = A username may have at most { $count } characters.
 refusal-attribute-fixed = Only an administrator can change this.
 refusal-attribute-too-long = { $label } may have at most { $count } characters.
 refusal-attribute-number = { $label } must be a number, such as 5 or 2.5.
@@ -823,14 +823,14 @@ refusal-password-too-short = The password must have at least { $count } characte
 refusal-password-too-long = The password may be at most { $count } bytes long.
 refusal-password-trivial = The password must not be one character repeated or a plain sequence.
 refusal-password-common = This password is too common: attackers try it first.
-refusal-password-known-words = The password must not be made of your e-mail address or the name of this site.
+refusal-password-known-words = The password must not be made of your email address or the name of this site.
 refusal-password-site-name = This password is too easy to guess: it is the name of this site with little else.
 refusal-password-wrong = The current password is wrong.
 refusal-password-changed = The password was changed just now. Please try again.
-refusal-tokens-full = An account can have at most { $count } tokens, keys and guest links. End one first.
+refusal-tokens-full = An account can have at most { $count } tokens, keys and guest links. Revoke one first.
 refusal-token-name = Give it a name, so that you recognize it later.
 refusal-logo = Choose an SVG, PNG, WebP or JPEG file of at most { $size } KiB.
-refusal-settings-in-files = The nodes still keep to their settings files, so nothing can be changed here yet.
+refusal-settings-in-files = The nodes still use their local configuration files, so nothing can be changed here yet.
 refusal-settings-too-large = The settings would be too large. They may have { $settings } MiB, and all logos together { $logos } MiB.
 refusal-settings-changed-again = This cannot be undone, because the setting { $key } has changed again. Undo the later change first.
 refusal-settings-changed-meanwhile = The setting { $key } was changed to { $value } meanwhile. Nothing was saved; save again to replace it.
@@ -851,11 +851,11 @@ refusal-undo-neighbour = This cannot be undone, because it would also change the
 refusal-app-neighbour = This would also change who may enter the app { $name }, which is on the same host. Give each app an access rule for its own path, or change the rule for the whole host.
 refusal-app-name-taken = An app with this name exists already.
 refusal-app-shared-host = { $host } has an access rule already, which applies to everything on that host. Name no groups to share it. For a part of the host, then add a rule with a path.
-refusal-app-no-host = Access rules apply to the host of an app. Enter its address first.
+refusal-app-no-host = Access rules apply to the host of an app. Enter its URL first.
 refusal-app-secrets = { $count ->
     [0] This app has no secret.
-    [1] This app has no earlier secret to end.
-   *[other] This app has two valid secrets already. End the earlier one first.
+    [1] This app has no earlier secret to revoke.
+   *[other] This app has two valid secrets already. Revoke the earlier one first.
 }
 refusal-group-members = { $count ->
     [one] The group still has a member. Take them out first.
@@ -866,36 +866,36 @@ refusal-group-last = This is the last group that may open { $door }. Without it,
 refusal-token-scope-unknown = Scopes are profile, sessions, admin, settings and activity.
 refusal-token-scope-missing = Choose at least one scope.
 refusal-token-scope-role = A token with the scope { $scope } needs a role that this account does not have.
-refusal-key-target = Enter the address of one app, such as photos.example.com or files.example.com/dav.
+refusal-key-target = Enter the URL of one app, such as photos.example.com or files.example.com/dav.
 refusal-key-targets = Name at most { $count } parts, all of the same app.
 refusal-key-not-accepted = { $own ->
-    [true] This app does not accept keys. Check the address, or ask an admin to allow them.
+    [true] This app does not accept keys. Check the URL, or ask an admin to allow them.
    *[false] No access rule for this target has keys = true.
 }
-refusal-key-no-access = This account has no access to this address.
-refusal-key-needs-recent-proof = This address asks everyone for a recent sign-in, so keys and guest links cannot open it.
+refusal-key-no-access = This account has no access to this URL.
+refusal-key-needs-recent-proof = This URL asks everyone for a recent sign-in, so keys and guest links cannot open it.
 refusal-key-needs-factor = { $own ->
     [true] This app asks for a passkey or a code. Open it once in this browser, and then try again.
    *[false] The access rule has factor = 2, but this account has no second factor.
 }
 refusal-guest-link-not-accepted = { $own ->
-    [true] This page does not accept guest links. Check the address, or ask an admin to allow them.
+    [true] This page does not accept guest links. Check the URL, or ask an admin to allow them.
    *[false] The access rule for this URL lacks passes = true.
 }
 refusal-guest-link-destination = { $own ->
-    [true] Guest links cannot lead to this address. Check it, or ask an admin.
+    [true] Guest links cannot lead to this URL. Check it, or ask an admin.
    *[false] Browsers may not be sent to this URL. It must use https, and web.redirect_domains must name its host and port.
 }
-refusal-guest-link-url = Enter the whole address of a page, such as https://photos.example.com/2026.
+refusal-guest-link-url = Enter the full URL of a page, such as https://photos.example.com/2026.
 refusal-guest-link-whole-app = This link would open the whole app, not only this page. If you want that, remove everything from the ? or # on.
 refusal-guest-link-also = Begin each part with a slash, such as /assets.
-refusal-guest-link-methods = Name methods of HTTP, such as POST and PUT.
+refusal-guest-link-methods = Name HTTP methods, such as POST and PUT.
 refusal-guest-link-lifetime = A guest link can be valid for at most { $count } days.
 refusal-guest-link-uses = Enter a number of uses from 1 to { $count }.
-refusal-token-lifetime = A token can be valid for at most { $count } days, or until it is ended.
+refusal-token-lifetime = A token can be valid for at most { $count } days, or until it is revoked.
 refusal-provider-unverified = The answer of { $label } could not be verified. Please try again.
 refusal-provider-domain = Only { $label } accounts of { $domains } may sign in here.
-refusal-provider-address = { $label } does not confirm your e-mail address, and only addresses of { $domains } may sign in here. Verify it at { $label }, or ask an administrator.
+refusal-provider-address = { $label } does not confirm your email address, and only addresses of { $domains } may sign in here. Verify it at { $label }, or ask an administrator.
 refusal-provider-algorithm = { $label } signs its answers in a way that this site cannot check. Please tell an administrator.
 refusal-confirm-otherwise = Confirm it with your password, a code or a passkey.
 refusal-provider-cancelled = The sign-in with { $label } was cancelled.
@@ -903,11 +903,11 @@ refusal-provider-failed = { $label } could not sign you in. Please try again.
 refusal-provider-not-connected = This { $label } account is not connected with your account here.
 refusal-provider-not-asked = { $label } did not ask you to sign in again. Please sign out there.
 refusal-provider-expired = This sign-in has expired, or it began in another browser or window. Please start again.
-refusal-provider-use-mail = Go back, and let us send you a mail instead.
+refusal-provider-use-mail = Go back, and let us send you an email instead.
 refusal-provider-use-command = On the server, `sojourn user link { $email }` prints a link that sets a password.
 refusal-provider-ask-admin = Ask an administrator for a link that sets a password, and confirm it with that.
 refusal-provider-no-time = { $label } does not say when you signed in there, so it cannot confirm that it is you. { $help }
-refusal-provider-other-user = This connection was begun by another user. Please start again.
+refusal-provider-other-user = This connection was started by another user. Please start again.
 refusal-provider-only-way = This account is your only way to sign in. Set a password or add a passkey first.
 refusal-provider-taken = Another user has already connected this account.
 refusal-providers-full = You have connected too many accounts. Remove one first.
@@ -920,7 +920,7 @@ refusal-expiry-past = This date has passed. Choose a later one, or disable the a
 refusal-expiry-admin = The account of an admin cannot expire.
 refusal-admin-exists = An admin already exists.
 refusal-admin-has-factor = This account has a second factor, which this page does not ask for; `sojourn user admin` makes it an admin.
-refusal-user-ambiguous = This is the id of one account and the address of another.
+refusal-user-ambiguous = This is the id of one account and the email address of another.
 refusal-approve-disabled = The account is disabled. Enable it first.
 refusal-decline-approved = The account is already approved. Disable it instead.
 refusal-own-account = You cannot do this to your own account; ask another admin.
@@ -930,16 +930,16 @@ refusal-account-disabled = this account is disabled; enable it first
 refusal-groups-full = a user can be in at most { $count } groups
 refusal-group-name = a group has 1 to { $count } ASCII characters and no comma
 
-# E-mail addresses and mails.
-refusal-email-too-long = The e-mail address is too long.
-refusal-email-characters = The e-mail address may contain only plain letters, digits and signs.
-refusal-email-at = The e-mail address must contain one @.
-refusal-email-local-part = The part of the e-mail address before the @ is not valid.
-refusal-email-domain = The part of the e-mail address after the @ is not valid.
-refusal-mail-off = No e-mail is sent here. Please ask an administrator for a link.
+# Email addresses and emails.
+refusal-email-too-long = The email address is too long.
+refusal-email-characters = The email address may contain only plain letters, digits and signs.
+refusal-email-at = The email address must contain one @.
+refusal-email-local-part = The part of the email address before the @ is not valid.
+refusal-email-domain = The part of the email address after the @ is not valid.
+refusal-mail-off = No email is sent here. Please ask an administrator for a link.
 refusal-signup-by-invitation = Sign-up is by invitation only.
 refusal-signup-closed = Sign-up is closed.
-refusal-email-verified = Your e-mail address is verified already.
+refusal-email-verified = Your email address is verified already.
 refusal-link-other-account = This link is for another account. Sign out, and sign in to that account first.
 
 # Passwords, codes and passkeys that people present or add.
@@ -953,12 +953,12 @@ refusal-passkey-only-way = This passkey is your only way to sign in. Add another
 refusal-factor-needed = You need a second way to confirm who you are here. First add another one, then remove this one.
 refusal-app-code-wrong = This code does not match. Enter the one that the app shows now.
 refusal-recovery-codes-alone = Recovery codes replace a lost phone. First add and confirm an authenticator app or a passkey.
-refusal-factor-added-already = This was added already. Recovery codes are shown only once: make new ones if you did not save them.
+refusal-factor-added-already = This was added already. Recovery codes are shown only once: create new ones if you did not save them.
 # $reason is a message for developers, in English.
 refusal-passkey-unusable = This passkey cannot be used: { $reason }.
 refusal-passkey-unconfirmed = This passkey is not confirmed.
 refusal-code-not-pending = This code does not match what was added last. If you did not add it, someone else knows your password: change it.
-refusal-passkey-not-pending = This passkey does not wait for a confirmation. If you did not add another one, someone else knows your password: change it.
+refusal-passkey-not-pending = This passkey is not waiting for confirmation. If you did not add another one, someone else knows your password: change it.
 refusal-second-step-impossible = First add and confirm a passkey or an authenticator app.
 refusal-second-step-by-app = First remove your authenticator app.
 refusal-second-step-by-policy = You need a second way to confirm who you are here.
@@ -1043,14 +1043,14 @@ time-seconds = { $count ->
    *[other] { $count } seconds
 }
 
-## Mails. Their texts contain no tags.
+## Emails. Their texts contain no tags.
 
-# $name is the operator's name for this site. Each mail has a subject, says what happened, leads to
+# $name is the operator's name for this site. Each email has a subject, says what happened, leads to
 # its link, which the HTML part shows as a button, and may end with notes.
 mail-link-lifetime = It works once, within { $lifetime }.
-mail-link-address = If the button does not work, copy this address into your browser:
+mail-link-address = If the button does not work, copy this link into your browser:
 mail-code-lead = { $for_factor ->
-    [true] Or enter this code on the page Security of your account, in the browser where you added it:
+    [true] Or enter this code on the Security page of your account, in the browser where you added it:
    *[false] Or enter this code on the page that asked for it:
 }
 mail-code-line = Code: { $code }
@@ -1066,15 +1066,15 @@ mail-sign-up-lead = To create your account at { $name }, open this link:
 mail-sign-up-button = Create my account
 mail-sign-up-note = If you did not ask for an account, ignore this message. None is created.
 
-mail-address-taken-subject = You have an account at { $name } already
-mail-address-taken-event = Someone wanted to use this e-mail address for an account at { $name }. It has one already, and nothing was changed.
+mail-address-taken-subject = You already have an account at { $name }
+mail-address-taken-event = Someone wanted to use this email address for an account at { $name }. It already has one, and nothing was changed.
 mail-address-taken-lead = If it was you, sign in here:
 mail-address-taken-button = Sign in
 mail-address-taken-note = If you have forgotten the password, you can choose a new one there. If it was not you, ignore this message.
 
-mail-verify-email-subject = Confirm your e-mail address for { $name }
-mail-verify-email-lead = To confirm that this is your e-mail address, open this link in the browser in which you are signed in to { $name }:
-mail-verify-email-button = Confirm my address
+mail-verify-email-subject = Confirm your email address for { $name }
+mail-verify-email-lead = To confirm that this is your email address, open this link in the browser in which you are signed in to { $name }:
+mail-verify-email-button = Confirm my email address
 mail-verify-email-effect = If you are changing your account, this also confirms that it is you.
 mail-verify-email-note = If you did not ask for this, do not open the link. If you have an account at { $name }, someone may be using a browser in which you are signed in: sign out there.
 
@@ -1085,9 +1085,9 @@ mail-recover-effect = A new password signs you out everywhere. It also removes y
 mail-recover-note = If you did not ask for it, ignore this message. Your password stays the same.
 
 mail-no-account-subject = No account at { $name }
-mail-no-account-event = Someone asked for a new password at { $name }, but no active account has this e-mail address.
-mail-no-account-lead = If it was you, perhaps you signed up with another address. Try again with that address:
-mail-no-account-button = Try another address
+mail-no-account-event = Someone asked for a new password at { $name }, but no active account has this email address.
+mail-no-account-lead = If it was you, perhaps you signed up with another email address. Try again with that one:
+mail-no-account-button = Try another email address
 mail-no-account-note = If it was not you, ignore this message.
 
 mail-invite-subject = Your invitation to { $name }
@@ -1095,21 +1095,21 @@ mail-invite-lead = An administrator of { $name } has invited you to create an ac
 mail-invite-button = Accept the invitation
 mail-invite-note = If you do not know { $name }, ignore this message.
 
-mail-change-email-subject = Confirm your new e-mail address for { $name }
-mail-change-email-lead = To use this e-mail address for your account at { $name }, open this link in the browser in which you are signed in:
-mail-change-email-button = Confirm my new address
-mail-change-email-effect = Until you confirm it, your old address stays in use.
+mail-change-email-subject = Confirm your new email address for { $name }
+mail-change-email-lead = To use this email address for your account at { $name }, open this link in the browser in which you are signed in:
+mail-change-email-button = Confirm my new email address
+mail-change-email-effect = Until you confirm it, your old email address stays in use.
 mail-change-email-note = If you have no account at { $name }, ignore this message.
 
-mail-email-changed-subject = Your e-mail address at { $name } was changed
-mail-email-changed-event = The e-mail address of your account at { $name } was changed. This message goes to the old and the new address.
-mail-email-changed-lead = If it was you, there is nothing to do. You find your account here:
+mail-email-changed-subject = Your email address at { $name } was changed
+mail-email-changed-event = The email address of your account at { $name } was changed. This message goes to the old and the new email address.
+mail-email-changed-lead = If it was you, there is nothing to do. You can find your account here:
 mail-email-changed-button = Open my account
 mail-email-changed-note = If it was not you, someone else has access to your account. Contact the administrators of { $name } at once.
 
 mail-new-device-subject = New sign-in to your account at { $name }
 mail-new-device-event = Someone signed in to your account at { $name } from a new browser or device.
-mail-new-device-lead = If it was you, there is nothing to do. If not, end that session here, and change your password:
+mail-new-device-lead = If it was you, there is nothing to do. If not, revoke that session here, and change your password:
 mail-new-device-button = Check my sessions
 
 mail-new-factor = { $is_passkey ->
@@ -1127,7 +1127,7 @@ mail-factor-added-lead = If it was not you, remove it here, and change your pass
 mail-factor-added-button = Check my account
 
 mail-factor-removed-subject = A way to sign in to { $name } was removed
-mail-factor-removed-event = An authenticator app, a passkey or an account at another provider was removed from your account at { $name }, or the second step was turned off.
+mail-factor-removed-event = An authenticator app, a passkey or an account at another provider was removed from your account at { $name }, or two-step verification was turned off.
 mail-factor-removed-lead = If you did not do this, and did not ask an administrator for it, change your password here:
 mail-factor-removed-button = Check my account
 
@@ -1137,7 +1137,7 @@ mail-confirm-known-factor-subject = { $is_passkey ->
    *[false] Confirm your new authenticator app at { $name }
 }
 mail-confirm-factor-event = An authenticator app or a passkey was added to your account at { $name }.
-mail-confirm-factor-lead = It counts as a second factor, and stays when your password changes, only after you confirm it:
+mail-confirm-factor-lead = It works as a second factor, and is kept when your password changes, only after you confirm it:
 mail-confirm-factor-button = Confirm it
 mail-confirm-factor-note = If you did not add anything, do not open the link. Someone else knows your password: change it at once.
 
@@ -1157,7 +1157,7 @@ mail-approved-button = Continue
 
 mail-token-added-subject = A new token for your account at { $name }
 mail-token-added-event = A token, a key or a guest link was created for your account at { $name }. With it, a program or a guest gets access without your password.
-mail-token-added-lead = If it was not you, end it here, and change your password:
+mail-token-added-lead = If it was not you, revoke it here, and change your password:
 mail-token-added-button = Check my tokens
 
 mail-welcome-subject = Your invitation to { $name }
@@ -1171,6 +1171,24 @@ mail-people-wait-button = See who is waiting
 mail-people-wait-note = You get this message because you are an admin, and at most once a day.
 
 mail-moved-subject = Your account at { $name } is ready
-mail-moved-lead = An administrator has moved your account to { $name }. Sign in with this e-mail address and the password that you had before:
+mail-moved-lead = An administrator has moved your account to { $name }. Sign in with this email address and the password that you had before:
 mail-moved-button = Sign in
 mail-moved-note = If you have forgotten the password, you can choose a new one there.
+
+## Choosing a language.
+
+# The label of a list of languages, and a heading on the account page.
+language-label = Language
+# What screen readers say for the switch at the bottom of each page. $language is a name such as “Deutsch”.
+language-switch = Change language: { $language }
+language-hint = Pages and emails use this language. Apps that you sign in to can use it, too.
+# The first entry in the list of languages.
+language-automatic = Same as the browser
+# A button.
+language-save = Save language
+language-saved = Your language is saved.
+language-unknown = This language is not available here.
+# An entry in the list of what an app receives, like oauth-scope-profile.
+language-scope = Your language
+# The name of a passkey that its owner has not named.
+passkey-unnamed = Passkey

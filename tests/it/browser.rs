@@ -1,7 +1,7 @@
 //! Browser: the pages in a real Chromium, with and without JavaScript.
 
 pub mod chromium;
-mod factor_ways;
+pub mod factor_ways;
 mod mail_ways;
 mod step_up;
 
@@ -131,7 +131,7 @@ async fn end_other_session(ada: &BrowserWindow, other: &BrowserWindow) {
     assert_eq!(ada.text("[data-handle].current .badge").await, "This one");
     ada.press("[data-handle]:not(.current) button").await;
     assert_eq!(ada.path().await, "/account/sessions?did=end");
-    assert_eq!(ada.text("[role=status]").await, "The session has ended.");
+    assert_eq!(ada.text("[role=status]").await, "The session was revoked.");
     assert_eq!(ada.count("[data-handle]").await, 1);
     assert_eq!(
         ada.count("#end-others").await,
@@ -208,7 +208,7 @@ async fn account_page_changes_names_and_password() {
     assert!(
         ada.text("[role=status]")
             .await
-            .starts_with("Your password is changed")
+            .starts_with("Your password has been changed")
     );
     assert!(
         !elsewhere.is_signed_in().await,

@@ -30,7 +30,7 @@ pub use browser::{TestBrowser, body};
 pub use cluster::{TestCluster, free_address};
 use forks::ForkWatch;
 pub use front::TestFront;
-pub use mailbox::TestMailbox;
+pub use mailbox::{ReceivedMail, TestMailbox};
 
 /// The wall clock when a test starts: a Sunday in September 2026.
 pub const START: i64 = 1_790_000_000_000;

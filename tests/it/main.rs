@@ -29,6 +29,7 @@ mod history;
 mod hostile;
 mod introspection;
 mod keys;
+mod languages;
 mod lifetimes;
 mod links;
 mod mail_failures;

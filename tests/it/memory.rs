@@ -83,7 +83,7 @@ async fn address_cannot_exceed_its_memory_share() {
         .expect("read the detail")
         .to_owned();
     assert!(
-        detail.contains("as much memory as one address or account may"),
+        detail.contains("as much memory as one IP address or account may"),
         "{detail}"
     );
 

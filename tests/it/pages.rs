@@ -374,7 +374,7 @@ async fn invalid_requests_get_error_pages() {
     let mut visitor = node.visitor();
     look(&mut visitor, "/nothing")
         .await
-        .says(404, &["There is no page at this address."]);
+        .says(404, &["There is no page at this URL."]);
     let put = ask(&mut visitor, (Method::PUT, "/login"), &[]).await;
     put.says(405, &[]);
     assert_eq!(put.header(ALLOW), "GET, HEAD, OPTIONS, POST");

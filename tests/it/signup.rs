@@ -493,7 +493,7 @@ async fn closed_signup_creates_no_accounts() {
             let (status, page) = node.visitor().page(path).await;
             assert_eq!(status, StatusCode::FORBIDDEN);
             assert!(
-                page.contains("Sign-up is closed") && !page.contains("<input"),
+                page.contains("Sign-up is closed") && !page.contains("name=\"email\""),
                 "{policy}: {page}"
             );
             let fields = [

@@ -9,6 +9,7 @@ pub mod fault_injection;
 pub mod hex;
 pub mod limits;
 pub mod listen;
+pub mod locale;
 pub mod logging;
 pub mod random;
 pub mod text;

@@ -38,6 +38,16 @@ pub const SHORT_LINK_BYTES_MAX: usize = 4_000;
 pub const HEADER_LINES_MAX: usize = 100;
 /// Entries of `Accept-Language` that are read. Browsers send a handful.
 pub const ACCEPTED_LANGUAGES_MAX: usize = 32;
+
+/// Characters of a text that an operator has replaced. The longest original, with its five
+/// variants, has about half as many.
+pub const REPLACED_TEXT_CHARS_MAX: usize = 1_500;
+
+/// How long a browser remembers the language that was chosen in it. Browsers allow 400 days.
+pub const LANGUAGE_COOKIE_LIFETIME: Duration = Duration::from_secs(365 * 86_400);
+
+/// How long the `ui_locales` of an app apply to an unfinished sign-in, which may wait for an email.
+pub const APP_LANGUAGE_LIFETIME: Duration = Duration::from_secs(3_600);
 /// Most method overrides of one request (`X-HTTP-Method-Override`, `_method=`). Legitimate requests
 /// have one, and each is compared with all access rules.
 pub const METHOD_OVERRIDES_MAX: usize = 2;

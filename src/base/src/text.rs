@@ -1,6 +1,6 @@
 //! Text: names something that people read, before their language is known.
 //!
-//! The words stand in `templates/texts`. The module `languages` of the program reads them, and
+//! The words are in `templates/texts`. The crate `sojourn-languages` reads them, and
 //! installs itself here as the translator. The core contains no words, so that a change in a
 //! sentence does not compile it again. Without a translator, a text shows its id and its
 //! arguments.
@@ -52,14 +52,27 @@ pub enum Argument {
     Text(Text),
 }
 
-/// Finds the words of a text.
-pub type Translator = fn(&NamedText) -> String;
+/// What only the crate with the words can do.
+#[derive(Debug, Clone, Copy)]
+pub struct Translator {
+    /// Finds the words of a text.
+    pub translate: fn(&NamedText) -> String,
+    /// Checks that operators can replace the text with this id. The error is a hint for them.
+    pub check_id: fn(&str) -> Result<(), String>,
+    /// Checks an operator's words for the text with this id. The error says what is wrong.
+    pub check_replacement: fn(id: &str, words: &str) -> Result<(), String>,
+}
 
 static TRANSLATOR: OnceLock<Translator> = OnceLock::new();
 
 /// Sets the translator of this process. Only the first call counts.
 pub fn install_translator(translator: Translator) {
     TRANSLATOR.get_or_init(|| translator);
+}
+
+/// The translator of this process, if it has one.
+pub(crate) fn translator() -> Option<&'static Translator> {
+    TRANSLATOR.get()
 }
 
 impl Text {
@@ -84,7 +97,7 @@ impl fmt::Display for Text {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Named(named) => match TRANSLATOR.get() {
-                Some(translate) => f.write_str(&translate(named)),
+                Some(translator) => f.write_str(&(translator.translate)(named)),
                 None => f.write_str(&without_translator(named)),
             },
             Self::Verbatim(words) => f.write_str(words),
@@ -102,7 +115,8 @@ fn to_sentence(fragment: &str) -> String {
     let mut sentence: String = first.flat_map(char::to_uppercase).collect();
     sentence.extend(letters);
     // other scripts have other full stops
-    if sentence.ends_with(|last: char| last.is_ascii() && !".!?".contains(last)) {
+    let is_latin = |last: char| last.is_ascii() || last.is_lowercase();
+    if sentence.ends_with(|last| is_latin(last) && !".!?".contains(last)) {
         sentence.push('.');
     }
     sentence

@@ -5,8 +5,11 @@ use std::path::PathBuf;
 
 use clap::builder::NonEmptyStringValueParser;
 use clap::{ArgGroup, Args};
+use sojourn_base::locale::Locale;
 use sojourn_control::UserRequest;
-use sojourn_control::protocol::{AccountView, Expiry, ImportOptions, UserEdit, parse_expiry};
+use sojourn_control::protocol::{
+    AccountView, Expiry, ImportOptions, LanguageEdit, UserEdit, parse_expiry,
+};
 
 use super::account_import::{change_groups, parse_pair, split_all_groups};
 use super::account_output::{print_account, warn_of_similar_groups};
@@ -35,6 +38,21 @@ pub(super) struct UserSetArgs {
     /// the date
     #[arg(long, value_name = "DATE", value_parser = parse_until, group = "fields")]
     until: Option<Expiry>,
+    /// New language of the account's emails, such as de or pt-BR; '' removes it
+    #[arg(long, value_name = "TAG", value_parser = parse_tag_or_nothing, group = "fields")]
+    language: Option<String>,
+}
+
+pub(super) fn parse_language(text: &str) -> Result<Locale, String> {
+    Locale::from_tag_or_name(text)
+        .ok_or_else(|| format!("write one of {}", Locale::TAGS.join(", ")))
+}
+
+fn parse_tag_or_nothing(text: &str) -> Result<String, String> {
+    match text {
+        "" => Ok(String::new()),
+        text => parse_language(text).map(|locale| locale.to_string()),
+    }
 }
 
 pub(super) fn parse_until(text: &str) -> Result<Expiry, &'static str> {
@@ -49,6 +67,7 @@ impl UserSetArgs {
             username: self.username,
             attributes: self.attribute.into_iter().collect(),
             expiry: self.until,
+            language: self.language.clone().map(LanguageEdit::Set),
             ..UserEdit::default()
         };
         let email = self.email;
@@ -57,14 +76,21 @@ impl UserSetArgs {
             .until
             .is_some_and(|until| until.date() != user.expires_at)
         {
-            return Err(Failure::because(
-                "the expiry date was not set",
-                "the node runs an older version, which ignores it",
-                "upgrade all nodes, and run `sojourn cluster upgrade`",
-            ));
+            return Err(ignored_by_old_node("the expiry date was not set"));
+        }
+        if self.language.is_some_and(|tag| tag != user.language) {
+            return Err(ignored_by_old_node("the language was not set"));
         }
         print_account(&user, out)
     }
+}
+
+fn ignored_by_old_node(what: &'static str) -> Failure {
+    Failure::because(
+        what,
+        "the node runs an older version, which ignores it",
+        "upgrade all nodes, and run `sojourn cluster upgrade`",
+    )
 }
 
 #[derive(Debug, Args)]

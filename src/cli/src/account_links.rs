@@ -7,10 +7,11 @@ use std::io::Write;
 
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
+use sojourn_base::locale::Locale;
 use sojourn_control::UserRequest;
 use sojourn_control::protocol::{Expiry, Invitation, MailDelivery};
 
-use super::account_edit::parse_until;
+use super::account_edit::{parse_language, parse_until};
 use super::account_output::print_link;
 use super::output::replace_control_chars;
 use super::{CommonArgs, Failure};
@@ -26,11 +27,14 @@ pub(super) struct UserInviteArgs {
     /// Disable the account at the end of this day (UTC), or at an RFC 3339 time
     #[arg(long, value_name = "DATE", value_parser = parse_until, conflicts_with = "admin")]
     until: Option<Expiry>,
+    /// Language of the invitation and of the account's emails, such as de or pt-BR
+    #[arg(long, value_name = "TAG", value_parser = parse_language)]
+    language: Option<Locale>,
     /// Print the link even if it is sent by email
     #[arg(long)]
     link: bool,
     /// Withdraw all invitations for the email address
-    #[arg(long, conflicts_with_all = ["admin", "until", "link"])]
+    #[arg(long, conflicts_with_all = ["admin", "until", "language", "link"])]
     withdraw: bool,
 }
 
@@ -40,6 +44,7 @@ impl UserInviteArgs {
             email,
             admin,
             until,
+            language,
             link: is_link_wanted,
             withdraw,
         } = self;
@@ -58,9 +63,15 @@ impl UserInviteArgs {
                 ended.replace("{}", &shown)
             )?);
         }
-        let request = match until {
-            Some(expiry) => UserRequest::InviteUntil { email, expiry },
-            None => UserRequest::Invite { email, admin },
+        let request = match (language, until) {
+            (Some(language), _) => UserRequest::InviteInLanguage {
+                email,
+                admin,
+                expiry: until.unwrap_or(Expiry::Never),
+                language: language.tag().to_owned(),
+            },
+            (None, Some(expiry)) => UserRequest::InviteUntil { email, expiry },
+            (None, None) => UserRequest::Invite { email, admin },
         };
         let Invitation { link, mailed, .. } = common.call_node(request)?;
         let role = if admin { " as an admin" } else { "" };

@@ -125,6 +125,9 @@ pub(super) fn print_account(user: &AccountView, out: &mut dyn Write) -> Result<(
     if !user.username.is_empty() {
         pairs.insert(1, ("user name", user.username.clone()));
     }
+    if !user.language.is_empty() {
+        pairs.push(("language", user.language.clone()));
+    }
     for (name, text) in &user.attributes {
         pairs.push((name, text.clone()));
     }

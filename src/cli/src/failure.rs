@@ -196,9 +196,9 @@ mod tests {
         assert_eq!(
             refused(
                 "conflict",
-                "There is an account with this e-mail address already."
+                "There is already an account with this email address."
             ),
-            "there is an account with this e-mail address already\n  hint: `sojourn user list` shows all accounts; \
+            "there is already an account with this email address\n  hint: `sojourn user list` shows all accounts; \
              nothing was changed"
         );
         assert_eq!(

@@ -49,6 +49,7 @@ fn account(email: &str) -> AccountView {
         admin: email.starts_with("ada"),
         role: None,
         expires_at: None,
+        language: String::new(),
         approved: true,
         verified: true,
         disabled: email.starts_with("off"),
@@ -249,13 +250,13 @@ impl StubCommandHandler {
                 })
             }
             // the node of these tests sends mails if it is ready
-            UserRequest::Invite { .. } | UserRequest::InviteUntil { .. } => {
-                Response::Invited(Invitation {
-                    link: link(),
-                    mailed: self.ready,
-                    id: "i1".into(),
-                })
-            }
+            UserRequest::Invite { .. }
+            | UserRequest::InviteUntil { .. }
+            | UserRequest::InviteInLanguage { .. } => Response::Invited(Invitation {
+                link: link(),
+                mailed: self.ready,
+                id: "i1".into(),
+            }),
             UserRequest::Invitations { after: None } => Response::Invitations {
                 invitations: vec![invitation(true)],
                 next: Some("eve@x.org".into()),

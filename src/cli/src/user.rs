@@ -246,7 +246,7 @@ Examples:
 The file can be a list from Excel, LibreOffice, Google Workspace, Microsoft 365 or Active Directory, a table or dump of \
 MySQL or PostgreSQL, LDIF, JSON, an htpasswd file, or the users of Authelia, Keycloak, Auth0 or Firebase. Its fields \
 are email, and optionally id, username, first_name, last_name, name, password_hash, created_at, groups, disabled, \
-expires_at, verified and your attributes, also in German, French or Spanish. People keep their passwords; each hash is \
+expires_at, language, verified and your attributes, also in German, French or Spanish. People keep their passwords; each hash is \
 replaced by argon2id at the next sign-in. Blocked and expired accounts are imported as disabled, and a future \
 expires_at becomes the expiry date.
 

@@ -9,6 +9,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::error::Error;
+pub use sojourn_base::locale::Locale;
 pub use sojourn_identity::activity::{ActivityPage, ActivityQuery, ActivityView, CSV_HEADER};
 pub use sojourn_identity::apps::{OauthChange, OauthDetails};
 pub use sojourn_identity::keys::{GuestLinkRequest, KeyRequest};
@@ -21,9 +22,9 @@ pub use sojourn_identity::settings::{
 pub use sojourn_identity::{
     AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, ChangeWay, Expiry,
     FactorType, FactorView, ImportOptions, ImportRow, ImportedAccount, Invitation, Invite,
-    IssuedToken, LiveSession, MailDelivery, OneTimeLink, OneTimeLinkPurpose, OpenInvitation,
-    OwnedToken, PeopleFilter, PeopleView, Profile, RejectedRow, Role as UserRole, RoleFilter,
-    RowResult, Since, TokenDetails, TokenKind, UserEdit, parse_expiry,
+    IssuedToken, LanguageEdit, LiveSession, MailDelivery, OneTimeLink, OneTimeLinkPurpose,
+    OpenInvitation, OwnedToken, PeopleFilter, PeopleView, Profile, RejectedRow, Role as UserRole,
+    RoleFilter, RowResult, Since, TokenDetails, TokenKind, UserEdit, parse_expiry,
 };
 pub use sojourn_redis::keyspace::imported_key::{
     Base64Bytes, ImportedKey, ImportedValue, KeyImportChunk, KeyImportResult, OverwriteCondition,

@@ -162,6 +162,14 @@ pub enum UserRequest {
     /// The same for an account that expires. Older nodes would ignore a further field of `Invite`.
     #[serde(rename = "user_invite_until")]
     InviteUntil { email: String, expiry: Expiry },
+    /// The same for an account with a language, which is a tag or a name.
+    #[serde(rename = "user_invite_in_language")]
+    InviteInLanguage {
+        email: String,
+        admin: bool,
+        expiry: Expiry,
+        language: String,
+    },
     /// Ends all invitations for an address, which may be named by the id of one of them. Response:
     /// `Done`.
     #[serde(rename = "user_withdraw_invitation")]

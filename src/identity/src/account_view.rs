@@ -34,6 +34,9 @@ pub struct AccountView {
     /// The date on which the account is disabled, in milliseconds since the Unix epoch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_at: Option<Millis>,
+    /// The tag of the language for emails; empty if it is unknown.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub language: String,
     /// Whether the user may open services behind a proxy.
     pub approved: bool,
     /// Whether the address is known to be the user's.
@@ -85,6 +88,7 @@ impl AccountView {
             admin: user.admin,
             role: user.role,
             expires_at: user.expires_at,
+            language: user.language.clone(),
             approved: user.approved,
             verified: user.verified,
             disabled: user.disabled,

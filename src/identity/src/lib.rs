@@ -116,6 +116,7 @@ pub use account_import::{
 pub use account_view::{AccountOverview, AccountView};
 pub use accounts::expiry::parse_expiry;
 pub use accounts::history::{ChangeView, ChangedBy, HistoryView};
+pub use accounts::language::parse_language;
 pub use accounts::links::{LinkPurpose, OneTimeLink, OneTimeLinkPurpose};
 pub use accounts::own_account::EmailChange;
 pub use accounts::own_password::PasswordChange;
@@ -174,6 +175,7 @@ pub use sessions::events::{
     Delivery, EventId, EventStream, SessionEventBuffer, StoredSessionEvent,
 };
 pub use sessions::list::{LiveSession, SessionList};
+pub use sessions::user_agent::split_device_label;
 pub use sessions::{SessionGrant, Sessions};
 pub use settings::Settings;
 pub use settings_store::{ChangeWay, Consent, SettingsStore};
@@ -181,17 +183,18 @@ pub use signed_identity::SignedIdentities;
 pub use signin::second_factor::PendingSignIn;
 pub use signin::step_up::ReauthProof;
 pub use signin::{PasswordSignIn, SignIn, SignInStep};
+use sojourn_base::locale::Locale;
 pub use sojourn_store::replicated_log::Consistency;
 pub use sojourn_store::state::{
-    Attributes, AuthMethod, ChangeKind, Expiry, Profile, Proof, Role, Scopes, SessionEvent,
-    TokenKind, User, UserEdit, UserOutcome,
+    Attributes, AuthMethod, ChangeKind, Expiry, LanguageEdit, Profile, Proof, Role, Scopes,
+    SessionEvent, TokenKind, User, UserEdit, UserOutcome,
 };
 pub use tickets::{Arrival, BindDigest, Tickets};
 pub use user_store::UserStore;
 pub use visitor::{Cookies, Session, Visitor};
 pub use wiring::{Identity, IdentitySettings};
 
-/// What a request tells about its sender: address, user agent and device cookie.
+/// What a request tells about its sender: address, user agent, device cookie and language.
 #[derive(Debug, Clone)]
 pub struct Client {
     /// The peer's address, or the one that a trusted proxy reports.
@@ -199,6 +202,8 @@ pub struct Client {
     /// The `User-Agent` header, or empty.
     pub user_agent: String,
     pub device_cookie: DeviceCookie,
+    /// The language in which it reads pages, if it asks for one of several that are offered.
+    pub language: Option<Locale>,
 }
 
 /// The browser in which a session may begin. The visitor's current session ends with that.

@@ -49,6 +49,8 @@ pub(crate) struct LinkContent {
     pub account_expires_at: Option<Millis>,
     /// The groups of that account.
     pub groups: Vec<String>,
+    /// The tag of its language; empty if the invitation names none.
+    pub language: String,
 }
 
 /// Identifies one request of a browser for a mail.

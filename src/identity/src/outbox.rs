@@ -157,6 +157,9 @@ pub struct OutgoingMail {
     pub factor: Option<MailedFactor>,
     /// The groups of the account that an invitation creates.
     pub groups: Vec<String>,
+    /// The tag of the language that an invitation names, or of the page on which the mail was
+    /// requested. The language of the recipient's account wins.
+    pub language: String,
 }
 
 /// What the leader finds out when it sends a mail.
@@ -164,6 +167,7 @@ struct ResolvedMail {
     kind: MailKind,
     to: String,
     next: String,
+    language: String,
     /// The account that it is about, and its epoch.
     account: Option<(Arc<User>, u64)>,
 }
@@ -212,6 +216,8 @@ pub struct RenderableMail {
     pub code: Option<String>,
     /// The new factor that it is about, if that is known.
     pub factor: Option<MailedFactor>,
+    /// The tag of the recipient's language; empty if it is unknown.
+    pub language: String,
 }
 
 /// The mails that the cluster has to send.
@@ -324,6 +330,31 @@ impl MailKind {
         matches!(self, Self::Invite | Self::Welcome)
     }
 
+    /// Whether it warns of something that an intruder may have done to the account.
+    pub fn is_warning(self) -> bool {
+        match self {
+            Self::EmailChanged
+            | Self::NewDevice
+            | Self::FactorAdded
+            | Self::FactorRemoved
+            | Self::ConfirmFactor
+            | Self::PasswordChanged
+            | Self::RecoveryCodeUsed
+            | Self::TokenAdded => true,
+            Self::SignUp
+            | Self::AddressTaken
+            | Self::VerifyEmail
+            | Self::Recover
+            | Self::NoAccount
+            | Self::Invite
+            | Self::ChangeEmail
+            | Self::Approved
+            | Self::Welcome
+            | Self::Moved
+            | Self::PeopleWait => false,
+        }
+    }
+
     /// The purpose of the one-time link in the mail; `None` for a notice.
     fn link_purpose(self) -> Option<MailLinkPurpose> {
         match self {
@@ -379,6 +410,7 @@ impl OutgoingMail {
             account_expires_at: None,
             groups: Vec::new(),
             factor: None,
+            language: String::new(),
         }
     }
 
@@ -527,7 +559,12 @@ impl Outbox {
         // these mails take the place of sign-ups, and count as such
         let mut budgets = address_budgets(limits::SIGN_UP_ATTEMPTS, "signup", client);
         budgets.push(mail_budget(kind, &to));
-        let mail = OutgoingMail::new(kind, &to, None);
+        let mut mail = OutgoingMail::new(kind, &to, None);
+        if let Some(locale) = client.language
+            && self.log.format() >= format::LANGUAGES
+        {
+            locale.tag().clone_into(&mut mail.language);
+        }
         self.submit_asked_mail(mail, budgets, MailRequester::Client(client), asker)
             .await
     }
@@ -736,6 +773,7 @@ impl Outbox {
             return Ok(None);
         }
         Ok(Some(ResolvedMail {
+            language: choose_language(mail, kind, account(&user), account(&holder)),
             kind,
             to,
             next: mail.next.clone(),
@@ -784,6 +822,7 @@ impl Outbox {
             link,
             lifetime,
             factor: mail.factor.clone(),
+            language: resolved.language,
         }))
     }
 
@@ -909,6 +948,26 @@ fn resolve_kind(
         }
         MailKind::FactorAdded if mail.is_about_token => Some(MailKind::TokenAdded),
         kind => Some(kind),
+    }
+}
+
+/// The tag of the recipient's language. `kind` is that of [`resolve_kind`]. Whoever requests a mail
+/// for someone else's account must not choose its language.
+fn choose_language(
+    mail: &OutgoingMail,
+    kind: MailKind,
+    user: Option<Arc<User>>,
+    holder: Option<Arc<User>>,
+) -> String {
+    let recipient = match kind {
+        // a new account replaces that of the holder
+        MailKind::SignUp | MailKind::Invite => None,
+        MailKind::AddressTaken => holder,
+        _ => user.or(holder),
+    };
+    match recipient {
+        Some(account) if !account.language.is_empty() => account.language.clone(),
+        _ => mail.language.clone(),
     }
 }
 

@@ -388,6 +388,7 @@ impl Identity {
 /// A client at a fixed address.
 pub fn client() -> Client {
     Client {
+        language: None,
         address: [192, 0, 2, 7].into(),
         user_agent: String::new(),
         device_cookie: DeviceCookie::default(),

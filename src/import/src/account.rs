@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_control::protocol::{ExportedHash, ImportRow};
+use sojourn_control::protocol::{ExportedHash, ImportRow, Locale};
 use unicode_normalization::UnicodeNormalization;
 
 use super::column_names::{Field, Meaning, quote};
@@ -161,6 +161,7 @@ impl<'a> Account<'a> {
             Field::Name => fill(&mut self.whole_name, &composed(text)),
             Field::FirstName => fill(&mut self.row.first_name, &composed(text)),
             Field::LastName => fill(&mut self.row.last_name, &composed(text)),
+            Field::Language => self.add_language(column, text),
             Field::PasswordHash if status::is_locked_hash(text, self.plan.options) => {
                 self.add_status(column, Some(Status::Disabled));
             }
@@ -211,6 +212,18 @@ impl<'a> Account<'a> {
                 ));
             }
             Some(Status::Active) | None => {}
+        }
+    }
+
+    /// Other programs have more languages, so an unknown one is no reason to refuse the row.
+    fn add_language(&mut self, column: &Column, text: &str) {
+        match Locale::from_tag_or_name(text) {
+            Some(locale) => fill(&mut self.row.language, locale.tag()),
+            None if text.is_empty() => {}
+            None => self.remark(format!(
+                "with a language in {} that Sojourn does not have; it is left out",
+                quote(&column.name)
+            )),
         }
     }
 

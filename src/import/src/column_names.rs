@@ -17,6 +17,7 @@ pub enum Field {
     Name,
     FirstName,
     LastName,
+    Language,
     PasswordHash,
     PasswordSalt,
     CreatedAt,
@@ -48,6 +49,7 @@ pub const FIELDS: &[(&str, Field)] = &[
     ("name", Field::Name),
     ("first_name", Field::FirstName),
     ("last_name", Field::LastName),
+    ("language", Field::Language),
     ("password_hash", Field::PasswordHash),
     ("password_salt", Field::PasswordSalt),
     ("created_at", Field::CreatedAt),
@@ -92,6 +94,10 @@ const SPELLINGS: &[(Field, &str)] = &[
         Field::LastName,
         "last lname surname familyname sn nachname familienname zuname nomdefamille apellido \
          apellidos",
+    ),
+    (
+        Field::Language,
+        "locale lang preferredlanguage sprache langue idioma",
     ),
     (
         Field::PasswordHash,
@@ -179,7 +185,7 @@ const UNUSED: &str = "nr no lfdnr updated updatedat updatedon modified modifieda
     lastlogin lastloginat lastseen lastseenat lastip loginscount logincount admin isadmin \
     issuperuser superuser isstaff userpermissions remembertoken apitoken twofactorsecret \
     twofactorrecoverycodes twofactorconfirmedat currentteamid profilephotopath avatar avatarurl \
-    picture nickname locale timezone usernamecanonical emailcanonical confirmationtoken \
+    picture nickname timezone usernamecanonical emailcanonical confirmationtoken \
     passwordrequestedat credentialsexpired credentialsexpireat credentialsnonexpired \
     usernicename userurl useractivationkey resetpasswordtoken resetpasswordsentat \
     remembercreatedat signincount currentsigninat lastsigninat currentsigninip lastsigninip \
@@ -290,8 +296,8 @@ impl Field {
         let own = FIELDS.iter().find(|(own, _)| *own == name);
         let attribute = options.attributes.iter().position(|(own, _)| own == name);
         match own.map(|(_, field)| *field) {
-            // operators may keep these times in attributes of the same names
-            Some(Self::ExpiresAt | Self::DisabledUntil) if attribute.is_some() => {
+            // operators may keep these in attributes of the same names
+            Some(Self::ExpiresAt | Self::DisabledUntil | Self::Language) if attribute.is_some() => {
                 attribute.map(Self::Attribute)
             }
             own => own.or(attribute.map(Self::Attribute)),

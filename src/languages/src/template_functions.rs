@@ -11,7 +11,7 @@ use fluent_bundle::{FluentArgs, FluentValue};
 use minijinja::value::{Kwargs, Object, Value, ValueKind};
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, HtmlEscape, State};
 
-use super::SPOKEN;
+use super::spoken::{self, Output};
 
 /// The opening tag of a link.
 #[derive(Debug)]
@@ -37,9 +37,8 @@ fn write_text(state: &State, id: &str, named: Kwargs) -> Result<Value, Error> {
             None => arguments.set(name, to_argument(value, is_html)?),
         }
     }
-    let mut words = SPOKEN
-        .get()
-        .format(id, &arguments)
+    let output = if is_html { Output::Html } else { Output::Plain };
+    let mut words = spoken::format(id, &arguments, output)
         .map_err(|error| Error::new(ErrorKind::InvalidOperation, error.to_string()))?;
     // escaped arguments contain no `<`, so they cannot open a link
     for (name, Link(opening_tag)) in links {

@@ -79,7 +79,7 @@ impl MailSettings {
         )?;
         Ok(Self {
             server,
-            sender: Sender::new(mail, &config.branding)?,
+            sender: Sender::new(mail, &config.branding, &config.languages)?,
         })
     }
 }
@@ -272,6 +272,7 @@ mod tests {
         let mailer = tokio::spawn(run(identity.clone(), settings(&server)));
         let address = [192, 0, 2, 7].into();
         let client = Client {
+            language: None,
             address,
             user_agent: String::new(),
             device_cookie: DeviceCookie::default(),

@@ -2,7 +2,10 @@
 //!
 //! A mail has two parts that say the same. The plain one has short lines, so that every mail
 //! program shows it. The HTML one has a button for the link. Neither contains anything that
-//! strangers typed. Mails are in English, because the outbox does not know the reader's language.
+//! strangers typed.
+//!
+//! A mail has its recipient's language. An intruder could change that, so that the owner cannot
+//! read the warnings. So a warning repeats its subject in the operator's default language.
 
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -13,12 +16,12 @@ use lettre::{Address, Message};
 use minijinja::value::{Serde, Value};
 use minijinja::{Environment, UndefinedBehavior};
 use serde::Serialize;
-use sojourn_base::config::{AccentShades, BrandingConfig, MailConfig, Theme};
+use sojourn_base::config::{AccentShades, BrandingConfig, LanguageConfig, MailConfig, Theme};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::random;
 use sojourn_base::text::{Text, text};
 use sojourn_identity::{MailKind, RenderableMail};
-use sojourn_languages::{Language, template_functions};
+use sojourn_languages::{Language, Languages, template_functions};
 
 use super::wording::Wording;
 
@@ -36,6 +39,7 @@ pub(super) struct Sender {
     support: Option<String>,
     /// The colours of the button, if the operator has chosen an accent.
     accent: Option<AccentShades>,
+    languages: Languages,
 }
 
 /// What both templates read.
@@ -66,7 +70,11 @@ struct RenderedMail {
 impl Sender {
     /// # Errors
     /// `Internal` if the address of the sender is invalid.
-    pub fn new(config: &MailConfig, branding: &BrandingConfig) -> Result<Self> {
+    pub fn new(
+        config: &MailConfig,
+        branding: &BrandingConfig,
+        languages: &LanguageConfig,
+    ) -> Result<Self> {
         let (name, address) = match config.from.trim_end_matches('>').rsplit_once('<') {
             Some((name, address)) => (name.trim().trim_matches('"'), address),
             None => ("", config.from.as_str()),
@@ -83,6 +91,7 @@ impl Sender {
             name: branding.name.clone(),
             support: branding.support.clone(),
             accent: branding.accent.map(|accent| accent.shades(Theme::Light)),
+            languages: Languages::new(languages),
         })
     }
 
@@ -92,8 +101,16 @@ impl Sender {
     /// # Errors
     /// `Internal` if the template or the address of the recipient is invalid.
     pub fn build_message(&self, mail: &RenderableMail) -> Result<Message> {
-        let language = Language::english();
-        let rendered = render(&self.view(mail, language), language)?;
+        let default = self.languages.default_language();
+        let language = self.languages.find(&mail.language).unwrap_or(default);
+        let view = self.view(mail, language);
+        let mut rendered = self.render(&view, language)?;
+        if mail.kind.is_warning() && language.tag != default.tag {
+            let repeated = self
+                .languages
+                .speak(default, || view.wording.subject.to_string());
+            rendered.subject = format!("{} / {repeated}", rendered.subject);
+        }
         self.assemble(&mail.id, &mail.to, rendered)
     }
 
@@ -102,9 +119,9 @@ impl Sender {
     /// # Errors
     /// As for [`Sender::build_message`].
     pub fn build_test(&self, to: &str, link: &str) -> Result<Message> {
-        let language = Language::english();
+        let language = self.languages.default_language();
         let view = self.view_of(Wording::of_test(&self.name), link, language);
-        self.assemble(&random::token::<16>(), to, render(&view, language)?)
+        self.assemble(&random::token::<16>(), to, self.render(&view, language)?)
     }
 
     fn assemble(&self, id: &str, to: &str, rendered: RenderedMail) -> Result<Message> {
@@ -146,7 +163,7 @@ impl Sender {
     fn view_of<'a>(&'a self, wording: Wording, link: &'a str, language: &Language) -> MailView<'a> {
         MailView {
             lang: language.tag,
-            dir: language.direction,
+            dir: language.direction(),
             name: &self.name,
             support: self.support.as_deref(),
             accent: self.accent.as_ref().map(|shades| shades.fill.to_string()),
@@ -161,22 +178,22 @@ impl Sender {
             is_for_factor: false,
         }
     }
-}
 
-fn render(view: &MailView<'_>, language: &'static Language) -> Result<RenderedMail> {
-    let render_part = |name| {
-        TEMPLATES
-            .get_template(name)
-            .and_then(|template| template.render(Value::from(Serde(view))))
-            .map_err(|e| Error::internal("cannot render a mail", e))
-    };
-    language.speak(|| {
-        Ok(RenderedMail {
-            subject: view.wording.subject.to_string(),
-            plain: wrap(&render_part("mail.txt")?),
-            html: render_part("mail.html")?,
+    fn render(&self, view: &MailView<'_>, language: &'static Language) -> Result<RenderedMail> {
+        let render_part = |name| {
+            TEMPLATES
+                .get_template(name)
+                .and_then(|template| template.render(Value::from(Serde(view))))
+                .map_err(|e| Error::internal("cannot render a mail", e))
+        };
+        self.languages.speak(language, || {
+            Ok(RenderedMail {
+                subject: view.wording.subject.to_string(),
+                plain: wrap(&render_part("mail.txt")?),
+                html: language.finish_html(render_part("mail.html")?),
+            })
         })
-    })
+    }
 }
 
 static TEMPLATES: LazyLock<Environment<'static>> = LazyLock::new(|| {
@@ -198,12 +215,12 @@ static TEMPLATES: LazyLock<Environment<'static>> = LazyLock::new(|| {
 });
 
 /// Breaks each paragraph into lines of at most [`LINE_CHARS_MAX`]. Words stay whole, so that links
-/// work.
+/// work, and so do words that a no-break space joins.
 fn wrap(text: &str) -> String {
     let wrap_paragraph = |paragraph: &str| {
         let mut lines = String::new();
         let mut column = 0;
-        for word in paragraph.split_whitespace() {
+        for word in paragraph.split_ascii_whitespace() {
             let length = word.chars().count();
             if column > 0 {
                 let fits = column + 1 + length <= LINE_CHARS_MAX;
@@ -277,6 +294,7 @@ mod tests {
             name: name.into(),
             support: Some("help@example.com".into()),
             accent: None,
+            languages: Languages::default(),
         }
     }
 
@@ -289,6 +307,7 @@ mod tests {
             lifetime: Some(Duration::from_secs(7 * 86_400)),
             code: None,
             factor: None,
+            language: String::new(),
         }
     }
 
@@ -297,7 +316,9 @@ mod tests {
             code,
             ..sender.view(mail, Language::english())
         };
-        render(&view, Language::english()).expect("render a mail")
+        sender
+            .render(&view, Language::english())
+            .expect("render a mail")
     }
 
     #[test]

@@ -26,7 +26,7 @@
 //! The handlers, by client:
 //!
 //! - browsers: `start`, `signin`, `account`, `admin` and `demo`, rendered by `layout` from
-//!   `templates/`;
+//!   `templates/` in the reader's `language`;
 //! - programs: `api`, which also serves its own OpenAPI document;
 //! - OIDC clients: `oauth`, the OpenID Connect endpoints;
 //! - reverse proxies: `authz`, the forward auth endpoints;
@@ -66,6 +66,7 @@ pub mod api;
 mod app_try;
 pub mod authz;
 pub(crate) mod demo;
+mod language;
 pub mod layout;
 pub mod oauth;
 mod readiness_probes;
@@ -97,6 +98,7 @@ use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_base::logging::LogLimit;
 use sojourn_identity::{Event, Identity, Visitor};
+use sojourn_languages::Languages;
 use start::{AppTile, Service};
 
 /// What every handler receives besides the request.
@@ -201,6 +203,7 @@ pub fn routes() -> Vec<Route> {
         authz::guests::routes(),
         oauth::routes(),
         layout::routes(),
+        language::routes(),
         signin::routes(),
         account::routes(),
         admin::routes(),
@@ -256,6 +259,10 @@ pub struct WebSettings {
     pub mail_cookie: &'static str,
     /// Name of the host-only cookie that says that this browser has just signed in.
     pub new_session_cookie: &'static str,
+    /// Name of the host-only cookie with the language that was chosen in this browser.
+    pub language_cookie: &'static str,
+    /// Name of the host-only cookie with the language that an app wants for its sign-in.
+    pub app_language_cookie: &'static str,
     /// What the names of the cookies that mark recent writes begin with. They have the scope of the
     /// session cookie.
     pub recent_write_cookie: &'static str,
@@ -285,6 +292,7 @@ pub struct WebSettings {
     pub identity_headers: IdentityHeaders,
     /// What pages show of the operator.
     pub branding: Arc<Branding>,
+    pub languages: Languages,
     /// Services that the start page lists.
     pub services: Vec<Service>,
     /// Apps that it lists with a name, a logo or an address of their own.
@@ -347,6 +355,16 @@ impl WebSettings {
             } else {
                 "sojourn-new"
             },
+            language_cookie: if is_https {
+                "__Host-sojourn-language"
+            } else {
+                "sojourn-language"
+            },
+            app_language_cookie: if is_https {
+                "__Host-sojourn-app-language"
+            } else {
+                "sojourn-app-language"
+            },
             recent_write_cookie: match (is_https, &config.sessions.domain) {
                 (true, None) => "__Host-sojourn-fresh",
                 (true, Some(_)) => "__Secure-sojourn-fresh",
@@ -377,6 +395,7 @@ impl WebSettings {
                 &config.users.attributes,
             ),
             branding: Arc::new(Branding::new(&config.branding)),
+            languages: Languages::new(&config.languages),
             services: start::list_services(config),
             apps: config.apps.iter().filter_map(AppTile::new).collect(),
             has_demo: config.web.demo == DemoPolicy::Always

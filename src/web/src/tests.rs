@@ -319,7 +319,7 @@ fn account_without_any_proof_gets_a_link() {
     {
         let is_without_proof = name == "confirm-nothing";
         assert_eq!(
-            html.contains("Set one by a link"),
+            html.contains("for a link to set one"),
             is_without_proof,
             "{name}"
         );
@@ -584,7 +584,7 @@ async fn sign_up_succeeds_even_without_a_session() {
     let page = super::signin::show_sign_in(&context, &viewer)
         .await
         .expect("render the page");
-    assert!(String::from_utf8_lossy(page.body()).contains("Your account is created."));
+    assert!(String::from_utf8_lossy(page.body()).contains("Your account has been created."));
 }
 
 #[test]

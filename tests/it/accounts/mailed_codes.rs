@@ -292,7 +292,7 @@ async fn user_name_recovers_without_revealing_the_account() {
     assert_eq!([unknown.status(), known.status()], [StatusCode::OK; 2]);
     let unknown = unknown.text().await.expect("read the page");
     let known = known.text().await.expect("read the page");
-    assert!(known.contains("If an account has the user name"), "{known}");
+    assert!(known.contains("If an account has the username"), "{known}");
     assert_eq!(known, unknown.replace("nobody", "brewer"));
     let mail = mailbox.receive(ADA, "Choose").await;
     // a code would give strangers more guesses at the account

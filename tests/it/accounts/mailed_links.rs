@@ -156,9 +156,7 @@ async fn address_is_confirmed_by_its_user_only() {
     // Eve wants an address of Bob for her account, and hopes that he opens the link
     let asked = eve.post("/api/v1/email", &json!({"email": BOB})).await;
     assert_eq!(asked.status(), StatusCode::ACCEPTED);
-    let mail = mailbox
-        .receive(BOB, "Confirm your new e-mail address")
-        .await;
+    let mail = mailbox.receive(BOB, "Confirm your new email address").await;
     let mut stranger = node.visitor();
     for response in [
         stranger.get(mail.path()).await,

@@ -20,6 +20,7 @@ use crate::clients;
 use crate::harness::{PASSWORD, TestBrowser, TestMailbox, TestNode};
 
 const BOB: &str = "bob@example.com";
+const PHONE: (u32, u32) = (390, 844);
 const SUBMIT: &str = "main form button[type=submit]";
 /// Two apps, so that the start page is not empty.
 const RULES: &str = "access = [{ host = 'wiki.example.com' }, { host = 'shop.example.com' }, \
@@ -34,7 +35,7 @@ const FIND_VIOLATIONS: &str = "
 
 /// A browser window, and what was wrong on its pages.
 pub struct PageCheck {
-    window: BrowserWindow,
+    pub window: BrowserWindow,
     /// Where the window finds the node.
     url: String,
     /// The source of axe-core.
@@ -45,6 +46,13 @@ pub struct PageCheck {
 
 impl PageCheck {
     pub async fn start(chromium: &Chromium, node: &TestNode) -> Self {
+        // browsers support passkeys on localhost, but not at an address
+        let url = node.url.replace("127.0.0.1", "localhost");
+        Self::in_window(chromium.browser_at(&url, JavaScript::On).await, url)
+    }
+
+    /// Checks the pages of a window that finds the node at this URL.
+    pub fn in_window(window: BrowserWindow, url: String) -> Self {
         let file = clients::installed().join("node_modules/axe-core/axe.min.js");
         let axe = std::fs::read_to_string(&file);
         let axe =
@@ -53,9 +61,6 @@ impl PageCheck {
         if let Some(directory) = &screenshots {
             std::fs::create_dir_all(directory).expect("create the directory for screenshots");
         }
-        // browsers support passkeys on localhost, but not at an address
-        let url = node.url.replace("127.0.0.1", "localhost");
-        let window = chromium.browser_at(&url, JavaScript::On).await;
         Self {
             window,
             url,
@@ -86,10 +91,20 @@ impl PageCheck {
 
     /// Checks the current page in all variants.
     async fn check(&mut self, name: &str) {
+        self.check_variants(name, &[PHONE, (1_280, 800)], &["light", "dark"])
+            .await;
+    }
+
+    /// Checks the current page in one variant.
+    pub async fn check_on_phone(&mut self, name: &str) {
+        self.check_variants(name, &[PHONE], &["light"]).await;
+    }
+
+    async fn check_variants(&mut self, name: &str, sizes: &[(u32, u32)], themes: &[&str]) {
         self.window.run(&self.axe).await;
-        for (width, height) in [(390, 844), (1_280, 800)] {
+        for &(width, height) in sizes {
             self.window.resize(width, height).await;
-            for theme in ["light", "dark"] {
+            for theme in themes {
                 let features =
                     json!({"features": [{"name": "prefers-color-scheme", "value": theme}]});
                 self.window

@@ -260,7 +260,7 @@ async fn new_password_removes_unconfirmed_factors() {
     let mut ada = node.person_again(ADA).await;
     let (_, page) = ada.page("/account/security").await;
     assert!(
-        page.contains("It also removes what still waits for the mail."),
+        page.contains("It also removes sign-in methods that you have not yet confirmed"),
         "{page}"
     );
     let passwords = json!({"current_password": PASSWORD, "new_password": "another horse battery"});

@@ -66,7 +66,7 @@ async fn mails_lead_back_in_another_browser() {
     node.visitor()
         .form("/signup", &[("email", ADA), ("next", PAGE)])
         .await;
-    let taken = mailbox.receive(ADA, "You have an account").await;
+    let taken = mailbox.receive(ADA, "You already have an account").await;
     assert_eq!(taken.path(), format!("/login{}", next_query(PAGE)));
 }
 

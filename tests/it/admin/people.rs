@@ -161,7 +161,7 @@ async fn corrected_address_ends_sessions_and_mailed_links() {
     assert!(!eve.is_signed_in().await);
     let old_link = node.visitor().get(recovery.path()).await;
     assert_eq!(old_link.status(), StatusCode::NOT_FOUND);
-    mailbox.receive(EVE, "Your e-mail address at").await;
+    mailbox.receive(EVE, "Your email address at").await;
     assert_eq!(eve.sign_in(new, PASSWORD).await.status(), StatusCode::OK);
     assert!(account_page(&mut root, &id).await.contains("Not verified"));
 

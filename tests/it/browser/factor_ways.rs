@@ -121,7 +121,7 @@ impl Way<'_> {
 }
 
 /// Connects a phone that agrees to every request for a passkey, and returns its id.
-pub(super) async fn connect_phone(window: &BrowserWindow) -> serde_json::Value {
+pub async fn connect_phone(window: &BrowserWindow) -> serde_json::Value {
     window.call_devtools("WebAuthn.enable", json!({})).await;
     let options = json!({"options": {
         "protocol": "ctap2",
@@ -136,7 +136,7 @@ pub(super) async fn connect_phone(window: &BrowserWindow) -> serde_json::Value {
 }
 
 /// A phone's browser. It has no autofill, because the virtual phone would choose a passkey at once.
-pub(super) async fn open_phone(chromium: &Chromium, url: &str) -> BrowserWindow {
+pub async fn open_phone(chromium: &Chromium, url: &str) -> BrowserWindow {
     let window = chromium.browser_at(url, JavaScript::On).await;
     window.resize(390, 844).await;
     let source = "if (window.PublicKeyCredential) PublicKeyCredential.isConditionalMediationAvailable = undefined";
@@ -147,7 +147,7 @@ pub(super) async fn open_phone(chromium: &Chromium, url: &str) -> BrowserWindow 
     window
 }
 
-pub(super) async fn clear_cookies(window: &BrowserWindow) {
+pub async fn clear_cookies(window: &BrowserWindow) {
     window
         .call_devtools("Network.clearBrowserCookies", json!({}))
         .await;
@@ -165,7 +165,11 @@ async fn demand_second_step(site: &Site, ada: &BrowserWindow) -> String {
     ada.press(PASSKEY).await;
     assert!(ada.text("#next-time").await.contains("Either one"));
     ada.press("#demand-step").await;
-    assert!(ada.text("h1").await.contains("to turn on the second step"));
+    assert!(
+        ada.text("h1")
+            .await
+            .contains("to turn on two-step verification")
+    );
     ada.press(PASSKEY).await;
     ada.text("#recovery-codes code").await
 }

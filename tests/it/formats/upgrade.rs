@@ -7,7 +7,7 @@ use serde_json::json;
 use sojourn_store::state::format;
 
 use super::GoldenData;
-use crate::harness::eventually;
+use crate::harness::{PASSWORD, eventually};
 use crate::settings::wiki_rule;
 
 /// The data of all releases from before this format.
@@ -116,5 +116,40 @@ async fn tickets_wait_for_the_upgrade() {
         let response = ada.get(&enter).await;
         let location = response.headers()["location"].to_str();
         assert!(location.is_ok_and(|it| it.contains("/.sojourn/enter?ticket=")));
+    }
+}
+
+#[tokio::test]
+async fn stored_languages_wait_for_the_upgrade() {
+    const EMAIL: &str = "language@example.com";
+    let mut older = older_than(format::LANGUAGES);
+    older.retain(|golden| golden.shared.is_some());
+    for golden in older {
+        let node = golden.open_directory(&[]).await;
+        node.add_account(EMAIL).await;
+        let mut ada = node.visitor().speaking("fr");
+        assert_eq!(ada.sign_in(EMAIL, PASSWORD).await.status(), StatusCode::OK);
+        ada.form("/language", &[("language", "de")]).await;
+        assert!(ada.page("/account").await.1.contains("<html lang=\"de\""));
+        node.import(format!("email,language\n{EMAIL},it\n"), &[])
+            .await;
+        assert!(node.account(EMAIL).await["language"].is_null());
+        let commands: [&[&str]; 4] = [
+            &["user", "set", EMAIL, "--language", "de"],
+            &["user", "invite", "invited@example.com", "--language", "de"],
+            &["settings", "set", "languages.default=de"],
+            &["settings", "set", "texts.signin-title.de=Hallo"],
+        ];
+        for command in commands {
+            let refused = node.refused(command).await;
+            assert!(
+                refused.contains("cluster upgrade"),
+                "{command:?}: {refused}"
+            );
+        }
+        node.done(&["cluster", "upgrade"]).await;
+        for command in commands {
+            node.done(command).await;
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use reqwest::header::{ACCEPT, COOKIE, HeaderMap, SET_COOKIE};
+use reqwest::header::{ACCEPT, ACCEPT_LANGUAGE, COOKIE, HeaderMap, SET_COOKIE};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde_json::{Value, json};
 
@@ -13,6 +13,8 @@ use super::{PASSWORD, TestNode};
 pub struct TestBrowser {
     http: reqwest::Client,
     url: String,
+    /// The value of `Accept-Language`, if it sends one.
+    language: Option<&'static str>,
     /// Name and value, as received.
     pub cookies: Vec<(String, String)>,
 }
@@ -24,8 +26,15 @@ impl TestBrowser {
         Self {
             http: builder.build().expect("build the HTTP client"),
             url: url.to_owned(),
+            language: None,
             cookies: Vec::new(),
         }
+    }
+
+    /// Asks for pages in these languages from now on, as a person's browser does.
+    pub fn speaking(mut self, accept_language: &'static str) -> Self {
+        self.language = Some(accept_language);
+        self
     }
 
     /// Connects from this local address from now on.
@@ -61,7 +70,12 @@ impl TestBrowser {
 
     /// Builds a request with the cookies.
     pub fn request(&self, method: Method, path: &str) -> RequestBuilder {
-        let request = self.http.request(method, format!("{}{path}", self.url));
+        let mut request = self.http.request(method, format!("{}{path}", self.url));
+        if let Some(language) = self.language {
+            request = request
+                .header(ACCEPT_LANGUAGE, language)
+                .header(ACCEPT, "text/html");
+        }
         if self.cookies.is_empty() {
             request
         } else {

@@ -3,6 +3,8 @@
 use std::io;
 use std::sync::Arc;
 
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
 use parking_lot::Mutex;
 use serde::Deserialize;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
@@ -148,28 +150,62 @@ impl TestMailbox {
     }
 }
 
-/// Reads a mail whose first part is plain ASCII and not encoded.
+/// Reads a mail whose first part is plain text.
 fn parse_message(message: &str) -> ReceivedMail {
     let (head, parts) = message
         .split_once("\r\n\r\n")
         .expect("find the end of the header");
-    let (_, first_part) = parts
+    let (part_head, first_part) = parts
         .split_once("\r\n\r\n")
         .expect("find the end of the part's header");
     let (text, _) = first_part
         .split_once("\r\n--")
         .expect("find the end of the part");
+    let unfolded = head.replace("\r\n ", " ");
     let header = |name: &str| {
-        head.lines()
-            .find_map(|line| line.strip_prefix(name))
-            .expect("find a header")
-            .to_owned()
+        let value = unfolded.lines().find_map(|line| line.strip_prefix(name));
+        decode_words(value.expect("find a header"))
+    };
+    let text = if part_head.contains("base64") {
+        decode_base64(&text.replace("\r\n", ""))
+    } else if part_head.contains("quoted-printable") {
+        decode_quoted_printable(text)
+    } else {
+        text.to_owned()
     };
     ReceivedMail {
         to: header("To: "),
         subject: header("Subject: "),
         text: text.replace("\r\n", "\n"),
     }
+}
+
+/// Decodes the words of a header that are not ASCII (RFC 2047).
+fn decode_words(header: &str) -> String {
+    let joined = header.replace("?= =?", "?==?");
+    let mut pieces = joined.split("=?utf-8?b?");
+    let mut decoded = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        let (word, rest) = piece.split_once("?=").expect("find the end of a word");
+        decoded += &(decode_base64(word) + rest);
+    }
+    decoded
+}
+
+fn decode_base64(text: &str) -> String {
+    String::from_utf8(BASE64_STANDARD.decode(text).expect("decode base64")).expect("decode UTF-8")
+}
+
+fn decode_quoted_printable(text: &str) -> String {
+    let joined = text.replace("=\r\n", "");
+    let mut pieces = joined.split('=');
+    let mut bytes = pieces.next().unwrap_or_default().as_bytes().to_vec();
+    for piece in pieces {
+        let (hex, rest) = piece.split_at(2);
+        bytes.push(u8::from_str_radix(hex, 16).expect("decode a byte"));
+        bytes.extend(rest.bytes());
+    }
+    String::from_utf8(bytes).expect("decode UTF-8")
 }
 
 impl TestBrowser {

@@ -348,13 +348,10 @@ async fn useless_keys_are_refused() {
         (&["--only", "photos.example.com/admin"], "no access"),
         (&["--only", "photos.example.com/pay"], "recent sign-in"),
         (&["--only", "photos.example.com/vault"], "factor = 2"),
-        (&["--only", "*.example.com"], "address of one app"),
-        (&["--only", "app:wiki"], "address of one app"),
-        (
-            &["--only", "photos.example.com/a/../b"],
-            "address of one app",
-        ),
-        (&["--only", ""], "address of one app"),
+        (&["--only", "*.example.com"], "URL of one app"),
+        (&["--only", "app:wiki"], "URL of one app"),
+        (&["--only", "photos.example.com/a/../b"], "URL of one app"),
+        (&["--only", ""], "URL of one app"),
         (
             &["--only", PHOTOS, "--only", "files.example.com"],
             "same app",

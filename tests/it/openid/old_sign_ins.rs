@@ -116,7 +116,7 @@ async fn mail_confirms_if_provider_tells_no_time() {
             page.contains("href=\"/account/tokens\" id=\"continue\""),
             "{page}"
         );
-        let mail = mailbox.receive(ADA, "Confirm your e-mail address").await;
+        let mail = mailbox.receive(ADA, "Confirm your email address").await;
         let question = unescape(&ada.page(mail.path()).await.1);
         assert!(
             question.contains(&format!("action=\"{}\"", mail.path())),

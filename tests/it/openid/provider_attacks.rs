@@ -201,7 +201,7 @@ async fn forged_address_opens_no_account() {
         assert_eq!(signed_in_id(&mut browser).await, None, "{claims}");
         let (_, page) = browser.page(target(&response)).await;
         assert_eq!(
-            page.contains("does not confirm your e-mail address"),
+            page.contains("does not confirm your email address"),
             claims["xms_edov"].is_null()
         );
     }

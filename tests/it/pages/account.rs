@@ -47,7 +47,7 @@ async fn new_password_needs_old_one_and_ends_sessions() {
         (["", new], 400, MISSING),
         ([PASSWORD, ""], 400, MISSING),
         ([PASSWORD, "short"], 422, "at least 8 characters"),
-        ([PASSWORD, ADA], 422, "made of your e-mail address"),
+        ([PASSWORD, ADA], 422, "made of your email address"),
     ];
     for ([current, new], status, message) in cases {
         let page = send(
@@ -68,7 +68,7 @@ async fn new_password_needs_old_one_and_ends_sessions() {
     assert_eq!(done.leads_to(), "/account/security?did=password");
     look(&mut ada, "/account/security?did=password")
         .await
-        .says(200, &["Your password is changed"]);
+        .says(200, &["Your password has been changed"]);
     assert!(!other.is_signed_in().await);
     assert_eq!(
         node.visitor().sign_in(ADA, PASSWORD).await.status(),

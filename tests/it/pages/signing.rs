@@ -51,7 +51,7 @@ async fn refused_sign_up_shows_form_again() {
         (
             &sign_up_form(ADA, PASSWORD),
             409,
-            "There is an account with this e-mail address already.",
+            "There is already an account with this email address.",
         ),
         (
             &sign_up_form(grace, "short"),
@@ -66,7 +66,7 @@ async fn refused_sign_up_shows_form_again() {
         (
             &sign_up_form("grace", PASSWORD),
             422,
-            "The e-mail address must contain one @.",
+            "The email address must contain one @.",
         ),
         (&sign_up_form("", PASSWORD), 400, MISSING),
         (&sign_up_form(grace, ""), 400, MISSING),
@@ -426,7 +426,7 @@ async fn link_for_first_admin_works_once() {
     for _ in 0..2 {
         look(&mut node.visitor(), &link)
             .await
-            .says(200, &["Make the first admin"]);
+            .says(200, &["Create the first admin"]);
     }
     send(&mut node.visitor(), &link, &sign_up_form(ADA, "short"))
         .await

@@ -54,7 +54,7 @@ async fn dry_run_shows_accounts_and_changes_nothing() {
     LINE  ACTION  EMAIL            NAME         USER NAME  GROUPS        PASSWORD  CREATED     DETAILS
     4     add     ada@example.com  Müller, Ada  ada        sales, staff  none      2026-09-21  department Vertrieb
     5     add     bob@example.com  Weiß, Bob    bob                      none      2026-09-21  disabled
-    line 6: The e-mail address must contain one @.
+    line 6: The email address must contain one @.
     would add 2, change 0, skip 0, reject 1; nothing was changed
       hint: 1 person cannot sign in without a password; the same command with --invite lets them choose one
     ");

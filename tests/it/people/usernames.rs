@@ -203,7 +203,7 @@ async fn namesakes_at_two_domains_both_get_a_name() {
 #[tokio::test]
 async fn people_choose_a_name_only_if_asked() {
     let node = node().await;
-    assert!(!node.visitor().page("/signup").await.1.contains("User name"));
+    assert!(!node.visitor().page("/signup").await.1.contains("Username"));
     let (status, answer) = sign_up(&node, ADA, "ada").await;
     assert_eq!(
         (status, &answer["user"]["username"]),
@@ -211,7 +211,7 @@ async fn people_choose_a_name_only_if_asked() {
     );
 
     let node = node_with(&[("users.signup_username", "required")]).await;
-    assert!(node.visitor().page("/signup").await.1.contains("User name"));
+    assert!(node.visitor().page("/signup").await.1.contains("Username"));
     assert_eq!(
         sign_up(&node, ADA, "Ada").await.1["user"]["username"],
         "ada"

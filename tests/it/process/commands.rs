@@ -76,7 +76,7 @@ async fn operators_add_show_change_and_delete_accounts() {
     );
     assert!(
         run_failing(&setup, &["user", "add", "ada@example.com"])
-            .contains("an account with this e-mail address already")
+            .contains("already an account with this email address")
     );
     assert!(run_failing(&setup, &["user", "add", "nobody"]).contains("address"));
     let weak = setup.run_with(

@@ -132,7 +132,7 @@ async fn mailed_links_end_with_a_new_password() {
     ada.sign_up_by_mail(&mailbox, ADA).await;
     for (to, subject) in [
         // first, while the browser is signed in by a mailed link, which this needs
-        ("ada@example.net", "Confirm your new e-mail address"),
+        ("ada@example.net", "Confirm your new email address"),
         (ADA, "Confirm your new passkey"),
         (ADA, "Choose a new password"),
     ] {

@@ -156,7 +156,9 @@ fn add_collection(page: &mut Page, collection: Collection) {
             "Each key has the variable `{}_NAME_KEY`, with the name and the key in upper case.",
             setting.variable()
         ),
-        Collection::Groups | Collection::Apps => "They have no environment variables.".to_owned(),
+        Collection::Groups | Collection::Apps | Collection::Texts => {
+            "They have no environment variables.".to_owned()
+        }
     };
     page.paragraph(&format!("These tables are {}. {variables}", scope(setting)));
     let header = ["Key", "Value", "Default", "Description"];

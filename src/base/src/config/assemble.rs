@@ -10,6 +10,7 @@ use super::backup::BackupConfig;
 use super::branding::{self, BrandingConfig};
 use super::groups::check_group;
 use super::kind::Collection;
+use super::languages::read_languages;
 use super::listen_address::{ListenAddress, parse_address};
 use super::mail::{self, MailConfig};
 use super::problem::SettingsProblem;
@@ -100,6 +101,7 @@ impl Config {
             activity: read_activity(read),
             outbound_ca: read.optional_path(Setting::OutboundCaFile),
             branding: read_branding(read),
+            languages: read_languages(read),
             backup: read_backup(read),
             metrics: MetricsConfig {
                 listen: read.optional_parsed(Setting::MetricsListen, parse_address),

@@ -50,8 +50,9 @@ impl Config {
             metrics: _,
             // it has no effect while nodes use their own files
             is_locked: _,
-            // older programs would not know its digests
+            // older programs would not know their digests
             activity: _,
+            languages: _,
             is_public_url_derived,
             sources: _,
         } = self;

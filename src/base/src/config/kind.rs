@@ -10,6 +10,7 @@ pub enum Collection {
     Attributes,
     Groups,
     Apps,
+    Texts,
 }
 
 /// The values that a setting allows. Numbers are integers; bounds are inclusive.
@@ -75,6 +76,8 @@ pub enum ValueKind {
     TimesOfDay,
     /// The IANA name of a time zone.
     TimeZone,
+    /// Tags of languages.
+    Languages,
     /// Public keys of `age`.
     Recipients,
     Choice(&'static [&'static str]),
@@ -112,6 +115,7 @@ impl ValueKind {
                 | Self::Hosts
                 | Self::Networks
                 | Self::TimesOfDay
+                | Self::Languages
                 | Self::Recipients
         )
     }
@@ -172,6 +176,7 @@ impl ValueKind {
             Self::Number(from, to) => format!("a whole number from {from} to {to}"),
             Self::TimesOfDay => r#"a list of times such as ["03:00", "15:00"]"#.into(),
             Self::TimeZone => r#"a time zone such as "Europe/Berlin" or "UTC""#.into(),
+            Self::Languages => r#"a list of language tags such as ["en", "de"]"#.into(),
             Self::Recipients => r#"a list of public keys such as ["age1…"]"#.into(),
             Self::Rules => "a list of rules".into(),
             Self::Tables(_) => "a table".into(),

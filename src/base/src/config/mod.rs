@@ -6,8 +6,8 @@
 //!    win. Unknown keys and variables are errors, so that a typo never keeps a default in place.
 //!    The result is `written`: `values`, each with a `value_key`, and where each came from.
 //! 2. `assemble` converts them to a `typed` [`Config`]. `read` does that for single settings, and
-//!    `table_reader` for `providers`, `attributes`, `groups` and `apps`. An `access` rule is a `target` with
-//!    a `policy`.
+//!    `table_reader` for `providers`, `attributes`, `groups`, `apps` and the texts of `languages`. An `access`
+//!    rule is a `target` with a `policy`.
 //! 3. `check` finds settings that contradict each other, and warns of unsafe ones.
 //! 4. A node keeps its per-node settings, and submits the cluster-wide ones to the cluster
 //!    (`own_values`).
@@ -46,6 +46,7 @@ mod digests;
 mod environment;
 mod groups;
 mod kind;
+mod languages;
 mod listen_address;
 mod load;
 mod mail;
@@ -87,6 +88,7 @@ pub use certificate::read_validity;
 pub use color::{AccentShades, Color, Theme};
 pub use digests::SettingDigest;
 pub use kind::{Collection, ValueKind};
+pub use languages::{LanguageConfig, ReplacedText};
 pub use listen_address::ListenAddress;
 pub use load::Settings;
 pub use mail::{MailConfig, SmtpOauth, SmtpOptions, StartTls};

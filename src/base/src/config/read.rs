@@ -145,6 +145,15 @@ impl<'a> SettingsReader<'a> {
         })
     }
 
+    /// The values that `parse` reads from a list of texts.
+    pub(super) fn list<T>(
+        &mut self,
+        key: Setting,
+        parse: impl Fn(&str) -> Result<T, Hint>,
+    ) -> Vec<T> {
+        self.read_setting(key, |v| parse_list(v, &parse))
+    }
+
     pub(super) fn host_patterns(&mut self, key: Setting) -> Vec<String> {
         self.read_setting(key, |v| parse_list(v, origin::parse_redirect_host))
     }

@@ -9,6 +9,7 @@ use serde_json::{Value as Json, json};
 
 use super::kind::{Collection, ValueKind};
 use crate::limits;
+use crate::locale::Locale;
 
 /// Prefix of the environment variables.
 pub const VARIABLE_PREFIX: &str = "SOJOURN_";
@@ -109,6 +110,9 @@ schema! {
         "apps: [apps.NAME] with title, description, url, logo, and groups (who has access); for OIDC: callbacks, \
          logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens; for the \
          Redis port: prefixes, may_sign_in, share; for both: secret or secret_file";
+    Texts = "texts" in Cluster: Tables(Collection::Texts), {},
+        "your own wording for single texts of pages and emails: [texts.NAME] with a key for each language, such as \
+         en or de; NAME is the id of the text";
     WebListen = "web.listen" in Machine: Address, "127.0.0.1:3000",
         "listen address for HTTP; port 0 selects a free one";
     WebTrustedProxies = "web.trusted_proxies" in Machine: Networks, [],
@@ -217,6 +221,10 @@ schema! {
         "URL of the privacy policy, linked in the footer of all pages";
     BrandingTerms = "branding.terms" in Cluster: UrlOrNone, "",
         "URL of the terms of service, linked in the footer of all pages";
+    LanguagesDefault = "languages.default" in Cluster: Choice(Locale::TAGS), "en",
+        "language of pages and emails for people whose own language is unknown or not offered";
+    LanguagesOffered = "languages.offered" in Cluster: Languages, [],
+        "languages that pages and emails can have; empty: all";
     BackupFolder = "backup.folder" in Machine: Path, "",
         "directory for scheduled backups, which one node makes for the whole cluster; empty: this node makes none";
     BackupAt = "backup.at" in Machine: TimesOfDay, ["03:00"],
@@ -236,7 +244,7 @@ schema! {
 }
 
 schema! {
-    /// A setting within the table of a provider, an attribute, a group or an app.
+    /// A setting within the table of a provider, an attribute, a group, an app or a text.
     enum Member in Collection;
 
     // no name of a provider's member is the end of another one, so that variables are unambiguous
@@ -295,6 +303,18 @@ schema! {
     AppSecret = "secret" in Apps: AppSecret, [], "the app's OIDC client secret or Redis password";
     // short for access rules: files and changes contain it, but the cluster stores only the rules
     AppGroups = "groups" in Apps: List, null, "groups that can access the app; empty: every approved user";
+    TextEnglish = "en" in Texts: Text, "", "the text in English";
+    TextGerman = "de" in Texts: Text, "", "the text in German";
+    TextSpanish = "es" in Texts: Text, "", "the text in Spanish";
+    TextFrench = "fr" in Texts: Text, "", "the text in French";
+    TextItalian = "it" in Texts: Text, "", "the text in Italian";
+    TextDutch = "nl" in Texts: Text, "", "the text in Dutch";
+    TextPolish = "pl" in Texts: Text, "", "the text in Polish";
+    TextPortuguese = "pt-BR" in Texts: Text, "", "the text in Portuguese (Brazil)";
+    TextTurkish = "tr" in Texts: Text, "", "the text in Turkish";
+    TextArabic = "ar" in Texts: Text, "", "the text in Arabic";
+    TextJapanese = "ja" in Texts: Text, "", "the text in Japanese";
+    TextChinese = "zh-Hans" in Texts: Text, "", "the text in Chinese (Simplified)";
 }
 
 impl Setting {
@@ -337,6 +357,7 @@ impl Collection {
             Self::Attributes => Setting::Attributes,
             Self::Groups => Setting::Groups,
             Self::Apps => Setting::Apps,
+            Self::Texts => Setting::Texts,
         }
     }
 

@@ -550,7 +550,11 @@ fn secrets_are_never_printed() {
 
 #[test]
 fn every_setting_of_the_schema_is_read() {
-    let source = concat!(include_str!("assemble.rs"), include_str!("activity.rs"));
+    let source = concat!(
+        include_str!("assemble.rs"),
+        include_str!("activity.rs"),
+        include_str!("languages.rs")
+    );
     for setting in Setting::all().filter(|it| !it.kind().is_collection()) {
         assert!(
             source.contains(&format!("Setting::{setting:?}")),

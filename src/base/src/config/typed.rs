@@ -13,6 +13,7 @@ use super::apps::AppConfig;
 use super::attributes::AttributeConfig;
 use super::backup::BackupConfig;
 use super::branding::BrandingConfig;
+use super::languages::LanguageConfig;
 use super::listen_address::ListenAddress;
 use super::mail::MailConfig;
 use super::origin::Origin;
@@ -43,6 +44,7 @@ pub struct Config {
     /// public ones.
     pub outbound_ca: Option<PathBuf>,
     pub branding: BrandingConfig,
+    pub languages: LanguageConfig,
     pub backup: BackupConfig,
     pub metrics: MetricsConfig,
     /// Whether only commands and files can change shared settings.

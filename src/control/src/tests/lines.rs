@@ -158,7 +158,7 @@ fn requests() -> Vec<(ControlRequest, &'static str)> {
                     ..UserEdit::default()
                 },
             },
-            r#"{"ask":"user_edit","email":"ada@example.com","edit":{"first_name":null,"last_name":null,"username":"ada","attributes":{},"add_groups":[],"remove_groups":[],"expiry":null}}"#,
+            r#"{"ask":"user_edit","email":"ada@example.com","edit":{"first_name":null,"last_name":null,"username":"ada","attributes":{},"add_groups":[],"remove_groups":[],"expiry":null,"language":null}}"#,
         ),
         request(UserRequest::Attributes, r#"{"ask":"user_attributes"}"#),
         request(
@@ -321,6 +321,7 @@ fn account() -> AccountView {
         admin: true,
         role: None,
         expires_at: None,
+        language: String::new(),
         approved: true,
         verified: false,
         disabled: false,

@@ -5,7 +5,7 @@
 use sojourn_base::clock::Millis;
 use sojourn_base::config::group_name_error;
 use sojourn_base::error::Error;
-use sojourn_store::state::{Expiry, UserEdit};
+use sojourn_store::state::{Expiry, LanguageEdit, UserEdit};
 
 use super::{AccountImport, ImportOptions, ImportRow};
 use crate::email_address::normalize_email;
@@ -68,6 +68,7 @@ impl AccountImport {
             add_groups: groups,
             remove_groups: Vec::new(),
             expiry: row.expires_at.map(Expiry::At),
+            language: given(row.language).map(LanguageEdit::Set),
         });
         let edit = edit.map_err(describe_error)?;
         let now = self.log.now();

@@ -181,6 +181,7 @@ impl AccountImport {
             earlier: std::mem::take(earlier),
             can_edit: self.log.format() >= format::USERNAMES,
             can_expire: self.log.format() >= format::ACTIVITY,
+            can_store_language: self.log.format() >= format::LANGUAGES,
         };
         let planned = self.users.query(move |users| {
             let (plans, refused) = planner.plan_all(users, rows)?;

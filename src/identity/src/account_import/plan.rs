@@ -141,6 +141,8 @@ pub(super) struct Planner {
     pub can_edit: bool,
     /// Whether it can express expiry dates.
     pub can_expire: bool,
+    /// Whether it can express languages.
+    pub can_store_language: bool,
 }
 
 impl Planner {
@@ -180,6 +182,7 @@ impl Planner {
         };
         let username_error = row.username_error.take();
         let lost_expiry = row.edit.expiry.take_if(|_| !self.can_expire);
+        let lost_language = row.edit.language.take_if(|_| !self.can_store_language);
         let mut plan = match (by_id, users.by_email(&row.email)?) {
             (Some(stored), holder) if stored.user.email != row.email => {
                 let is_enabled =
@@ -201,6 +204,9 @@ impl Planner {
         };
         if lost_expiry.is_some() {
             plan = plan.leaving("gets an expiry date only after `sojourn cluster upgrade`");
+        }
+        if lost_language.is_some() {
+            plan = plan.leaving("gets a language only after `sojourn cluster upgrade`");
         }
         if let Some(why) = username_error {
             plan = plan.leaving(format!("does not get the user name of the row: {why}"));
@@ -486,6 +492,10 @@ fn add_differences(edit: &mut UserEdit, wanted: &UserEdit, user: &User) {
     edit.expiry = wanted
         .expiry
         .filter(|expiry| expiry.date() != user.expires_at);
+    edit.language = wanted
+        .language
+        .clone()
+        .filter(|language| !user.has_chosen_language && language.tag() != user.language);
     for (name, text) in &wanted.attributes {
         if !text.is_empty() && user.attributes.get(name) != Some(text) {
             edit.attributes.insert(name.clone(), text.clone());
@@ -515,6 +525,7 @@ fn describe_edit(edit: &UserEdit) -> Vec<String> {
         add_groups,
         remove_groups,
         expiry,
+        language,
     } = edit;
     let mut changes = Vec::new();
     changes.extend(
@@ -530,6 +541,11 @@ fn describe_edit(edit: &UserEdit) -> Vec<String> {
     }));
     changes.extend(add_groups.iter().map(|group| format!("joins {group}")));
     changes.extend(remove_groups.iter().map(|group| format!("leaves {group}")));
+    changes.extend(
+        language
+            .iter()
+            .map(|it| format!("language is {}", it.tag())),
+    );
     let date = expiry.and_then(Expiry::date).map(format_rfc3339);
     changes.extend(date.map(|date| format!("expires on {date:.10}")));
     changes

@@ -18,6 +18,9 @@ pub struct ImportRow {
     pub username: String,
     pub first_name: String,
     pub last_name: String,
+    /// The tag of a language.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub language: String,
     pub password: Option<ExportedHash>,
     /// Milliseconds since the Unix epoch.
     pub created_at: Option<Millis>,

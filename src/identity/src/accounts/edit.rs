@@ -1,5 +1,5 @@
-//! Edit: changes the names, the user name, the attributes, single groups and the expiry date of an
-//! account.
+//! Edit: changes the names, the user name, the attributes, single groups, the language and the
+//! expiry date of an account.
 //!
 //! Operators and admins can change all of these, and support the first and last name. People
 //! change their own attributes if the operator
@@ -19,6 +19,7 @@ use sojourn_store::state::{
 
 use super::Accounts;
 use super::expiry::check_expiry_date;
+use super::language::normalize_language;
 use crate::actor::Actor;
 use crate::administration::operator::normalize_groups;
 use crate::permission::Permission;
@@ -117,6 +118,9 @@ impl Accounts {
             Some(Expiry::Never) if self.log.format() < format::ACTIVITY => edit.expiry = None,
             Some(_) | None => {}
         }
+        if edit.language.is_some() {
+            self.log.needs(format::LANGUAGES)?;
+        }
         self.check_username_is_free(user, &edit).await?;
         Ok(edit_change(user, edit))
     }
@@ -147,6 +151,7 @@ impl Accounts {
             add_groups: normalize_groups(edit.add_groups)?,
             remove_groups: normalize_groups(edit.remove_groups)?,
             expiry: edit.expiry,
+            language: edit.language.as_ref().map(normalize_language).transpose()?,
         })
     }
 

@@ -3,6 +3,7 @@
 pub(crate) mod edit;
 pub(crate) mod expiry;
 pub(crate) mod history;
+pub(crate) mod language;
 pub(crate) mod links;
 mod mailed_proof;
 pub(crate) mod own_account;

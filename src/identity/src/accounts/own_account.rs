@@ -48,6 +48,8 @@ struct OwnData<'a> {
     role: Option<Role>,
     #[serde(skip_serializing_if = "Option::is_none")]
     expires_at: Option<String>,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    language: &'a str,
     approved: bool,
     created_at: String,
     last_sign_in: Option<String>,
@@ -275,6 +277,7 @@ impl Accounts {
             admin: user.admin,
             role: user.role,
             expires_at: user.expires_at.map(format_rfc3339),
+            language: &user.language,
             approved: user.approved,
             created_at: format_rfc3339(user.created_at),
             last_sign_in: history.last_sign_in.map(format_rfc3339),

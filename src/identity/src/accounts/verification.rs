@@ -14,7 +14,9 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::random;
 use sojourn_base::text::text;
 use sojourn_store::decide::EndUserSessions;
-use sojourn_store::state::{AccountStatus, AuthMethods, Expiry, NewUser, UserChange, UserEdit};
+use sojourn_store::state::{
+    AccountStatus, AuthMethods, Expiry, LanguageEdit, NewUser, UserChange, UserEdit,
+};
 
 use super::edit::add_change;
 use super::{Accounts, SignUp};
@@ -188,9 +190,11 @@ impl Accounts {
         edit: &UserEdit,
         browser: Browser<'_>,
     ) -> Result<Option<SessionGrant>> {
+        let language = &link.content.language;
         let edit = &UserEdit {
             expiry: link.content.account_expires_at.map(Expiry::At),
             add_groups: link.content.groups.clone(),
+            language: (!language.is_empty()).then(|| LanguageEdit::Set(language.clone())),
             ..edit.clone()
         };
         let is_invited = link.purpose == MailLinkPurpose::Invite;

@@ -18,6 +18,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
+use sojourn_base::locale::Locale;
 use sojourn_base::text::text;
 use sojourn_store::decide::{EndUserSessions, Op};
 use sojourn_store::replicated_log::ReplicatedLog;
@@ -66,6 +67,8 @@ pub struct InvitationTerms {
     pub makes_admin: bool,
     pub expiry: Expiry,
     pub groups: Vec<String>,
+    /// The invitation has this language, too.
+    pub language: Option<Locale>,
 }
 
 /// Invites people, and lists and withdraws invitations.
@@ -94,33 +97,20 @@ impl Invitations {
         email: &str,
         makes_admin: bool,
     ) -> Result<Invitation> {
-        self.invite_until(actor, email, makes_admin, Expiry::Never)
-            .await
-    }
-
-    /// Like [`Invitations::invite`], for an account that may expire.
-    ///
-    /// # Errors
-    /// As there; `Invalid` if the date has passed, or if the account would be an admin's.
-    pub async fn invite_until<'a>(
-        &self,
-        actor: impl Into<Actor<'a>>,
-        email: &str,
-        makes_admin: bool,
-        expiry: Expiry,
-    ) -> Result<Invitation> {
         let terms = InvitationTerms {
             makes_admin,
-            expiry,
+            expiry: Expiry::Never,
             groups: Vec::new(),
+            language: None,
         };
         self.invite_on_terms(actor.into(), email, &terms).await
     }
 
-    /// Like [`Invitations::invite_until`], for an account that may also join groups.
+    /// Like [`Invitations::invite`], for an account that may expire, join groups and have a language.
     ///
     /// # Errors
-    /// As there; `Invalid` for a malformed group name, or more groups than fit into a link.
+    /// As there; `Invalid` for a date that has passed or that an admin's account would get, for a
+    /// malformed group name, or for more groups than fit into a link.
     pub async fn invite_on_terms(
         &self,
         actor: Actor<'_>,
@@ -131,6 +121,7 @@ impl Invitations {
         let InvitationTerms {
             makes_admin,
             expiry,
+            language,
             ..
         } = *terms;
         let groups = normalize_groups(terms.groups.clone())?;
@@ -139,24 +130,31 @@ impl Invitations {
             // an older node would create the account without them
             self.log.needs(format::ACTIVITY)?;
         }
+        if language.is_some() {
+            self.log.needs(format::LANGUAGES)?;
+        }
         if let Expiry::At(date) = expiry {
             if makes_admin {
                 return Err(admin_cannot_expire_error());
             }
             check_expiry_date(&*self.log, date)?;
         }
-        self.create_invitation(email, makes_admin, expiry, groups, actor)
-            .await
+        let terms = InvitationTerms { groups, ..*terms };
+        self.create_invitation(email, terms, actor).await
     }
 
     async fn create_invitation(
         &self,
         email: &str,
-        makes_admin: bool,
-        expiry: Expiry,
-        groups: Vec<String>,
+        terms: InvitationTerms,
         actor: Actor<'_>,
     ) -> Result<Invitation> {
+        let InvitationTerms {
+            makes_admin,
+            expiry,
+            groups,
+            language,
+        } = terms;
         self.log.needs(format::ACCOUNTS)?;
         let email = normalize_email(email)?;
         if self
@@ -183,6 +181,7 @@ impl Invitations {
         let content = LinkContent {
             account_expires_at: expiry.date(),
             groups,
+            language: language.map_or("", Locale::tag).to_owned(),
             ..LinkContent::of_invitation(&email, epoch, makes_admin, inviter)
         };
         if let Err(error) = self.list_invitation(&id, &content).await {

@@ -41,6 +41,8 @@ fn user_claims(
         add("given_name", json!(user.profile.first_name));
         add("family_name", json!(user.profile.last_name));
         add("preferred_username", json!(username.unwrap_or(email)));
+        // an attribute with the same claim wins
+        add("locale", json!(user.language));
         for attribute in attributes.iter().filter(|it| !it.claim.is_empty()) {
             // a text from before the attribute had its type may not fit it
             let text = user.attributes.get(&attribute.name);

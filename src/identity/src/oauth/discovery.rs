@@ -6,12 +6,13 @@ use serde_json::{Value, json};
 use super::{OAuth, OauthScopes};
 
 /// The claims that ID tokens can contain, besides attributes and those that every token has.
-const CLAIMS: [&str; 14] = [
+const CLAIMS: [&str; 15] = [
     "sub",
     "name",
     "given_name",
     "family_name",
     "preferred_username",
+    "locale",
     "email",
     "email_verified",
     "groups",
@@ -47,8 +48,14 @@ impl OAuth {
         let attributes = settings.users.attributes.iter();
         let own_claims = attributes
             .map(|it| it.claim.as_str())
-            .filter(|claim| !claim.is_empty());
+            .filter(|claim| !claim.is_empty() && !CLAIMS.contains(claim));
         let claims: Vec<&str> = CLAIMS.into_iter().chain(own_claims).collect();
+        let languages: Vec<&str> = settings
+            .languages
+            .offered
+            .iter()
+            .map(|it| it.tag())
+            .collect();
         json!({
             "issuer": issuer,
             "authorization_endpoint": url("/oauth/authorize"),
@@ -71,6 +78,7 @@ impl OAuth {
             "prompt_values_supported": ["none", "login", "consent", "select_account"],
             "acr_values_supported": ["1", "2"],
             "claims_supported": claims,
+            "ui_locales_supported": languages,
             "authorization_response_iss_parameter_supported": true,
             "backchannel_logout_supported": true,
             "backchannel_logout_session_supported": true,

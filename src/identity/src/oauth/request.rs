@@ -17,7 +17,7 @@ use super::{Fields, OAuth, OauthError, OauthScopes, find_field, refuse};
 use crate::http_client::encode_text;
 
 /// The parameters that a request keeps while the person signs in. Others are ignored.
-const PARAMETERS: [&str; 15] = [
+const PARAMETERS: [&str; 16] = [
     "client_id",
     "redirect_uri",
     "response_type",
@@ -32,6 +32,7 @@ const PARAMETERS: [&str; 15] = [
     "max_age",
     "login_hint",
     "id_token_hint",
+    "ui_locales",
     STARTED,
 ];
 

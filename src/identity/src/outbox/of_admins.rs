@@ -100,6 +100,7 @@ impl Outbox {
             inviter: content.inviter.clone(),
             account_expires_at: content.account_expires_at,
             groups: content.groups.clone(),
+            language: content.language.clone(),
             ..OutgoingMail::new(MailKind::Invite, &content.email, None)
         };
         let budgets = vec![mail_budget(MailKind::Invite, &content.email)];
@@ -133,6 +134,7 @@ impl Outbox {
         let content = LinkContent {
             account_expires_at: mail.account_expires_at,
             groups: mail.groups.clone(),
+            language: mail.language.clone(),
             ..LinkContent::of_invitation(&mail.to, epoch, mail.makes_admin, mail.inviter.0.clone())
         };
         let age = mail.age(self.log.now());

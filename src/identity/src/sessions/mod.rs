@@ -17,7 +17,7 @@ pub(crate) mod list;
 mod lookup;
 mod passport;
 pub(crate) mod touch_queue;
-mod user_agent;
+pub(crate) mod user_agent;
 
 use std::fmt;
 use std::sync::Arc;
@@ -196,6 +196,11 @@ impl Sessions {
             };
             match outcome? {
                 Outcome::Session(entry) => {
+                    if let (Some(proved), Some(locale)) =
+                        (&new_session.user, browser.client.language)
+                    {
+                        self.users.guess_language(proved.user, locale).await;
+                    }
                     let session = Session { sid, key, entry };
                     let cookie = self.config.load().signer.sign(&session.sid);
                     return Ok(SessionGrant {

@@ -41,6 +41,13 @@ const SYSTEMS: [(&str, &str); 9] = [
     ("BSD", "BSD"),
 ];
 
+/// The browser and the system, if a text is a [`label`] that names both.
+pub fn split_device_label(text: &str) -> Option<(&str, &str)> {
+    let is_in = |names: &[(&str, &str)], wanted| names.iter().any(|(_, name)| *name == wanted);
+    let (browser, system) = text.split_once(" on ")?;
+    (is_in(&BROWSERS, browser) && is_in(&SYSTEMS, system)).then_some((browser, system))
+}
+
 /// A label such as `Firefox on Linux`, `Safari on iPhone`, `curl 8.5` or `unknown`: at most 40
 /// characters of printable ASCII.
 pub fn label(user_agent: &str) -> String {

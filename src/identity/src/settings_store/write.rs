@@ -234,6 +234,10 @@ pub(crate) fn since_format(key: &ValueKey, values: &SettingValues) -> u32 {
         (ValueKey::Setting(Setting::Locked), Some(_)) => format::APP_RULES,
         (ValueKey::Setting(setting), Some(_)) if setting.is_for_operators() => format::ACTIVITY,
         (ValueKey::Member(Member::AttributeType, _), Some(_)) => format::ATTRIBUTE_TYPES,
+        (ValueKey::Setting(Setting::LanguagesDefault | Setting::LanguagesOffered), Some(_)) => {
+            format::LANGUAGES
+        }
+        (key, Some(_)) if key.setting() == Setting::Texts => format::LANGUAGES,
         _ => format::SETTINGS,
     }
 }

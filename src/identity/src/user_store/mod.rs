@@ -2,6 +2,7 @@
 
 pub(crate) mod changes;
 mod history;
+mod language;
 pub(crate) mod replaceable;
 
 use std::sync::Arc;

@@ -22,6 +22,7 @@ pub const NAMES: &[(&str, Field)] = &[
     ("createdTimestamp", Field::CreatedAt),
     ("enabled", Field::Enabled),
     ("groups", Field::Groups),
+    ("attributes.locale", Field::Language),
 ];
 
 pub fn is_user(user: &Members) -> bool {

@@ -18,4 +18,5 @@ pub const NAMES: &[(&str, Field)] = &[
     ("createTimestamp", Field::CreatedAt),
     ("whenCreated", Field::CreatedAt),
     ("memberOf", Field::Groups),
+    ("preferredLanguage", Field::Language),
 ];

@@ -3,6 +3,7 @@
 //! The line contains the Unix user who ran the command and the account's id. Commands that only
 //! read, and commands that failed, are not logged.
 
+use sojourn_control::protocol::Expiry;
 use sojourn_control::protocol::{GroupChange, Invitation};
 use sojourn_control::{
     ActivityRequest, AppRequest, ClusterRequest, ControlRequest, ControlResponse, GroupRequest,
@@ -82,14 +83,23 @@ impl AuditEntry {
             UserRequest::Disable { email } => Self::account("user disable", email),
             UserRequest::Enable { email } => Self::account("user enable", email),
             UserRequest::Groups { email, .. } => Self::account("user groups", email),
-            UserRequest::Invite { email, admin: true } => {
-                Self::account("user invite --admin", email)
-            }
+            UserRequest::Invite { email, admin: true }
+            | UserRequest::InviteInLanguage {
+                email, admin: true, ..
+            } => Self::account("user invite --admin", email),
             UserRequest::Invite {
                 email,
                 admin: false,
+            }
+            | UserRequest::InviteInLanguage {
+                email,
+                expiry: Expiry::Never,
+                ..
             } => Self::account("user invite", email),
-            UserRequest::InviteUntil { email, .. } => Self::account("user invite --until", email),
+            UserRequest::InviteUntil { email, .. }
+            | UserRequest::InviteInLanguage { email, .. } => {
+                Self::account("user invite --until", email)
+            }
             UserRequest::WithdrawInvitation { email } => Self {
                 name: identity
                     .invitations

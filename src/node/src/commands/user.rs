@@ -5,7 +5,8 @@ use sojourn_base::limits;
 use sojourn_control::protocol::{AddedUser, DefinedAttribute, UserAddRequest};
 use sojourn_control::{Caller, ControlResponse, UserRequest};
 use sojourn_identity::{
-    AccountView, Actor, AdminAction, Identity, OneTimeLink, OperatorSignUp, SignUp,
+    AccountView, Actor, AdminAction, Expiry, Identity, InvitationTerms, OneTimeLink,
+    OperatorSignUp, SignUp, parse_language,
 };
 
 /// Executes a request.
@@ -93,11 +94,15 @@ pub async fn execute(
             .invite(Actor::Operator, &email, admin)
             .await
             .map(ControlResponse::Invited),
-        UserRequest::InviteUntil { email, expiry } => identity
-            .invitations
-            .invite_until(Actor::Operator, &email, false, expiry)
-            .await
-            .map(ControlResponse::Invited),
+        UserRequest::InviteUntil { email, expiry } => {
+            invite(identity, &email, false, expiry, "").await
+        }
+        UserRequest::InviteInLanguage {
+            email,
+            admin,
+            expiry,
+            language,
+        } => invite(identity, &email, admin, expiry, &language).await,
         UserRequest::WithdrawInvitation { email } => withdraw_invitation(identity, &email).await,
         UserRequest::Invitations { after } => {
             list_invitations(identity, &after.unwrap_or_default()).await
@@ -192,6 +197,26 @@ async fn find_account(identity: &Identity, email: &str) -> Result<AccountView> {
         .find_account_overview(email)
         .await?
         .account)
+}
+
+async fn invite(
+    identity: &Identity,
+    email: &str,
+    makes_admin: bool,
+    expiry: Expiry,
+    language: &str,
+) -> Result<ControlResponse> {
+    let terms = InvitationTerms {
+        makes_admin,
+        expiry,
+        groups: Vec::new(),
+        language: parse_language(language)?,
+    };
+    let invitations = &identity.invitations;
+    let invitation = invitations
+        .invite_on_terms(Actor::Operator, email, &terms)
+        .await?;
+    Ok(ControlResponse::Invited(invitation))
 }
 
 async fn add_account(identity: &Identity, new: UserAddRequest) -> Result<ControlResponse> {

@@ -60,6 +60,9 @@ pub const ACTIVITY: u32 = 9;
 /// Access rules have conditions, admit keys and guest passes, and sign identities. Sessions reach other
 /// domains by tickets, and note when their newest authentication had no second factor.
 pub const CONDITIONS: u32 = 9;
+/// Users, invitations and queued mails have a language. The settings name the offered languages, and
+/// replace texts.
+pub const LANGUAGES: u32 = 9;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

@@ -127,7 +127,9 @@ pub use rope::Rope;
 pub use session_meta::{AuthMethod, SessionMeta, SessionMetaRef, SignedIn, UserId};
 pub use snapshot::Generation;
 pub use token::{GuestLink, PersonalAccessToken, Scopes, TokenKind};
-pub use user::{AccountStatus, Attributes, Expiry, Role, User, UserEdit, UserExtension, UserRow};
+pub use user::{
+    AccountStatus, Attributes, Expiry, LanguageEdit, Role, User, UserEdit, UserExtension, UserRow,
+};
 pub use user_summaries::UserSummary;
 pub use users::Users;
 

@@ -347,6 +347,8 @@ impl UserChange {
             | Self::SetProviderGroups { .. }
             | Self::AddLinkedUser { .. }
             | Self::UnlinkAllProviders { .. } => format::OPENID,
+            Self::Create { user, .. } if !user.language.is_empty() => format::LANGUAGES,
+            Self::Edit { edit, .. } if edit.language.is_some() => format::LANGUAGES,
             Self::Create { user, .. } if user.expires_at.is_some() => format::ACTIVITY,
             Self::Edit { edit, .. } if edit.expiry.is_some() => format::ACTIVITY,
             Self::Create { .. } | Self::Edit { .. } => format::USERNAMES,

@@ -35,6 +35,10 @@ pub struct User {
     /// The date on which the account is disabled, in milliseconds since the Unix epoch. Admins have
     /// none.
     pub expires_at: Option<Millis>,
+    /// The tag of the language for emails; empty if it is unknown.
+    pub language: String,
+    /// Whether the user chose that language. Only then does it apply to pages in every browser.
+    pub has_chosen_language: bool,
     /// A value that another module caches with this user. It is not stored.
     #[serde(skip)]
     pub extension: UserExtension,
@@ -87,6 +91,35 @@ impl Expiry {
     }
 }
 
+/// A new language for an account, by its tag.
+///
+/// The log stores the number of each variant: add new ones at the end, with a step of the format.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum LanguageEdit {
+    /// Replaces the language, also one that the user chose. An empty tag removes it.
+    Set(String),
+    /// The user's own choice.
+    Choose(String),
+    /// Takes effect only if the account has no language.
+    Guess(String),
+}
+
+impl LanguageEdit {
+    pub fn tag(&self) -> &str {
+        let (Self::Set(tag) | Self::Choose(tag) | Self::Guess(tag)) = self;
+        tag
+    }
+
+    fn apply(self, user: &mut User) {
+        (user.language, user.has_chosen_language) = match self {
+            Self::Guess(_) if !user.language.is_empty() => return,
+            Self::Set(tag) | Self::Guess(tag) => (tag, false),
+            Self::Choose(tag) => (tag, true),
+        };
+    }
+}
+
 /// The texts of the attributes that the operator has defined, by their names.
 pub type Attributes = BTreeMap<String, String>;
 
@@ -106,6 +139,7 @@ pub struct UserEdit {
     pub add_groups: Vec<String>,
     pub remove_groups: Vec<String>,
     pub expiry: Option<Expiry>,
+    pub language: Option<LanguageEdit>,
 }
 
 impl UserEdit {
@@ -123,6 +157,7 @@ impl UserEdit {
             add_groups,
             remove_groups,
             expiry,
+            language,
         } = self.clone();
         user.profile.first_name = first_name.unwrap_or(user.profile.first_name);
         user.profile.last_name = last_name.unwrap_or(user.profile.last_name);
@@ -134,6 +169,9 @@ impl UserEdit {
         user.groups.sort();
         user.groups.dedup();
         user.expires_at = expiry.map_or(user.expires_at, Expiry::date);
+        if let Some(language) = language {
+            language.apply(&mut user);
+        }
         user
     }
 }

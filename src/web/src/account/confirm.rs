@@ -31,11 +31,13 @@ use super::next_step::NextStep;
 use super::paths::{CONFIRM_PATH, SECURITY_PATH};
 use super::proof_purpose;
 use super::providers::list_proofs;
-use crate::layout::{FormError, RejectedForm};
+use crate::language::switch::STEP_FIELD;
+use crate::layout::{FormError, Reader, RejectedForm, ReturnTo};
+use crate::server::form::Form;
 use crate::server::request::is_unsafe;
 use crate::server::response;
 use crate::server::route::{RouteKind, RouteMatch, RouteTable};
-use crate::signin::mail_code::MailForm;
+use crate::signin::mail_code::{CODE_PATH, MailForm};
 use crate::signin::passkey_answer::parse_passkey_answer;
 use crate::signin::redirect::{next_query, redirect_to_sign_in, requested_redirect};
 use crate::{
@@ -86,9 +88,14 @@ pub async fn show_form(context: &WebContext, request: &Request) -> Result<HttpRe
 }
 
 /// `POST /account/confirm`: a password, a code, the answer of a passkey, or the wish for a mailed
-/// link.
+/// link. The form of the language switch shows the page again.
 pub async fn submit_proof(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let form = owner.request.parse_form()?;
+    if form.has_field(STEP_FIELD) {
+        let fields = Form::parse(form.raw(STEP_FIELD).as_bytes())?;
+        let step = NextStep::parse(&fields, &context.settings)?;
+        return owner.show(&ConfirmPage::load(context, owner, step).await?);
+    }
     let step = NextStep::parse(&form, &context.settings)?;
     if form.has_field(MAIL_FIELD) {
         return send_mail(context, owner, step).await;
@@ -116,7 +123,7 @@ pub async fn submit_proof(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
         .prove_again(owner, proof, &owner.client)
         .await
     {
-        Ok(grant) => step.take(context, owner.request, &grant).await,
+        Ok(grant) => step.take(context, owner, &grant).await,
         Err(error) => {
             let is_wrong = matches!(error, Error::InvalidCredentials);
             let mut refusal = RejectedForm::from_error(error, &[])?;
@@ -189,7 +196,7 @@ impl NextStep {
     async fn take(
         &self,
         context: &WebContext,
-        request: &Request,
+        owner: &Owner<'_>,
         grant: &SessionGrant,
     ) -> Result<HttpResponse> {
         let response = if self.action.is_empty() {
@@ -199,7 +206,7 @@ impl NextStep {
                 &self.next
             })?
         } else {
-            self.run_form(context, request, grant).await?
+            self.run_form(context, owner, grant).await?
         };
         set_cookies_first(response, &context.settings, grant)
     }
@@ -209,13 +216,15 @@ impl NextStep {
     async fn run_form(
         &self,
         context: &WebContext,
-        request: &Request,
+        owner: &Owner<'_>,
         grant: &SessionGrant,
     ) -> Result<HttpResponse> {
+        let request = owner.request;
+        let reader = Reader::of(request, &context.settings, owner);
         let RouteMatch::Endpoint(endpoint, params) = FORMS.find(&Method::POST, &self.action) else {
             let problem =
                 ProblemDetails::new(StatusCode::BAD_REQUEST, text!("error-form-not-continued"));
-            return Ok(problem.to_page(&context.settings, request.language()));
+            return Ok(problem.to_page(&context.settings, reader));
         };
         let request = Request {
             path: self.action.clone(),
@@ -223,13 +232,14 @@ impl NextStep {
             body: Bytes::from(self.fields.clone()),
             headers: add_new_cookies(request.headers.clone(), &context.settings, grant)?,
             params,
+            form_page: endpoint.route.form_page,
             ..request.clone()
         };
         match (endpoint.route.handler)(context, &request).await {
             Ok(response) => Ok(response),
             Err(Error::NotSignedIn) => endpoint.route.redirect_to_sign_in(&request),
             Err(error) => Ok(ProblemDetails::from_error(error, endpoint.route.path)
-                .to_page(&context.settings, request.language())),
+                .to_page(&context.settings, reader)),
         }
     }
 }
@@ -340,6 +350,14 @@ impl ConfirmPage {
 
 impl Page for ConfirmPage {
     const TEMPLATE: &'static str = "confirm.html";
+
+    fn return_to(&self) -> ReturnTo {
+        if self.is_mailed {
+            ReturnTo::Page(format!("{CODE_PATH}{}", next_query(&self.return_page)))
+        } else {
+            ReturnTo::Confirmation(self.step.to_fields())
+        }
+    }
 }
 
 #[cfg(test)]

@@ -6,12 +6,13 @@
 
 use serde::Serialize;
 use sojourn_base::error::{Error, Result};
-use sojourn_base::text::text;
+use sojourn_base::text::{Text, text};
 use sojourn_identity::{FactorType, PasskeyChallenge, PasskeyOccasion, SecondStep};
 
 use super::new_factor::added_response;
 use super::paths::{AFTER_RECOVERY_CODE, redirect_to_security};
 use crate::layout::FormError;
+use crate::layout::device::passkey_name;
 use crate::layout::time_format::DisplayTime;
 use crate::server::response;
 use crate::signin::destination::find_service;
@@ -103,7 +104,7 @@ pub struct LostDevicePage {
 struct DeviceRow {
     id: String,
     kind: FactorType,
-    name: String,
+    name: Text,
     created: DisplayTime,
     is_lost: bool,
 }
@@ -129,7 +130,7 @@ impl LostDevicePage {
             created: DisplayTime::date(factor.created_at),
             id: factor.id,
             kind: factor.kind,
-            name: factor.name,
+            name: passkey_name(factor.name),
             is_lost,
         });
         Ok(Self {

@@ -14,7 +14,7 @@ use sojourn_identity::{
 
 use super::paths::{SECURITY_PATH, redirect_to_security, security_path};
 use super::security_page::{confirmation_form, reject_factor_form};
-use crate::layout::FormError;
+use crate::layout::{FormError, ReturnTo};
 use crate::server::response;
 use crate::signin::mail_code::MailForm;
 use crate::signin::passkey_answer::parse_passkey_answer;
@@ -297,6 +297,10 @@ pub struct RecoveryCodesPage {
 
 impl Page for RecoveryCodesPage {
     const TEMPLATE: &'static str = "recovery-codes.html";
+
+    fn return_to(&self) -> ReturnTo {
+        ReturnTo::Nowhere
+    }
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use sojourn_base::error::Result;
 use super::paths::{
     APPS_PATH, PROFILE_PATH, PROVED, SECURITY_PATH, SESSIONS_PATH, TOKENS_PATH, security_path,
 };
+use crate::oauth::request_url::encode_fields;
 use crate::server::form::Form;
 use crate::signin::redirect::{next_query, validate_redirect};
 use crate::{Request, WebSettings};
@@ -65,6 +66,18 @@ impl NextStep {
             next: validate_redirect(form.text("next")?, settings).unwrap_or_default(),
             needs_factor: form.raw("factor") == "2",
         })
+    }
+
+    /// The URL-encoded fields that [`NextStep::parse`] reads.
+    pub(super) fn to_fields(&self) -> String {
+        let factor = if self.needs_factor { "2" } else { "" };
+        let fields = [
+            ("action", &*self.action),
+            ("fields", &self.fields),
+            ("next", &self.next),
+            ("factor", factor),
+        ];
+        encode_fields(&fields.map(|(name, value)| (name.to_owned(), value.to_owned())))
     }
 
     /// The page for people who return from a provider: the next page, or the one that has the form.

@@ -10,9 +10,9 @@ use sojourn_identity::{EmailChange, Profile};
 
 use super::paths::PROFILE_PATH;
 use super::redirect_with_notice;
-use crate::layout::FormError;
 use crate::layout::attribute_fields::{AttributeField, read_attributes};
 use crate::layout::time_format::DisplayTime;
+use crate::layout::{FormError, ReturnTo};
 use crate::server::response;
 use crate::signin::mail_code::{CODE_PATH, MailForm};
 use crate::{HttpResponse, Owner, Page, WebContext};
@@ -23,6 +23,7 @@ fn find_notice(did: &str) -> Option<Text> {
         "details" => text!("account-did-details"),
         "names" => text!("account-did-names"),
         "address" => text!("account-did-address"),
+        "language" => text!("language-saved"),
         // a mailed link leads here
         "email" => text!("account-did-email"),
         _ => return None,
@@ -161,6 +162,10 @@ pub struct DeletedPage;
 
 impl Page for DeletedPage {
     const TEMPLATE: &'static str = "deleted.html";
+
+    fn return_to(&self) -> ReturnTo {
+        ReturnTo::Nowhere
+    }
 }
 
 /// What the page shows besides the viewer.
@@ -171,6 +176,8 @@ pub struct ProfilePage {
     pub names: NameForm,
     pub details: OwnDetails,
     pub email: EmailForm,
+    /// The tag of the language that the person has chosen; empty if pages follow the browser.
+    pub chosen_language: &'static str,
     pub delete_error: Option<FormError>,
 }
 
@@ -226,9 +233,16 @@ impl ProfilePage {
                 has_mail: context.identity.outbox.is_enabled(),
                 form_error: None,
             },
+            chosen_language: find_chosen_language(owner),
             delete_error: None,
         }
     }
+}
+
+fn find_chosen_language(owner: &Owner<'_>) -> &'static str {
+    let of_account = owner.settings.languages.find(&owner.user.language);
+    let chosen = of_account.filter(|_| owner.user.has_chosen_language);
+    chosen.map_or("", |language| language.tag)
 }
 
 impl Page for ProfilePage {

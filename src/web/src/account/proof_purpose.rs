@@ -13,6 +13,7 @@ use super::paths::{
     SECOND_STEP_PATH, SECURITY_PATH, TOKENS_PATH,
 };
 use crate::WebContext;
+use crate::layout::device::passkey_name;
 use crate::server::form::Form;
 use crate::signin::destination::find_service;
 use crate::signin::provider_cookies::LINK_PATH;
@@ -118,7 +119,10 @@ async fn describe_form(
             let factors = identity.factors.list_factors(visitor).await?;
             let factor = factors.into_iter().find(|factor| factor.id == *id);
             factor.and_then(|factor| match factor.kind {
-                FactorType::Passkey => Some(text!("confirm-to-remove-passkey", name = factor.name)),
+                FactorType::Passkey => Some(text!(
+                    "confirm-to-remove-passkey",
+                    name = passkey_name(factor.name)
+                )),
                 FactorType::Totp => Some(text!("confirm-to-remove-app")),
                 FactorType::RecoveryCodes | FactorType::Provider => None,
             })

@@ -7,6 +7,7 @@ use sojourn_identity::{FactorType, FactorView, ProviderButton, SecondStep, Visit
 
 use super::paths::{CONFIRM_PATH, PROVED, security_path};
 use super::provider_row::{ProviderRow, list_rows};
+use crate::layout::device::passkey_name;
 use crate::layout::time_format::DisplayTime;
 use crate::layout::{FormError, RejectedForm, password_hint};
 use crate::signin::destination::find_service;
@@ -127,7 +128,7 @@ impl Page for SecurityPage {
 #[derive(Debug, Clone, Serialize)]
 pub struct FactorRow {
     id: String,
-    name: String,
+    name: Text,
     created: DisplayTime,
     used: Option<DisplayTime>,
     is_confirmed: bool,
@@ -142,7 +143,7 @@ impl FactorRow {
             used: factor.last_used.map(DisplayTime::date),
             is_confirmed: factor.confirmed,
             id: factor.id,
-            name: factor.name,
+            name: passkey_name(factor.name),
             left: factor.left,
         }
     }

@@ -116,15 +116,15 @@ async fn confirmation_names_only_what_is_ours() {
     );
     let heading = |response| read_after(&text(&response), "<h1 id=\"title\">");
     for (path, purpose) in [
-        (remove.as_str(), ", to remove the passkey “phone”"),
+        (remove.as_str(), " to remove the passkey “phone”"),
         ("/account/security/factors/evil/remove", ""),
         (
             "/account/security/second-step",
-            ", to turn off the second step",
+            " to turn off two-step verification",
         ),
-        ("/account/delete", ", to delete your account"),
-        ("/account/tokens", ", to make a token"),
-        ("/auth/evil", ", to connect an account elsewhere"),
+        ("/account/delete", " to delete your account"),
+        ("/account/tokens", " to create a token"),
+        ("/auth/evil", " to connect an external account"),
         ("/admin/users/disable", ""),
     ] {
         let request = ada.request(Method::POST, path, &[("name", "evil"), ("id", "evil")]);
@@ -135,7 +135,7 @@ async fn confirmation_names_only_what_is_ours() {
         );
     }
     for (query, purpose) in [
-        ("next=/account/security/passkey", ", to add a passkey"),
+        ("next=/account/security/passkey", " to add a passkey"),
         ("next=/evil&action=/account/delete&purpose=evil", ""),
     ] {
         let response = ada.get(&format!("/account/confirm?{query}")).await;

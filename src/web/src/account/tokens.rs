@@ -11,8 +11,8 @@ use sojourn_identity::{
 
 use super::paths::TOKENS_PATH;
 use super::redirect_with_notice;
-use crate::layout::FormError;
 use crate::layout::time_format::DisplayTime;
+use crate::layout::{FormError, ReturnTo};
 use crate::server::form::Form;
 use crate::{HttpResponse, Owner, Page, WebContext};
 
@@ -237,4 +237,11 @@ impl TokensPage {
 
 impl Page for TokensPage {
     const TEMPLATE: &'static str = "tokens.html";
+
+    fn return_to(&self) -> ReturnTo {
+        match self.fresh {
+            Some(_) => ReturnTo::Nowhere,
+            None => ReturnTo::Request,
+        }
+    }
 }

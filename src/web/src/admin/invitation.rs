@@ -7,7 +7,8 @@ use serde::Serialize;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::Text;
 use sojourn_identity::{
-    Actor, InvitationTerms, OpenInvitation, Permission, parse_expiry, split_pasted_list,
+    Actor, InvitationTerms, OpenInvitation, Permission, parse_expiry, parse_language,
+    split_pasted_list,
 };
 
 use super::LinkBox;
@@ -31,13 +32,15 @@ pub async fn show_form(context: &WebContext, admin: &Owner<'_>) -> Result<HttpRe
     admin.show(&InvitationPage::load(context, InvitationForm::default()).await?)
 }
 
-/// `POST /admin/invite`. Fields: `email`, a pasted list; `group[]`; `expires_at`; `admin`, a checkbox.
+/// `POST /admin/invite`. Fields: `email`, a pasted list; `group[]`; `expires_at`; `language`;
+/// `admin`, a checkbox.
 pub async fn invite(context: &WebContext, admin: &Owner<'_>) -> Result<HttpResponse> {
     let form = admin.request.parse_form()?;
     let entered = InvitationForm {
         email: form.text("email")?.to_owned(),
         groups: form.owned_list("group")?,
         expires_at: form.text("expires_at")?.to_owned(),
+        language: form.text("language")?.to_owned(),
         makes_admin: form.is_checked("admin"),
     };
     let mut page = InvitationPage::load(context, entered).await?;
@@ -87,6 +90,7 @@ struct InvitationForm {
     email: String,
     groups: Vec<String>,
     expires_at: String,
+    language: String,
     makes_admin: bool,
 }
 
@@ -95,6 +99,8 @@ struct InvitationPage {
     entered: InvitationForm,
     form_error: Option<FormError>,
     groups: Vec<GroupChoice>,
+    /// The tags and the names of the offered languages.
+    languages: Vec<(&'static str, &'static str)>,
     sends_mail: bool,
     invited: Vec<InvitedRow>,
     refusals: Vec<Refusal>,
@@ -109,7 +115,9 @@ struct InvitedRow {
 
 impl InvitationPage {
     async fn load(context: &WebContext, entered: InvitationForm) -> Result<Self> {
+        let offered = context.settings.languages.offered().iter();
         Ok(Self {
+            languages: offered.map(|it| (it.tag(), it.english_name())).collect(),
             entered,
             form_error: None,
             groups: GroupChoices::load(context).await?.groups,
@@ -141,6 +149,7 @@ impl InvitationPage {
             makes_admin: self.entered.makes_admin,
             expiry: parse_expiry(&self.entered.expires_at)?,
             groups: self.entered.groups.clone(),
+            language: parse_language(&self.entered.language)?,
         };
         let invitations = &context.identity.invitations;
         let results = join_all(

@@ -10,6 +10,8 @@ pub(super) const SETTINGS_PATH: &str = "/admin/settings";
 pub(super) enum Section {
     Address,
     Branding,
+    Languages,
+    Texts,
     Email,
     Accounts,
     Sessions,
@@ -34,6 +36,8 @@ impl Section {
     const ALL: &[Self] = &[
         Self::Address,
         Self::Branding,
+        Self::Languages,
+        Self::Texts,
         Self::Email,
         Self::Accounts,
         Self::Sessions,
@@ -74,6 +78,8 @@ impl Section {
         match self {
             Self::Address => ("web", "Address", "Where people reach this site, and where they may go from it."),
             Self::Branding => ("branding", "Branding", "Your name, logo and colour, on pages and in emails."),
+            Self::Languages => ("languages", "Languages", "The languages of pages and emails. This console is always in English."),
+            Self::Texts => ("texts", "Texts", "Your own wording for single texts of pages and emails."),
             Self::Email => ("mail", "Email", "For invitations, new passwords and security notices."),
             Self::Accounts => ("users", "Accounts", "Who can sign up, and what people need to sign in."),
             Self::Sessions => ("sessions", "Sessions", "How long people stay signed in, and which hosts get the cookie."),
@@ -91,7 +97,11 @@ impl Section {
 
     /// If it consists of tables, each of which has a page.
     pub fn collection(self) -> Option<Collection> {
-        let collections = [Collection::Providers, Collection::Attributes];
+        let collections = [
+            Collection::Providers,
+            Collection::Attributes,
+            Collection::Texts,
+        ];
         collections
             .into_iter()
             .find(|it| it.setting().name() == self.id())
@@ -116,7 +126,7 @@ impl Section {
             count: match section.collection() {
                 Some(Collection::Providers) => config.providers.len(),
                 Some(Collection::Attributes) => config.users.attributes.len(),
-                Some(Collection::Groups | Collection::Apps) | None => 0,
+                Some(Collection::Groups | Collection::Apps | Collection::Texts) | None => 0,
             },
             is_current: *section == self,
         };

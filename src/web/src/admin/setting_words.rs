@@ -6,6 +6,7 @@ use serde_json::Value as Json;
 use sojourn_base::config::{
     Collection, Config, HIDDEN_VALUE, Member, Setting, ValueKey, ValueKind,
 };
+use sojourn_base::locale::Locale;
 
 /// The label of a field, and the hint below it.
 pub(super) fn describe_field(key: &ValueKey) -> (&'static str, &'static str) {
@@ -54,6 +55,8 @@ fn describe_setting(setting: Setting) -> (&'static str, &'static str) {
         Setting::BrandingSupport => ("Where people get help", "An email address or a URL."),
         Setting::BrandingPrivacy => ("Privacy policy", "A URL."),
         Setting::BrandingTerms => ("Terms of service", "A URL."),
+        Setting::LanguagesDefault => ("Default language", "For people whose own language is unknown or not offered."),
+        Setting::LanguagesOffered => ("Offered languages", "Tags, separated by commas: en, de, es, fr, it, nl, pl, pt-BR, tr, ar, ja, zh-Hans. If empty, all are offered."),
         Setting::ActivityKeep => ("Keep events for", ""),
         Setting::ActivitySize => ("Size limit", ""),
         Setting::ActivityTimeZone => ("Time zone", ""),
@@ -100,7 +103,14 @@ fn describe_member(member: Member) -> (&'static str, &'static str) {
         Member::AppShare => ("Share of the memory", "In percent."),
         Member::AppSecret => ("Secret", ""),
         Member::AppGroups => ("Who may open it", ""),
+        Member::TextEnglish | Member::TextGerman | Member::TextSpanish | Member::TextFrench | Member::TextItalian
+        | Member::TextDutch | Member::TextPolish | Member::TextPortuguese | Member::TextTurkish | Member::TextArabic
+        | Member::TextJapanese | Member::TextChinese => (name_language(member.name()), ""),
     }
+}
+
+fn name_language(tag: &str) -> &str {
+    Locale::from_tag(tag).map_or(tag, |locale| locale.english_name())
 }
 
 /// What one of the choices of a setting is called.
@@ -136,6 +146,7 @@ pub(super) fn describe_choice<'a>(key: &ValueKey, choice: &'a str) -> &'a str {
         (Setting::Apps, "email") => "Their email address",
         (Setting::Apps, "asked") => "If it asks for them",
         (Setting::Apps, "always") => "Always",
+        (Setting::LanguagesDefault, tag) => name_language(tag),
         _ => choice,
     }
 }
@@ -183,6 +194,7 @@ pub(super) fn noun_of(collection: Collection) -> &'static str {
         Collection::Attributes => "attribute",
         Collection::Groups => "group",
         Collection::Apps => "app",
+        Collection::Texts => "edited text",
     }
 }
 

@@ -5,7 +5,7 @@
 
 use serde::Serialize;
 use serde_json::Value as Json;
-use sojourn_base::config::{HIDDEN_VALUE, SettingValues, ValueKey, ValueKind};
+use sojourn_base::config::{HIDDEN_VALUE, Setting, SettingValues, ValueKey, ValueKind};
 use sojourn_base::error::Result;
 use sojourn_identity::settings::invalid_setting;
 
@@ -57,6 +57,8 @@ impl ValueField {
             ValueKind::Choice(choices) => (Control::Choice, choices),
             ValueKind::BooleanOrAuto => (Control::Choice, &["auto", "true", "false"][..]),
             ValueKind::Boolean => (Control::Flag, &[][..]),
+            // each variant of a text has a line
+            _ if key.setting() == Setting::Texts => (Control::Lines, &[][..]),
             kind if kind.is_secret() => (Control::Secret, &[][..]),
             _ => (Control::Text, &[][..]),
         };

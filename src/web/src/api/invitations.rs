@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::clock::format_rfc3339;
 use sojourn_base::error::Result;
 use sojourn_base::limits;
-use sojourn_identity::{Actor, OpenInvitation, parse_expiry};
+use sojourn_identity::{Actor, InvitationTerms, OpenInvitation, parse_expiry, parse_language};
 use utoipa::ToSchema;
 
 use super::users::{HandoverLinkBody, authenticate_admin};
@@ -46,7 +46,7 @@ pub async fn list(context: &WebContext, request: &Request) -> Result<HttpRespons
     responses(
         (status = 201, description = "the invitation", body = InvitationBody),
         (status = 409, description = "the email address already has an account"),
-        (status = 422, description = "the email address or the date is invalid"),
+        (status = 422, description = "the email address, the date or the language is invalid"),
     ))]
 pub async fn invite(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let admin = authenticate_admin(context, request).await?;
@@ -54,12 +54,18 @@ pub async fn invite(context: &WebContext, request: &Request) -> Result<HttpRespo
         email,
         admin: makes_admin,
         account_expires_at,
+        language,
     } = request.parse_body()?;
-    let expiry = parse_expiry(&account_expires_at.unwrap_or_default())?;
+    let terms = InvitationTerms {
+        makes_admin,
+        expiry: parse_expiry(&account_expires_at.unwrap_or_default())?,
+        groups: Vec::new(),
+        language: parse_language(&language.unwrap_or_default())?,
+    };
     let invitation = context
         .identity
         .invitations
-        .invite_until(Actor::Token(&admin), &email, makes_admin, expiry)
+        .invite_on_terms(Actor::Token(&admin), &email, &terms)
         .await?;
     let link = HandoverLinkBody::of(&invitation.link);
     let body = InvitationBody {
@@ -100,6 +106,9 @@ pub struct NewInvitationBody {
     /// day in UTC. Not for admins.
     #[schema(example = "2030-01-31")]
     pub account_expires_at: Option<String>,
+    /// The language of the invitation and of the account's emails.
+    #[schema(example = "de")]
+    pub language: Option<String>,
 }
 
 /// A new invitation.

@@ -35,6 +35,7 @@ fn account() -> AccountView {
         admin: true,
         role: None,
         expires_at: None,
+        language: String::new(),
         approved: true,
         verified: false,
         disabled: false,

@@ -12,8 +12,8 @@ use sojourn_base::clock::format_rfc3339;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_identity::{
-    AccountOverview, AccountView, Actor, Attributes, OneTimeLink, PeopleFilter, Profile, Role,
-    Scopes, User, UserEdit, parse_expiry,
+    AccountOverview, AccountView, Actor, Attributes, LanguageEdit, OneTimeLink, PeopleFilter,
+    Profile, Role, Scopes, User, UserEdit, parse_expiry,
 };
 use utoipa::ToSchema;
 
@@ -179,6 +179,9 @@ pub struct UserEditBody {
     /// UTC.
     #[schema(example = "2030-01-31")]
     pub expires_at: Option<String>,
+    /// The language of the account's emails.
+    #[schema(example = "de")]
+    pub language: Option<String>,
 }
 
 impl TryFrom<UserEditBody> for UserEdit {
@@ -193,6 +196,7 @@ impl TryFrom<UserEditBody> for UserEdit {
             add_groups: body.add_groups,
             remove_groups: body.remove_groups,
             expiry: body.expires_at.as_deref().map(parse_expiry).transpose()?,
+            language: body.language.map(LanguageEdit::Set),
         })
     }
 }
@@ -223,6 +227,9 @@ pub struct ManagedUserBody<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub expires_at: Option<String>,
+    /// The language of the account's emails, if it is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub language: Option<&'a str>,
     /// Whether the user may open services behind a proxy.
     pub approved: bool,
     /// Whether the user cannot sign in.
@@ -244,6 +251,7 @@ impl<'a> ManagedUserBody<'a> {
             admin: account.admin,
             role: account.role.map(Role::name),
             expires_at: account.expires_at.map(format_rfc3339),
+            language: Some(&*account.language).filter(|tag| !tag.is_empty()),
             approved: account.approved,
             disabled: account.disabled,
             created_at: format_rfc3339(account.created_at),

@@ -82,7 +82,7 @@ pub(super) async fn receive(
         }
         Arrival::CookiesMissing => Ok(denied_page::denied_response(
             settings,
-            request.language(),
+            request.language(settings, None),
             &denied_page::cookies_missing(host),
         )),
         Arrival::Misdirected => {

@@ -49,7 +49,7 @@ pub(super) fn request_proof(
         _ if !is_browser(request) => return Ok(unauthorized()),
         _ if !original.is_link() => {
             let page = denied_page::form_needs_proof(path);
-            let (language, status) = (request.language(), StatusCode::UNAUTHORIZED);
+            let (language, status) = (request.language(settings, None), StatusCode::UNAUTHORIZED);
             return Ok(denied_page::page_response(
                 settings, language, status, &page,
             ));

@@ -225,7 +225,7 @@ pub(crate) fn render_denied_page(
     let public_url = &*settings.public_url;
     let template_data = AccessDeniedTemplate {
         lang: language.tag,
-        dir: language.direction,
+        dir: language.direction(),
         brand,
         public_url,
         style: inline_style(settings),
@@ -234,8 +234,12 @@ pub(crate) fn render_denied_page(
     let template = TEMPLATE_ENVIRONMENT
         .get_template("refused.html")
         .map_err(|e| Error::internal("cannot find a page template", e))?;
-    language
-        .speak(|| template.render(Value::from(Serde(&template_data))))
+    settings
+        .languages
+        .speak(language, || {
+            template.render(Value::from(Serde(&template_data)))
+        })
+        .map(|html| language.finish_html(html))
         .map_err(|e| Error::internal("cannot render a page", e))
 }
 

@@ -423,7 +423,7 @@ fn request_sign_in(
             (
                 denied_page::page_response(
                     settings,
-                    request.language(),
+                    request.language(settings, None),
                     StatusCode::UNAUTHORIZED,
                     &page,
                 ),
@@ -490,7 +490,7 @@ fn refuse_ambiguous(
     if request.wants_html() {
         return denied_page::denied_response(
             &context.settings,
-            request.language(),
+            request.language(&context.settings, None),
             &denied_page::ambiguous_request(ambiguous.reason),
         );
     }
@@ -520,7 +520,8 @@ fn deny_access(
         } else {
             denied_page::forbidden(refused)
         };
-        return denied_page::denied_response(&context.settings, request.language(), &page);
+        let language = request.language(settings, user.map(Arc::as_ref));
+        return denied_page::denied_response(settings, language, &page);
     }
     let detail = match verdict {
         AccessDecision::Waits => WAITS_FOR_APPROVAL,

@@ -33,8 +33,12 @@ pub async fn sign_in(context: &WebContext, request: &Request) -> Result<HttpResp
         HeaderValue::from_str(text).map_err(|e| Error::internal("cannot write a redirect", e))
     };
     let page = denied_page::sign_in_required(path);
-    let mut response =
-        denied_page::page_response(settings, request.language(), StatusCode::FOUND, &page);
+    let mut response = denied_page::page_response(
+        settings,
+        request.language(settings, None),
+        StatusCode::FOUND,
+        &page,
+    );
     let headers = response.headers_mut();
     headers.insert(header::LOCATION, to_header(&url)?);
     headers.insert(header::REFRESH, to_header(&format!("0;url={url}"))?);

@@ -157,7 +157,7 @@ pub(crate) fn continue_at(
     // the proxy has sent the browser here instead of showing our answer, and would do so again
     if is_arrival_url(next) {
         let page = denied_page::proxy_drops_answer(target.host());
-        let language = viewer.request.language();
+        let language = viewer.request.language(settings, viewer.user.as_deref());
         return Ok(denied_page::denied_response(settings, language, &page));
     }
     let takes_ticket = tickets.are_available() && !settings.shares_session_cookie(target.host());

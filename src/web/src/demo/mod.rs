@@ -29,7 +29,7 @@ pub(super) fn routes() -> Vec<Route> {
     pages! {
         GET "/demo" => show_demo(anyone);
         GET "/demo.css" => serve_stylesheet();
-        POST "/pour" => pour_beer(anyone);
+        POST "/pour" => pour_beer(anyone) from "/demo";
     }
 }
 

@@ -235,7 +235,7 @@ mod tests {
             &ErrorPage::invalid_link(),
             &settings,
             None,
-            Language::english(),
+            crate::layout::Reader::in_language(Language::english()),
         )
         .expect("render the page")
         .replace("&#x2f;", "/");

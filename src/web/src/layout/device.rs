@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use sojourn_base::text::{Text, text};
+use sojourn_identity::split_device_label;
 
 /// The browser or program of a session.
 #[derive(Debug, Clone, Serialize)]
@@ -32,5 +33,15 @@ impl DisplayDevice {
                 icon: "program",
             },
         }
+    }
+}
+
+/// The name of a passkey. If its owner gave none, it has the English label of the browser that
+/// created it, or is called `Passkey`.
+pub fn passkey_name(name: String) -> Text {
+    match split_device_label(&name) {
+        Some((browser, system)) => text!("common-device", browser = browser, system = system),
+        None if name == "Passkey" => text!("passkey-unnamed"),
+        None => name.into(),
     }
 }

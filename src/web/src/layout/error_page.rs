@@ -7,7 +7,7 @@ use sojourn_base::error::Result;
 use sojourn_base::text::{Text, text};
 use sojourn_languages::Language;
 
-use super::{Page, render_page, time_format};
+use super::{Page, Reader, render_page, time_format};
 use crate::{ProblemDetails, WebSettings};
 
 /// The content of an error page.
@@ -17,6 +17,8 @@ pub struct ErrorPage {
     title: Text,
     explanation: Text,
     advice: Option<Text>,
+    /// What happened, if that is known only in English and the page has another language.
+    english_detail: Option<Text>,
 }
 
 impl Page for ErrorPage {
@@ -32,7 +34,7 @@ const BRIEF_WAIT_SECS: u64 = 5;
 /// `Internal` if the template does not match its data.
 pub fn render_error(
     settings: &WebSettings,
-    language: &'static Language,
+    reader: Reader<'_>,
     problem: &ProblemDetails,
 ) -> Result<String> {
     let (title, explanation, advice) = default_texts(problem.status);
@@ -41,10 +43,12 @@ pub fn render_error(
         problem.status,
         StatusCode::TOO_MANY_REQUESTS | StatusCode::GATEWAY_TIMEOUT
     );
-    let explanation = if has_fixed_text || problem.detail == Text::default() {
-        explanation
-    } else {
-        problem.detail.clone().into_sentence()
+    let has_detail = !has_fixed_text && problem.detail != Text::default();
+    let detail = has_detail.then(|| problem.detail.clone().into_sentence());
+    let is_english = reader.language.tag == Language::english().tag;
+    let (explanation, english_detail) = match detail {
+        Some(detail) if is_english || detail.id().is_some() => (detail, None),
+        detail => (explanation, detail),
     };
     let advice = match problem.retry_after_secs {
         Some(secs) if secs > BRIEF_WAIT_SECS => Some(text!(
@@ -59,8 +63,9 @@ pub fn render_error(
         title,
         explanation,
         advice,
+        english_detail,
     };
-    render_page(&page, settings, None, language)
+    render_page(&page, settings, None, reader)
 }
 
 impl ErrorPage {
@@ -71,6 +76,7 @@ impl ErrorPage {
             title: text!("error-link-title"),
             explanation: text!("error-link-explanation"),
             advice: Some(text!("error-link-advice")),
+            english_detail: None,
         }
     }
 }
@@ -184,7 +190,12 @@ mod tests {
                 retry_after_secs: Some(wait),
                 ..ProblemDetails::new(status, detail)
             };
-            render_error(&settings, Language::english(), &problem).expect("render the page")
+            render_error(
+                &settings,
+                Reader::in_language(Language::english()),
+                &problem,
+            )
+            .expect("render the page")
         };
         let html = page(
             StatusCode::TOO_MANY_REQUESTS,

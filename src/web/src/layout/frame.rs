@@ -11,6 +11,7 @@ use sojourn_languages::Language;
 use super::assets;
 use super::branding::PageBrand;
 use crate::WebSettings;
+use crate::language::switch::LanguageSwitch;
 
 /// What the base template reads as `frame`.
 #[derive(Debug, Clone, Serialize)]
@@ -20,6 +21,7 @@ pub(super) struct PageFrame {
     lang: &'static str,
     /// The direction in which it is written.
     dir: &'static str,
+    switch: Option<LanguageSwitch>,
     /// The versioned address of the script.
     script: &'static str,
     /// Whether `/` shows the demo, and `/home` is the page after signing in.
@@ -45,11 +47,17 @@ struct PageUser {
 
 impl PageFrame {
     /// The frame for this user, or for a guest.
-    pub(super) fn new(settings: &WebSettings, user: Option<&User>, language: &Language) -> Self {
+    pub(super) fn new(
+        settings: &WebSettings,
+        user: Option<&User>,
+        language: &Language,
+        switch: Option<LanguageSwitch>,
+    ) -> Self {
         Self {
             brand: settings.branding.page.clone(),
             lang: language.tag,
-            dir: language.direction,
+            dir: language.direction(),
+            switch,
             script: assets::script_href(),
             has_demo_at_start: settings.has_demo_at_start,
             user: user.map(PageUser::of),

@@ -30,12 +30,14 @@ use minijinja::{Environment, UndefinedBehavior, context};
 use serde::Serialize;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::{Text, text};
-use sojourn_identity::User;
+use sojourn_identity::{User, Visitor};
 use sojourn_languages::{Language, template_functions};
 
+use super::language::switch::LanguageSwitch;
+pub use super::language::switch::ReturnTo;
 use super::server::response;
 use super::server::route::pages;
-use super::{HttpResponse, Route, WebSettings};
+use super::{HttpResponse, Request, Route, WebSettings};
 use console::ConsoleFrame;
 use frame::PageFrame;
 
@@ -210,9 +212,44 @@ fn to_json(value: &Value) -> std::result::Result<String, minijinja::Error> {
 pub trait Page: Serialize {
     /// The name of its template.
     const TEMPLATE: &'static str;
+
+    /// How the language switch shows this page again.
+    fn return_to(&self) -> ReturnTo {
+        ReturnTo::Request
+    }
 }
 
-/// Renders a page for a user, or for a guest.
+/// Who reads a page, and in which language.
+#[derive(Clone, Copy)]
+pub struct Reader<'a> {
+    language: &'static Language,
+    /// Without it, the page has no language switch.
+    request: Option<&'a Request>,
+}
+
+impl<'a> Reader<'a> {
+    /// The visitor who sent this request.
+    pub fn of(request: &'a Request, settings: &WebSettings, visitor: &Visitor) -> Self {
+        let user = visitor.user.as_deref().or(visitor.limited_user.as_deref());
+        // otherwise the switch would have no effect for those who cannot change their account
+        let can_choose = visitor.has_account_cookie && !visitor.must_add_factor;
+        let user = user.filter(|_| can_choose || !request.has_cookie(settings.language_cookie));
+        Self {
+            language: request.language(settings, user),
+            request: Some(request),
+        }
+    }
+
+    /// A reader who cannot change the language.
+    pub fn in_language(language: &'static Language) -> Self {
+        Self {
+            language,
+            request: None,
+        }
+    }
+}
+
+/// Renders a page with the menu of a user, or for a guest.
 ///
 /// # Errors
 /// `Internal` if the template uses a value that the page does not have.
@@ -220,32 +257,45 @@ pub(crate) fn render_page<P: Page>(
     page: &P,
     settings: &WebSettings,
     user: Option<&User>,
-    language: &'static Language,
+    reader: Reader<'_>,
 ) -> Result<String> {
-    render_in_frame(page, settings, user, None, language)
+    let Reader { language, request } = reader;
+    let switch = request
+        .and_then(|request| LanguageSwitch::new(request, settings, language, page.return_to()));
+    let frame = PageFrame::new(settings, user, language, switch);
+    let html = settings
+        .languages
+        .speak(language, || render_in_frame(page, &frame, None))?;
+    Ok(language.finish_html(html))
 }
 
-/// Like [`render_page`], also for pages of the admin console.
-fn render_in_frame<P: Page>(
+/// Renders a page of the admin console. The texts that it shares with other pages are English, too.
+fn render_console_page<P: Page>(
     page: &P,
     settings: &WebSettings,
     user: Option<&User>,
-    console: Option<&ConsoleFrame>,
-    language: &'static Language,
+    console: &ConsoleFrame,
 ) -> Result<String> {
-    let frame = PageFrame::new(settings, user, language);
+    let english = Language::english();
+    let frame = PageFrame::new(settings, user, english, None);
+    english.speak(|| render_in_frame(page, &frame, Some(console)))
+}
+
+fn render_in_frame<P: Page>(
+    page: &P,
+    frame: &PageFrame,
+    console: Option<&ConsoleFrame>,
+) -> Result<String> {
     let template = TEMPLATE_ENVIRONMENT
         .get_template(P::TEMPLATE)
         .map_err(|e| Error::internal("cannot find a page template", e))?;
-    let view = || {
-        context! {
-            frame => Value::from(Serde(&frame)),
-            console => Value::from(Serde(console)),
-            can => Value::from(Serde(console.map(|console| console.can))),
-            page => Value::from(Serde(page)),
-        }
+    let view = context! {
+        frame => Value::from(Serde(frame)),
+        console => Value::from(Serde(console)),
+        can => Value::from(Serde(console.map(|console| console.can))),
+        page => Value::from(Serde(page)),
     };
-    language
-        .speak(|| template.render(view()))
+    template
+        .render(view)
         .map_err(|e| Error::internal("cannot render a page", e))
 }

@@ -13,7 +13,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_identity::{Actor, Browser, Client, Permission, User, Visitor};
 
 use super::console::ConsoleFrame;
-use super::{FormError, Page, RejectedForm, render_in_frame};
+use super::{FormError, Page, Reader, RejectedForm, render_console_page, render_page};
 use crate::server::response;
 use crate::{HttpResponse, Request, WebContext, WebSettings};
 
@@ -192,12 +192,11 @@ impl Viewer<'_> {
     }
 
     fn render(&self, page: &impl Page) -> Result<String> {
-        render_in_frame(
-            page,
-            self.settings,
-            self.user.as_deref(),
-            self.console.as_ref(),
-            self.request.language(),
-        )
+        let user = self.user.as_deref();
+        if let Some(console) = &self.console {
+            return render_console_page(page, self.settings, user, console);
+        }
+        let reader = Reader::of(self.request, self.settings, &self.visitor);
+        render_page(page, self.settings, user, reader)
     }
 }

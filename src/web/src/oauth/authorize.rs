@@ -14,6 +14,7 @@ use super::departure::{post_to_origin, redirect_to_origin};
 use super::request_url::{AUTHORIZE_PATH, encode_fields};
 use super::{MessageLink, MessagePage, redirect_with_fields};
 use crate::account::paths::CONFIRM_PATH;
+use crate::language::of_app;
 use crate::server::response;
 use crate::signin::enter_link::enter_path;
 use crate::signin::redirect::next_query;
@@ -23,7 +24,7 @@ use crate::{HttpResponse, Page, Request, Viewer, WebContext, WebSettings, app_tr
 
 /// Fields of the form for consent that are not part of the app's request: the prompt, and the
 /// button.
-const ANSWER_FIELDS: [&str; 2] = ["consent", "answer"];
+pub(crate) const ANSWER_FIELDS: [&str; 2] = ["consent", "answer"];
 
 /// `GET /oauth/authorize`
 pub async fn authorize(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
@@ -84,7 +85,12 @@ impl CheckedAuthorization<'_> {
     /// The response that leads to the next step.
     fn take(&self, step: AuthorizationStep) -> Result<HttpResponse> {
         let app_try = app_try::follow_authorization(self.context, self.viewer, self.fields, &step);
-        app_try::record(self.context, self.respond(step)?, app_try)
+        let returns_to_app = matches!(
+            step,
+            AuthorizationStep::Redirect(_) | AuthorizationStep::Post(_)
+        );
+        let response = of_app::remember(self.respond(step)?, self.viewer, returns_to_app)?;
+        app_try::record(self.context, response, app_try)
     }
 
     fn respond(&self, step: AuthorizationStep) -> Result<HttpResponse> {
@@ -226,6 +232,12 @@ pub(crate) fn describe_scopes(scopes: &[&str], settings: &WebSettings) -> Vec<Te
     };
     let mut words: Vec<Text> = scopes.iter().filter_map(describe).collect();
     if scopes.contains(&"profile") {
+        words.extend(
+            settings
+                .languages
+                .has_choice()
+                .then(|| text!("language-scope")),
+        );
         let claimed = settings.attributes.iter().filter(|it| !it.claim.is_empty());
         words.extend(claimed.map(|it| it.label.clone().into()));
     }

@@ -12,6 +12,7 @@ use sojourn_base::text::text;
 use sojourn_identity::FormAnswer;
 
 use super::{MessageLink, MessagePage};
+use crate::layout::ReturnTo;
 use crate::server::request::is_from_own_page;
 use crate::server::response;
 use crate::{HttpResponse, Page, Viewer};
@@ -61,6 +62,10 @@ struct FormPostPage {
 
 impl Page for FormPostPage {
     const TEMPLATE: &'static str = "form_post.html";
+
+    fn return_to(&self) -> ReturnTo {
+        ReturnTo::Nowhere
+    }
 }
 
 /// The page that people see for a moment, or longer if their browser asks before it opens a native

@@ -16,7 +16,7 @@ use crate::signin::signout::SignOutPage;
 use crate::{HttpResponse, Viewer, WebContext};
 
 /// The field of our page that asks.
-const CONFIRMED: &str = "confirmed";
+pub(crate) const CONFIRMED: &str = "confirmed";
 
 /// `GET /oauth/logout`
 pub async fn log_out(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {

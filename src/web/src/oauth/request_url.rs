@@ -6,7 +6,7 @@ use crate::server::form::Form;
 
 pub(crate) const RESTART_PATH: &str = "/oauth/restart";
 
-pub(super) const AUTHORIZE_PATH: &str = "/oauth/authorize";
+pub(crate) const AUTHORIZE_PATH: &str = "/oauth/authorize";
 
 /// Characters of names and values that are encoded in a query: all but the unreserved ones (RFC
 /// 3986, section 2.3).

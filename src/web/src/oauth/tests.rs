@@ -182,7 +182,7 @@ async fn native_app_needs_consent() {
         page.contains("id=\"allow\"") && page.contains("id=\"deny\""),
         "{page}"
     );
-    assert!(page.contains("Your e-mail address"), "{page}");
+    assert!(page.contains("Your email address"), "{page}");
     let fields = hidden_fields(&page);
     for (answered, expected) in [("allow", "code="), ("deny", "error=access")] {
         let fields = fields

@@ -48,12 +48,13 @@ use sojourn_base::listen::slots::SlotPool;
 use sojourn_base::logging::LogLimit;
 use sojourn_base::text::{Text, text};
 use sojourn_http::{Handler, HttpListener, HttpPeer, ResponseBody};
-use sojourn_identity::{Event, Permission, Scopes};
+use sojourn_identity::{Event, Permission, Scopes, Visitor};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 use warp::Filter as _;
 
 use super::account::confirm::ask_for_proof;
+use super::layout::Reader;
 use super::{HttpResponse, ProblemDetails, Request, WebContext, WebSettings};
 
 /// The routes of the web listener, and what their handlers need.
@@ -244,18 +245,20 @@ impl ConnectionContext {
         let started_at = Instant::now();
         let mut is_auth_check = false;
         let mut is_cross_origin = false;
-        let settings = &self.server.context().settings;
+        let context = &self.server.context();
+        let settings = &context.settings;
         let unmatched_metrics = &self.server.routes.unmatched_metrics;
         let (metrics, mut response) = match self.find_route(&mut request) {
             _ if !has_one_valid_host(&request) => {
                 let detail = "The request must name its host, in one Host header.";
                 (
                     unmatched_metrics,
-                    unrouted_response(settings, &request, StatusCode::BAD_REQUEST, detail),
+                    unrouted_response(context, &request, StatusCode::BAD_REQUEST, detail).await,
                 )
             }
             RouteMatch::Endpoint(endpoint, params) => {
                 request.params = params;
+                request.form_page = endpoint.route.form_page;
                 is_auth_check = endpoint.route.kind == RouteKind::AuthCheck;
                 is_cross_origin = endpoint.route.is_cross_origin;
                 (
@@ -268,19 +271,20 @@ impl ConnectionContext {
                 let detail = text!("error-405-explanation");
                 let mut response = match request.method {
                     Method::OPTIONS => response::no_content(),
-                    _ => unrouted_response(
-                        settings,
-                        &request,
-                        StatusCode::METHOD_NOT_ALLOWED,
-                        detail,
-                    ),
+                    _ => {
+                        unrouted_response(context, &request, StatusCode::METHOD_NOT_ALLOWED, detail)
+                            .await
+                    }
                 };
                 response
                     .headers_mut()
                     .insert(header::ALLOW, path_routes.allow_header.clone());
                 (unmatched_metrics, response)
             }
-            RouteMatch::NotFound => (unmatched_metrics, self.respond_to_unknown_path(&request)),
+            RouteMatch::NotFound => (
+                unmatched_metrics,
+                Box::pin(self.respond_to_unknown_path(&request)).await,
+            ),
         };
         if is_auth_check {
             // the proxy may send this response from the service's own host, to which HSTS would
@@ -324,7 +328,7 @@ impl ConnectionContext {
 
     /// 404, or a redirect if the path only has a slash too many. Changes are not redirected:
     /// `DELETE /things/` with an empty id must not reach `/things`.
-    fn respond_to_unknown_path(&self, request: &Request) -> HttpResponse {
+    async fn respond_to_unknown_path(&self, request: &Request) -> HttpResponse {
         if !request::is_unsafe(&request.method)
             && let Some(path) = route::without_extra_slashes(&request.path)
             && let RouteMatch::Endpoint(..) = self.server.routes.find(&request.method, &path)
@@ -338,9 +342,14 @@ impl ConnectionContext {
         {
             return redirect;
         }
-        let settings = &self.server.context().settings;
         let detail = text!("error-no-page");
-        unrouted_response(settings, request, StatusCode::NOT_FOUND, detail)
+        unrouted_response(
+            &self.server.context(),
+            request,
+            StatusCode::NOT_FOUND,
+            detail,
+        )
+        .await
     }
 
     /// The response to a request with too many header lines.
@@ -376,6 +385,7 @@ impl ConnectionContext {
             headers,
             body: Bytes::new(),
             params: Vec::new(),
+            form_page: None,
         })
     }
 
@@ -391,7 +401,7 @@ impl ConnectionContext {
         if route.kind == RouteKind::Page
             && let Err(problem) = check_cookie_size(request)
         {
-            return render_problem(&context.settings, request, route.kind, &problem);
+            return render_problem(context, request, route.kind, problem).await;
         }
         let may_write = request::is_unsafe(&request.method) && route.kind != RouteKind::AuthCheck;
         if may_write {
@@ -400,14 +410,14 @@ impl ConnectionContext {
                 refused => refused,
             };
             if let Err(problem) = received {
-                return render_problem(&context.settings, request, route.kind, &problem);
+                return render_problem(context, request, route.kind, problem).await;
             }
             self.server.log_untrusted_proxy(request);
         }
         if read_your_writes::may_miss_write(context, request)
             && let Err(error) = Box::pin(context.identity.replica.catch_up()).await
         {
-            return self.render_error(error, route, request);
+            return render_error(context, error, route, request).await;
         }
         if !may_write {
             return self.call_handler(route, request).await;
@@ -455,9 +465,18 @@ impl ConnectionContext {
             connection.call_handler(&task_route, &task_request).await
         });
         // an error means that this node stops
-        change
-            .await
-            .unwrap_or_else(|_| self.render_error(Error::OutcomeUnknown, route, request))
+        match change.await {
+            Ok(response) => response,
+            Err(_) => {
+                render_error(
+                    &self.server.context(),
+                    Error::OutcomeUnknown,
+                    route,
+                    request,
+                )
+                .await
+            }
+        }
     }
 
     /// Calls the handler of a route, with a time limit and a guard against panics.
@@ -498,17 +517,7 @@ impl ConnectionContext {
                 .redirect_to_sign_in(request)
                 .unwrap_or_else(|_| response::no_content());
         }
-        self.render_error(error, route, request)
-    }
-
-    fn render_error(&self, error: Error, route: &Route, request: &Request) -> HttpResponse {
-        let problem = ProblemDetails::from_error(error, route.path);
-        render_problem(
-            &self.server.context().settings,
-            request,
-            route.kind,
-            &problem,
-        )
+        render_error(&context, error, route, request).await
     }
 
     async fn log_forbidden(&self, route: &str, request: &Request) {
@@ -616,38 +625,55 @@ fn has_one_valid_host(request: &Request) -> bool {
 const COOKIE_CHALLENGE: HeaderValue = HeaderValue::from_static("Cookie realm=\"sojourn\"");
 
 /// An error that belongs to no route.
-fn unrouted_response(
-    settings: &WebSettings,
-    request: &Request,
+fn unrouted_response<'a>(
+    context: &'a WebContext,
+    request: &'a Request,
     status: StatusCode,
     detail: impl Into<Text>,
-) -> HttpResponse {
+) -> BoxFuture<'a, HttpResponse> {
     let kind = if request.path.starts_with("/api/") {
         RouteKind::Json
     } else {
         RouteKind::Page
     };
-    render_problem(
-        settings,
-        request,
-        kind,
-        &ProblemDetails::new(status, detail),
-    )
+    render_problem(context, request, kind, ProblemDetails::new(status, detail))
+}
+
+fn render_error<'a>(
+    context: &'a WebContext,
+    error: Error,
+    route: &Route,
+    request: &'a Request,
+) -> BoxFuture<'a, HttpResponse> {
+    let problem = ProblemDetails::from_error(error, route.path);
+    render_problem(context, request, route.kind, problem)
 }
 
 /// Renders a problem as a page for people who accept HTML, and as JSON for everything else.
-fn render_problem(
-    settings: &WebSettings,
-    request: &Request,
+///
+/// Boxed, so that it does not enlarge the future of every request.
+fn render_problem<'a>(
+    context: &'a WebContext,
+    request: &'a Request,
     kind: RouteKind,
-    problem: &ProblemDetails,
-) -> HttpResponse {
-    let may_be_page = kind == RouteKind::Page || request.media_type() == MediaType::Form;
-    if may_be_page && request.wants_html() {
-        problem.to_page(settings, request.language())
-    } else {
-        problem.to_json()
-    }
+    problem: ProblemDetails,
+) -> BoxFuture<'a, HttpResponse> {
+    Box::pin(async move {
+        let may_be_page = kind == RouteKind::Page || request.media_type() == MediaType::Form;
+        if !may_be_page || !request.wants_html() {
+            return problem.to_json();
+        }
+        let settings = &context.settings;
+        // a node that fails must not wait for the leader once more, only to learn a language
+        let visitor = if settings.languages.has_choice() && problem.status.is_client_error() {
+            let cookies = request.cookies(settings);
+            let visitor = context.identity.sessions.identify_visitor(&cookies).await;
+            visitor.unwrap_or_default()
+        } else {
+            Visitor::default()
+        };
+        problem.to_page(settings, Reader::of(request, settings, &visitor))
+    })
 }
 
 #[cfg(test)]

@@ -10,10 +10,10 @@ use serde::Serialize;
 use sojourn_base::error::Error;
 use sojourn_base::random;
 use sojourn_base::text::{Text, text};
-use sojourn_languages::Language;
 use utoipa::ToSchema;
 
 use super::response;
+use crate::layout::Reader;
 use crate::layout::error_page::render_error;
 use crate::{HttpResponse, WebSettings};
 
@@ -167,8 +167,8 @@ impl ProblemDetails {
     }
 
     /// The problem as a page, or as JSON if the page cannot be rendered.
-    pub fn to_page(&self, settings: &WebSettings, language: &'static Language) -> HttpResponse {
-        match render_error(settings, language, self) {
+    pub fn to_page(&self, settings: &WebSettings, reader: Reader<'_>) -> HttpResponse {
+        match render_error(settings, reader, self) {
             Ok(page) => self.with_headers(response::html(self.status, page)),
             Err(error) => {
                 tracing::error!(%error, "cannot render the error page; sending JSON");
@@ -259,7 +259,7 @@ mod tests {
             (
                 Error::ClientQuotaExceeded,
                 429,
-                "Your sessions use as much memory as one address or account may. Nothing was changed. Store less, or \
+                "Your sessions use as much memory as one IP address or account may. Nothing was changed. Store less, or \
                  sign out where you no longer need to be signed in.",
             ),
             (

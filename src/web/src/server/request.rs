@@ -23,7 +23,6 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::{Client, Cookies, DeviceCookie};
-use sojourn_languages::Language;
 
 use super::form::{Form, is_checked_value, nul_error, truncate_name};
 use super::json::parse_json_object;
@@ -59,6 +58,8 @@ pub struct Request {
     pub is_https: bool,
     /// The `{name}` segments of the route, decoded.
     pub params: Vec<(&'static str, String)>,
+    /// The page that has the form which this request sends, if the route names one.
+    pub form_page: Option<&'static str>,
 }
 
 /// The content types that routes distinguish.
@@ -91,12 +92,8 @@ impl Request {
             address: self.client_address,
             user_agent: agent,
             device_cookie: DeviceCookie(device),
+            language: self.language_to_store(settings),
         }
-    }
-
-    /// The language in which the client reads pages.
-    pub fn language(&self) -> &'static Language {
-        Language::negotiate(self.header(header::ACCEPT_LANGUAGE).unwrap_or_default())
     }
 
     /// The value of the route's `{name}` segment; empty if it has none.

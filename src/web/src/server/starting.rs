@@ -10,10 +10,10 @@ use hyper::header::{self, HeaderValue};
 use hyper::{Method, Request, StatusCode, Version};
 use sojourn_base::text::text;
 use sojourn_http::{Handler, HttpListener, complete_body, serve_listener};
-use sojourn_languages::Language;
 
 use super::metrics::open_connections_gauge;
 use super::{problem, response};
+use crate::layout::Reader;
 use crate::{HttpResponse, WebSettings};
 
 /// Answers on `port` until `stop` is ready. `reason` says why the node is not ready.
@@ -61,10 +61,10 @@ fn respond<B>(request: &Request<B>, settings: &WebSettings, reason: &str) -> Htt
     };
     let is_probe = request.uri().path() == "/readyz";
     if header(header::ACCEPT).contains("text/html") && !is_probe {
-        problem.to_page(
-            settings,
-            Language::negotiate(header(header::ACCEPT_LANGUAGE)),
-        )
+        let languages = &settings.languages;
+        let asked = languages.negotiate(header(header::ACCEPT_LANGUAGE));
+        let language = asked.unwrap_or_else(|| languages.default_language());
+        problem.to_page(settings, Reader::in_language(language))
     } else {
         problem.to_json()
     }

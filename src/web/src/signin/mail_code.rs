@@ -23,7 +23,7 @@ use super::redirect::{
     next_for_mail, next_query, requested_redirect, submitted_redirect, target_or_home,
 };
 use super::step_cookies::StepCookies;
-use crate::layout::FormError;
+use crate::layout::{FormError, ReturnTo};
 use crate::server::form::Form;
 use crate::{HttpResponse, Page, Viewer, WebContext};
 
@@ -258,4 +258,8 @@ fn find_resend_path(viewer: &Viewer<'_>, purpose: MailLinkPurpose) -> Option<&'s
 
 impl Page for CodePage {
     const TEMPLATE: &'static str = "mail-code.html";
+
+    fn return_to(&self) -> ReturnTo {
+        ReturnTo::Page(format!("{CODE_PATH}{}", self.next_query))
+    }
 }

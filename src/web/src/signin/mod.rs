@@ -63,7 +63,7 @@ pub(super) fn routes() -> Vec<Route> {
         GET "/enter" => enter::enter(anyone);
         GET "/login/check" => cookie_check::check_cookies(anyone);
         GET "/login/passkey" => show_passkey_challenge();
-        POST "/login/passkey" => submit_passkey(anyone);
+        POST "/login/passkey" => submit_passkey(anyone) from "/login";
         GET "/login/verify" => second_factor::show_second_factor(anyone);
         POST "/login/verify" => second_factor::submit_second_factor(anyone);
         GET "/auth/{name}" => providers::begin_sign_in();

@@ -29,6 +29,16 @@ pub fn validate_redirect(next: &str, settings: &WebSettings) -> Option<String> {
     is_allowed.then(|| encode_for_header(next))
 }
 
+/// Like [`validate_redirect`], for a page on this server. It may be as long as a request allows,
+/// because its own query may contain a return URL.
+pub fn validate_own_page(page: &str) -> Option<String> {
+    // browsers leave a backslash in a query as it is
+    let page = page.replace('\\', "%5C");
+    let is_allowed = page.starts_with('/') && has_safe_characters(&page) && is_own_path(&page);
+    let encoded = is_allowed.then(|| encode_for_header(&page));
+    encoded.filter(|page| page.len() <= limits::HEADER_BYTES_MAX)
+}
+
 /// The result of [`validate_redirect`]. If it is empty, the start page, or the home page of the
 /// demo.
 pub fn target_or_home<'a>(next: &'a str, settings: &WebSettings) -> &'a str {

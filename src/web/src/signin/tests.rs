@@ -236,7 +236,9 @@ pub(crate) fn read_after(page: &str, start: &str) -> String {
 
 /// The language of all browsers: English, unless `TEST_LANGUAGE` names another for a review.
 pub(crate) fn language() -> &'static Language {
-    Language::negotiate(&std::env::var("TEST_LANGUAGE").unwrap_or_default())
+    let wanted = std::env::var("TEST_LANGUAGE").unwrap_or_default();
+    let found = sojourn_languages::Languages::default().negotiate(&wanted);
+    found.unwrap_or_else(Language::english)
 }
 
 pub(crate) fn context() -> WebContext {
@@ -554,7 +556,7 @@ async fn link_for_removed_factor_says_so() {
         .pop()
         .expect("find the mail");
     let path = mail.link.strip_prefix(ORIGIN).expect("read the path");
-    assert!(text(&ada.get(path).await).contains("Turn on the second step"));
+    assert!(text(&ada.get(path).await).contains("Turn on two-step verification"));
     let page = text(&ada.get("/account/security").await).replace("&#x2f;", "/");
     let (_, rest) = page
         .split_once("/account/security/factors/")

@@ -51,7 +51,11 @@ fn open_all(entered: &str) -> NamedPages {
             retry_after_secs: matches!(status, 429 | 503).then_some(90),
             ..ProblemDetails::new(code, detail.to_owned())
         };
-        let page = error_page::render_error(&settings, language(), &problem);
+        let page = error_page::render_error(
+            &settings,
+            crate::layout::Reader::in_language(language()),
+            &problem,
+        );
         let page = page.expect("render the error page");
         album.pages.push((format!("error-{status}"), page));
     }

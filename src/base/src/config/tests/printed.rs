@@ -21,6 +21,8 @@ fn every_setting_is_printed_with_meaning_and_default() {
     # groups = {}
     # apps: [apps.NAME] with title, description, url, logo, and groups (who has access); for OIDC: callbacks, logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens; for the Redis port: prefixes, may_sign_in, share; for both: secret or secret_file (default: {})
     # apps = {}
+    # your own wording for single texts of pages and emails: [texts.NAME] with a key for each language, such as en or de; NAME is the id of the text (default: {})
+    # texts = {}
 
     [web]
     # listen address for HTTP; port 0 selects a free one (default: "127.0.0.1:3000")
@@ -135,6 +137,12 @@ fn every_setting_is_printed_with_meaning_and_default() {
     privacy = ""
     # URL of the terms of service, linked in the footer of all pages (default: "")
     terms = ""
+
+    [languages]
+    # language of pages and emails for people whose own language is unknown or not offered (default: "en")
+    default = "en"
+    # languages that pages and emails can have; empty: all (default: [])
+    offered = []
 
     [backup]
     # directory for scheduled backups, which one node makes for the whole cluster; empty: this node makes none (default: "")

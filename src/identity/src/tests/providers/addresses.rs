@@ -47,7 +47,7 @@ async fn refusal_names_the_missing_proof() {
     let site = site(|config| config.allowed_domains = vec!["example.com".into()]).await;
     let refused = site.sign_in(unverified("7", BOB)).await;
     assert!(
-        matches!(&refused, Err(Error::Forbidden(why)) if why.to_string().contains("does not confirm your e-mail address")),
+        matches!(&refused, Err(Error::Forbidden(why)) if why.to_string().contains("does not confirm your email address")),
         "{refused:?}"
     );
 }

@@ -190,6 +190,8 @@ fn values_of(user: &User) -> Vec<(&'static str, String)> {
         username,
         role,
         expires_at,
+        language,
+        has_chosen_language: _,
         id: _,
         groups: _,
         created_at: _,
@@ -210,6 +212,7 @@ fn values_of(user: &User) -> Vec<(&'static str, String)> {
             "expires_at",
             expires_at.map(format_rfc3339).unwrap_or_default(),
         ),
+        ("language", language.clone()),
     ]
 }
 

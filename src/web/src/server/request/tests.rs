@@ -18,6 +18,7 @@ pub fn plain() -> Request {
         peer_address: IpAddr::from([127, 0, 0, 1]),
         is_https: false,
         params: Vec::new(),
+        form_page: None,
     }
 }
 
