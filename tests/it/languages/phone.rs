@@ -82,21 +82,18 @@ impl Person<'_> {
         }
     }
 
-    /// Returns a recovery code.
-    async fn add_passkey(&mut self) -> String {
+    async fn add_passkey(&mut self) {
         self.pages.window.open("/account/security/passkey").await;
         self.check("passkey").await;
         self.pages.window.press("form[data-passkey] button").await;
         self.check("recovery-codes").await;
-        let code = self.pages.window.text("#recovery-codes code").await;
         self.pages.window.press("#continue").await;
         self.check("security").await;
         assert_eq!(self.pages.window.count("form[action$='/remove']").await, 1);
         self.receive("mail-factor-added-subject").await;
-        code
     }
 
-    async fn recover(&mut self, recovery_code: &str) {
+    async fn recover(&mut self) {
         clear_cookies(&self.pages.window).await;
         self.pages.window.open("/login?next=/account").await;
         self.ask_and_enter_code("recover", "mail-recover-subject")
@@ -105,9 +102,9 @@ impl Person<'_> {
             .window
             .fill("#recover-password", "another horse battery")
             .await;
-        self.pages.window.fill("#recover-code", recovery_code).await;
         self.pages.window.press(SUBMIT).await;
         self.receive("mail-password-changed-subject").await;
+        assert_eq!(self.pages.window.path().await, "/account");
         self.pages.window.open("/home").await;
         assert_eq!(self.pages.window.text("#email").await, EMAIL);
         self.pages.window.tick("#language").await;
@@ -138,8 +135,8 @@ async fn people_use_phones_in_their_languages() {
             tag,
         };
         person.sign_up().await;
-        let recovery_code = person.add_passkey().await;
-        person.recover(&recovery_code).await;
+        person.add_passkey().await;
+        person.recover().await;
         person.pages.finish().await;
     }
 }
