@@ -29,6 +29,7 @@ const FOR_DEVELOPERS: &[&str] = &[
     // errors of OAuth, and of a proxy's configuration
     "src/identity/src/oauth/",
     "src/web/src/oauth/well_known.rs",
+    "src/web/src/authz/agents.rs",
     "src/web/src/authz/arrival.rs",
     "src/web/src/authz/mod.rs",
     "src/web/src/authz/implied_targets.rs",

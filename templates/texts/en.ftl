@@ -676,6 +676,50 @@ oauth-signed-out-no-way-back = You can close this page. For the people who run t
 oauth-sign-in-again = Sign in again
 oauth-request-too-long = The request of the app is too long.
 
+## AI agents: programs such as Claude or Cursor that use a service in a person's name.
+
+agent-consent-title = Allow an AI agent
+# $service is a host name, such as tools.example.com.
+agent-consent-heading = Let an AI agent use { $service }?
+agent-consent-lead = The agent will act there in your name. You are signed in as <strong>{ $email }</strong>.
+# A label above the URL of the service.
+agent-consent-service = Service
+# A label above a host name such as claude.ai, or above agent-on-device.
+agent-consent-destination = Access goes to
+agent-on-device = A program on this device
+# A label above the name that the agent has chosen for itself.
+agent-consent-name = The agent calls itself
+agent-consent-name-hint = Nobody has checked this name.
+# Shown in place of the name of an agent that has given none.
+agent-unnamed = Unnamed agent
+agent-consent-device-warning = Any program on this device can use this name. Allow it only if you have just asked an agent to connect.
+# $host is a host name, such as claude.ai.
+agent-consent-host-warning = Allow it only if you have just asked an agent at { $host } to connect.
+# The link has the words of account-apps-title.
+agent-consent-duration = The agent keeps its access after you sign out. You can revoke it at any time under <apps>Connected apps</apps>.
+
+agent-refused-title = This agent cannot connect
+# Details for the agent's developer follow, in English.
+agent-refused-request = The agent that sent you here made a request that cannot be accepted. Try connecting again, or tell an administrator.
+# $callback is a URL. A command for administrators follows, in English.
+agent-refused-callback = The agent wants its access sent to { $callback }, which is not allowed here. If you trust this agent, ask an administrator to allow it.
+# $service is a host name.
+agent-refused-max-age = { $service } regularly asks people to confirm who they are. An agent cannot do that, so it cannot use this service.
+
+# A heading on the page of connected apps.
+agent-list-title = AI agents
+agent-list-hint = Each of these agents can use one service in your name, even while you are signed out. The agents chose their own names.
+# $service is a URL.
+agent-list-service = Can use { $service }
+# $date is a date with a time, and $host a host name such as claude.ai.
+agent-list-allowed-host = Allowed on { $date } for { $host }
+agent-list-allowed-device = Allowed on { $date } for a program on your device
+# A button.
+agent-revoke = Revoke
+# The same button for screen readers. $name is the name of the agent, and $service a URL.
+agent-revoke-label = Revoke the access of { $name } to { $service }
+agent-revoked = The agent no longer has access.
+
 proxy-signed-in-as = You are signed in as { $email }.
 proxy-to-account = Your account
 proxy-to-server = Your apps

@@ -645,6 +645,13 @@ pub const TOKEN_CREATION_ATTEMPTS: ThrottlePolicy = ThrottlePolicy {
     wait_max_secs: 3_600,
     remembered_secs: 3_600,
 };
+/// Metadata documents of agents that are fetched for one account: ten a minute.
+pub const AGENT_DOCUMENT_ATTEMPTS: ThrottlePolicy = ThrottlePolicy {
+    free_attempts: 10,
+    first_wait_secs: 60,
+    wait_max_secs: 60,
+    remembered_secs: 60,
+};
 /// Sign-ups from one address.
 pub const SIGN_UP_ATTEMPTS: ThrottlePolicy = ThrottlePolicy {
     free_attempts: 60,

@@ -1,4 +1,4 @@
-//! The flags of `sojourn settings allow` for a rule's conditions, keys, guest links and signed identity.
+//! The flags of `sojourn settings allow` for a rule's conditions, keys, guest links, agents and signed identity.
 //!
 //! A member that no flag names keeps its value, so that a change of the groups never drops a condition.
 
@@ -25,6 +25,9 @@ pub(super) struct RuleFlags {
     /// Accept the guest links of allowed users
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     passes: Option<bool>,
+    /// Accept the AI agents of allowed users, for an MCP server
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    agents: Option<bool>,
     /// Send the service a signed identity in Remote-Jwt
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     sign: Option<bool>,
@@ -44,6 +47,7 @@ impl RuleFlags {
             ),
             ("keys", self.keys.map(Json::from)),
             ("passes", self.passes.map(Json::from)),
+            ("agents", self.agents.map(Json::from)),
             ("sign", self.sign.map(Json::from)),
         ];
         let mut members = Map::new();

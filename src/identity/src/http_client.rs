@@ -5,8 +5,10 @@
 //! to another server.
 //!
 //! Callers decide which URLs are allowed. These come from the settings, from operators, or from the
-//! discovery document of a configured issuer; never from visitors, who could otherwise reach
-//! internal services.
+//! discovery document of a configured issuer. A URL from a visitor goes only to
+//! [`HttpClient::get_public`], which cannot reach internal services.
+
+mod public_address;
 
 use std::path::Path;
 use std::pin::pin;
@@ -25,7 +27,7 @@ use sojourn_base::config::read_certificates;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, lookup_host};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
@@ -45,6 +47,15 @@ const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
 pub(super) struct HttpClient {
     tls: TlsConnector,
     slots: Arc<Semaphore>,
+    /// Visitors choose these servers, so they must not take the slots of providers and apps.
+    public_slots: Arc<Semaphore>,
+}
+
+/// Where a request may go.
+#[derive(Clone, Copy)]
+enum Reach {
+    Anywhere,
+    Public { allows_loopback: bool },
 }
 
 /// The answer to a request.
@@ -85,6 +96,7 @@ impl HttpClient {
         Ok(Self {
             tls: TlsConnector::from(Arc::new(config)),
             slots,
+            public_slots: Arc::new(Semaphore::new(limits::openid::AGENT_DOCUMENT_FETCHES_MAX)),
         })
     }
 
@@ -95,6 +107,28 @@ impl HttpClient {
     pub async fn get(&self, url: &str, authorization: Option<&str>) -> Result<HttpAnswer, String> {
         self.send(Method::GET, url, authorization, String::new())
             .await
+    }
+
+    /// Sends a `GET` request to a URL that a visitor has chosen, if its host has only public IP
+    /// addresses.
+    ///
+    /// # Errors
+    /// Why there is no answer of at most `bytes_max`. Do not show it to the visitor.
+    pub async fn get_public(
+        &self,
+        url: &str,
+        bytes_max: usize,
+        allows_loopback: bool,
+    ) -> Result<HttpAnswer, String> {
+        let uri = parse_url(url)?;
+        let request =
+            build_request(Method::GET, &uri, None, String::new()).map_err(|e| e.to_string())?;
+        let reach = Reach::Public { allows_loopback };
+        in_time(
+            &self.public_slots,
+            self.exchange(&uri, request, reach, bytes_max),
+        )
+        .await
     }
 
     /// Sends a form.
@@ -118,25 +152,23 @@ impl HttpClient {
         authorization: Option<&str>,
         form: String,
     ) -> Result<HttpAnswer, String> {
-        let uri: Uri = url
-            .parse()
-            .map_err(|e| format!("the URL is invalid: {e}"))?;
+        let uri = parse_url(url)?;
         let request =
             build_request(method, &uri, authorization, form).map_err(|e| e.to_string())?;
-        let answer = async {
-            // never closed
-            let _slot = self.slots.acquire().await;
-            self.exchange(&uri, request).await
-        };
-        timeout(limits::openid::OUTGOING_REQUEST_TIMEOUT, answer)
-            .await
-            .unwrap_or_else(|_| Err("the server does not answer in time".into()))
+        let bytes_max = limits::openid::OUTGOING_ANSWER_BYTES_MAX;
+        in_time(
+            &self.slots,
+            self.exchange(&uri, request, Reach::Anywhere, bytes_max),
+        )
+        .await
     }
 
     async fn exchange(
         &self,
         uri: &Uri,
         request: Request<Full<Bytes>>,
+        reach: Reach,
+        bytes_max: usize,
     ) -> Result<HttpAnswer, String> {
         let is_https = match uri.scheme_str() {
             Some("https") => true,
@@ -145,11 +177,17 @@ impl HttpClient {
         };
         let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
         let port = uri.port_u16().unwrap_or(if is_https { 443 } else { 80 });
-        let stream = TcpStream::connect((host, port))
-            .await
-            .map_err(|e| format!("cannot connect to {host}: {e}"))?;
+        let stream = match reach {
+            Reach::Anywhere => TcpStream::connect((host, port)).await,
+            Reach::Public { allows_loopback } => {
+                let lookup = lookup_host((host, port));
+                let addresses = public_address::resolve_public(lookup, allows_loopback).await?;
+                TcpStream::connect(addresses.as_slice()).await
+            }
+        };
+        let stream = stream.map_err(|e| format!("cannot connect to {host}: {e}"))?;
         if !is_https {
-            return send_over(stream, request).await;
+            return send_over(stream, request, bytes_max).await;
         }
         let name = ServerName::try_from(host.to_owned()).map_err(|e| e.to_string())?;
         let stream = self
@@ -157,8 +195,27 @@ impl HttpClient {
             .connect(name, stream)
             .await
             .map_err(|e| format!("cannot connect to {host}: {e}"))?;
-        send_over(stream, request).await
+        send_over(stream, request, bytes_max).await
     }
+}
+
+fn parse_url(url: &str) -> Result<Uri, String> {
+    url.parse().map_err(|e| format!("the URL is invalid: {e}"))
+}
+
+/// Waits for one of the slots and then for the answer, within one time limit.
+async fn in_time(
+    slots: &Semaphore,
+    exchange: impl Future<Output = Result<HttpAnswer, String>>,
+) -> Result<HttpAnswer, String> {
+    let answer = async {
+        // never closed
+        let _slot = slots.acquire().await;
+        exchange.await
+    };
+    timeout(limits::openid::OUTGOING_REQUEST_TIMEOUT, answer)
+        .await
+        .unwrap_or_else(|_| Err("the server does not answer in time".into()))
 }
 
 /// Encodes fields for a query or a form.
@@ -200,7 +257,11 @@ fn build_request(
     request.body(Full::new(Bytes::from(form)))
 }
 
-async fn send_over<S>(stream: S, request: Request<Full<Bytes>>) -> Result<HttpAnswer, String>
+async fn send_over<S>(
+    stream: S,
+    request: Request<Full<Bytes>>,
+    bytes_max: usize,
+) -> Result<HttpAnswer, String>
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
@@ -213,12 +274,9 @@ where
             .await
             .map_err(|e| e.to_string())?;
         let status = response.status().as_u16();
-        let body = Limited::new(
-            response.into_body(),
-            limits::openid::OUTGOING_ANSWER_BYTES_MAX,
-        )
-        .collect()
-        .await;
+        let body = Limited::new(response.into_body(), bytes_max)
+            .collect()
+            .await;
         let body = body
             .map_err(|e| format!("the answer cannot be read: {e}"))?
             .to_bytes();
@@ -295,6 +353,36 @@ mod tests {
                 "{unreachable}"
             );
         }
+    }
+
+    #[tokio::test]
+    async fn public_request_does_not_reach_loopback() {
+        let server = TestServer::start(|_| (200, "1".into())).await;
+        let client = HttpClient::new(None).expect("prepare the client");
+        assert!(client.get_public(&server.url, 10, false).await.is_err());
+        assert!(server.take_requests().is_empty());
+        assert!(client.get_public(&server.url, 10, true).await.is_ok());
+    }
+
+    #[tokio::test]
+    async fn public_requests_leave_the_slots_of_providers() {
+        // the system accepts the connections, but no program answers
+        let silent = TcpListener::bind("127.0.0.1:0")
+            .await
+            .expect("listen on a free port");
+        let url = format!("http://{}", silent.local_addr().expect("read the address"));
+        let client = HttpClient::new(None).expect("prepare the client");
+        let count = 2 * limits::openid::OUTGOING_REQUESTS_MAX;
+        let fetches = (0..count).map(|_| client.get_public(&url, 10, true));
+        let mut fetches = pin!(futures_util::future::join_all(fetches));
+        while client.public_slots.available_permits() > 0 {
+            assert!(futures_util::poll!(&mut fetches).is_pending());
+            tokio::task::yield_now().await;
+        }
+        assert_eq!(
+            client.slots.available_permits(),
+            limits::openid::OUTGOING_REQUESTS_MAX
+        );
     }
 
     #[tokio::test(start_paused = true)]

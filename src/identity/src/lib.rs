@@ -150,8 +150,10 @@ pub use metrics::describe_sign_ins;
 pub use oauth::introspection::{AppTokenInfo, IntrospectionResult};
 pub use oauth::signing_keys::SigningKeyStore;
 pub use oauth::{
-    AuthorizationStep, ClientRequest, ConnectedApp, ConsentAnswer, ConsentPrompt,
-    DeniedAuthorization, Fields, FormAnswer, LogoutStep, OAuth, OauthError, TokenResponse, WayBack,
+    AGENT_TOKEN_PREFIX, AgentPrompt, AgentRefusal, AgentRegistration, AgentResource, Agents,
+    AllowedAgent, AuthorizationStep, ClientRequest, ConnectedApp, ConsentAnswer, ConsentPrompt,
+    DeniedAuthorization, Fields, FormAnswer, LogoutStep, OAuth, OauthError, TokenResponse,
+    ValidAgent, WayBack,
 };
 pub use outbox::{
     AskedMail, CodeRefusal, FailedMail, MailAsker, MailFailure, MailFailureCause, MailKind,
@@ -168,7 +170,7 @@ pub use recorder::Recorder;
 pub use replica::Replica;
 pub use sealed::Sealer;
 pub use security_log::SecurityLog;
-pub use security_log::event::{AccountChange, Event};
+pub use security_log::event::{AccountChange, AgentGrant, Event};
 pub use session_renewal::SessionRenewal;
 pub use sessions::edit::RawMembers;
 pub use sessions::events::{

@@ -30,6 +30,7 @@
 //! An account has few slots, which bounds guesses and memory.
 
 use std::fmt;
+use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
 use base64::Engine as _;
@@ -242,6 +243,27 @@ impl RateLimits {
             )],
         )
         .await
+    }
+
+    /// Counts the fetch of an agent's metadata document. `address` is only logged.
+    ///
+    /// # Errors
+    /// `RateLimited` if the account has to wait.
+    pub(crate) async fn consume_document_fetch(
+        &self,
+        user: &str,
+        address: Option<IpAddr>,
+    ) -> Result<()> {
+        let client = Client {
+            address: address.unwrap_or(Ipv4Addr::UNSPECIFIED.into()),
+            user_agent: String::new(),
+            device_cookie: DeviceCookie::default(),
+            language: None,
+        };
+        let key = Key::attempts("document", user);
+        let budgets = vec![budget(limits::AGENT_DOCUMENT_ATTEMPTS, key)];
+        self.consume_attempts("agent document", &client, budgets)
+            .await
     }
 
     /// Counts a new set of recovery codes.

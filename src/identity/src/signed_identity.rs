@@ -58,12 +58,14 @@ pub struct SignedIdentities {
 }
 
 impl SignedIdentities {
-    /// The token about `user` for the service at `host`.
+    /// The token about `user` for the service at `host`. `agent` is the client ID of the agent that
+    /// sends the request, if any.
     ///
     /// # Errors
     /// `Unavailable` if there is no signing key yet, and none can be created now.
-    pub async fn token_for(&self, user: &User, host: &str) -> Result<Bytes> {
+    pub async fn token_for(&self, user: &User, host: &str, agent: Option<&str>) -> Result<Bytes> {
         let mut claims = identity_claims(&self.config.load(), user, host);
+        claims["client_id"] = json!(agent.unwrap_or("sojourn"));
         let digest = Sha256::digest(claims.to_string()).into();
         if let Some(token) = self.cache.lock().get(&digest, self.log.now()) {
             return Ok(token);
@@ -89,7 +91,6 @@ fn identity_claims(settings: &ActiveSettings, user: &User, host: &str) -> Value 
     let mut claims = json!({
         "iss": settings.public_url.to_string(),
         "aud": format!("https://{host}"),
-        "client_id": "sojourn",
         "sub": user.id,
         "groups": chosen_groups.as_ref().unwrap_or(&user.groups),
     });

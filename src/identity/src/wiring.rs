@@ -25,8 +25,8 @@ use crate::invitations::Invitations;
 use crate::keys::Keys;
 use crate::live_config::{ActiveSettings, LiveConfig};
 use crate::mail_links::MailLinks;
-use crate::oauth::OAuth;
 use crate::oauth::signing_keys::SigningKeyStore;
+use crate::oauth::{Agents, OAuth};
 use crate::outbox::Outbox;
 use crate::passwords::HashPool;
 use crate::providers::Providers;
@@ -80,6 +80,7 @@ pub struct Identity {
     pub keys: Arc<Keys>,
     pub signing_keys: Arc<SigningKeyStore>,
     pub signed_identities: Arc<SignedIdentities>,
+    pub agents: Arc<Agents>,
     pub oauth: Arc<OAuth>,
     pub provider_tokens: Arc<ProviderTokens>,
     pub renewal: Arc<SessionRenewal>,
@@ -250,6 +251,20 @@ impl Identity {
             signing_keys: signing_keys.clone(),
             cache: Default::default(),
         });
+        let agents = Arc::new(Agents {
+            state: state.clone(),
+            log: log.clone(),
+            http_client: http_client.clone(),
+            config: config.clone(),
+            security_log: security_log.clone(),
+            sealer: sealer.clone(),
+            recorder: recorder.clone(),
+            users: users.clone(),
+            rate_limits: rate_limits.clone(),
+            admins: admins.clone(),
+            settings_store: settings_store.clone(),
+            apps: apps.clone(),
+        });
         let oauth = Arc::new(OAuth {
             state: state.clone(),
             log: log.clone(),
@@ -263,6 +278,7 @@ impl Identity {
             users: users.clone(),
             sessions: sessions.clone(),
             apps: apps.clone(),
+            agents: agents.clone(),
             tokens: tokens.clone(),
             signing_keys: signing_keys.clone(),
         });
@@ -415,6 +431,7 @@ impl Identity {
             keys,
             signing_keys,
             signed_identities,
+            agents,
             oauth,
             provider_tokens,
             renewal,

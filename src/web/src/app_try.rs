@@ -135,6 +135,8 @@ pub(crate) fn follow_authorization(
         AuthorizationStep::SignIn { .. }
         | AuthorizationStep::ProveAgain { .. }
         | AuthorizationStep::MeetRule { .. }
+        | AuthorizationStep::AgentConsent(_)
+        | AuthorizationStep::AgentRefused(_)
         | AuthorizationStep::Consent(_) => return None,
     };
     Some(match find_field(&answer, "error_description") {

@@ -16,6 +16,7 @@ use album::pages;
 
 mod account_pages;
 mod admin_pages;
+mod agent_pages;
 mod album;
 mod app_pages;
 mod detail_pages;

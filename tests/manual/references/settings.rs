@@ -32,7 +32,7 @@ idle = "2h"
 "#;
 
 /// The schema does not describe the keys of an access rule: name, default, description.
-const RULE_KEYS: [[&str; 3]; 13] = [
+const RULE_KEYS: [[&str; 3]; 14] = [
     [
         "host",
         "required",
@@ -90,6 +90,11 @@ const RULE_KEYS: [[&str; 3]; 13] = [
         "passes",
         "`false`",
         "Whether the guest links of allowed users are accepted.",
+    ],
+    [
+        "agents",
+        "`false`",
+        "Whether the AI agents of allowed users are accepted.",
     ],
     [
         "sign",

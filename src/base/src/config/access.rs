@@ -17,7 +17,7 @@ use super::target::{Site, Target, parse_methods, parse_path};
 use super::value::as_texts;
 
 const TARGET_KEYS: [&str; 3] = ["host", "path", "methods"];
-const POLICY_KEYS: [&str; 10] = [
+const POLICY_KEYS: [&str; 11] = [
     "groups",
     "public",
     "send_groups",
@@ -27,6 +27,7 @@ const POLICY_KEYS: [&str; 10] = [
     "public_networks",
     "keys",
     "passes",
+    "agents",
     "sign",
 ];
 
@@ -190,7 +191,7 @@ fn check_fit(target: &Target, policy: &Policy) -> Result<(), SettingsProblem> {
         ));
     }
     if matches!(target.site, Site::App(_)) && !policy.permits.iter().all(Permit::is_for_people) {
-        let message = format!("{target} cannot have public_networks, keys or passes");
+        let message = format!("{target} cannot have public_networks, keys, passes or agents");
         let hint = "they apply to forward auth: move them to the rule for the app's host";
         return Err(SettingsProblem::new(message, hint));
     }

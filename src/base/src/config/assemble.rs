@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::access::{AccessRule, find_contradictions, read_rules};
 use super::activity::read_activity;
+use super::agents::AgentsConfig;
 use super::apps::{AppConfig, read_app};
 use super::attributes::read_attributes;
 use super::backup::BackupConfig;
@@ -98,6 +99,10 @@ impl Config {
             sessions: read_sessions(read),
             users: read_users(read),
             mail: read_mail(read),
+            agents: AgentsConfig {
+                callbacks: read.agent_callbacks(Setting::AgentsCallbacks),
+                fetches_documents: read.flag(Setting::AgentsDocuments),
+            },
             activity: read_activity(read),
             outbound_ca: read.optional_path(Setting::OutboundCaFile),
             branding: read_branding(read),

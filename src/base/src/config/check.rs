@@ -22,7 +22,7 @@ use super::typed::{Config, TlsFiles};
 use super::units::format_duration;
 
 /// The settings with which the first release of 0.2 does not start.
-const SINCE_FIRST_RELEASE: [Setting; 18] = [
+const SINCE_FIRST_RELEASE: [Setting; 20] = [
     Setting::Attributes,
     Setting::Groups,
     Setting::Apps,
@@ -32,6 +32,8 @@ const SINCE_FIRST_RELEASE: [Setting; 18] = [
     Setting::RedisAdvertise,
     Setting::RedisTrustedProxies,
     Setting::UsersSignupUsername,
+    Setting::AgentsCallbacks,
+    Setting::AgentsDocuments,
     Setting::ActivityKeep,
     Setting::ActivitySize,
     Setting::ActivityTimeZone,

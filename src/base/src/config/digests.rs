@@ -53,6 +53,8 @@ impl Config {
             // older programs would not know their digests
             activity: _,
             languages: _,
+            // agents are refused until the cluster has settings
+            agents: _,
             is_public_url_derived,
             sources: _,
         } = self;

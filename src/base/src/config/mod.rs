@@ -34,6 +34,7 @@
 mod access;
 mod activity;
 mod advertised_host;
+mod agents;
 mod apps;
 mod assemble;
 mod attributes;
@@ -41,6 +42,7 @@ mod backup;
 mod branding;
 mod certificate;
 mod check;
+mod client_urls;
 mod color;
 mod digests;
 mod environment;
@@ -80,11 +82,15 @@ mod written;
 
 pub use access::{AccessRule, find_contradictions};
 pub use activity::ActivityConfig;
+pub use agents::{
+    AgentCallbacks, AgentsConfig, check_agent_callback, is_own_callback, split_loopback,
+};
 pub use apps::{AppConfig, AppConnection, start_pages};
 pub use attributes::{AttributeConfig, ClaimType};
 pub use backup::{BackupConfig, BackupRecipient, BackupSchedule};
 pub use branding::{BrandingConfig, Logo, LogoSource};
 pub use certificate::read_validity;
+pub use client_urls::{check_redirect_uri, has_own_scheme};
 pub use color::{AccentShades, Color, Theme};
 pub use digests::SettingDigest;
 pub use kind::{Collection, ValueKind};

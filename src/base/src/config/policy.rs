@@ -50,6 +50,8 @@ pub enum Who {
     KeyHolder,
     /// Whoever has a guest pass whose maker passes by another permit.
     Guest,
+    /// An AI agent whose user passes by another permit.
+    Agent,
 }
 
 /// What a permit demands besides who asks. A permit has at most one of each kind.
@@ -87,7 +89,7 @@ impl Permit {
         match self.who {
             Who::ApprovedUser | Who::Member(_) => true,
             Who::Anyone => self.conditions.is_empty(),
-            Who::KeyHolder | Who::Guest => false,
+            Who::KeyHolder | Who::Guest | Who::Agent => false,
         }
     }
 
@@ -96,7 +98,7 @@ impl Permit {
         match &self.who {
             Who::Anyone | Who::ApprovedUser => true,
             Who::Member(group) => groups.contains(group),
-            Who::KeyHolder | Who::Guest => false,
+            Who::KeyHolder | Who::Guest | Who::Agent => false,
         }
     }
 
@@ -128,7 +130,7 @@ impl Permit {
         let is_included = match &wider.who {
             Who::Anyone => true,
             Who::ApprovedUser => matches!(self.who, Who::ApprovedUser | Who::Member(_)),
-            Who::Member(_) | Who::KeyHolder | Who::Guest => self.who == wider.who,
+            Who::Member(_) | Who::KeyHolder | Who::Guest | Who::Agent => self.who == wider.who,
         };
         let is_ensured = |demanded| self.conditions.iter().any(|it| it.implies(demanded));
         is_included && wider.conditions.iter().all(is_ensured)
@@ -137,7 +139,7 @@ impl Permit {
     pub fn group(&self) -> Option<&str> {
         match &self.who {
             Who::Member(group) => Some(group),
-            Who::Anyone | Who::ApprovedUser | Who::KeyHolder | Who::Guest => None,
+            Who::Anyone | Who::ApprovedUser | Who::KeyHolder | Who::Guest | Who::Agent => None,
         }
     }
 }
@@ -210,6 +212,7 @@ impl Policy {
         }));
         permits.extend(options.keys.then_some(Permit::of(Who::KeyHolder)));
         permits.extend(options.passes.then_some(Permit::of(Who::Guest)));
+        permits.extend(options.agents.then_some(Permit::of(Who::Agent)));
         permits.sort_unstable();
         Self { permits, ..self }
     }
@@ -227,6 +230,7 @@ impl Policy {
                 }
                 Who::KeyHolder => options.keys = true,
                 Who::Guest => options.passes = true,
+                Who::Agent => options.agents = true,
             }
         }
         options

@@ -11,6 +11,7 @@ use std::time::Duration;
 use ipnet::IpNet;
 use serde_json::Value as Json;
 
+use super::agents::{AgentCallbacks, parse_listed_callback};
 use super::backup::{self, BackupRecipient, BackupSchedule};
 use super::branding::LogoSource;
 use super::kind::ValueKind;
@@ -156,6 +157,10 @@ impl<'a> SettingsReader<'a> {
 
     pub(super) fn host_patterns(&mut self, key: Setting) -> Vec<String> {
         self.read_setting(key, |v| parse_list(v, origin::parse_redirect_host))
+    }
+
+    pub(super) fn agent_callbacks(&mut self, key: Setting) -> AgentCallbacks {
+        AgentCallbacks(self.read_setting(key, |v| parse_list(v, parse_listed_callback)))
     }
 
     pub(super) fn networks(&mut self, key: Setting) -> Vec<IpNet> {

@@ -25,12 +25,13 @@ pub struct Demand {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RuleOptions {
     pub demand: Demand,
-    /// People, keys and guests pass only from these. Sorted; empty: from anywhere.
+    /// People, keys, guests and agents pass only from these. Sorted; empty: from anywhere.
     pub networks: Vec<Network>,
     /// Requests from these pass without a sign-in. Sorted.
     pub public_networks: Vec<Network>,
     pub keys: bool,
     pub passes: bool,
+    pub agents: bool,
 }
 
 impl Demand {
@@ -73,6 +74,7 @@ impl RuleOptions {
             ("public_networks", list(&self.public_networks)),
             ("keys", self.keys.then(|| true.into())),
             ("passes", self.passes.then(|| true.into())),
+            ("agents", self.agents.then(|| true.into())),
         ];
         let present = |(key, value): (&str, Option<Json>)| Some((key.to_owned(), value?));
         members.into_iter().filter_map(present).collect()
@@ -92,6 +94,7 @@ impl RuleOptions {
             public_networks: read_networks(table, "public_networks")?,
             keys: read_flag(table, "keys")?,
             passes: read_flag(table, "passes")?,
+            agents: read_flag(table, "agents")?,
         };
         if options.public_networks.iter().any(|it| it.is_everything()) {
             let hint = "to let all requests pass without sign-in, write public = true";

@@ -95,7 +95,7 @@ schema! {
         "URL at which browsers reach the cluster; if not set, it is derived from web.listen";
     Access = "access" in Cluster: Rules, [],
         "access rules for forward auth: [[access]] with host, path, methods, groups, public, send_groups, \
-         factor, max_age, networks, public_networks, keys, passes, sign; the most specific rule wins; once a host has a rule, requests to it that match no rule are denied; hosts \
+         factor, max_age, networks, public_networks, keys, passes, agents, sign; the most specific rule wins; once a host has a rule, requests to it that match no rule are denied; hosts \
          without rules are open to every approved user";
     Providers = "providers" in Cluster: Tables(Collection::Providers), {},
         "external identity providers for SSO: [providers.NAME] with kind (google, microsoft, \
@@ -199,6 +199,11 @@ schema! {
          empty: off";
     MailFrom = "mail.from" in Cluster: SenderOrNone, "",
         "sender (From address) of outgoing email";
+    AgentsCallbacks = "agents.callbacks" in Cluster: List, [],
+        "redirect URIs that AI agents may use besides http on loopback; a final * matches one path segment; removing \
+         one revokes the agents that used it";
+    AgentsDocuments = "agents.documents" in Cluster: Boolean, true,
+        "whether agents may identify themselves by a client ID metadata document, which nodes fetch from the internet";
     ActivityKeep = "activity.keep" in Cluster: Duration(0, 36_500 * 86_400 * SECOND), "365d",
         "how long the audit log keeps an event; 0s: it records nothing, and its events are deleted";
     ActivitySize = "activity.size" in Cluster: Size(64 << 10, 1 << 30), "48MiB",

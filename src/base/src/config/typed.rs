@@ -9,6 +9,7 @@ use ipnet::IpNet;
 
 use super::access::AccessRule;
 use super::activity::ActivityConfig;
+use super::agents::AgentsConfig;
 use super::apps::AppConfig;
 use super::attributes::AttributeConfig;
 use super::backup::BackupConfig;
@@ -39,6 +40,7 @@ pub struct Config {
     pub users: AccountConfig,
     /// `None`: no mails.
     pub mail: Option<MailConfig>,
+    pub agents: AgentsConfig,
     pub activity: ActivityConfig,
     /// PEM file with certificate authorities that count for outgoing connections, besides the
     /// public ones.

@@ -72,3 +72,18 @@ pub const LOGOUT_RETRY_TIME: Duration = Duration::from_secs(3_600);
 pub const SIGNING_KEY_LIFETIME: Duration = Duration::from_secs(90 * 86_400);
 /// Time between the publication of a key and its first signature. Apps cache the keys.
 pub const SIGNING_KEY_NOTICE: Duration = Duration::from_secs(86_400);
+/// Most agents that one user has allowed. One more revokes the one that was idle for the longest time.
+pub const AGENTS_PER_USER_MAX: usize = 50;
+/// Most bytes of an agent's client ID and of its resource. Each grant stores both.
+pub const AGENT_URL_BYTES_MAX: usize = 255;
+/// Bytes to which an agent's name is cut, and most callbacks that it registers. Its client ID
+/// contains both.
+pub const AGENT_NAME_BYTES_MAX: usize = 64;
+pub const AGENT_CALLBACKS_MAX: usize = 8;
+/// Most bytes of an agent's registration. Agents send less than one kilobyte.
+pub const AGENT_REGISTRATION_BYTES_MAX: usize = 8 << 10;
+/// Most bytes of a client ID metadata document, as its specification recommends.
+pub const AGENT_DOCUMENT_BYTES_MAX: usize = 5 << 10;
+/// Most fetches of these documents at once: one more waits. They do not count as other requests do,
+/// so that slow servers of agents delay no sign-in and no logout.
+pub const AGENT_DOCUMENT_FETCHES_MAX: usize = 64;

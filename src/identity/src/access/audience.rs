@@ -77,7 +77,7 @@ impl Audience {
         }
     }
 
-    /// The people in it, as if they met all conditions; without keys, guests and public networks.
+    /// The people in it, as if they met all conditions; without keys, guests, agents and public networks.
     #[must_use]
     pub fn people(&self) -> Self {
         Self::of_all(self.policies().map(|policy| policy.people().permits))
@@ -105,6 +105,7 @@ impl Audience {
                 public_networks: common_networks(&one.public_networks, &other.public_networks),
                 keys: one.keys && other.keys,
                 passes: one.passes && other.passes,
+                agents: one.agents && other.agents,
             })
         })
     }

@@ -84,7 +84,7 @@ impl AccessRules {
             matches.retain(|found| !is_public(found));
             matches.extend(self.match_without_public(&target));
         }
-        Ruling(matches.into_iter().map(RuleMatch::for_people).collect())
+        Ruling(matches).for_people()
     }
 
     /// The first rule for a `GET` that covers the path and is not public, and the variants before it.

@@ -20,6 +20,10 @@ pub struct OptionsView {
     pub keys: bool,
     /// Whether their guest links pass.
     pub passes: bool,
+    /// Whether the AI agents that they have allowed pass.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub agents: bool,
 }
 
 impl From<&RuleOptions> for OptionsView {
@@ -32,6 +36,7 @@ impl From<&RuleOptions> for OptionsView {
             public_networks: texts(&options.public_networks),
             keys: options.keys,
             passes: options.passes,
+            agents: options.agents,
         }
     }
 }
@@ -53,6 +58,7 @@ impl OptionsView {
             any_of(&self.networks).map(|it| format!("only from {it}")),
             self.keys.then(|| "also with keys".to_owned()),
             self.passes.then(|| "also with guest links".to_owned()),
+            self.agents.then(|| "also with AI agents".to_owned()),
             any_of(&self.public_networks).map(|it| format!("without a sign-in from {it}")),
         ];
         phrases.into_iter().flatten().collect()

@@ -1,7 +1,7 @@
 //! Permits: what the permits of one rule decide about a subject.
 //!
-//! A person passes by a permit for people whose conditions hold. A key or a guest pass needs such a permit
-//! for its maker, and the permit for its kind. Whoever passes only by `public_networks` stays anonymous, so
+//! A person passes by a permit for people whose conditions hold. A key, a guest pass or an agent needs such a
+//! permit for its user, and the permit for its kind. Whoever passes only by `public_networks` stays anonymous, so
 //! a service never learns of a user who has not met the rule.
 
 use sojourn_base::config::{Permit, Policy, Who};
@@ -9,7 +9,7 @@ use sojourn_base::config::{Permit, Policy, Who};
 use super::AccessDecision;
 use super::subject::{Credential, Subject};
 
-/// The decision by the permits for people, keys and guests.
+/// The decision by the permits for people, keys, guests and agents.
 pub(super) fn decide_by_identity(policy: &Policy, subject: &Subject<'_>) -> AccessDecision {
     let for_people = policy.permits.iter().filter(|it| it.is_for_people());
     let Some(user) = subject.user else {
@@ -31,7 +31,10 @@ pub(super) fn decide_by_identity(policy: &Policy, subject: &Subject<'_>) -> Acce
         Credential::GuestPass { .. } if policy.admits(&Who::Guest) => {
             decision.max(AccessDecision::PassAnonymous)
         }
-        Credential::Key { .. } | Credential::GuestPass { .. } => AccessDecision::Forbidden,
+        Credential::Agent { .. } if policy.admits(&Who::Agent) => decision,
+        Credential::Key { .. } | Credential::GuestPass { .. } | Credential::Agent { .. } => {
+            AccessDecision::Forbidden
+        }
         Credential::None
         | Credential::Assumed
         | Credential::Session
@@ -71,6 +74,7 @@ fn decide_conditions(permit: &Permit, subject: &Subject<'_>) -> AccessDecision {
         | Credential::AccessToken
         | Credential::Grant
         | Credential::Key { .. }
-        | Credential::GuestPass { .. } => AccessDecision::Forbidden,
+        | Credential::GuestPass { .. }
+        | Credential::Agent { .. } => AccessDecision::Forbidden,
     }
 }

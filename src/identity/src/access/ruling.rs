@@ -45,7 +45,7 @@ impl<'r> RuleMatch<'r> {
         self.rule().map(|rule| rule.target.path.as_str())
     }
 
-    /// This match without `public_networks`, `keys` and `passes`.
+    /// This match without `public_networks`, `keys`, `passes` and `agents`.
     pub fn for_people(self) -> Self {
         self.rule().map_or(self, Self::PeopleOnly)
     }
@@ -53,7 +53,7 @@ impl<'r> RuleMatch<'r> {
     fn decide(self, subject: &Subject<'_>) -> AccessDecision {
         let is_delegated = matches!(
             subject.credential,
-            Credential::Key { .. } | Credential::GuestPass { .. }
+            Credential::Key { .. } | Credential::GuestPass { .. } | Credential::Agent { .. }
         );
         let rule = match (self, subject.user) {
             (Self::Ambiguous(part), _) => return AccessDecision::Ambiguous(part),
@@ -123,6 +123,17 @@ impl<'r> Ruling<'r> {
     /// Whether a guest pass can pass here, if its maker does.
     pub fn accepts_passes(&self) -> bool {
         self.accepts(&Who::Guest)
+    }
+
+    /// Whether an agent can pass here, if its user does.
+    pub fn accepts_agents(&self) -> bool {
+        self.accepts(&Who::Agent)
+    }
+
+    /// These rules with only their permits for signed-in people.
+    #[must_use]
+    pub fn for_people(self) -> Self {
+        Self(self.0.into_iter().map(RuleMatch::for_people).collect())
     }
 
     fn accepts(&self, who: &Who) -> bool {

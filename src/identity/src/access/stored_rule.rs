@@ -73,6 +73,7 @@ fn format_of_permit(permit: &Permit) -> u32 {
     let of_who = match permit.who {
         Who::Anyone | Who::ApprovedUser | Who::Member(_) => format::SETTINGS,
         Who::KeyHolder | Who::Guest => format::CONDITIONS,
+        Who::Agent => format::AGENTS,
     };
     let of_condition = |condition: &Condition| match condition {
         Condition::SecondFactor | Condition::ProofWithin(_) | Condition::Network(_) => {

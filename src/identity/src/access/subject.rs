@@ -8,7 +8,7 @@ use sojourn_store::state::{Proof, User};
 
 #[derive(Debug, Clone, Copy)]
 pub struct Subject<'a> {
-    /// `None` if nobody is signed in. For a key or a guest pass, the user who made it.
+    /// `None` if nobody is signed in. For a key, a guest pass or an agent, the user who gave it access.
     pub user: Option<&'a User>,
     pub credential: Credential,
     /// How and when the user authenticated; `None` if the credential does not say.
@@ -40,6 +40,10 @@ pub enum Credential {
     GuestPass {
         has_two_factors: bool,
     },
+    /// An agent's token. It has two factors if the session in which the user allowed it had.
+    Agent {
+        has_two_factors: bool,
+    },
 }
 
 impl<'a> Subject<'a> {
@@ -63,9 +67,9 @@ impl<'a> Subject<'a> {
             Credential::Assumed => true,
             Credential::Session => meets_with(has_two_factors) && self.is_recent(demand),
             Credential::Grant => meets_with(has_two_factors),
-            Credential::Key { has_two_factors } | Credential::GuestPass { has_two_factors } => {
-                meets_with(has_two_factors) && asks_no_age
-            }
+            Credential::Key { has_two_factors }
+            | Credential::GuestPass { has_two_factors }
+            | Credential::Agent { has_two_factors } => meets_with(has_two_factors) && asks_no_age,
             Credential::None | Credential::AppSession | Credential::AccessToken => {
                 meets_with(false) && asks_no_age
             }

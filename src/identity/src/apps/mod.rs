@@ -9,7 +9,6 @@
 //! The settings can describe both, too (`from_settings`), and have the history of their changes.
 
 mod app_try;
-mod client_urls;
 mod credentials;
 mod from_settings;
 mod oauth_clients;

@@ -8,13 +8,13 @@
 use std::future::ready;
 
 use serde::{Deserialize, Serialize};
+use sojourn_base::config::{check_redirect_uri, has_own_scheme};
 use sojourn_base::config::{start_pages, web_origin};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::{limits, random};
 use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{AppRecord, Key, OauthClient, format};
 
-use super::client_urls::{check_redirect_uri, has_own_scheme};
 use super::{
     AppDetails, AppRegistration, Apps, check_prefixes, concurrent_change_error, digest_password,
 };

@@ -14,10 +14,13 @@ use crate::access::{AccessRules, AccessTarget};
 /// Stands for the methods that no rule names.
 pub(super) const OTHER_METHOD: &str = "";
 
+/// Begins the target of a change that is about a callback of agents.
+pub(super) const AGENT_PREFIX: &str = "agent:";
+
 /// A place where a change lets other people in than before.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AccessChange {
-    /// As the key of a rule names it, or `app:NAME` for the entry to an app.
+    /// As the key of a rule names it, `app:NAME` for the entry to an app, or `agent:URL` for a callback of AI agents.
     #[schema(example = "POST wiki.example.com/admin")]
     pub target: String,
     /// Whether somebody can pass who could not.
@@ -33,10 +36,23 @@ impl AccessChange {
     pub fn app(&self) -> Option<&str> {
         self.target.strip_prefix("app:")
     }
+
+    /// The callback, if this is about one of `agents.callbacks`.
+    pub fn agent_callback(&self) -> Option<&str> {
+        self.target.strip_prefix(AGENT_PREFIX)
+    }
 }
 
 impl fmt::Display for AccessChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(callback) = self.agent_callback() {
+            let effect = if self.opens {
+                "can now ask people for access"
+            } else {
+                "lose their access"
+            };
+            return write!(f, "AI agents with the callback {callback} {effect}");
+        }
         match self.app() {
             Some(name) => write!(f, "the app {name}")?,
             None => f.write_str(&self.target)?,

@@ -43,6 +43,7 @@ pub(super) fn options_to_keep(target: &Target, values: &SettingValues) -> RuleOp
     let strictest = options.reduce(|one, other| RuleOptions {
         keys: one.keys && other.keys,
         passes: one.passes && other.passes,
+        agents: one.agents && other.agents,
         ..with_conditions_of(one, &other)
     });
     RuleOptions {

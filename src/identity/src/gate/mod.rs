@@ -11,8 +11,10 @@
 //!
 //! `shorthand` only proposes rules. What they do is checked afterwards, with the code that decides real
 //! requests: `apps` compares who may enter each app, and `report` who may open each host and path. So a
-//! rule that is proposed wrongly causes a refusal, not an open service.
+//! rule that is proposed wrongly causes a refusal, not an open service. `agents` adds the callbacks of AI
+//! agents to the report.
 
+mod agents;
 mod apps;
 mod comparison;
 mod conditions;
@@ -84,6 +86,19 @@ pub fn invalid_setting(field: &'static str, problem: SettingsProblem) -> Error {
 /// # Errors
 /// `Invalid` if the change would let people into an app for which it names none.
 pub fn pass(
+    before: &SettingValues,
+    after: &mut SettingValues,
+    has_app_rules: bool,
+) -> Result<AccessReport> {
+    let mut report = pass_rules(before, after, has_app_rules)?;
+    report
+        .changes
+        .extend(agents::compare_callbacks(before, after));
+    report.changes.sort_by_key(|change| !change.opens);
+    Ok(report)
+}
+
+fn pass_rules(
     before: &SettingValues,
     after: &mut SettingValues,
     has_app_rules: bool,

@@ -15,7 +15,7 @@ use crate::access::{AccessTarget, Audience};
 /// Hosts or apps that one warning names.
 const NAMED_MAX: usize = 10;
 
-/// The report of a change of these rules, and of any apps. Gains come first.
+/// The report of a change of these rules, and of any apps.
 pub(super) fn compare(
     before: &Snapshot<'_>,
     after: &Snapshot<'_>,
@@ -46,7 +46,6 @@ pub(super) fn compare(
         changes.extend(probes.into_iter().filter_map(Comparison::into_change));
     }
     changes.dedup();
-    changes.sort_by_key(|change| !change.opens);
     let mut warnings = warn_of_outranking_hosts(after, changed);
     warnings.extend(warn_of_unaffected_clients(after, changed));
     warnings.extend(warn_of_wider_apps(after));
@@ -129,6 +128,7 @@ fn warn_of_outranking_hosts(after: &Snapshot<'_>, changed: &BTreeSet<&Target>) -
                 let lenient = RuleOptions {
                     keys: true,
                     passes: true,
+                    agents: true,
                     ..policy.options()
                 };
                 ruling

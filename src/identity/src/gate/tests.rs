@@ -360,6 +360,7 @@ fn weaker_options_are_gains() {
         ("public_networks", json!(["10.1.2.0/24"]), true),
         ("keys", json!(true), true),
         ("passes", json!(true), true),
+        ("agents", json!(true), true),
         ("sign", json!(true), false),
     ] {
         let mut world = World::with(json!({"access.a.org": strict}));

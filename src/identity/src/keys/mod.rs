@@ -22,13 +22,15 @@ use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{PersonalAccessToken, TokenKind, User, UserChange, format};
 
-use self::targets::{Coverage, Obstacle};
+use self::targets::Obstacle;
+pub(crate) use self::targets::{Coverage, find_obstacle};
 use crate::Client;
 use crate::access::{AccessTarget, Credential};
 use crate::access_tokens::{AccessTokens, FoundToken, IssuedToken, invalid_field};
 use crate::live_config::LiveConfig;
 use crate::rate_limit::RateLimits;
 use crate::recorder::Recorder;
+use crate::security_log::event::Event;
 use crate::tickets::Tickets;
 use crate::user_store::UserStore;
 use crate::visitor::Visitor;
@@ -201,7 +203,10 @@ impl Keys {
     pub fn note_use(&self, key: &ValidKey, address: IpAddr) {
         self.tokens.record_token_use(&key.token);
         if key.token.kind() == TokenKind::Key {
-            self.recorder.note_key_use(&key.token, key.host(), address);
+            let host = key.host();
+            let key = &*key.token;
+            let event = Event::KeyUsed { key, host, address };
+            self.recorder.note_first_use(&key.id, host, event);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Targets: which requests a key or a guest link is made for.
+//! Targets: which requests a key, a guest link or an agent's token is made for.
 //!
 //! A key covers a request if public access rules with its targets would let the request pass. So
 //! every defence of `access` against paths with several readings also protects keys.
@@ -15,14 +15,26 @@ use crate::access::{AccessDecision, AccessRules, AccessTarget, Credential, Subje
 use crate::access_tokens::invalid_field;
 
 /// The targets of one key, prepared for requests.
-pub(super) struct Coverage {
+pub(crate) struct Coverage {
     host: String,
     rules: AccessRules,
 }
 
 impl Coverage {
     pub fn of(targets: &[String]) -> Self {
-        let targets = targets.iter().filter_map(|text| Target::parse(text).ok());
+        Self::of_targets(targets.iter().filter_map(|text| Target::parse(text).ok()))
+    }
+
+    /// All requests to a host at a decoded path and below.
+    pub fn of_path(host: &str, path: &str) -> Self {
+        let target = Target {
+            path: path.trim_end_matches('/').to_owned(),
+            ..Site::Host(host.to_owned()).into()
+        };
+        Self::of_targets(std::iter::once(target))
+    }
+
+    fn of_targets(targets: impl Iterator<Item = Target>) -> Self {
         let open = |target| AccessRule {
             target,
             policy: Policy::public(),
@@ -72,18 +84,18 @@ pub(super) fn parse(text: &str) -> Option<Target> {
 
 /// Why a key cannot open a target. The first variant is the easiest to overcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Obstacle {
+pub(crate) enum Obstacle {
     NeedsSecondFactor,
     /// The rule has `max_age`, which no key meets.
     NeedsRecentProof,
     /// The maker may not open it.
     NoAccess,
-    /// The rule lacks `keys` or `passes`.
+    /// The rule lacks `keys`, `passes` or `agents`.
     NotAccepted,
 }
 
 /// What keeps this credential out of a page, whichever network it comes from.
-pub(super) fn find_obstacle(
+pub(crate) fn find_obstacle(
     rules: &AccessRules,
     page: &AccessTarget<'_>,
     maker: &User,
@@ -92,6 +104,8 @@ pub(super) fn find_obstacle(
     let ruling = rules.rule_on(page);
     let is_accepted = if matches!(credential, Credential::GuestPass { .. }) {
         ruling.accepts_passes()
+    } else if matches!(credential, Credential::Agent { .. }) {
+        ruling.accepts_agents()
     } else {
         ruling.accepts_keys()
     };

@@ -16,7 +16,9 @@ use sojourn_base::limits;
 use sojourn_store::state::activity::Way;
 use sojourn_store::state::{SessionMetaRef, format};
 
+use super::agents::{AgentPrompt, AgentRefusal};
 use super::app_access::redirect_host;
+use super::code::CodeAgent;
 use super::request::{
     AuthorizationRequest, FormAnswer, RedirectTarget, STARTED, append_query, known_fields,
 };
@@ -53,6 +55,10 @@ pub enum AuthorizationStep {
     Consent(ConsentPrompt),
     /// Tell the user that they may not enter the app.
     Denied(DeniedAuthorization),
+    /// Ask the user about an AI agent.
+    AgentConsent(AgentPrompt),
+    /// Tell the user why an AI agent gets no access.
+    AgentRefused(AgentRefusal),
 }
 
 /// The question whether an app may sign the user in.
@@ -78,6 +84,13 @@ pub struct ConsentAnswer<'a> {
     pub is_allowed: bool,
 }
 
+/// An answer to the question that this user was asked about this request.
+pub(super) struct CheckedAnswer {
+    pub is_allowed: bool,
+    /// The name that the question showed; empty for an operator's app.
+    pub agent_name: String,
+}
+
 #[derive(Debug)]
 pub struct DeniedAuthorization {
     pub app: String,
@@ -90,10 +103,10 @@ pub struct DeniedAuthorization {
 }
 
 /// A validated authorization request.
-struct Authorization<'a> {
-    target: &'a RedirectTarget,
-    request: AuthorizationRequest,
-    fields: &'a Fields,
+pub(super) struct Authorization<'a> {
+    pub target: &'a RedirectTarget,
+    pub request: AuthorizationRequest,
+    pub fields: &'a Fields,
     /// When the browser first came with this request, if it has been elsewhere since.
     started_at: Option<Millis>,
 }
@@ -126,20 +139,30 @@ impl OAuth {
     ) -> Result<AuthorizationStep> {
         let question = self
             .sealer
-            .unseal::<[u8; 32]>(Purpose::Consent, answer.token);
-        let is_valid =
-            question.is_ok_and(|question| question.content == digest_question(fields, visitor));
-        self.authorize(fields, visitor, is_valid.then_some(answer.is_allowed))
-            .await
+            .unseal::<([u8; 32], String)>(Purpose::Consent, answer.token);
+        let question = question.ok().map(|question| question.content);
+        let checked = question
+            .filter(|(digest, _)| *digest == digest_question(fields, visitor))
+            .map(|(_, agent_name)| CheckedAnswer {
+                is_allowed: answer.is_allowed,
+                agent_name,
+            });
+        self.authorize(fields, visitor, checked).await
     }
 
     async fn authorize(
         &self,
         fields: &Fields,
         visitor: &Visitor,
-        consent: Option<bool>,
+        checked: Option<CheckedAnswer>,
     ) -> Result<AuthorizationStep> {
         self.log.needs(format::OPENID)?;
+        if let Some(agent) = self.agents.find_id(find_field(fields, "client_id")).await?
+            && self.agents.are_offered()
+        {
+            return Box::pin(self.authorize_agent(&agent, fields, visitor, checked)).await;
+        }
+        let consent = checked.map(|it| it.is_allowed);
         let target = match self.find_redirect_target(fields).await {
             Ok(target) => target,
             Err(OauthError::Refused { description, .. }) => {
@@ -165,16 +188,7 @@ impl OAuth {
         consent: Option<bool>,
     ) -> Result<AuthorizationStep, OauthError> {
         let request = AuthorizationRequest::parse(fields, &target.app)?;
-        let started = self
-            .sealer
-            .unseal::<Millis>(Purpose::Authorization, find_field(fields, STARTED));
-        let started_at = started.ok().map(|started| started.content);
-        let authorization = Authorization {
-            target,
-            request,
-            fields,
-            started_at,
-        };
+        let authorization = self.begin_authorization(target, request, fields);
         let request = &authorization.request;
         let Ok((user, session)) = visitor.require_account_cookie() else {
             if request.prompt.is_silent {
@@ -218,8 +232,25 @@ impl OAuth {
         }
         let recorder = &self.recorder;
         recorder.note_visit(&user.id, &target.app.name, Way::Oidc, visitor.address);
-        let code = self.create_code(target, request, user, session);
+        let code = self.create_code(target, request, user, session, CodeAgent::default());
         Ok(answer(target, &[("code", &code)]))
+    }
+
+    pub(super) fn begin_authorization<'a>(
+        &self,
+        target: &'a RedirectTarget,
+        request: AuthorizationRequest,
+        fields: &'a Fields,
+    ) -> Authorization<'a> {
+        let started = self
+            .sealer
+            .unseal::<Millis>(Purpose::Authorization, find_field(fields, STARTED));
+        Authorization {
+            target,
+            request,
+            fields,
+            started_at: started.ok().map(|started| started.content),
+        }
     }
 
     /// Checks that the user is the one whom the app expects.
@@ -301,7 +332,7 @@ impl OAuth {
             fields,
             ..
         } = authorization;
-        let question = digest_question(fields, visitor);
+        let question = (digest_question(fields, visitor), "");
         Ok(ConsentPrompt {
             app: target.app.name.clone(),
             host: redirect_host(&target.uri).to_owned(),
@@ -320,7 +351,10 @@ impl OAuth {
     }
 
     /// The path at which the browser continues with the same request.
-    fn next_page(&self, authorization: &Authorization<'_>) -> Result<String, OauthError> {
+    pub(super) fn next_page(
+        &self,
+        authorization: &Authorization<'_>,
+    ) -> Result<String, OauthError> {
         let fields = authorization.fields;
         let started = match authorization.started_at {
             Some(_) => find_field(fields, STARTED).to_owned(),
@@ -348,7 +382,7 @@ impl Authorization<'_> {
     ///
     /// Some providers do not tell when the person signed in there. Then a new session is the answer
     /// to `prompt=login`, and the app gets no `auth_time`. With `max_age`, it must get one.
-    fn needs_new_proof(&self, session: &SessionMetaRef<'_>, now: Millis) -> bool {
+    pub fn needs_new_proof(&self, session: &SessionMetaRef<'_>, now: Millis) -> bool {
         let proved_at = session.proof().at;
         let is_since_start =
             |at: Millis| self.started_at.is_some_and(|started_at| at >= started_at);
@@ -381,7 +415,7 @@ fn answer(target: &RedirectTarget, parameters: &[(&str, &str)]) -> Authorization
     }
 }
 
-fn error_parameters<'a>(code: &'a str, description: &'a str) -> [(&'a str, &'a str); 2] {
+pub(super) fn error_parameters<'a>(code: &'a str, description: &'a str) -> [(&'a str, &'a str); 2] {
     [("error", code), ("error_description", description)]
 }
 
@@ -404,7 +438,7 @@ pub(crate) fn demanded_age_secs(page: &str) -> Option<u32> {
 }
 
 /// Identifies a question for consent: the request, and the session of the user who was asked.
-fn digest_question(fields: &Fields, visitor: &Visitor) -> [u8; 32] {
+pub(super) fn digest_question(fields: &Fields, visitor: &Visitor) -> [u8; 32] {
     let session = visitor
         .session
         .as_ref()

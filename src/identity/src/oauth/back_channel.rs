@@ -13,7 +13,8 @@
 //! because they expire. Status 400 is a failure like others: an app must answer so whenever it
 //! could not sign the user out (2.8), also if only its database was away.
 //!
-//! This task also adds the next signing key in time.
+//! This task also adds the next signing key in time, and removes the revoked grants of agents, which
+//! get no logout token.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::{BuildHasher as _, RandomState};
@@ -22,6 +23,7 @@ use std::time::{Duration, Instant};
 
 use hyper::Uri;
 use sojourn_base::clock::Millis;
+use sojourn_base::config::AgentCallbacks;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_base::logging::LogLimit;
@@ -101,13 +103,14 @@ impl OAuth {
     async fn find_ended_grants(&self) -> Result<BTreeMap<String, Vec<EndedGrant>>> {
         let generation = self.state.generation();
         let now = self.log.now();
+        let callbacks = self.agents.stored_callbacks();
         let find = move || {
             let mut by_app: BTreeMap<String, Vec<EndedGrant>> = BTreeMap::new();
             for (id, entry) in generation.entries.grants() {
                 let stored = StoredGrant::read(id, &entry).filter(|_| entry.is_live(now));
-                if let Some(ended) =
-                    stored.and_then(|stored| EndedGrant::new(stored, &generation.entries, now))
-                {
+                if let Some(ended) = stored.and_then(|stored| {
+                    EndedGrant::new(stored, &generation.entries, &callbacks, now)
+                }) {
                     by_app
                         .entry(ended.stored.grant.app.clone())
                         .or_default()
@@ -208,8 +211,10 @@ impl OAuth {
         let id = &found.stored.id;
         let entry = self.state.live_entry(&Key::grant(id), now);
         let stored = entry.and_then(|entry| StoredGrant::read(id.clone(), &entry));
-        let ended =
-            stored.and_then(|stored| EndedGrant::new(stored, &self.state.current().entries, now));
+        let callbacks = self.agents.stored_callbacks();
+        let ended = stored.and_then(|stored| {
+            EndedGrant::new(stored, &self.state.current().entries, &callbacks, now)
+        });
         // after an hour without success, no token is sent any more
         Ok(ended.map(|ended| EndedGrant {
             needs_logout: ended.needs_logout && found.needs_logout,
@@ -257,13 +262,19 @@ impl OAuth {
 
 impl EndedGrant {
     /// `None` if there is nothing to do.
-    fn new(stored: StoredGrant, entries: &Entries, now: Millis) -> Option<Self> {
+    fn new(
+        stored: StoredGrant,
+        entries: &Entries,
+        callbacks: &AgentCallbacks,
+        now: Millis,
+    ) -> Option<Self> {
         let grant = &stored.grant;
         if grant.end != GrantEnd::Disconnected && grant.find_session(entries, now).is_some() {
             return None;
         }
-        let needs_logout = !grant.is_logout_sent;
-        let is_over = !grant.is_valid_offline(entries);
+        let needs_logout = !grant.is_logout_sent && !grant.is_of_agent();
+        let has_lost_callback = grant.is_of_agent() && !callbacks.allows(&grant.redirect_uri);
+        let is_over = !grant.is_valid_offline(entries) || has_lost_callback;
         (needs_logout || is_over).then_some(Self {
             stored,
             needs_logout,

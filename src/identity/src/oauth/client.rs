@@ -60,6 +60,9 @@ impl OAuth {
         request: &ClientRequest<'_>,
     ) -> Result<OauthApp, OauthError> {
         let (name, secret) = read_credentials(request)?;
+        if self.agents.find_id(&name).await?.is_some() {
+            return Ok(OauthApp::of_agent(&name));
+        }
         if secret.is_empty() {
             let app = self
                 .apps

@@ -18,6 +18,7 @@ use sojourn_store::decide::{Op, Outcome};
 use sojourn_store::state::{Entry, Key};
 use subtle::ConstantTimeEq as _;
 
+use super::agents::{check_same_resource, name_service};
 use super::client::{ClientRequest, OauthApp};
 use super::grant::{Grant, GrantEnd, LiveGrant, StoredGrant};
 use super::redirect_uri::spellings;
@@ -25,7 +26,7 @@ use super::request::{AuthorizationRequest, RedirectTarget};
 use super::token_format::RefreshToken;
 use super::{Fields, OAuth, OauthError, OauthScopes, find_field, refuse};
 use crate::sealed::{Purpose, Unsealed};
-use crate::security_log::event::Event;
+use crate::security_log::event::{AgentGrant, Event};
 use crate::{Session, User};
 
 /// Lengths of the secret that PKCE proves (RFC 7636, 4.1).
@@ -41,6 +42,14 @@ struct CodeContent {
     scopes: OauthScopes,
     nonce: String,
     challenge: Option<[u8; 32]>,
+    agent: CodeAgent,
+}
+
+/// What the user has allowed an agent. Empty for an operator's app.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct CodeAgent {
+    pub resource: String,
+    pub name: String,
 }
 
 /// A new grant, and what only the first answer needs.
@@ -58,6 +67,7 @@ impl OAuth {
         request: &AuthorizationRequest,
         user: &User,
         session: &Session,
+        agent: CodeAgent,
     ) -> String {
         let content = CodeContent {
             app: target.app.name.clone(),
@@ -67,6 +77,7 @@ impl OAuth {
             scopes: request.scopes,
             nonce: request.nonce.clone(),
             challenge: request.challenge,
+            agent,
         };
         self.sealer.seal(
             Purpose::AuthorizationCode,
@@ -97,6 +108,7 @@ impl OAuth {
                 )
             })?;
         check_code(&code.content, app, request.fields)?;
+        check_same_resource(&code.content.agent.resource, request.fields)?;
         if !self.is_code_used(&code) {
             if let Some(redeemed) = self.create_grant(&code, app, request).await? {
                 return Ok(redeemed);
@@ -156,7 +168,30 @@ impl OAuth {
             session: code.content.session.clone(),
             op: Box::new(create),
         };
-        match self.log.submit(create).await? {
+        let grant = &live.stored.grant;
+        let (user, app, address) = (&grant.user, &grant.app, request.client.address);
+        let (handle, host) = (grant.handle(), name_service(app, &grant.resource));
+        let event = if grant.is_of_agent() {
+            Event::AgentAllowed {
+                grant: AgentGrant {
+                    user,
+                    handle: &handle,
+                    name: &grant.agent_name,
+                    host: &host,
+                },
+                client_id: app,
+                resource: &grant.resource,
+                callback: &grant.redirect_uri,
+                address,
+            }
+        } else {
+            Event::SignedInToApp { user, app, address }
+        };
+        match self
+            .log
+            .submit(self.recorder.with_event(create, event))
+            .await?
+        {
             Outcome::Done => {}
             Outcome::Gone => return Ok(None),
             Outcome::Full => return Err(Error::Full.into()),
@@ -167,10 +202,7 @@ impl OAuth {
                 .into());
             }
         }
-        let user = &live.user.id;
-        let app = &live.app.name;
-        let address = request.client.address;
-        Event::SignedInToApp { user, app, address }.log();
+        event.log();
         if let Err(error) = self.drop_excess_grants(&live.stored).await {
             tracing::warn!(%error, "could not remove old grants; the next sign-in to the app tries it again");
         }
@@ -210,6 +242,8 @@ impl OAuth {
             end: GrantEnd::No,
             is_logout_sent: false,
             continued: Vec::new(),
+            resource: content.agent.resource.clone(),
+            agent_name: content.agent.name.clone(),
         }
     }
 
@@ -231,7 +265,10 @@ impl OAuth {
     }
 
     async fn end_grant_of_code(&self, code: &Unsealed<CodeContent>) -> Result<()> {
-        let CodeContent { app, user, .. } = &code.content;
+        let CodeContent {
+            app, user, agent, ..
+        } = &code.content;
+        let app = &name_service(app, &agent.resource);
         let event = Event::AuthorizationCodeReused { user, app };
         self.security_log
             .report_limited(event, "authorization codes");

@@ -88,7 +88,7 @@ impl OAuth {
         Ok(())
     }
 
-    /// The grants of a user whose tokens may be valid.
+    /// The grants of a user for operators' apps whose tokens may be valid.
     async fn load_live_grants(&self, user: &str) -> Result<Vec<StoredGrant>> {
         self.log.refresh().await?;
         let generation = self.state.generation();
@@ -98,7 +98,7 @@ impl OAuth {
         grants.retain(|StoredGrant { grant, .. }| {
             let is_valid =
                 grant.find_session(entries, now).is_some() || grant.is_valid_offline(entries);
-            grant.end == GrantEnd::No && is_valid
+            grant.end == GrantEnd::No && is_valid && !grant.is_of_agent()
         });
         Ok(grants)
     }

@@ -25,9 +25,10 @@ const TRIES_MAX: usize = 5;
 
 impl Grant {
     /// The session in which the user signed in to the app, and those that continue it. At most one
-    /// is live.
+    /// is live. An agent's grant has none, so that no session keeps it valid after a new password.
     pub(super) fn sessions(&self) -> impl Iterator<Item = &Key> {
-        std::iter::once(&self.session).chain(&self.continued)
+        let first = (!self.is_of_agent()).then_some(&self.session);
+        first.into_iter().chain(&self.continued)
     }
 
     pub(super) fn is_of_session(&self, session: &Key) -> bool {

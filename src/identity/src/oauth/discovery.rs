@@ -56,7 +56,7 @@ impl OAuth {
             .iter()
             .map(|it| it.tag())
             .collect();
-        json!({
+        let mut metadata = json!({
             "issuer": issuer,
             "authorization_endpoint": url("/oauth/authorize"),
             "token_endpoint": url("/oauth/token"),
@@ -86,6 +86,12 @@ impl OAuth {
             "claims_parameter_supported": false,
             "request_parameter_supported": false,
             "request_uri_parameter_supported": false,
-        })
+        });
+        if self.agents.are_offered() {
+            metadata["registration_endpoint"] = json!(url("/oauth/register"));
+            metadata["client_id_metadata_document_supported"] =
+                json!(settings.agents.fetches_documents);
+        }
+        metadata
     }
 }

@@ -3,7 +3,7 @@
 //! A grant is an entry that begins when a code is redeemed. It ends with the session in which the
 //! user signed in. With `offline_access` it outlives the session, but not a change of the user's
 //! credentials. A grant that ended early remains until the session ends, because the app must hear
-//! of that, too.
+//! of that, too. The grant of an AI agent is always offline, and belongs to no session.
 //!
 //! The id begins with the user's id, so that the grants of a user are found without a look at all
 //! others.
@@ -22,13 +22,15 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::{limits, random};
 use sojourn_store::decide::{Op, Outcome};
-use sojourn_store::state::{Entries, Entry, Key, Proof, codec};
+use sojourn_store::state::{Entries, Entry, Key, Proof, State, codec};
 
 use super::client::OauthApp;
 use super::{OAuth, OauthScopes};
 use crate::User;
 use crate::access::clients::AppAccess;
 use crate::access::{Credential, Subject};
+use crate::live_config::LiveConfig;
+use crate::user_store::UserStore;
 
 /// How much longer than the session a grant is kept, so that the leader can tell the app of the
 /// session's end.
@@ -75,6 +77,10 @@ pub(super) struct Grant {
     /// The sessions that continue `session` under new ids; see
     /// [`continued_grants`](super::continued_grants).
     pub continued: Vec<Key>,
+    /// The URL that an agent may use; empty for an operator's app. `app` is then the agent's client ID.
+    pub resource: String,
+    /// What the agent calls itself.
+    pub agent_name: String,
 }
 
 /// Whether a grant ended before its session.
@@ -104,6 +110,10 @@ pub(super) struct LiveGrant {
 }
 
 impl Grant {
+    pub fn is_of_agent(&self) -> bool {
+        !self.resource.is_empty()
+    }
+
     /// Whether this is the app that got the grant.
     pub fn is_of_app(&self, app: &OauthApp) -> bool {
         self.app == app.name && self.app_created_at == app.created_at
@@ -124,6 +134,22 @@ impl Grant {
     pub fn is_valid_offline(&self, entries: &Entries) -> bool {
         let is_offline = self.scopes.contains(OauthScopes::OFFLINE_ACCESS);
         is_offline && self.end == GrantEnd::No && entries.epoch(&self.user) == self.epoch
+    }
+
+    /// Its user; `None` if the account is gone, or needs a second factor that `proof` lacks.
+    pub async fn find_user(
+        &self,
+        users: &UserStore,
+        config: &LiveConfig,
+        proof: Proof,
+    ) -> Result<Option<Arc<User>>> {
+        let cached = users.state.current().users.cached_user(&self.user);
+        let row = match cached {
+            Some(row) => Some(row),
+            None => users.find_by_id(self.user.clone()).await?,
+        };
+        let user = row.map(|row| row.user.clone());
+        Ok(user.filter(|user| proof.has_two_factors() || !config.demands_second_factor(user)))
     }
 
     /// How long the entry is kept, unless it is written again.
@@ -180,6 +206,20 @@ impl StoredGrant {
             deadline: entry.deadline(),
             grant,
         })
+    }
+
+    /// All grants of a user that have not expired.
+    pub fn all_of(state: &State, user: &str, now: Millis) -> Vec<Self> {
+        let generation = state.generation();
+        let grants = generation
+            .entries
+            .grants_with_prefix(&id_start(user))
+            .into_iter();
+        let live = grants.filter(|(_, entry)| entry.is_live(now));
+        // imported ids may contain a colon, so the grants of a longer id can begin with this one,
+        // too
+        live.filter_map(|(id, entry)| Self::read(id, &entry).filter(|it| it.grant.user == user))
+            .collect()
     }
 
     /// The `Op` that stores it. `Gone` if its id is taken.
@@ -245,19 +285,18 @@ impl OAuth {
         if fault_injection::is_injected(Fault::LateConfirmation) {
             tokio::time::sleep(fault_injection::SLOW_READ).await;
         }
+        let Some(user) = grant.find_user(&self.users, &self.config, proof).await? else {
+            return Ok(None);
+        };
+        if grant.is_of_agent() {
+            let app = OauthApp::of_agent(&grant.app);
+            let is_allowed = self.agents.may_get_tokens(grant, &user);
+            return Ok(is_allowed.then_some(LiveGrant { stored, user, app }));
+        }
         let app = self.apps.oauth_app(&grant.app).and_then(OauthApp::new);
         let Some(app) = app.filter(|app| grant.is_of_app(app)) else {
             return Ok(None);
         };
-        let cached = self.state.current().users.cached_user(&grant.user);
-        let row = match cached {
-            Some(row) => Some(row),
-            None => self.users.find_by_id(grant.user.clone()).await?,
-        };
-        let Some(user) = row.map(|row| row.user.clone()) else {
-            return Ok(None);
-        };
-        let lacks_factor = self.config.demands_second_factor(&user) && !proof.has_two_factors();
         let subject = Subject {
             user: Some(&user),
             credential: Credential::Grant,
@@ -265,9 +304,7 @@ impl OAuth {
             address: None,
             now: self.log.now(),
         };
-        if lacks_factor
-            || self.decide_app_access(subject, &app, &grant.redirect_uri) != AppAccess::Allowed
-        {
+        if self.decide_app_access(subject, &app, &grant.redirect_uri) != AppAccess::Allowed {
             return Ok(None);
         }
         Ok(Some(LiveGrant { stored, user, app }))
@@ -310,21 +347,8 @@ impl OAuth {
         }
     }
 
-    /// All grants of a user that have not expired.
     pub(super) fn grants_of(&self, user: &str) -> Vec<StoredGrant> {
-        let generation = self.state.generation();
-        let now = self.log.now();
-        let grants = generation
-            .entries
-            .grants_with_prefix(&id_start(user))
-            .into_iter();
-        let live = grants.filter(|(_, entry)| entry.is_live(now));
-        // imported ids may contain a colon, so the grants of a longer id can begin with this one,
-        // too
-        live.filter_map(|(id, entry)| {
-            StoredGrant::read(id, &entry).filter(|it| it.grant.user == user)
-        })
-        .collect()
+        StoredGrant::all_of(&self.state, user, self.log.now())
     }
 
     /// Replaces a grant, or removes it. `false` if it has changed since it was read.
@@ -383,6 +407,9 @@ impl OAuth {
     /// Removes the oldest grants of the same user and app if there are too many beside a new one.
     /// So a user cannot fill the store by signing in to an app again and again.
     pub(super) async fn drop_excess_grants(&self, new: &StoredGrant) -> Result<()> {
+        if new.grant.is_of_agent() {
+            return self.drop_excess_agents(new).await;
+        }
         let mut others = self.grants_of(&new.grant.user);
         others.retain(|other| other.grant.app == new.grant.app && other.id != new.id);
         others.sort_by_key(|other| Reverse(other.grant.created_at));

@@ -19,7 +19,7 @@
 //!
 //! `connected_apps` lists grants for their users, `continued_grants` keeps them when a session gets
 //! a new id, and `discovery` describes the endpoints. `introspection` tells an app whom a token of
-//! any kind belongs to.
+//! any kind belongs to. `agents` gives AI agents tokens for a service behind the reverse proxy.
 //!
 //! # Decisions
 //!
@@ -38,9 +38,10 @@
 //! - **ID tokens contain the claims of the scopes.** OpenID Connect allows this, and many apps
 //!   never ask `userinfo`.
 //!
-//! Deliberately absent: the implicit flow, request objects, dynamic registration, client
-//! credentials, plain PKCE.
+//! Deliberately absent: the implicit flow, request objects, dynamic registration of OIDC clients,
+//! client credentials, plain PKCE.
 
+mod agents;
 mod app_access;
 mod authorize;
 mod back_channel;
@@ -66,6 +67,9 @@ mod token_format;
 
 use std::sync::Arc;
 
+pub use agents::{
+    AgentPrompt, AgentRefusal, AgentRegistration, AgentResource, Agents, AllowedAgent, ValidAgent,
+};
 pub(super) use authorize::demanded_age_secs;
 pub use authorize::{AuthorizationStep, ConsentAnswer, ConsentPrompt, DeniedAuthorization};
 pub use client::ClientRequest;
@@ -77,6 +81,7 @@ use sojourn_base::error::Error;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::State;
 pub use token::TokenResponse;
+pub use token_format::AGENT_TOKEN_PREFIX;
 
 use crate::access_control::AccessControl;
 use crate::access_tokens::AccessTokens;
@@ -139,6 +144,7 @@ pub struct OAuth {
     pub(crate) users: Arc<UserStore>,
     pub(crate) sessions: Arc<Sessions>,
     pub(crate) apps: Arc<Apps>,
+    pub(crate) agents: Arc<Agents>,
     pub(crate) tokens: Arc<AccessTokens>,
     pub(crate) signing_keys: Arc<SigningKeyStore>,
 }

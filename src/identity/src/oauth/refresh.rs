@@ -15,6 +15,7 @@ use sojourn_base::error::Error;
 use sojourn_base::limits;
 use subtle::ConstantTimeEq as _;
 
+use super::agents::{check_same_resource, name_service};
 use super::client::OauthApp;
 use super::grant::{Grant, GrantEnd, LiveGrant, StoredGrant};
 use super::token::{TokenContent, TokenResponse};
@@ -94,6 +95,7 @@ impl OAuth {
             let live = live
                 .filter(|live| live.stored.grant.app == app.name)
                 .ok_or_else(ended)?;
+            check_same_resource(&live.stored.grant.resource, fields)?;
             let scopes = requested_scopes(&live, fields);
             let secret = match live
                 .stored
@@ -158,7 +160,7 @@ impl OAuth {
 
     async fn end_stolen_grant(&self, stored: StoredGrant) -> Result<(), OauthError> {
         let user = &stored.grant.user;
-        let app = &stored.grant.app;
+        let app = &name_service(&stored.grant.app, &stored.grant.resource);
         let event = Event::RefreshTokenReused { user, app };
         self.security_log.report_limited(event, "refresh tokens");
         Ok(self.end_grant(stored, GrantEnd::Revoked).await?)
@@ -170,6 +172,7 @@ fn requested_scopes(live: &LiveGrant, fields: &Fields) -> Result<OauthScopes, Oa
     let granted = live.stored.grant.scopes;
     match find_field(fields, "scope") {
         "" => Ok(granted),
+        _ if live.stored.grant.is_of_agent() => Ok(granted),
         names if granted.contains(OauthScopes::parse(names)) => Ok(OauthScopes::parse(names)),
         _ => Err(refuse(
             "invalid_scope",

@@ -17,7 +17,7 @@ use super::{Fields, OAuth, OauthError, OauthScopes, find_field, refuse};
 use crate::http_client::encode_text;
 
 /// The parameters that a request keeps while the person signs in. Others are ignored.
-const PARAMETERS: [&str; 16] = [
+const PARAMETERS: [&str; 17] = [
     "client_id",
     "redirect_uri",
     "response_type",
@@ -33,6 +33,7 @@ const PARAMETERS: [&str; 16] = [
     "login_hint",
     "id_token_hint",
     "ui_locales",
+    "resource",
     STARTED,
 ];
 
@@ -85,6 +86,18 @@ pub(super) struct Prompt {
 }
 
 impl RedirectTarget {
+    /// The callback of an agent, which the caller has checked. It never gets a form.
+    pub fn of_agent(app: OauthApp, fields: &Fields, issuer: String) -> Self {
+        Self {
+            app,
+            uri: find_field(fields, "redirect_uri").to_owned(),
+            is_open_to_device: true,
+            wants_form: false,
+            state: find_field(fields, "state").to_owned(),
+            issuer,
+        }
+    }
+
     /// The redirect URI with these parameters in its query.
     pub fn url(&self, parameters: &[(&str, &str)]) -> String {
         append_query(self.uri.clone(), self.complete(parameters))

@@ -13,7 +13,7 @@ use sojourn_store::state::{Key, format};
 use super::client::ClientRequest;
 use super::code::RedeemedCode;
 use super::grant::{GrantEnd, LiveGrant, StoredGrant};
-use super::token_format::RefreshToken;
+use super::token_format::{AccessTokenKind, RefreshToken};
 use super::{OAuth, OauthError, OauthScopes, find_field, refuse};
 use crate::{AppTokenInfo, IntrospectionResult};
 
@@ -51,7 +51,7 @@ impl OAuth {
     ///
     /// # Errors
     /// `Refused`: `invalid_client`, `invalid_grant`, `invalid_request`, `invalid_scope`,
-    /// `unauthorized_client`, `unsupported_grant_type`.
+    /// `invalid_target`, `unauthorized_client`, `unsupported_grant_type`.
     pub async fn exchange_token(
         &self,
         request: ClientRequest<'_>,
@@ -89,7 +89,12 @@ impl OAuth {
         live: &LiveGrant,
         content: TokenContent<'_>,
     ) -> Result<TokenResponse, OauthError> {
-        let access_token = self.create_access_token(&live.stored.id, content.scopes);
+        let kind = if live.stored.grant.is_of_agent() {
+            AccessTokenKind::Agent
+        } else {
+            AccessTokenKind::App
+        };
+        let access_token = self.create_access_token(kind, &live.stored.id, content.scopes);
         let id_token = if content.scopes.contains(OauthScopes::OPENID) {
             Some(self.create_id_token(live, &content, &access_token).await?)
         } else {
@@ -115,7 +120,7 @@ impl OAuth {
         text: &str,
         caller: &str,
     ) -> Result<Option<IntrospectionResult>> {
-        let Some(token) = self.read_access_token(text) else {
+        let Some(token) = self.read_access_token(AccessTokenKind::App, text) else {
             return Ok(None);
         };
         let Some(live) = self.find_live_grant(&token.grant).await? else {
@@ -152,7 +157,7 @@ impl OAuth {
         let refresh = RefreshToken::parse(text);
         let id = match &refresh {
             Some(token) => token.grant.clone(),
-            None => match self.read_access_token(text) {
+            None => match self.read_access_token(AccessTokenKind::of(text), text) {
                 Some(token) => token.grant,
                 None => return Ok(()),
             },

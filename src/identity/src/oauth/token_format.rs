@@ -4,7 +4,7 @@
 //! Its key comes from the cluster secret, so that neither a backup nor an app can forge one. A
 //! refresh token is `sjr_` and base64url of a random secret, followed by its grant. Secret scanners
 //! find both by their prefixes. Personal access tokens have another one, so no token works in the
-//! place of another kind.
+//! place of another kind. An agent's access token begins with `sjg_`, and has a key of its own.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -15,15 +15,48 @@ use sojourn_base::limits;
 use sojourn_store::state::codec;
 
 use super::{OAuth, OauthScopes};
+use crate::sealed::Sealer;
 
 pub const ACCESS_PREFIX: &str = "sja_";
+pub const AGENT_TOKEN_PREFIX: &str = "sjg_";
 const REFRESH_PREFIX: &str = "sjr_";
 /// Bytes of the MAC, and of the secret in a refresh token.
 const SECRET_BYTES: usize = 32;
 /// Most characters of a token. Ours have about 150.
 const TOKEN_CHARS_MAX: usize = 512;
-/// Purpose from which the log derives the key for MACs.
-const KEY_PURPOSE: &str = "access tokens of apps";
+
+#[derive(Clone, Copy)]
+pub(super) enum AccessTokenKind {
+    App,
+    Agent,
+}
+
+impl AccessTokenKind {
+    /// The kind that a token claims to be.
+    pub fn of(text: &str) -> Self {
+        if text.starts_with(AGENT_TOKEN_PREFIX) {
+            Self::Agent
+        } else {
+            Self::App
+        }
+    }
+
+    fn prefix(self) -> &'static str {
+        match self {
+            Self::App => ACCESS_PREFIX,
+            Self::Agent => AGENT_TOKEN_PREFIX,
+        }
+    }
+
+    /// The key for MACs.
+    fn key(self, sealer: &Sealer) -> hmac::Key {
+        let purpose = match self {
+            Self::App => "access tokens of apps",
+            Self::Agent => "access tokens of agents",
+        };
+        hmac::Key::new(hmac::HMAC_SHA256, &sealer.token_key(purpose))
+    }
+}
 
 /// What an access token says.
 #[derive(Serialize, Deserialize)]
@@ -43,6 +76,16 @@ pub(super) struct RefreshToken {
     pub secret: [u8; SECRET_BYTES],
 }
 
+impl AccessToken {
+    /// `None` if it is forged or has expired. Its grant may have ended.
+    pub fn read(sealer: &Sealer, kind: AccessTokenKind, text: &str) -> Option<Self> {
+        let (mac, content) = split(kind.prefix(), text)?;
+        hmac::verify(&kind.key(sealer), &content, &mac).ok()?;
+        let token: Self = codec::decode(&content).ok()?;
+        (token.expires_at > sealer.log.now()).then_some(token)
+    }
+}
+
 impl RefreshToken {
     pub fn to_text(&self) -> String {
         join(REFRESH_PREFIX, &self.secret, self.grant.as_bytes())
@@ -58,7 +101,12 @@ impl RefreshToken {
 }
 
 impl OAuth {
-    pub(super) fn create_access_token(&self, grant: &str, scopes: OauthScopes) -> String {
+    pub(super) fn create_access_token(
+        &self,
+        kind: AccessTokenKind,
+        grant: &str,
+        scopes: OauthScopes,
+    ) -> String {
         let lifetime_ms =
             i64::try_from(limits::openid::APP_TOKEN_LIFETIME.as_millis()).unwrap_or(i64::MAX);
         let expires_at = self.log.now().saturating_add(lifetime_ms);
@@ -68,22 +116,18 @@ impl OAuth {
             expires_at,
         });
         join(
-            ACCESS_PREFIX,
-            hmac::sign(&self.access_token_key(), &content).as_ref(),
+            kind.prefix(),
+            hmac::sign(&kind.key(&self.sealer), &content).as_ref(),
             &content,
         )
     }
 
-    /// Reads an access token; `None` if it is forged or has expired. Its grant may have ended.
-    pub(super) fn read_access_token(&self, text: &str) -> Option<AccessToken> {
-        let (mac, content) = split(ACCESS_PREFIX, text)?;
-        hmac::verify(&self.access_token_key(), &content, &mac).ok()?;
-        let token: AccessToken = codec::decode(&content).ok()?;
-        (token.expires_at > self.log.now()).then_some(token)
-    }
-
-    fn access_token_key(&self) -> hmac::Key {
-        hmac::Key::new(hmac::HMAC_SHA256, &self.sealer.token_key(KEY_PURPOSE))
+    pub(super) fn read_access_token(
+        &self,
+        kind: AccessTokenKind,
+        text: &str,
+    ) -> Option<AccessToken> {
+        AccessToken::read(&self.sealer, kind, text)
     }
 }
 
@@ -111,12 +155,13 @@ mod tests {
     #[tokio::test]
     async fn changed_access_tokens_are_refused() {
         let (identity, _) = Identity::with_in_memory_log();
-        let text = identity
-            .oauth
-            .create_access_token("u1:x", OauthScopes::EMAIL);
+        let text =
+            identity
+                .oauth
+                .create_access_token(AccessTokenKind::App, "u1:x", OauthScopes::EMAIL);
         let token = identity
             .oauth
-            .read_access_token(&text)
+            .read_access_token(AccessTokenKind::App, &text)
             .expect("read the token");
         assert_eq!(
             (token.grant.as_str(), token.scopes),
@@ -129,7 +174,13 @@ mod tests {
                 'A'
             };
             let changed = format!("{}{other}{}", &text[..at], &text[at + 1..]);
-            assert_eq!(identity.oauth.read_access_token(&changed), None, "{at}");
+            assert_eq!(
+                identity
+                    .oauth
+                    .read_access_token(AccessTokenKind::App, &changed),
+                None,
+                "{at}"
+            );
         }
         for bad in [
             "",
@@ -139,7 +190,10 @@ mod tests {
             &text[4..],
             &format!("sja_{}", "A".repeat(1_000_000)),
         ] {
-            assert_eq!(identity.oauth.read_access_token(bad), None);
+            assert_eq!(
+                identity.oauth.read_access_token(AccessTokenKind::App, bad),
+                None
+            );
         }
     }
 

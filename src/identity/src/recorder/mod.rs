@@ -23,8 +23,7 @@ use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::activity::{Action, ActivityEvent, ActivityFilter, Way};
 use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{
-    Entries, Notification, NotificationReceiver, PersonalAccessToken, Record, State, UserChange,
-    format,
+    Entries, Notification, NotificationReceiver, Record, State, UserChange, format,
 };
 
 use self::queue::EventQueue;
@@ -143,21 +142,20 @@ impl Recorder {
         }
     }
 
-    /// Queues and logs the use of a key, if it is its first one today. The key takes the place of
-    /// the person in `visits`, so that their own visit is recorded too.
-    pub(crate) fn note_key_use(&self, key: &PersonalAccessToken, host: &str, address: IpAddr) {
+    /// Queues and logs the use of a key or an agent, if it is its first one today. Its id takes the
+    /// place of the person in `visits`, so that their own visit is recorded too.
+    pub(crate) fn note_first_use(&self, id: &str, host: &str, event: Event<'_>) {
         let now = self.date();
-        if self.visits.read().is_known(&key.id, host, now) || !self.is_on() {
+        if self.visits.read().is_known(id, host, now) || !self.is_on() {
             return;
         }
         let mut visits = self.visits.write();
         visits.begin_day(self.day_of(now));
-        let event = Event::KeyUsed { key, host, address };
-        if !visits.is_known(&key.id, host, now)
+        if !visits.is_known(id, host, now)
             && let Some(stored) = self.prepare(event.to_stored())
             && self.queue.lock().push(stored)
         {
-            visits.insert(&key.id, host, now);
+            visits.insert(id, host, now);
             event.log();
         }
     }
@@ -277,9 +275,9 @@ fn with_prepared(op: Op, event: Option<ActivityEvent>) -> Op {
     }
 }
 
-/// The id of the person or the key whose visit an event records.
+/// The id of the person, the key or the agent whose visit an event records.
 fn find_visitor(event: &ActivityEvent) -> Option<&str> {
-    if event.action == Action::KeyUsed {
+    if matches!(event.action, Action::KeyUsed | Action::AgentUsed) {
         let key = event.details.iter().find(|it| it.key == "token")?;
         return Some(&key.after);
     }

@@ -34,6 +34,17 @@ pub enum AccountChange {
     Expire,
 }
 
+/// What a user has allowed an AI agent.
+#[derive(Clone, Copy)]
+pub struct AgentGrant<'a> {
+    pub user: UserId<'a>,
+    pub handle: &'a str,
+    /// What the agent calls itself.
+    pub name: &'a str,
+    /// Of the service.
+    pub host: &'a str,
+}
+
 #[derive(Clone, Copy)]
 #[must_use = "log it, or submit it with its change"]
 pub enum Event<'a> {
@@ -111,6 +122,17 @@ pub enum Event<'a> {
         host: &'a str,
         address: IpAddr,
     },
+    AgentAllowed {
+        grant: AgentGrant<'a>,
+        client_id: &'a str,
+        resource: &'a str,
+        callback: &'a str,
+        /// The agent's own.
+        address: IpAddr,
+    },
+    AgentRevoked(AgentGrant<'a>, Actor<'a>),
+    /// The first request of a day that an agent's token has opened.
+    AgentUsed(AgentGrant<'a>, IpAddr),
     AppDisconnected {
         user: UserId<'a>,
         app: &'a str,

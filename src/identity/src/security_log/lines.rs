@@ -2,7 +2,7 @@
 
 use sojourn_store::state::{Factor, UserChange};
 
-use super::event::{AccountChange, Event};
+use super::event::{AccountChange, AgentGrant, Event};
 use crate::factors::factor_type::FactorType;
 use crate::gate::AccessChange;
 use crate::settings_store::record::SettingsRevision;
@@ -71,6 +71,12 @@ impl Event<'_> {
             Self::KeyUsed { key, host, address } => info!(user = key.user, token = key.id, host, %address, "a key was used"),
             Self::GuestLinkUsed { link, host, address } =>
                 info!(user = link.user, token = link.id, host, %address, "a guest link admitted a browser"),
+            Self::AgentAllowed { grant: AgentGrant { user, handle, .. }, client_id, resource, address, .. } =>
+                info!(user, token = handle, client_id, resource, %address, "a user allowed an agent"),
+            Self::AgentRevoked(AgentGrant { user, handle, host, .. }, actor) =>
+                info!(user, token = handle, host, admin = actor.admin().map(|it| &it.id), "an agent was revoked"),
+            Self::AgentUsed(AgentGrant { user, handle, host, .. }, address) =>
+                info!(user, token = handle, host, %address, "an agent used a service"),
             Self::AppDisconnected { user, app } => info!(user, app, "a user disconnected an app"),
             Self::SessionRevoked { user, handle } => info!(user, session = handle, "a session of a user was ended"),
             Self::SessionsRevoked { user, count } => info!(user, count, "sessions of a user were ended"),

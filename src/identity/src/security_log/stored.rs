@@ -9,7 +9,7 @@ use sojourn_base::clock::format_rfc3339;
 use sojourn_store::state::activity::{Action, ActivityEvent, Detail, Way};
 use sojourn_store::state::{AuthMethods, Factor, PersonalAccessToken, TokenKind};
 
-use super::event::{AccountChange, Event};
+use super::event::{AccountChange, AgentGrant, Event};
 use crate::access::{AccessDecision, AppAccess};
 use crate::actor::Actor;
 use crate::administration::action::AdminAction;
@@ -81,6 +81,13 @@ impl Event<'_> {
             Self::GuestLinkUsed { link, host, address } =>
                 own(Action::GuestLinkUsed, &link.user).at_app(host, Way::Proxy).from(address)
                     .with("token", &link.id).with("name", &link.name),
+            Self::AgentAllowed { grant, client_id, resource, callback, address } =>
+                own(Action::AccountAgentAllowed, grant.user).about_agent(grant).from(address)
+                    .with("resource", resource).with("callback", callback).with("client_id", client_id),
+            Self::AgentRevoked(grant, Actor::User(_)) => own(Action::AccountAgentRevoked, grant.user).about_agent(grant),
+            Self::AgentRevoked(grant, actor) => by(actor, Action::AgentRevoked).about_agent(grant),
+            Self::AgentUsed(grant, address) =>
+                own(Action::AgentUsed, grant.user).about_agent(grant).at_app(grant.host, Way::Proxy).from(address),
             Self::AppDisconnected { user, app } => own(Action::AccountAppDisconnected, user).at_app(app, Way::Own),
             Self::SessionRevoked { user, handle } => own(Action::AccountSessionsRevoked, user).with("session", handle),
             Self::SessionsRevoked { user, .. } => own(Action::AccountSessionsRevoked, user),
@@ -202,6 +209,13 @@ impl Entry {
         app.clone_into(&mut self.0.app);
         self.0.way = way;
         self
+    }
+
+    fn about_agent(mut self, grant: AgentGrant<'_>) -> Self {
+        grant.host.clone_into(&mut self.0.app);
+        self.about(grant.user)
+            .with("token", grant.handle)
+            .with("name", grant.name)
     }
 
     /// Adds what a key or a guest link opens.

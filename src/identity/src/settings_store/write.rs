@@ -232,6 +232,9 @@ pub(crate) fn since_format(key: &ValueKey, values: &SettingValues) -> u32 {
             stored_rule::since_format(target, policy)
         }
         (ValueKey::Setting(Setting::Locked), Some(_)) => format::APP_RULES,
+        (ValueKey::Setting(Setting::AgentsCallbacks | Setting::AgentsDocuments), Some(_)) => {
+            format::AGENTS
+        }
         (ValueKey::Setting(setting), Some(_)) if setting.is_for_operators() => format::ACTIVITY,
         (ValueKey::Member(Member::AttributeType, _), Some(_)) => format::ATTRIBUTE_TYPES,
         (ValueKey::Setting(Setting::LanguagesDefault | Setting::LanguagesOffered), Some(_)) => {

@@ -63,6 +63,8 @@ pub const CONDITIONS: u32 = 9;
 /// Users, invitations and queued mails have a language. The settings name the offered languages, and
 /// replace texts.
 pub const LANGUAGES: u32 = 9;
+/// Access rules admit AI agents, whose grants name a resource.
+pub const AGENTS: u32 = 9;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

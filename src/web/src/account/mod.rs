@@ -70,6 +70,7 @@ pub(super) fn routes() -> Vec<Route> {
         POST "/account/security/providers/{id}/remove" => providers::remove(owner) keeping ["next"] from SECURITY_PATH;
         GET APPS_PATH => apps::show_apps(owner);
         POST "/account/apps/{id}/end" => apps::end_access(owner) from APPS_PATH;
+        POST "/account/agents/{handle}/revoke" => apps::revoke_agent(owner) from APPS_PATH;
         GET SESSIONS_PATH => sessions::show_sessions(owner);
         POST "/account/sessions/end-others" => sessions::end_other_sessions(owner) from SESSIONS_PATH;
         POST "/account/sessions/{handle}/end" => sessions::end_session(owner) from SESSIONS_PATH;

@@ -18,6 +18,7 @@ use super::group_choices::{GroupChoice, GroupChoices};
 use super::history::ChangeRow;
 use super::people_query::PeopleQuery;
 use super::{AccountRow, LinkBox, PEOPLE_PATH};
+use crate::account::apps::AgentRow;
 use crate::account::provider_row::ProviderRow;
 use crate::account::tokens::TokenRow;
 use crate::layout::FormError;
@@ -78,6 +79,7 @@ pub struct AccountPage {
     sessions: Vec<AccountSessionRow>,
     /// Personal access tokens, keys and guest links.
     tokens: Vec<TokenRow>,
+    agents: Vec<AgentRow>,
     last_sign_in: Option<DisplayTime>,
     changes: Vec<ChangeRow>,
     events: Vec<EventRow>,
@@ -183,6 +185,7 @@ impl AccountPage {
             .administration
             .list_tokens(admin.into(), &account.id)
             .await?;
+        let agents = identity.agents.list_as_admin(admin.into(), &account.id)?;
         Ok(Self {
             notice: None,
             warning: None,
@@ -210,6 +213,7 @@ impl AccountPage {
                 .collect(),
             sessions: sessions.map(|it| AccountSessionRow::of(it, now)).collect(),
             tokens: tokens.into_iter().map(TokenRow::of).collect(),
+            agents: agents.into_iter().map(AgentRow::of).collect(),
             events,
             last_sign_in: overview.history.last_sign_in.map(DisplayTime::date),
             changes: older_changes.map(ChangeRow::of).collect(),

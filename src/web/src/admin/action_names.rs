@@ -28,6 +28,8 @@ pub(super) const END_SESSION: &str = "end-session";
 
 pub(super) const REVOKE_TOKEN: &str = "revoke-token";
 
+pub(super) const REVOKE_AGENT: &str = "revoke-agent";
+
 pub(super) const SET_GROUPS: &str = "groups";
 
 pub(super) const SET_DETAILS: &str = "details";
@@ -46,6 +48,7 @@ pub(super) fn find_notice(did: &str) -> Option<Text> {
         DELETE => describe_result(AdminAction::Delete),
         END_SESSION => "The session is revoked.",
         REVOKE_TOKEN => "It is revoked. Whoever used it has lost access.",
+        REVOKE_AGENT => "The agent no longer has access.",
         SET_GROUPS => "The groups are saved.",
         SET_DETAILS => "The details are saved.",
         SET_EMAIL => "The email address is changed. This person signs in with it from now on.",

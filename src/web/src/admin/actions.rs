@@ -12,8 +12,8 @@ use sojourn_identity::{
 
 use super::account::AccountPage;
 use super::action_names::{
-    DELETE, END_SESSION, RECOVER, REVOKE_TOKEN, SET_DETAILS, SET_EMAIL, SET_EXPIRY, SET_GROUPS,
-    find_action,
+    DELETE, END_SESSION, RECOVER, REVOKE_AGENT, REVOKE_TOKEN, SET_DETAILS, SET_EMAIL, SET_EXPIRY,
+    SET_GROUPS, find_action,
 };
 use super::group_choices::{check_groups_exist, find_unknown_group};
 use super::people_query::PeopleQuery;
@@ -82,6 +82,10 @@ async fn run_form(
             Err(Error::NotFound("token")) => Ok(()),
             result => result,
         },
+        REVOKE_AGENT => {
+            let handle = form.text("agent")?;
+            identity.agents.revoke_as_admin(admin, id, handle).await
+        }
         SET_GROUPS => change_groups(context, admin, form).await,
         SET_EXPIRY => {
             let edit = UserEdit {
@@ -162,7 +166,7 @@ fn read_details(identity: &Identity, form: &Form) -> Result<UserEdit> {
 }
 
 /// `POST /admin/users/{action}`. Fields: `id`; `from=account` returns to the page of the account,
-/// otherwise to the list that `list` or `q` describes; `session`, a handle; `token`, an id; `role`,
+/// otherwise to the list that `list` or `q` describes; `session` and `agent`, handles; `token`, an id; `role`,
 /// the name of an action; those of [`change_groups`] and of the pages in `account_form`.
 pub async fn submit(context: &WebContext, admin: &Owner<'_>) -> Result<HttpResponse> {
     let form = admin.request.parse_form()?;

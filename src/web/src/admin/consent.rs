@@ -87,12 +87,13 @@ impl ConsentPage {
         fields.retain(|(name, _)| name != FIELD);
         fields.push((FIELD.to_owned(), Consent::digest(&opened)));
         let row = |change: &AccessChange| PlaceRow {
-            name: change
-                .app()
-                .map_or(change.target.as_str(), |name| app_title(&config, name))
-                .to_owned(),
-            before: describe(&change.before),
-            after: describe(&change.after),
+            name: match (change.app(), change.agent_callback()) {
+                (Some(name), _) => app_title(&config, name).to_owned(),
+                (None, Some(callback)) => format!("AI agents at {callback}"),
+                (None, None) => change.target.clone(),
+            },
+            before: describe_at(change, &change.before),
+            after: describe_at(change, &change.after),
             opens: change.opens,
             becomes_public: change.opens && change.after.public,
             changes_options: change.opens && change.before.options != change.after.options,
@@ -110,6 +111,14 @@ impl ConsentPage {
             fields,
             back: back.to_owned(),
         })
+    }
+}
+
+fn describe_at(change: &AccessChange, audience: &AudienceView) -> String {
+    match change.agent_callback() {
+        Some(_) if audience.options.agents => "May ask people for access".to_owned(),
+        Some(_) => "Refused".to_owned(),
+        None => describe(audience),
     }
 }
 

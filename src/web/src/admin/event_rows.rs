@@ -160,6 +160,10 @@ pub(super) fn name_person(person: &Person) -> &str {
 fn choose_sentence(event: &ActivityView) -> (&'static str, String) {
     let fact = |pattern, key| (pattern, event.detail(key).to_owned());
     let plain = |pattern| (pattern, String::new());
+    let agent = |pattern| match event.detail("name") {
+        "" => (pattern, "without a name".to_owned()),
+        name => (pattern, name.to_owned()),
+    };
     let is_key = event.detail("kind") == TokenKind::Key.name();
     let is_guest_link = event.detail("kind") == TokenKind::GuestLink.name();
     match event.action {
@@ -168,6 +172,10 @@ fn choose_sentence(event: &ActivityView) -> (&'static str, String) {
         Action::Entered => plain("{user} opened {app}"),
         Action::KeyUsed => fact("{user} opened {app} with the key {it}", "name"),
         Action::GuestLinkUsed => fact("A guest of {user} opened {app} with the link {it}", "name"),
+        Action::AgentUsed => agent("The agent {it} used {app} for {user}"),
+        Action::AccountAgentAllowed => agent("{user} allowed the agent {it} to use {app}"),
+        Action::AccountAgentRevoked => agent("{user} revoked the access of the agent {it} to {app}"),
+        Action::AgentRevoked => agent("{actor} revoked the agent {it} of {user} at {app}"),
         Action::Refused if event.app.is_empty() => plain("{user} was refused"),
         Action::Refused => plain("{user} was refused at {app}"),
         Action::AccountChanged if event.way == Way::System => plain("An identity provider changed the account of {user}"),

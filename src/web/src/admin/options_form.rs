@@ -1,4 +1,4 @@
-//! Options form: the part of a rule's form with its conditions, keys, guest links and signed identity.
+//! Options form: the part of a rule's form with its conditions, keys, guest links, agents and signed identity.
 
 use serde::Serialize;
 use serde_json::{Map, Value as Json};
@@ -17,6 +17,7 @@ pub(super) struct OptionsForm {
     public_networks: String,
     keys: bool,
     passes: bool,
+    agents: bool,
     sign: bool,
 }
 
@@ -30,6 +31,7 @@ impl OptionsForm {
             public_networks: view.public_networks.join(", "),
             keys: view.keys,
             passes: view.passes,
+            agents: view.agents,
             sign: policy.signs,
         }
     }
@@ -43,6 +45,7 @@ impl OptionsForm {
             public_networks: text("public_networks")?,
             keys: form.is_checked("keys"),
             passes: form.is_checked("passes"),
+            agents: form.is_checked("agents"),
             sign: form.is_checked("sign"),
         })
     }
@@ -61,6 +64,7 @@ impl OptionsForm {
             ("public_networks", list(&self.public_networks)),
             ("keys", Some(self.keys.into())),
             ("passes", Some(self.passes.into())),
+            ("agents", Some(self.agents.into())),
             ("sign", Some(self.sign.into())),
         ];
         let mut members = Map::new();

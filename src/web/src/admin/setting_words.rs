@@ -57,6 +57,8 @@ fn describe_setting(setting: Setting) -> (&'static str, &'static str) {
         Setting::BrandingTerms => ("Terms of service", "A URL."),
         Setting::LanguagesDefault => ("Default language", "For people whose own language is unknown or not offered."),
         Setting::LanguagesOffered => ("Offered languages", "Tags, separated by commas: en, de, es, fr, it, nl, pl, pt-BR, tr, ar, ja, zh-Hans. If empty, all are offered."),
+        Setting::AgentsCallbacks => ("Allowed callbacks", "Such as https://claude.ai/api/mcp/auth_callback, separated by commas. Agents on people’s own devices need none. Removing one revokes the agents that used it."),
+        Setting::AgentsDocuments => ("Fetch metadata documents", "Some agents identify themselves by a URL. Turn this off if the nodes cannot reach the internet."),
         Setting::ActivityKeep => ("Keep events for", ""),
         Setting::ActivitySize => ("Size limit", ""),
         Setting::ActivityTimeZone => ("Time zone", ""),

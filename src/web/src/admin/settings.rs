@@ -5,8 +5,10 @@
 use serde::Serialize;
 use sojourn_base::config::{Collection, SettingValues, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
+use sojourn_identity::Actor;
 use sojourn_identity::settings::{SettingsEdit, SettingsView};
 
+use super::consent::Asking;
 use super::logo_form::LogoField;
 use super::mail_settings;
 use super::problem_words::reword_problem;
@@ -52,7 +54,12 @@ pub async fn save_section(context: &WebContext, admin: &Owner<'_>) -> Result<Htt
         return mail_settings::submit(context, admin, &form).await;
     }
     let mut page = SectionPage::load(context, admin, section, form.text("name")?).await?;
-    match page.save(context, admin, section, &form).await {
+    let asking = Asking::new(admin, None)?;
+    let saved = page.save(context, asking.actor(), section, &form).await;
+    if let Some(question) = asking.question(context, &page.href).await? {
+        return Ok(question);
+    }
+    match saved {
         Err(Error::ProofRequired) if page.fields.asks_for_secret() => prove_and_repeat(&page.href),
         Err(error) => {
             let fields = [page.fields.names(), vec!["new_name"]].concat();
@@ -160,7 +167,7 @@ impl SectionPage {
     async fn save(
         &self,
         context: &WebContext,
-        admin: &Owner<'_>,
+        actor: Actor<'_>,
         section: Section,
         form: &Form,
     ) -> Result<HttpResponse> {
@@ -173,7 +180,7 @@ impl SectionPage {
             ..values.into()
         };
         let settings = &context.identity.settings;
-        let change = settings.change_settings(actor(admin), edit).await?;
+        let change = settings.change_settings(actor, edit).await?;
         redirect_after(&change, &self.href)
     }
 

@@ -16,7 +16,7 @@ use super::{
     account, activity, apps, events, factors, groups, health, invitations, profile, provider_token,
     session, settings, signin, tokens, users,
 };
-use crate::oauth::{client, well_known};
+use crate::oauth::{agents, client, well_known};
 use crate::server::problem::ProblemBody;
 use crate::server::response;
 use crate::{HttpResponse, Request, WebContext, authz};
@@ -58,6 +58,9 @@ use crate::{HttpResponse, Request, WebContext, authz};
         client::configuration,
         well_known::authorization_server,
         well_known::webfinger,
+        agents::host_metadata,
+        agents::resource_metadata,
+        agents::register,
         client::signing_keys,
         client::exchange_token,
         client::userinfo,

@@ -11,7 +11,7 @@ use hyper::header::{self, HeaderName, HeaderValue};
 use sojourn_base::error::Result;
 use sojourn_identity::access::{AccessDecision, Credential, Subject};
 use sojourn_identity::keys::ValidKey;
-use sojourn_identity::{Event, TokenKind, token_prefix_of};
+use sojourn_identity::{AGENT_TOKEN_PREFIX, Event, TokenKind, token_prefix_of};
 
 use super::original_request::OriginalRequest;
 use super::proxy_headers::AmbiguousRequest;
@@ -54,7 +54,7 @@ pub(super) async fn answer(
         (AccessDecision::Pass, Some(key)) => {
             let mut response = allow_access(context, original, Some(&key.maker), dialect);
             if identity.access.signs(host) {
-                signed_identity::add_token(context, &mut response, &key.maker, host).await?;
+                signed_identity::add_token(context, &mut response, &key.maker, host, None).await?;
             }
             identity.keys.note_use(&key, request.client_address);
             response
@@ -142,15 +142,20 @@ pub(super) fn complete(
 fn copy_authorization(request: &Request, response: &mut HttpResponse) {
     let headers = response.headers_mut();
     for value in request.headers.get_all(header::AUTHORIZATION) {
-        // a key under another scheme, such as `token`, opens nothing here, but is a secret all the same
-        let mut words = value.as_bytes().split(|it| b" \t=\",".contains(it));
-        if read_authorization(value).is_none() && words.all(|word| read_secret(word).is_none()) {
+        if find_any_secret(value).is_none() {
             headers.append(header::AUTHORIZATION, value.clone());
         }
     }
     for name in [header::AUTHORIZATION, KEY_HEADER] {
         headers.entry(name).or_insert(HeaderValue::from_static(""));
     }
+}
+
+/// A secret of ours in `Authorization` or `Sojourn-Token`. Under another scheme, such as `token`, it
+/// opens nothing here, but is a secret all the same.
+pub(super) fn find_any_secret(value: &HeaderValue) -> Option<String> {
+    let mut words = value.as_bytes().split(|it| b" \t=\",".contains(it));
+    read_authorization(value).or_else(|| words.find_map(read_secret))
 }
 
 /// All keys of a request.
@@ -179,10 +184,13 @@ fn read_authorization(value: &HeaderValue) -> Option<String> {
     decoded.rsplit(|byte| *byte == b':').find_map(read_secret)
 }
 
-/// The secret of a guest link is no key, but it must not reach the service either.
+/// A guest link's secret and an agent's token are no keys, but they must not reach the service either.
 fn read_secret(value: &[u8]) -> Option<String> {
     let value = value.trim_ascii();
     let prefixes = [TokenKind::Key, TokenKind::GuestLink].map(token_prefix_of);
-    let is_ours = prefixes.iter().any(|it| value.starts_with(it.as_bytes()));
+    let is_ours = prefixes
+        .iter()
+        .chain(&[AGENT_TOKEN_PREFIX])
+        .any(|it| value.starts_with(it.as_bytes()));
     is_ours.then(|| String::from_utf8_lossy(value).into_owned())
 }

@@ -9,6 +9,7 @@
 //! than 401 and 403. A response that allows access has all identity headers, empty if there is no
 //! value. A proxy that copies them thus overwrites those that the client sent.
 
+mod agents;
 mod allowed_users;
 pub(crate) mod arrival;
 mod conditions;
@@ -229,11 +230,14 @@ async fn check_access(
     if original.target.path() == Some(arrival::ARRIVAL_PATH) {
         return Box::pin(arrival::receive(context, request, &original, dialect)).await;
     }
-    let mut response = if keys::has_key(request) {
+    let mut response = if agents::has_token(request) {
+        Box::pin(agents::answer(context, request, &original, dialect)).await?
+    } else if keys::has_key(request) {
         Box::pin(keys::answer(context, request, &original, dialect)).await?
     } else {
         answer_caller(context, request, &original, dialect).await?
     };
+    agents::add_challenge(context, request, &original, &mut response);
     keys::complete(context, request, &original, &mut response);
     Ok(response)
 }
@@ -296,6 +300,7 @@ async fn answer_caller(
                         &mut response,
                         user,
                         host,
+                        None,
                     ))
                     .await?;
                 }

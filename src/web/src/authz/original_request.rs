@@ -22,7 +22,7 @@ const ORIGINAL_URL: HeaderName = HeaderName::from_static("x-original-url");
 const ORIGINAL_URI: HeaderName = HeaderName::from_static("x-original-uri");
 pub(super) const ORIGINAL_METHOD: HeaderName = HeaderName::from_static("x-original-method");
 pub(super) const FORWARDED_URI: HeaderName = HeaderName::from_static("x-forwarded-uri");
-pub(super) const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
+pub(crate) const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
 const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 const FORWARDED_METHOD: HeaderName = HeaderName::from_static("x-forwarded-method");
 

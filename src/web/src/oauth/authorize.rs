@@ -10,6 +10,7 @@ use sojourn_base::error::Result;
 use sojourn_base::text::{Text, text};
 use sojourn_identity::{AuthorizationStep, ConsentAnswer, ConsentPrompt, DeniedAuthorization};
 
+use super::agent_pages::{AgentConsentPage, show_refusal};
 use super::departure::{post_to_origin, redirect_to_origin};
 use super::request_url::{AUTHORIZE_PATH, encode_fields};
 use super::{MessageLink, MessagePage, redirect_with_fields};
@@ -121,12 +122,23 @@ impl CheckedAuthorization<'_> {
                 .viewer
                 .show(&ConsentPage::new(prompt, self.viewer.settings)),
             AuthorizationStep::Denied(denied) => self.deny(denied),
+            AuthorizationStep::AgentConsent(prompt) => {
+                self.viewer.show(&AgentConsentPage::new(prompt))
+            }
+            AuthorizationStep::AgentRefused(refusal) => {
+                show_refusal(self.context, self.viewer, refusal, &self.path())
+            }
         }
+    }
+
+    /// The path that repeats the request.
+    fn path(&self) -> String {
+        format!("{AUTHORIZE_PATH}?{}", encode_fields(self.fields))
     }
 
     fn deny(&self, mut denied: DeniedAuthorization) -> Result<HttpResponse> {
         denied.app = title_of_app(&self.viewer.settings.apps, &denied.app);
-        let next = format!("{AUTHORIZE_PATH}?{}", encode_fields(self.fields));
+        let next = self.path();
         if !denied.is_waiting {
             return self
                 .viewer
@@ -153,28 +165,12 @@ pub(crate) fn refusal_page(reason: String) -> MessagePage {
 
 /// The page for people who may not use the app. `next` repeats their request.
 pub(crate) fn denial_page(denied: DeniedAuthorization, next: &str) -> MessagePage {
-    let DeniedAuthorization { app, back, .. } = denied;
-    let (text, hint) = if denied.is_outside_networks {
-        (
-            text!("oauth-denied-network", app = &app),
-            text!("proxy-network-advice"),
-        )
-    } else {
-        (
-            text!("oauth-denied-text", app = &app),
-            text!("oauth-denied-hint"),
-        )
-    };
     MessagePage {
-        title: text!("oauth-denied-title"),
-        text,
-        hint,
         link: Some(MessageLink {
-            href: back,
-            label: text!("oauth-denied-back", app = &app),
+            href: denied.back,
+            label: text!("oauth-denied-back", app = &denied.app),
         }),
-        has_menu: true,
-        other_account: Some(format!("/logout{}", next_query(next))),
+        ..MessagePage::denial(&denied.app, denied.is_outside_networks, next)
     }
 }
 

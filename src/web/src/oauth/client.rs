@@ -177,7 +177,7 @@ fn invalid_request(error: Error) -> OauthError {
 }
 
 /// The response of `route` to an error. Logs internal errors.
-fn error_response(error: OauthError, route: &str) -> HttpResponse {
+pub(super) fn error_response(error: OauthError, route: &str) -> HttpResponse {
     let (code, description, mut response) = match error {
         OauthError::Refused { code, description } => (code, description, refusal_response(code)),
         OauthError::Failed(error) => {
@@ -246,6 +246,8 @@ pub struct TokenRequestBody {
     /// The secret behind the code challenge (PKCE).
     pub code_verifier: Option<String>,
     pub refresh_token: Option<String>,
+    /// For an AI agent: the resource of the authorization request (RFC 8707).
+    pub resource: Option<String>,
     pub client_id: Option<String>,
     #[schema(format = Password)]
     pub client_secret: Option<String>,
@@ -254,7 +256,7 @@ pub struct TokenRequestBody {
 /// The tokens of an app.
 #[derive(ToSchema)]
 pub struct TokensBody {
-    /// For `/oauth/userinfo` only.
+    /// For `/oauth/userinfo` only. That of an AI agent is only for its resource.
     pub access_token: String,
     /// Always `Bearer`.
     pub token_type: String,

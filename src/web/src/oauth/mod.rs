@@ -4,12 +4,14 @@
 //! Browsers open `authorize`: it sends people to the sign-in page, asks them to allow the app, and
 //! returns to the app with a code. `client` has the endpoints that apps call themselves. `logout`
 //! signs people out for an app. `restart` leads from an email to an app. `well_known` has further
-//! discovery URLs.
+//! discovery URLs. AI agents also use `agents`, and people see `agent_pages` about them.
 //!
 //! If the app or its redirect URI is unknown, people see a page: nothing may redirect to a URL that
 //! is not registered. The endpoints for apps ignore cookies, so that scripts of all origins may
 //! call them.
 
+pub(crate) mod agent_pages;
+pub mod agents;
 pub(crate) mod authorize;
 pub mod client;
 pub(crate) mod departure;
@@ -27,6 +29,7 @@ use sojourn_base::text::{Text, text};
 use super::layout::templates_in;
 use super::server::response;
 use super::server::route::{AuthSource, handler, pages};
+use super::signin::redirect::next_query;
 use super::{BodyType, HttpResponse, Page, Route};
 use request_url::{AUTHORIZE_PATH, RESTART_PATH, encode_fields};
 
@@ -35,7 +38,7 @@ const CONFIGURATION_PATH: &str = "/.well-known/openid-configuration";
 
 /// The routes for apps.
 pub(super) fn routes() -> Vec<Route> {
-    use BodyType::{Empty, Form};
+    use BodyType::{Empty, Form, Json};
     let from_any_site = |path, handler| {
         Route::page(Method::POST, path, handler).with_auth_source(AuthSource::CookieFromAnySite)
     };
@@ -61,6 +64,19 @@ pub(super) fn routes() -> Vec<Route> {
             "/.well-known/change-password",
             handler!(well_known::change_password),
         ),
+        get(agents::METADATA_PATH, handler!(agents::host_metadata)).for_hosts_of_services(),
+        get(
+            "/.well-known/oauth-protected-resource/{resource}",
+            handler!(agents::resource_metadata),
+        )
+        .for_hosts_of_services(),
+        Route::json(
+            Method::POST,
+            "/oauth/register",
+            Json,
+            handler!(agents::register),
+        )
+        .for_all_origins(),
         get("/oauth/jwks", handler!(client::signing_keys)),
         post("/oauth/token", handler!(client::exchange_token)),
         get("/oauth/userinfo", handler!(client::userinfo)),
@@ -71,7 +87,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 pub(super) const TEMPLATES: &[(&str, &str)] =
-    templates_in!["oauth": "consent.html", "form_post.html", "message.html"];
+    templates_in!["oauth": "consent.html", "agent-consent.html", "form_post.html", "message.html"];
 
 /// Redirects to `path` with these fields as its query. Browsers send no cookies with a form of
 /// another site, but they do with the request that follows.
@@ -102,6 +118,31 @@ pub(crate) struct MessagePage {
 pub(crate) struct MessageLink {
     pub href: String,
     pub label: Text,
+}
+
+impl MessagePage {
+    /// The page for people who may not use an app or a service. `next` repeats their request.
+    fn denial(app: &str, is_outside_networks: bool, next: &str) -> Self {
+        let (text, hint) = if is_outside_networks {
+            (
+                text!("oauth-denied-network", app = app),
+                text!("proxy-network-advice"),
+            )
+        } else {
+            (
+                text!("oauth-denied-text", app = app),
+                text!("oauth-denied-hint"),
+            )
+        };
+        Self {
+            title: text!("oauth-denied-title"),
+            text,
+            hint,
+            link: None,
+            has_menu: true,
+            other_account: Some(format!("/logout{}", next_query(next))),
+        }
+    }
 }
 
 impl Page for MessagePage {

@@ -243,7 +243,7 @@ fn normalize_target(request: &mut RawHttpRequest) {
 impl ConnectionContext {
     async fn respond(&self, mut request: Request, body: RequestBody) -> HttpResponse {
         let started_at = Instant::now();
-        let mut is_auth_check = false;
+        let mut serves_other_hosts = false;
         let mut is_cross_origin = false;
         let context = &self.server.context();
         let settings = &context.settings;
@@ -259,7 +259,7 @@ impl ConnectionContext {
             RouteMatch::Endpoint(endpoint, params) => {
                 request.params = params;
                 request.form_page = endpoint.route.form_page;
-                is_auth_check = endpoint.route.kind == RouteKind::AuthCheck;
+                serves_other_hosts = endpoint.route.serves_other_hosts;
                 is_cross_origin = endpoint.route.is_cross_origin;
                 (
                     &endpoint.metrics,
@@ -286,7 +286,7 @@ impl ConnectionContext {
                 Box::pin(self.respond_to_unknown_path(&request)).await,
             ),
         };
-        if is_auth_check {
+        if serves_other_hosts {
             // the proxy may send this response from the service's own host, to which HSTS would
             // then apply
             response::add_content_headers(response.headers_mut(), settings);

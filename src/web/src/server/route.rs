@@ -149,6 +149,9 @@ pub struct Route {
     /// the slash, the path has one more segment: no route with the same method may have such a
     /// path.
     pub has_free_params: bool,
+    /// Whether a proxy may send the response from a service's host. A final `{name}` then matches
+    /// any rest of the path, which the handler judges.
+    pub serves_other_hosts: bool,
     /// The page that has the form or the link to this route.
     pub form_page: Option<&'static str>,
     /// Fields of the form that people find filled in if they must sign in first.
@@ -178,6 +181,7 @@ impl Route {
     pub fn auth_check(path: &'static str, handler: RouteHandler) -> Self {
         Self {
             kind: RouteKind::AuthCheck,
+            serves_other_hosts: true,
             ..Self::json(Method::GET, path, BodyType::Empty, handler)
         }
     }
@@ -197,6 +201,7 @@ impl Route {
             auth_source: AuthSource::Cookie,
             is_cross_origin: false,
             has_free_params: false,
+            serves_other_hosts: false,
             form_page: None,
             kept_fields: &[],
             handler,
@@ -243,6 +248,14 @@ impl Route {
     pub fn with_free_params(self) -> Self {
         Self {
             has_free_params: true,
+            ..self
+        }
+    }
+
+    /// This route for requests that a proxy passes on from the host of a service.
+    pub fn for_hosts_of_services(self) -> Self {
+        Self {
+            serves_other_hosts: true,
             ..self
         }
     }
@@ -389,7 +402,7 @@ impl RouteTable {
             .partition(|(path, _)| path.contains('{'));
         let (prefixes, patterns): (Vec<_>, Vec<_>) = patterns
             .into_iter()
-            .partition(|(_, endpoints)| endpoints[0].route.kind == RouteKind::AuthCheck);
+            .partition(|(_, endpoints)| endpoints[0].route.serves_other_hosts);
         let mut exact: Vec<_> = exact
             .into_iter()
             .map(|(path, endpoints)| (path, PathRoutes::new(endpoints)))

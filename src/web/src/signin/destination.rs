@@ -13,15 +13,18 @@ pub(crate) async fn find_service(context: &WebContext, next: &str) -> Option<Str
         return Some(title.unwrap_or(host).to_owned());
     }
     let fields = parse_authorization(next).or_else(|| parse_query_of(RESTART_PATH, next))?;
+    let identity = &context.identity;
     // without a leader, the page is shown without the name
-    context
-        .identity
-        .apps
-        .find_oauth_app(fields.raw("client_id"))
-        .await
-        .ok()
-        .flatten()
-        .map(|app| title_of_app(&context.settings.apps, &app.name))
+    let app = identity.apps.find_oauth_app(fields.raw("client_id")).await;
+    match app.ok()? {
+        Some(app) => Some(title_of_app(&context.settings.apps, &app.name)),
+        None => Some(
+            identity
+                .agents
+                .find_resource(fields.raw("resource"))?
+                .host(),
+        ),
+    }
 }
 
 /// The host at which people continue, if [`find_service`] names an app's title instead.

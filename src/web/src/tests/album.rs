@@ -11,7 +11,8 @@ use parking_lot::Mutex;
 use regex_lite::Regex;
 
 use super::{
-    account_pages, admin_pages, app_pages, detail_pages, guest_pages, key_pages, settings_pages,
+    account_pages, admin_pages, agent_pages, app_pages, detail_pages, guest_pages, key_pages,
+    settings_pages,
 };
 use crate::layout::error_page;
 use crate::signin::tests::{ORIGIN, language, text};
@@ -39,6 +40,7 @@ fn open_all(entered: &str) -> NamedPages {
         account_pages::open_all(&mut album, entered).await;
         key_pages::open_all(&mut album, entered).await;
         admin_pages::open_all(&mut album, entered).await;
+        agent_pages::open_all(&mut album, entered).await;
         app_pages::open_all(&mut album, entered).await;
         detail_pages::open_all(&mut album, entered).await;
         settings_pages::open_all(&mut album, entered).await;

@@ -11,7 +11,7 @@ fn every_setting_is_printed_with_meaning_and_default() {
     secret = ""
     # URL at which browsers reach the cluster; if not set, it is derived from web.listen (default: "http://localhost:3000")
     # public_url = "http://localhost:3000"
-    # access rules for forward auth: [[access]] with host, path, methods, groups, public, send_groups, factor, max_age, networks, public_networks, keys, passes, sign; the most specific rule wins; once a host has a rule, requests to it that match no rule are denied; hosts without rules are open to every approved user (default: [])
+    # access rules for forward auth: [[access]] with host, path, methods, groups, public, send_groups, factor, max_age, networks, public_networks, keys, passes, agents, sign; the most specific rule wins; once a host has a rule, requests to it that match no rule are denied; hosts without rules are open to every approved user (default: [])
     # access = []
     # external identity providers for SSO: [providers.NAME] with kind (google, microsoft, gitlab, keycloak, github or oidc), issuer, client_id, client_secret, scopes, label, allowed_domains, groups_claim, trust_email, keep_tokens (default: {})
     # providers = {}
@@ -109,6 +109,12 @@ fn every_setting_is_printed_with_meaning_and_default() {
     smtp = ""
     # sender (From address) of outgoing email (default: "")
     from = ""
+
+    [agents]
+    # redirect URIs that AI agents may use besides http on loopback; a final * matches one path segment; removing one revokes the agents that used it (default: [])
+    callbacks = []
+    # whether agents may identify themselves by a client ID metadata document, which nodes fetch from the internet (default: true)
+    documents = true
 
     [activity]
     # how long the audit log keeps an event; 0s: it records nothing, and its events are deleted (default: "365d")

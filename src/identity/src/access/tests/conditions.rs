@@ -108,13 +108,19 @@ fn policy() -> impl Strategy<Value = Policy> {
     let ages = prop::option::of(prop_oneof![Just(300), Just(900)]);
     let parts = (
         subsequence(vec!["red", "blue"], 0..=2),
-        any::<[bool; 3]>(),
+        any::<[bool; 4]>(),
         ages,
         networks(),
         networks(),
     );
     let closed = parts.prop_map(
-        |(groups, [second_factor, keys, passes], max_age_secs, networks, public_networks)| {
+        |(
+            groups,
+            [second_factor, keys, passes, agents],
+            max_age_secs,
+            networks,
+            public_networks,
+        )| {
             let demand = Demand {
                 second_factor,
                 max_age_secs,
@@ -125,6 +131,7 @@ fn policy() -> impl Strategy<Value = Policy> {
                 public_networks,
                 keys,
                 passes,
+                agents,
             })
         },
     );
@@ -142,6 +149,7 @@ fn list_answers(ruling: &Ruling<'_>) -> Vec<bool> {
     let mut credentials = vec![(Credential::AccessToken, None)];
     for has_two_factors in [false, true] {
         credentials.push((Credential::Key { has_two_factors }, None));
+        credentials.push((Credential::Agent { has_two_factors }, None));
         credentials.push((Credential::GuestPass { has_two_factors }, None));
     }
     let older = AuthMethods::PASSKEY.renewed_by(AuthMethods::PASSWORD);

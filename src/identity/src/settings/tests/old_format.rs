@@ -45,6 +45,7 @@ async fn options_of_rules_wait_for_the_upgrade() {
         json!({"public_networks": ["10.0.0.0/8"]}),
         json!({"keys": true}),
         json!({"passes": true}),
+        json!({"agents": true}),
         json!({"sign": true}),
     ];
     log.set_format(format::SETTINGS);

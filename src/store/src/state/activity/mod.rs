@@ -187,6 +187,10 @@ actions! {
     ActivityForgotten = "activity.forgotten" in Changes;
     KeyUsed = "key.used" in Visits;
     GuestLinkUsed = "guest_link.used" in Visits;
+    AccountAgentAllowed = "account.agent_allowed" in Accounts;
+    AccountAgentRevoked = "account.agent_revoked" in Accounts;
+    AgentRevoked = "agent.revoked" in Changes;
+    AgentUsed = "agent.used" in Visits;
 }
 
 impl Action {

@@ -1,4 +1,4 @@
-//! Client URLs: checks the URLs that an app registers for OpenID Connect.
+//! Client URLs: checks the URLs that an app or an agent registers for OAuth.
 //!
 //! Sojourn compares them exactly with those in requests (RFC 9700, 2.1). They are therefore
 //! accepted only in spellings that browsers and libraries send. Authorization codes must not
@@ -7,7 +7,8 @@
 
 use std::net::Ipv6Addr;
 
-use sojourn_base::{config, limits};
+use super::origin::is_local_url;
+use crate::limits;
 
 /// Schemes that belong to no app: with them, the browser itself would run, show or fetch something.
 const BROWSER_SCHEMES: [&str; 14] = [
@@ -31,7 +32,7 @@ const BROWSER_SCHEMES: [&str; 14] = [
 ///
 /// # Errors
 /// What to change.
-pub(super) fn check_redirect_uri(url: &str, is_http_allowed: bool) -> Result<(), &'static str> {
+pub fn check_redirect_uri(url: &str, is_http_allowed: bool) -> Result<(), &'static str> {
     check_characters(url)?;
     let Some((scheme, rest)) = url.split_once("://") else {
         return Err("write the whole URL, with https://");
@@ -47,8 +48,7 @@ pub(super) fn check_redirect_uri(url: &str, is_http_allowed: bool) -> Result<(),
     match (scheme, port) {
         (_, Some(port)) if !is_port(port) => return Err("correct the port"),
         ("https", _) => {}
-        ("http", _)
-            if is_http_allowed || url.parse().is_ok_and(|url| config::is_local_url(&url)) => {}
+        ("http", _) if is_http_allowed || url.parse().is_ok_and(|url| is_local_url(&url)) => {}
         ("http", _) => return Err("use https, because others could read what is sent by http"),
         _ => return Err("begin with https://"),
     }
@@ -61,7 +61,7 @@ pub(super) fn check_redirect_uri(url: &str, is_http_allowed: bool) -> Result<(),
 
 /// Whether the URL has a scheme that an app has claimed on its device, such as
 /// `com.example.app:/callback` (RFC 8252, 7.1) or `x-cyberduck-action:oauth`.
-pub(super) fn has_own_scheme(url: &str) -> bool {
+pub fn has_own_scheme(url: &str) -> bool {
     let Some((scheme, rest)) = url.split_once(':') else {
         return false;
     };
