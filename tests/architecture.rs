@@ -452,7 +452,12 @@ fn ignored_tests_have_distinct_names() {
 
 fn is_selected_by_a_script(attribute: &str) -> bool {
     if attribute.ends_with("(tests/all)\"]") {
-        let steps = ["needs root ", "needs Prometheus (", "needs Traefik ("];
+        let steps = [
+            "needs root ",
+            "needs Prometheus (",
+            "needs Traefik (",
+            "needs Caddy and real clients (",
+        ];
         return steps.iter().any(|step| attribute.contains(step));
     }
     attribute.ends_with("(.ci/run)\"]") || attribute.ends_with("(tests/mixed)\"]")

@@ -9,6 +9,11 @@ http:
       # in this order: forged headers are removed before Sojourn's are added
       middlewares: [no-forgeries, signed-in]
       service: app
+    # only for MCP servers: some AI agents look here for where to sign in
+    agents:
+      rule: "Host(`app.example.com`) && PathPrefix(`/.well-known/oauth-protected-resource`)"
+      entryPoints: [web]
+      service: sojourn
 
   middlewares:
     # An empty value removes a header. Traefik has no wildcards here, so the list contains every spelling that a service
@@ -50,3 +55,7 @@ http:
       loadBalancer:
         servers:
           - url: "http://127.0.0.1:9000"
+    sojourn:
+      loadBalancer:
+        servers:
+          - url: "http://127.0.0.1:3000"

@@ -8,6 +8,7 @@ mod account;
 mod accounts;
 mod activity;
 mod admin;
+mod agents;
 mod backup_duty;
 mod bad_input;
 mod browser;

@@ -220,7 +220,7 @@ install_clients() {
     if [ "$(node --print 'process.features.require_module')" != true ]; then
         "${npm[@]}" --no-save node@20.20.2 || return 1
     fi
-    for venv in '' -5 -4; do
+    for venv in '' -5 -4 -mcp; do
         install_venv "$folder/venv$venv" "tests/clients/requirements$venv.txt" || return 1
     done
     "${go[@]}" -o "$folder/redigo" tests/clients/redigo.go &&

@@ -12,7 +12,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 use super::free_address;
 
-/// A proxy in front of nodes. Only for Chromium.
+/// A proxy in front of nodes. Only a request with `Connection: keep-alive` leaves its node afterwards.
 pub struct TestFront {
     /// Where browsers reach it: on localhost, so that they allow passkeys.
     pub url: String,

@@ -1,10 +1,12 @@
 //! Proxies: forward-auth with real nginx and Caddy in front of real services. `balancers` puts
-//! proxies in front of three nodes, and `domains` shares a sign-in between root domains.
+//! proxies in front of three nodes, and `domains` shares a sign-in between root domains. `agents` runs
+//! MCP clients.
 //!
 //! The proxies run with the files in `cluster/examples`, in which the tests change only addresses
 //! and paths. The services are an echo server, WSGI, PHP and Node, because each reads headers
 //! differently.
 
+mod agents;
 mod balancers;
 mod credentials;
 mod domains;

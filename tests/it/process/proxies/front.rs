@@ -112,7 +112,10 @@ fn start_traefik(node: &str, service: &str, hosts: &[&str]) -> RunningProxy {
         &[
             ("127.0.0.1:3000", node),
             ("127.0.0.1:9000", service),
-            ("Host(`app.example.com`)", &rules.join(" || ")),
+            (
+                "Host(`app.example.com`)",
+                &format!("({})", rules.join(" || ")),
+            ),
         ],
     );
     let config = replace_all(

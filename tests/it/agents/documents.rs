@@ -1,0 +1,203 @@
+//! Documents: agents whose client ID is the URL of a metadata document on a server of the test.
+
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use parking_lot::Mutex;
+use tempfile::NamedTempFile;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
+use tokio_rustls::TlsAcceptor;
+use tokio_rustls::rustls::ServerConfig;
+use tokio_rustls::rustls::crypto::ring::default_provider;
+use tokio_rustls::rustls::pki_types::PrivateKeyDer;
+
+use super::*;
+
+/// An https server on loopback that gives one answer to all requests.
+pub struct DocumentServer {
+    pub url: String,
+    certificate: NamedTempFile,
+    response: Arc<Mutex<String>>,
+    connections: Arc<AtomicUsize>,
+}
+
+impl DocumentServer {
+    /// Starts it with a valid document, which lists `http://127.0.0.1/callback`.
+    pub async fn start() -> Self {
+        let certified = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]);
+        let certified = certified.expect("create the certificate");
+        let key = PrivateKeyDer::Pkcs8(certified.signing_key.serialize_der().into());
+        let config = ServerConfig::builder_with_provider(Arc::new(default_provider()))
+            .with_safe_default_protocol_versions()
+            .expect("choose the versions of TLS")
+            .with_no_client_auth()
+            .with_single_cert(vec![certified.cert.der().clone()], key);
+        let tls = TlsAcceptor::from(Arc::new(config.expect("prepare TLS")));
+        let listener = TcpListener::bind("127.0.0.1:0")
+            .await
+            .expect("bind a free port");
+        let address = listener.local_addr().expect("read the address");
+        let server = Self {
+            url: format!("https://{address}/client.json"),
+            certificate: NamedTempFile::new().expect("create a file"),
+            response: Arc::default(),
+            connections: Arc::default(),
+        };
+        std::fs::write(&server.certificate, certified.cert.pem()).expect("write the certificate");
+        server.serve("200 OK", &json!({}));
+        let (response, connections) = (server.response.clone(), server.connections.clone());
+        tokio::spawn(async move {
+            while let Ok((stream, _)) = listener.accept().await {
+                connections.fetch_add(1, Ordering::SeqCst);
+                let response = response.lock().clone();
+                // the node closes the connection if the answer is too long
+                _ = respond(&tls, stream, &response).await;
+            }
+        });
+        server
+    }
+
+    /// The value for `outbound.ca_file`.
+    pub fn ca_file(&self) -> &str {
+        self.certificate.path().to_str().expect("read the path")
+    }
+
+    /// Serves the valid document with these members replaced.
+    fn serve(&self, status: &str, changes: &Value) {
+        let mut document = json!({
+            "client_id": self.url,
+            "client_name": "Documented",
+            "redirect_uris": ["http://127.0.0.1/callback", "http://127.0.0.1/cimd/callback"],
+        });
+        for (name, value) in changes.as_object().expect("read the changes") {
+            document[name] = value.clone();
+        }
+        let (url, length) = (&self.url, document.to_string().len());
+        *self.response.lock() = format!(
+            "HTTP/1.1 {status}\r\nlocation: {url}\r\ncontent-length: {length}\r\n\r\n{document}"
+        );
+    }
+
+    fn fetches(&self) -> usize {
+        self.connections.load(Ordering::SeqCst)
+    }
+}
+
+async fn respond(tls: &TlsAcceptor, stream: TcpStream, response: &str) -> io::Result<()> {
+    let mut stream = tls.accept(stream).await?;
+    let mut request = Vec::new();
+    while !request.ends_with(b"\r\n\r\n") {
+        request.push(stream.read_u8().await?);
+    }
+    stream.write_all(response.as_bytes()).await?;
+    stream.shutdown().await
+}
+
+async fn site_with_document() -> (TestNode, TestBrowser, DocumentServer, TestAgent) {
+    let server = DocumentServer::start().await;
+    let (node, ada) = site_with(&[("outbound.ca_file", server.ca_file())]).await;
+    let agent = TestAgent::with_id(&node, &server.url, LOOPBACK);
+    (node, ada, server, agent)
+}
+
+#[tokio::test]
+async fn document_is_fetched_only_for_the_question() {
+    let (node, mut ada, server, agent) = site_with_document().await;
+    let methods = json!({
+        "token_endpoint_auth_method": "private_key_jwt",
+        "token_endpoint_auth_methods_supported": ["private_key_jwt", "none"],
+    });
+    server.serve("200 OK", &methods);
+    let tokens = agent.connect(&mut ada).await;
+    let (_, tokens) = agent.refresh(&tokens).await;
+    assert_eq!(status_with(&node, &tokens, MCP).await, 200);
+    assert!(ada.page("/account/apps").await.1.contains("Documented"));
+    assert_eq!(server.fetches(), 1);
+}
+
+#[tokio::test]
+async fn only_user_who_may_pass_causes_a_fetch() {
+    let (node, mut ada, server, agent) = site_with_document().await;
+    assert!(location(&node.visitor().get(&agent.path(&[])).await).starts_with("/login?"));
+    assert_eq!(agent.redeem("wrong").await.1["error"], "invalid_grant");
+    let mut outsider = node.approved("eve@example.com").await;
+    assert_eq!(
+        outsider.page(&agent.path(&[])).await.0,
+        StatusCode::FORBIDDEN
+    );
+    for change in [
+        ("redirect_uri", "https://evil.example/callback"),
+        ("resource", "http://www.example.com/"),
+        ("response_mode", "form_post"),
+        ("prompt", "none"),
+    ] {
+        let (status, _) = ada.page(&agent.path(&[change])).await;
+        assert!(status.is_client_error(), "{change:?} is redirected");
+    }
+    node.done(&["settings", "set", "agents.documents=false"])
+        .await;
+    assert_eq!(ada.page(&agent.path(&[])).await.0, StatusCode::BAD_REQUEST);
+    let metadata = body(ada.get("/.well-known/openid-configuration").await).await;
+    assert_eq!(metadata["client_id_metadata_document_supported"], false);
+    assert_eq!(server.fetches(), 0);
+}
+
+#[tokio::test]
+async fn bad_documents_are_refused_and_not_shown() {
+    let (_node, mut ada, server, agent) = site_with_document().await;
+    let answers = [
+        ("302 Found", json!({})),
+        ("201 Created", json!({})),
+        (
+            "200 OK",
+            json!({"client_id": "https://Documented.example/x"}),
+        ),
+        (
+            "200 OK",
+            json!({"redirect_uris": ["http://127.0.0.1/other"]}),
+        ),
+        ("200 OK", json!({"redirect_uris": "Documented"})),
+        (
+            "200 OK",
+            json!({"token_endpoint_auth_method": "client_secret_basic"}),
+        ),
+        ("200 OK", json!({"padding": "x".repeat(5 << 10)})),
+    ];
+    for (status, changes) in &answers {
+        server.serve(status, changes);
+        let (shown, page) = ada.page(&agent.path(&[])).await;
+        assert_eq!(shown, StatusCode::BAD_REQUEST, "{status} {changes}");
+        assert!(!page.contains("Documented"), "{page}");
+    }
+    assert_eq!(server.fetches(), answers.len());
+}
+
+#[tokio::test]
+async fn user_causes_ten_fetches_a_minute() {
+    let (node, mut ada, server, agent) = site_with_document().await;
+    for _ in 0..10 {
+        assert_eq!(ada.page(&agent.path(&[])).await.0, StatusCode::OK);
+    }
+    assert_eq!(
+        ada.page(&agent.path(&[])).await.0,
+        StatusCode::TOO_MANY_REQUESTS
+    );
+    assert_eq!(server.fetches(), 10);
+    node.pass(61);
+    agent.connect(&mut ada).await;
+}
+
+#[tokio::test]
+async fn public_site_fetches_nothing_from_loopback() {
+    let (node, mut ada, server, agent) = site_with_document().await;
+    node.done(&["settings", "set", "public_url=http://id.example.com"])
+        .await;
+    let (status, page) = ada.page(&agent.path(&[])).await;
+    assert!(
+        status == 400 && page.contains("cannot be fetched"),
+        "{page}"
+    );
+    assert_eq!(server.fetches(), 0);
+}

@@ -1,0 +1,228 @@
+//! Agents: the official MCP clients use the example server behind each proxy, with three nodes.
+//!
+//! A client reads commands from its standard input, and answers each with one line. If it needs its
+//! user, it prints `open URL`, and the test answers with the URL at which the browser arrived.
+
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpStream;
+use std::process::{Child, ChildStdout, Command, Stdio};
+
+use serde_json::json;
+
+use super::front::ExampleProxy;
+use crate::agents::documents::DocumentServer;
+use crate::agents::{answer, revocation_paths};
+use crate::clients;
+use crate::harness::{PASSWORD, TestBrowser, TestFront, body};
+use crate::process::cluster::{free_address, leads, place, together, until};
+use crate::program::{NodeProcess, NodeSetup};
+
+const ADA: &str = "ada@example.com";
+const CLIENTS: [&str; 3] = [
+    "mcp_client.cjs client",
+    "mcp_client.cjs sdk",
+    "venv-mcp mcp_client.py",
+];
+
+/// A process that ends with the test.
+struct Script {
+    name: String,
+    process: Child,
+    output: BufReader<ChildStdout>,
+}
+
+impl Script {
+    fn start(mut command: Command) -> Self {
+        command.current_dir(clients::scripts());
+        let process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
+        let mut process =
+            process.unwrap_or_else(|e| panic!("{command:?}: {e}\nhint: tests/all installs it"));
+        Self {
+            name: format!("{:?}", Vec::from_iter(command.get_args())),
+            output: BufReader::new(process.stdout.take().expect("take the output")),
+            process,
+        }
+    }
+
+    fn ask(&mut self, line: &str) -> String {
+        let input = self.process.stdin.as_mut().expect("find the input");
+        writeln!(input, "{line}").expect("write a line");
+        let mut reply = String::new();
+        self.output.read_line(&mut reply).expect("read a line");
+        reply.trim_end().to_owned()
+    }
+
+    /// Lets the client call a tool, for which it must ask its user. Returns its next line.
+    async fn call_with_answer(&mut self, user: &mut TestBrowser, button: &str) -> String {
+        let reply = self.ask("call");
+        let start = reply.find("/oauth/authorize?");
+        let start = start.unwrap_or_else(|| panic!("{} does not ask: {reply}", self.name));
+        self.ask(&answer(user, &reply[start..], button).await)
+    }
+}
+
+impl Drop for Script {
+    fn drop(&mut self) {
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}
+
+fn allow_agents(setup: &NodeSetup) {
+    setup.done(&[
+        "settings",
+        "allow",
+        "127.0.0.1/mcp",
+        "--everyone",
+        "--agents",
+    ]);
+}
+
+async fn check_clients(proxy: ExampleProxy) {
+    let documents = DocumentServer::start().await;
+    let front = TestFront::start().await;
+    let setups = [(); 3].map(|()| {
+        place()
+            .with("SOJOURN_PUBLIC_URL", &front.url)
+            .with("SOJOURN_OUTBOUND_CA_FILE", documents.ca_file())
+    });
+    let service = free_address();
+    let _server = Script::start(clients::command(&format!(
+        "venv-mcp mcp_streaming_server.py {service}"
+    )));
+    let mut nodes = together(&setups);
+    front.set_nodes(nodes.iter().map(|node| node.url.as_str()));
+    allow_agents(&setups[0]);
+    let added = setups[0].run_with(
+        &["user", "add", ADA, "--password-stdin"],
+        PASSWORD.as_bytes(),
+    );
+    assert_eq!(added.status, 0, "{}", added.err);
+    let mut ada = TestBrowser::at(&front.url);
+    ada.sign_in(ADA, PASSWORD).await;
+    until("the server listens", || {
+        TcpStream::connect(&service).is_ok()
+    });
+    let sojourn = front.url.replace("http://localhost", "127.0.0.1");
+    let proxy = proxy.start(&sojourn, &service, &["127.0.0.1"]);
+    let url = format!("{}/mcp", proxy.url);
+
+    let path = "/.well-known/oauth-protected-resource/mcp";
+    let metadata = body(TestBrowser::at(&proxy.url).get(path).await).await;
+    assert_eq!(metadata["resource"], url);
+
+    let mut agents = Vec::new();
+    for client in CLIENTS {
+        for arguments in [url.clone(), format!("{url} {}", documents.url)] {
+            agents.push(Script::start(clients::command(&format!(
+                "{client} {arguments}"
+            ))));
+        }
+    }
+    let success = format!("{ADA}; streamed without a token");
+    for agent in &mut agents {
+        assert_eq!(
+            agent.call_with_answer(&mut ada, "allow").await,
+            success,
+            "{}",
+            agent.name
+        );
+    }
+    let (_, page) = ada.page("/account/apps").await;
+    for name in [">Documented<", ">Registered<"] {
+        assert_eq!(page.matches(name).count(), CLIENTS.len(), "{page}");
+    }
+
+    let leader = setups.iter().position(leads).expect("find the leader");
+    nodes.remove(leader).kill();
+    front.set_nodes(nodes.iter().map(|node| node.url.as_str()));
+    let others = || setups.iter().enumerate().filter(|(at, _)| *at != leader);
+    until("another node leads", || others().any(|(_, it)| leads(it)));
+    for agent in &mut agents {
+        assert_eq!(
+            agent.ask("refresh"),
+            format!("{success}; new refresh token"),
+            "{}",
+            agent.name
+        );
+    }
+
+    let mut ada = ada.at_url(&nodes[0].url);
+    for path in revocation_paths(&mut ada).await {
+        ada.form(&path, &[]).await;
+    }
+    // with Ada's cookie, the other node catches up before it answers
+    assert!(
+        revocation_paths(&mut ada.at_url(&nodes[1].url))
+            .await
+            .is_empty()
+    );
+    for agent in &mut agents {
+        assert_eq!(
+            agent.call_with_answer(&mut ada, "deny").await,
+            "refused",
+            "{}",
+            agent.name
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs reverse proxies and real clients (.ci/run)"]
+async fn mcp_clients_work_behind_nginx() {
+    check_clients(ExampleProxy::Nginx).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Caddy and real clients (tests/all)"]
+async fn mcp_clients_work_behind_caddy() {
+    check_clients(ExampleProxy::Caddy).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Traefik (tests/all)"]
+async fn mcp_clients_work_behind_traefik() {
+    check_clients(ExampleProxy::Traefik).await;
+}
+
+/// The memory that the node has allocated and used, without the pages of its program.
+fn anonymous_kib(node: &NodeProcess) -> u64 {
+    let status = std::fs::read_to_string(format!("/proc/{}/status", node.id()));
+    let status = status.expect("read the status of the process");
+    let line = status.lines().find_map(|it| it.strip_prefix("RssAnon:"));
+    let kib = line.and_then(|it| it.split_whitespace().next()?.parse().ok());
+    kib.expect("read the size")
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn ten_thousand_registrations_store_nothing() {
+    let setup = place();
+    let node = setup.start();
+    allow_agents(&setup);
+    let mut agent = node.visitor();
+    let mut register = async |numbers: std::ops::Range<u32>| {
+        for number in numbers {
+            let callback = format!("https://agent.example/{number:0>200}");
+            let request =
+                json!({"client_name": format!("{number:0>64}"), "redirect_uris": [callback]});
+            let response = agent.post("/oauth/register", &request).await;
+            assert!(body(response).await["client_id"].is_string());
+        }
+    };
+    let applied = || {
+        setup.json(&["healthcheck"])["applied"]
+            .as_u64()
+            .expect("read the index")
+    };
+    register(0..1_000).await;
+    let (index, kib, log) = (applied(), anonymous_kib(&node), node.log());
+    register(1_000..11_000).await;
+    let growth = anonymous_kib(&node).saturating_sub(kib);
+    println!("memory grew by {growth} KiB");
+    // an idle leader writes a time stamp now and then
+    assert!(applied() - index < 20);
+    assert_eq!(node.log(), log);
+    // the names alone have 625 KiB
+    assert!(growth < 512, "memory grew by {growth} KiB");
+}
