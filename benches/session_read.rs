@@ -3,7 +3,8 @@
 //! The checks are `GET /profile`, and the forward-auth requests of Caddy and Traefik. The bare
 //! route runs in the same accept loop, on as many threads, and returns the same response without
 //! any lookup. So the difference is the cost of cookie, session, user, access rules, route table
-//! and metrics.
+//! and metrics. A last pair of rows compares the token of an AI agent with a cookie, for the same
+//! request to an MCP server.
 
 mod kit;
 
@@ -14,6 +15,7 @@ use bytes::Bytes;
 use hyper::Response;
 use hyper::header::{HeaderName, HeaderValue};
 use kit::child::{self, BenchProcess};
+use kit::cluster::BenchNodeSetup;
 use kit::figures::median;
 use kit::load::{self, HttpLoad, LoadMeasurement, LoadUser};
 use kit::node::{self, Node, ScratchDir};
@@ -39,6 +41,15 @@ const CHECKS: [(&str, &str); 2] = [
          x-forwarded-for: 203.0.113.7\r\n",
     ),
 ];
+
+/// A request to an MCP server, without its credential.
+const MCP_CHECK: &str = "GET /api/authz/forward-auth?authorization=copy HTTP/1.1\r\nhost: localhost\r\naccept: */*\r\n\
+     x-forwarded-method: POST\r\nx-forwarded-proto: https\r\nx-forwarded-host: tools.example.com\r\n\
+     x-forwarded-uri: /mcp\r\nx-forwarded-for: 203.0.113.7\r\n";
+/// The secret of PKCE, and the rest of an agent's authorization request (RFC 7636, appendix B).
+const VERIFIER: &str = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk";
+const AUTHORIZATION: &str = "redirect_uri=http://127.0.0.1:9/&resource=https://tools.example.com/mcp&response_type=code\
+     &code_challenge=E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM&code_challenge_method=S256";
 
 fn main() {
     match child::role().as_deref() {
@@ -243,10 +254,100 @@ fn measure() {
             ));
         }
     }
+    let allow = [
+        "settings",
+        "allow",
+        "tools.example.com/mcp",
+        "--everyone",
+        "--agents",
+    ];
+    let allowed = BenchNodeSetup::new(&scratch.path("node")).run(&allow);
+    allowed.expect("add the access rule");
+    let agent_cost = compare_agents(&node, &cookies, &mut table);
     table.print();
     for (what, ratio) in ratios {
         print_target(&what, ratio, TargetBound::AtLeast(0.85));
     }
+    print_target(
+        "MCP: CPU with an agent's token / with a cookie",
+        agent_cost,
+        TargetBound::AtMost(1.2),
+    );
+}
+
+/// Adds the rows for a cookie and for an agent's token. Returns the ratio of their processor times.
+fn compare_agents(node: &Node, cookies: &[String], table: &mut Table) -> f64 {
+    let contender = |credential: &dyn Fn(&str) -> String| {
+        let user = |cookie: &String| {
+            let request = format!("{MCP_CHECK}{}\r\n\r\n", credential(cookie));
+            let (user, head) = LoadUser::of_request(node.address, request);
+            assert!(head.starts_with("http/1.1 200"), "{head}");
+            user
+        };
+        let load = HttpLoad {
+            address: node.address,
+            users: cookies.iter().map(user).collect(),
+            connections: CONNECTIONS[0],
+            millis: ROUND_MILLIS,
+        };
+        ReadContender::new(node.pid(), load)
+    };
+    let mut sides = [
+        contender(&|cookie| format!("cookie: {cookie}")),
+        contender(&|cookie| {
+            format!(
+                "authorization: Bearer {}",
+                allow_agent(node.address, cookie)
+            )
+        }),
+    ];
+    for round in 0..kit::rounds(ROUNDS) {
+        sides[round % 2].run();
+        sides[1 - round % 2].run();
+    }
+    let [cookie, agent] = &sides;
+    table.row(cookie.row(&format!("MCP, {}, cookie", CONNECTIONS[0])));
+    table.row(agent.row(&format!("MCP, {}, agent's token", CONNECTIONS[0])));
+    let rounds = agent.rounds.iter().zip(&cookie.rounds);
+    median(rounds.map(|(agent, cookie)| agent.cpu_us / cookie.cpu_us))
+}
+
+/// Registers an agent, and lets the user with these cookies allow it. Returns its access token.
+fn allow_agent(address: SocketAddr, cookie: &str) -> String {
+    let read_after = |request: &str, start: &str| {
+        let reply = node::reply(address, request).expect("read the response");
+        let (_, rest) = reply
+            .split_once(start)
+            .unwrap_or_else(|| panic!("{start} is missing: {reply}"));
+        rest.split(['"', '&']).next().unwrap_or_default().to_owned()
+    };
+    let head = format!("HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\ncookie: {cookie}\r\n");
+    let post = |path: &str, form: &str| {
+        let length = form.len();
+        format!(
+            "POST {path} {head}content-type: application/x-www-form-urlencoded\r\ncontent-length: {length}\r\n\r\n{form}"
+        )
+    };
+    let registration = r#"{"client_name":"Bench agent","redirect_uris":["http://127.0.0.1/"]}"#;
+    let id = read_after(
+        &node::post("/oauth/register", registration, "close"),
+        "\"client_id\":\"",
+    );
+    let query = format!("client_id={id}&{AUTHORIZATION}");
+    let consent = read_after(
+        &format!("GET /oauth/authorize?{query} {head}\r\n"),
+        "name=\"consent\" value=\"",
+    );
+    let code = read_after(
+        &post(
+            "/consent",
+            &format!("{query}&consent={consent}&answer=allow"),
+        ),
+        "?code=",
+    );
+    let exchange =
+        format!("{query}&grant_type=authorization_code&code={code}&code_verifier={VERIFIER}");
+    read_after(&post("/oauth/token", &exchange), "\"access_token\":\"")
 }
 
 /// The lines of a response in a defined order, without the date.
