@@ -57,6 +57,7 @@ pub const ROUTES: &[(&str, &[&str], bool)] = &[
     ("/account/confirm/x", &["POST"], true),
     ("/account/apps", &["GET"], true),
     ("/account/apps/x/end", &["POST"], true),
+    ("/account/agents/x/revoke", &["POST"], true),
     ("/account/sessions", &["GET"], true),
     ("/account/sessions/end-others", &["POST"], true),
     ("/account/sessions/x/end", &["POST"], true),
@@ -156,6 +157,9 @@ pub const ROUTES: &[(&str, &[&str], bool)] = &[
     ("/api/v1/events", &["GET"], false),
     ("/.well-known/openid-configuration", &["GET"], false),
     ("/.well-known/oauth-authorization-server", &["GET"], false),
+    ("/.well-known/oauth-protected-resource", &["GET"], false),
+    ("/.well-known/oauth-protected-resource/x", &["GET"], false),
+    ("/oauth/register", &["POST"], false),
     ("/.well-known/webfinger", &["GET"], false),
     ("/oauth/jwks", &["GET"], false),
     ("/oauth/token", &["POST"], false),
@@ -247,6 +251,7 @@ async fn route_table_matches_openapi_document() {
                 .replace("{id}", "x")
                 .replace("{name}", "x")
                 .replace("{revision}", "x")
+                .replace("{resource}", "x")
                 .replace("{action}", "x");
             item.as_object()
                 .expect("read the methods")
