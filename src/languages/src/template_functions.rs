@@ -4,6 +4,8 @@
 //! like the output of a macro. The text itself is markup: it may contain `<strong>`, `<em>`,
 //! `<code>` and `<bdi>`. Any other tag names an argument that is a link, so a sentence stays whole:
 //! `No account yet? <signup>Sign up</signup>.` needs `signup=link("/signup", id="to-signup")`.
+//!
+//! An email address or a host name outside a text needs `|isolate` for right-to-left pages.
 
 use std::fmt::Write as _;
 
@@ -19,10 +21,16 @@ struct Link(String);
 
 impl Object for Link {}
 
-/// Adds `t` and `link`.
+/// Adds `t`, `link` and the filter `isolate`.
 pub fn add_to(environment: &mut Environment<'_>) {
     environment.add_function("t", write_text);
     environment.add_function("link", open_link);
+    environment.add_filter("isolate", isolate);
+}
+
+/// Keeps the direction of a value outside a text, as `t` does for its arguments.
+fn isolate(value: &str) -> String {
+    spoken::format_value(&value.into()).unwrap_or_else(|| value.to_owned())
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "minijinja passes it so")]

@@ -135,3 +135,18 @@ async fn apps_get_locale_with_the_profile() {
     let discovery = body(ada.get("/.well-known/openid-configuration").await).await;
     assert_eq!(discovery["ui_locales_supported"], Value::from(Locale::TAGS));
 }
+
+#[tokio::test]
+async fn arabic_pages_isolate_email_addresses() {
+    let (node, _) = site(&[]).await;
+    let mut ada = node.visitor().speaking("ar");
+    sign_in(&mut ada, ADA).await;
+    for path in ["/home", "/logout"] {
+        let (_, page) = ada.page(path).await;
+        let isolated = page.matches(&format!("<bdi>{ADA}</bdi>")).count();
+        assert!(
+            isolated > 0 && isolated == page.matches(ADA).count(),
+            "{page}"
+        );
+    }
+}
