@@ -1282,6 +1282,35 @@ mail-moved-lead = نقل أحد المسؤولين حسابك إلى { $name }. 
 mail-moved-button = تسجيل الدخول
 mail-moved-note = إذا نسيت كلمة المرور، يمكنك اختيار كلمة مرور جديدة هناك.
 
+## AI agents: programs such as Claude or Cursor that use a service in a person's name.
+
+agent-consent-title = السماح لوكيل ذكاء اصطناعي
+agent-consent-heading = هل تسمح لوكيل ذكاء اصطناعي باستخدام { $service }؟
+agent-consent-lead = سيتصرف الوكيل هناك باسمك. أنت مسجّل الدخول بحساب <strong>{ $email }</strong>.
+agent-consent-service = الخدمة
+agent-consent-destination = الجهة التي تحصل على إذن الوصول
+agent-on-device = برنامج على هذا الجهاز
+agent-consent-name = يسمّي الوكيل نفسه
+agent-consent-name-hint = لم يتحقق أحد من هذا الاسم.
+agent-unnamed = وكيل بلا اسم
+agent-consent-device-warning = يمكن لأي برنامج على هذا الجهاز استخدام هذا الاسم. لا تسمح بذلك إلا إذا كنت قد طلبت للتو من وكيل أن يتصل.
+agent-consent-host-warning = لا تسمح بذلك إلا إذا كنت قد طلبت للتو من وكيل على { $host } أن يتصل.
+agent-consent-duration = يحتفظ الوكيل بإذن الوصول بعد تسجيل خروجك. يمكنك إبطاله في أي وقت من <apps>التطبيقات المرتبطة</apps>.
+
+agent-refused-title = لا يمكن لهذا الوكيل الاتصال
+agent-refused-request = قدّم الوكيل الذي أرسلك إلى هنا طلبًا لا يمكن قبوله. حاول الاتصال مرة أخرى، أو أبلغ المسؤول.
+agent-refused-callback = يريد الوكيل إرسال إذن وصوله إلى { $callback }، وهذا غير مسموح به هنا. إذا كنت تثق بهذا الوكيل، فاطلب من المسؤول السماح بذلك.
+agent-refused-max-age = يطلب { $service } من المستخدمين تأكيد هويتهم بانتظام. لا يستطيع الوكيل فعل ذلك، لذا لا يمكنه استخدام هذه الخدمة.
+
+agent-list-title = وكلاء الذكاء الاصطناعي
+agent-list-hint = يمكن لكل من هؤلاء الوكلاء استخدام خدمة واحدة باسمك، حتى بعد تسجيل خروجك. اختار الوكلاء أسماءهم بأنفسهم.
+agent-list-service = يمكنه استخدام { $service }
+agent-list-allowed-host = تم السماح في { $date } للمضيف { $host }
+agent-list-allowed-device = تم السماح في { $date } لبرنامج على جهازك
+agent-revoke = إبطال
+agent-revoke-label = إبطال إذن وصول { $name } إلى { $service }
+agent-revoked = لم يعد لدى الوكيل إذن وصول.
+
 ## Choosing a language.
 
 language-label = اللغة

@@ -1164,6 +1164,35 @@ mail-moved-lead = Ein Administrator hat Ihr Konto zu { $name } übertragen. Meld
 mail-moved-button = Anmelden
 mail-moved-note = Wenn Sie das Passwort vergessen haben, können Sie dort ein neues wählen.
 
+## AI agents: programs such as Claude or Cursor that use a service in a person's name.
+
+agent-consent-title = Einen KI-Agenten zulassen
+agent-consent-heading = Darf ein KI-Agent { $service } nutzen?
+agent-consent-lead = Der Agent wird dort in Ihrem Namen handeln. Sie sind als <strong>{ $email }</strong> angemeldet.
+agent-consent-service = Dienst
+agent-consent-destination = Zugriff erhält
+agent-on-device = Ein Programm auf diesem Gerät
+agent-consent-name = Der Agent nennt sich
+agent-consent-name-hint = Niemand hat diesen Namen überprüft.
+agent-unnamed = Agent ohne Namen
+agent-consent-device-warning = Jedes Programm auf diesem Gerät kann diesen Namen verwenden. Lassen Sie den Zugriff nur zu, wenn Sie gerade selbst einen Agenten aufgefordert haben, sich zu verbinden.
+agent-consent-host-warning = Lassen Sie den Zugriff nur zu, wenn Sie gerade selbst einen Agenten bei { $host } aufgefordert haben, sich zu verbinden.
+agent-consent-duration = Der Agent behält seinen Zugriff auch nach Ihrer Abmeldung. Sie können den Zugriff jederzeit unter <apps>Verknüpfte Apps</apps> widerrufen.
+
+agent-refused-title = Dieser Agent kann sich nicht verbinden
+agent-refused-request = Der Agent, der Sie hierher geleitet hat, hat eine Anfrage gestellt, die nicht akzeptiert werden kann. Versuchen Sie erneut, ihn zu verbinden, oder informieren Sie einen Administrator.
+agent-refused-callback = Der Agent möchte, dass seine Zugriffsberechtigung an { $callback } gesendet wird. Das ist hier nicht erlaubt. Wenn Sie diesem Agenten vertrauen, bitten Sie einen Administrator, es zuzulassen.
+agent-refused-max-age = { $service } verlangt regelmäßig eine Bestätigung der Identität. Ein Agent kann das nicht leisten und diesen Dienst daher nicht nutzen.
+
+agent-list-title = KI-Agenten
+agent-list-hint = Jeder dieser Agenten kann einen Dienst in Ihrem Namen nutzen, auch wenn Sie abgemeldet sind. Die Agenten haben ihre Namen selbst gewählt.
+agent-list-service = Darf { $service } nutzen
+agent-list-allowed-host = Zugelassen am { $date } für { $host }
+agent-list-allowed-device = Zugelassen am { $date } für ein Programm auf Ihrem Gerät
+agent-revoke = Widerrufen
+agent-revoke-label = Zugriff von { $name } auf { $service } widerrufen
+agent-revoked = Der Agent hat keinen Zugriff mehr.
+
 ## Choosing a language.
 
 language-label = Sprache

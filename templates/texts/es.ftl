@@ -1164,6 +1164,35 @@ mail-moved-lead = Un administrador trasladó tu cuenta a { $name }. Inicia sesi�
 mail-moved-button = Iniciar sesión
 mail-moved-note = Si olvidaste la contraseña, allí puedes elegir una nueva.
 
+## AI agents: programs such as Claude or Cursor that use a service in a person's name.
+
+agent-consent-title = Permitir un agente de IA
+agent-consent-heading = ¿Permitir que un agente de IA use { $service }?
+agent-consent-lead = El agente actuará allí en tu nombre. Iniciaste sesión como <strong>{ $email }</strong>.
+agent-consent-service = Servicio
+agent-consent-destination = Quién recibe el acceso
+agent-on-device = Un programa de este dispositivo
+agent-consent-name = El agente dice llamarse
+agent-consent-name-hint = Nadie ha verificado este nombre.
+agent-unnamed = Agente sin nombre
+agent-consent-device-warning = Cualquier programa de este dispositivo puede usar este nombre. Permítelo solo si acabas de pedirle a un agente que se conecte.
+agent-consent-host-warning = Permítelo solo si acabas de pedirle a un agente en { $host } que se conecte.
+agent-consent-duration = El agente conserva su acceso después de que cierres sesión. Puedes revocarlo cuando quieras en <apps>Apps vinculadas</apps>.
+
+agent-refused-title = Este agente no puede conectarse
+agent-refused-request = El agente que te envió aquí hizo una solicitud que no se puede aceptar. Intenta conectarlo de nuevo o avisa a un administrador.
+agent-refused-callback = El agente quiere que su acceso se envíe a { $callback }, lo cual no está permitido aquí. Si confías en este agente, pide a un administrador que lo permita.
+agent-refused-max-age = { $service } pide periódicamente a las personas que confirmen quiénes son. Un agente no puede hacerlo, así que no puede usar este servicio.
+
+agent-list-title = Agentes de IA
+agent-list-hint = Cada uno de estos agentes puede usar un servicio en tu nombre, incluso con tu sesión cerrada. Los agentes eligieron sus propios nombres.
+agent-list-service = Puede usar { $service }
+agent-list-allowed-host = Permitido el { $date } para { $host }
+agent-list-allowed-device = Permitido el { $date } para un programa de tu dispositivo
+agent-revoke = Revocar
+agent-revoke-label = Revocar el acceso de { $name } a { $service }
+agent-revoked = El agente ya no tiene acceso.
+
 ## Choosing a language.
 
 language-label = Idioma

@@ -1164,6 +1164,35 @@ mail-moved-lead = Un administrateur a transféré votre compte vers { $name }. C
 mail-moved-button = Se connecter
 mail-moved-note = Si vous avez oublié le mot de passe, vous pourrez en choisir un nouveau depuis la page de connexion.
 
+## AI agents: programs such as Claude or Cursor that use a service in a person's name.
+
+agent-consent-title = Autoriser un agent IA
+agent-consent-heading = Autoriser un agent IA à utiliser { $service } ?
+agent-consent-lead = L’agent y agira en votre nom. Vous utilisez le compte <strong>{ $email }</strong>.
+agent-consent-service = Service
+agent-consent-destination = Destinataire de l’accès
+agent-on-device = Un programme sur cet appareil
+agent-consent-name = L’agent dit s’appeler
+agent-consent-name-hint = Personne n’a vérifié ce nom.
+agent-unnamed = Agent sans nom
+agent-consent-device-warning = N’importe quel programme de cet appareil peut utiliser ce nom. N’autorisez l’accès que si vous venez de demander à un agent de se connecter.
+agent-consent-host-warning = N’autorisez l’accès que si vous venez de demander à un agent sur { $host } de se connecter.
+agent-consent-duration = L’agent conserve son accès après votre déconnexion. Vous pouvez révoquer cet accès à tout moment dans <apps>Applications associées</apps>.
+
+agent-refused-title = Cet agent ne peut pas se connecter
+agent-refused-request = L’agent qui vous a fait venir ici a envoyé une requête qui ne peut pas être acceptée. Relancez la connexion ou prévenez un administrateur.
+agent-refused-callback = L’agent demande que son accès soit envoyé à { $callback }, ce qui n’est pas autorisé ici. Si vous faites confiance à cet agent, demandez à un administrateur de l’autoriser.
+agent-refused-max-age = { $service } demande régulièrement aux personnes de confirmer leur identité. Un agent ne peut pas le faire et ne peut donc pas utiliser ce service.
+
+agent-list-title = Agents IA
+agent-list-hint = Chacun de ces agents peut utiliser un seul service en votre nom, même après votre déconnexion. Les agents ont choisi leur nom eux-mêmes.
+agent-list-service = Peut utiliser { $service }
+agent-list-allowed-host = Autorisé le { $date } pour { $host }
+agent-list-allowed-device = Autorisé le { $date } pour un programme sur votre appareil
+agent-revoke = Révoquer
+agent-revoke-label = Révoquer l’accès de { $name } à { $service }
+agent-revoked = L’agent n’a plus d’accès.
+
 ## Choosing a language.
 
 language-label = Langue

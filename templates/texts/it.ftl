@@ -1164,6 +1164,35 @@ mail-moved-lead = Un amministratore ha trasferito il tuo account su { $name }. A
 mail-moved-button = Accedi
 mail-moved-note = Se hai dimenticato la password, lì puoi sceglierne una nuova.
 
+## AI agents: programs such as Claude or Cursor that use a service in a person's name.
+
+agent-consent-title = Autorizza un agente IA
+agent-consent-heading = Vuoi consentire a un agente IA di usare { $service }?
+agent-consent-lead = L’agente agirà lì per tuo conto. Hai effettuato l’accesso come <strong>{ $email }</strong>.
+agent-consent-service = Servizio
+agent-consent-destination = Chi riceve l’accesso
+agent-on-device = Un programma su questo dispositivo
+agent-consent-name = L’agente dice di chiamarsi
+agent-consent-name-hint = Nessuno ha verificato questo nome.
+agent-unnamed = Agente senza nome
+agent-consent-device-warning = Qualsiasi programma su questo dispositivo può usare questo nome. Consenti solo se hai appena chiesto a un agente di collegarsi.
+agent-consent-host-warning = Consenti solo se hai appena chiesto a un agente su { $host } di collegarsi.
+agent-consent-duration = L’agente mantiene l’accesso anche dopo che esci dall’account. Puoi revocarlo in qualsiasi momento in <apps>App collegate</apps>.
+
+agent-refused-title = Questo agente non può collegarsi
+agent-refused-request = L’agente che ti ha fatto arrivare qui ha inviato una richiesta che non può essere accettata. Prova a collegarlo di nuovo o avvisa un amministratore.
+agent-refused-callback = L’agente vuole che il suo accesso venga inviato a { $callback }, ma qui non è consentito. Se ti fidi di questo agente, chiedi a un amministratore di consentirlo.
+agent-refused-max-age = { $service } chiede regolarmente alle persone di confermare la propria identità. Un agente non può farlo, quindi non può usare questo servizio.
+
+agent-list-title = Agenti IA
+agent-list-hint = Ognuno di questi agenti può usare un servizio per tuo conto, anche dopo che esci dall’account. Gli agenti hanno scelto da soli il proprio nome.
+agent-list-service = Può usare { $service }
+agent-list-allowed-host = Autorizzato il { $date } per { $host }
+agent-list-allowed-device = Autorizzato il { $date } per un programma sul tuo dispositivo
+agent-revoke = Revoca
+agent-revoke-label = Revoca l’accesso di { $name } a { $service }
+agent-revoked = L’agente non ha più accesso.
+
 ## Choosing a language.
 
 language-label = Lingua

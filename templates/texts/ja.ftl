@@ -1153,6 +1153,35 @@ mail-moved-lead = 管理者がアカウントを{ $name }に移行しました�
 mail-moved-button = ログイン
 mail-moved-note = パスワードを忘れた場合は、リンク先で新しいパスワードを設定できます。
 
+## AI agents: programs such as Claude or Cursor that use a service in a person's name.
+
+agent-consent-title = AIエージェントの許可
+agent-consent-heading = AIエージェントに{ $service }の使用を許可しますか？
+agent-consent-lead = エージェントは、そのサービスをご本人の名義で操作します。現在<strong>{ $email }</strong>でログインしています。
+agent-consent-service = サービス
+agent-consent-destination = アクセス権の付与先
+agent-on-device = このデバイス上のプログラム
+agent-consent-name = エージェントが名乗っている名前
+agent-consent-name-hint = この名前は誰も検証していません。
+agent-unnamed = 名前のないエージェント
+agent-consent-device-warning = このデバイス上のどのプログラムでも、この名前を名乗れます。たった今ご自身でエージェントに接続を指示した場合にのみ許可してください。
+agent-consent-host-warning = たった今ご自身で{ $host }のエージェントに接続を指示した場合にのみ許可してください。
+agent-consent-duration = エージェントのアクセス権は、ご本人がログアウトした後も続きます。<apps>連携中のアプリ</apps>でいつでも取り消せます。
+
+agent-refused-title = このエージェントは接続できません
+agent-refused-request = 移動元のエージェントから、受け付けられないリクエストが送られました。もう一度接続を試すか、管理者にお知らせください。
+agent-refused-callback = エージェントはアクセス権の送信先に { $callback } を指定していますが、ここでは許可されていません。このエージェントを信頼できる場合は、管理者に許可を依頼してください。
+agent-refused-max-age = { $service }では、定期的に本人確認が求められます。エージェントは本人確認ができないため、このサービスを使用できません。
+
+agent-list-title = AIエージェント
+agent-list-hint = これらのエージェントは、ご本人がログアウトしている間も、それぞれ1つのサービスをご本人の名義で使用できます。名前はエージェントが自分で付けたものです。
+agent-list-service = { $service } を使用できます
+agent-list-allowed-host = { $date }に{ $host }に対して許可
+agent-list-allowed-device = { $date }にデバイス上のプログラムに対して許可
+agent-revoke = 取り消す
+agent-revoke-label = { $name }の { $service } へのアクセス権を取り消す
+agent-revoked = エージェントはアクセスできなくなりました。
+
 ## Choosing a language.
 
 language-label = 言語

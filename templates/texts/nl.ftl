@@ -1164,6 +1164,35 @@ mail-moved-lead = Een beheerder heeft je account overgezet naar { $name }. Log i
 mail-moved-button = Inloggen
 mail-moved-note = Ben je het wachtwoord vergeten, dan kun je daar een nieuw kiezen.
 
+## AI agents: programs such as Claude or Cursor that use a service in a person's name.
+
+agent-consent-title = AI-agent toestaan
+agent-consent-heading = Mag een AI-agent { $service } gebruiken?
+agent-consent-lead = De agent zal daar namens jou handelen. Je bent ingelogd als <strong>{ $email }</strong>.
+agent-consent-service = Dienst
+agent-consent-destination = Toegang gaat naar
+agent-on-device = Een programma op dit apparaat
+agent-consent-name = De agent noemt zichzelf
+agent-consent-name-hint = Niemand heeft deze naam gecontroleerd.
+agent-unnamed = Naamloze agent
+agent-consent-device-warning = Elk programma op dit apparaat kan deze naam gebruiken. Sta dit alleen toe als je net zelf een agent hebt gevraagd om verbinding te maken.
+agent-consent-host-warning = Sta dit alleen toe als je net zelf een agent op { $host } hebt gevraagd om verbinding te maken.
+agent-consent-duration = De agent behoudt toegang nadat je bent uitgelogd. Je kunt de toegang altijd intrekken onder <apps>Gekoppelde apps</apps>.
+
+agent-refused-title = Deze agent kan geen verbinding maken
+agent-refused-request = De agent die je hierheen stuurde, deed een verzoek dat niet kan worden geaccepteerd. Probeer opnieuw verbinding te maken of meld het aan een beheerder.
+agent-refused-callback = De agent wil dat zijn toegang naar { $callback } wordt gestuurd, en dat is hier niet toegestaan. Vertrouw je deze agent, vraag een beheerder dan om het toe te staan.
+agent-refused-max-age = { $service } vraagt mensen regelmatig om te bevestigen wie ze zijn. Een agent kan dat niet en kan deze dienst dus niet gebruiken.
+
+agent-list-title = AI-agents
+agent-list-hint = Elk van deze agents kan namens jou één dienst gebruiken, ook als je bent uitgelogd. De agents hebben hun naam zelf gekozen.
+agent-list-service = Mag { $service } gebruiken
+agent-list-allowed-host = Toegestaan op { $date } voor { $host }
+agent-list-allowed-device = Toegestaan op { $date } voor een programma op je apparaat
+agent-revoke = Intrekken
+agent-revoke-label = Toegang van { $name } tot { $service } intrekken
+agent-revoked = De agent heeft geen toegang meer.
+
 ## Choosing a language.
 
 language-label = Taal

@@ -1188,6 +1188,35 @@ mail-moved-lead = Administrator przeniósł Twoje konto do { $name }. Zaloguj si
 mail-moved-button = Zaloguj się
 mail-moved-note = Jeśli nie pamiętasz hasła, możesz tam wybrać nowe.
 
+## AI agents: programs such as Claude or Cursor that use a service in a person's name.
+
+agent-consent-title = Zezwól agentowi AI
+agent-consent-heading = Zezwolić agentowi AI na korzystanie z { $service }?
+agent-consent-lead = Agent będzie tam działać w Twoim imieniu. Zalogowano jako <strong>{ $email }</strong>.
+agent-consent-service = Usługa
+agent-consent-destination = Dostęp otrzyma
+agent-on-device = Program na tym urządzeniu
+agent-consent-name = Agent przedstawia się jako
+agent-consent-name-hint = Nikt nie sprawdził tej nazwy.
+agent-unnamed = Agent bez nazwy
+agent-consent-device-warning = Tej nazwy może użyć każdy program na tym urządzeniu. Zezwól tylko wtedy, gdy agent przed chwilą dostał od Ciebie polecenie, aby się połączyć.
+agent-consent-host-warning = Zezwól tylko wtedy, gdy agent w { $host } przed chwilą dostał od Ciebie polecenie, aby się połączyć.
+agent-consent-duration = Agent zachowa dostęp po Twoim wylogowaniu. W każdej chwili możesz odebrać mu dostęp na stronie <apps>Połączone aplikacje</apps>.
+
+agent-refused-title = Ten agent nie może się połączyć
+agent-refused-request = Agent, który Cię tu skierował, wysłał żądanie, którego nie można przyjąć. Spróbuj połączyć go ponownie lub powiadom administratora.
+agent-refused-callback = Agent chce, aby jego dane dostępowe wysłać pod adres { $callback }, co nie jest tu dozwolone. Jeśli ufasz temu agentowi, poproś administratora, aby na to zezwolił.
+agent-refused-max-age = { $service } regularnie prosi o potwierdzenie tożsamości. Agent nie może tego zrobić, więc nie może korzystać z tej usługi.
+
+agent-list-title = Agenci AI
+agent-list-hint = Każdy z tych agentów może korzystać z jednej usługi w Twoim imieniu, także po Twoim wylogowaniu. Agenci sami wybrali swoje nazwy.
+agent-list-service = Może korzystać z { $service }
+agent-list-allowed-host = Zezwolenie z { $date } dla { $host }
+agent-list-allowed-device = Zezwolenie z { $date } dla programu na Twoim urządzeniu
+agent-revoke = Odbierz dostęp
+agent-revoke-label = Odbierz agentowi { $name } dostęp do { $service }
+agent-revoked = Agent nie ma już dostępu.
+
 ## Choosing a language.
 
 language-label = Język

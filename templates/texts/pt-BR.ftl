@@ -1164,6 +1164,35 @@ mail-moved-lead = A administração transferiu sua conta para { $name }. Entre c
 mail-moved-button = Entrar
 mail-moved-note = Se você esqueceu a senha, pode escolher uma nova nessa página.
 
+## AI agents: programs such as Claude or Cursor that use a service in a person's name.
+
+agent-consent-title = Permitir um agente de IA
+agent-consent-heading = Permitir que um agente de IA use { $service }?
+agent-consent-lead = O agente agirá em seu nome nesse serviço. Você entrou como <strong>{ $email }</strong>.
+agent-consent-service = Serviço
+agent-consent-destination = O acesso vai para
+agent-on-device = Um programa neste dispositivo
+agent-consent-name = O agente diz se chamar
+agent-consent-name-hint = Ninguém verificou este nome.
+agent-unnamed = Agente sem nome
+agent-consent-device-warning = Qualquer programa neste dispositivo pode usar este nome. Só permita se você acabou de pedir a um agente que se conectasse.
+agent-consent-host-warning = Só permita se você acabou de pedir a um agente em { $host } que se conectasse.
+agent-consent-duration = O agente mantém o acesso depois que você sai. Você pode revogá-lo a qualquer momento em <apps>Apps conectados</apps>.
+
+agent-refused-title = Este agente não pode se conectar
+agent-refused-request = O agente que trouxe você até aqui fez uma solicitação que não pode ser aceita. Tente conectar novamente ou avise a administração.
+agent-refused-callback = O agente quer que o acesso seja enviado para { $callback }, o que não é permitido aqui. Se você confia neste agente, peça à administração que permita isso.
+agent-refused-max-age = { $service } pede regularmente que as pessoas confirmem sua identidade. Um agente não consegue fazer isso, portanto não pode usar este serviço.
+
+agent-list-title = Agentes de IA
+agent-list-hint = Cada um destes agentes pode usar um serviço em seu nome, mesmo depois que você sai. Os próprios agentes escolheram seus nomes.
+agent-list-service = Pode usar { $service }
+agent-list-allowed-host = Permitido em { $date } para { $host }
+agent-list-allowed-device = Permitido em { $date } para um programa no seu dispositivo
+agent-revoke = Revogar
+agent-revoke-label = Revogar o acesso de { $name } a { $service }
+agent-revoked = O agente não tem mais acesso.
+
 ## Choosing a language.
 
 language-label = Idioma

@@ -1164,6 +1164,35 @@ mail-moved-lead = Bir yönetici hesabınızı { $name } sitesine taşıdı. Bu e
 mail-moved-button = Oturum aç
 mail-moved-note = Şifrenizi unuttuysanız orada yenisini seçebilirsiniz.
 
+## AI agents: programs such as Claude or Cursor that use a service in a person's name.
+
+agent-consent-title = Yapay zekâ aracısına izin verin
+agent-consent-heading = Bir yapay zekâ aracısı { $service } hizmetini kullanabilsin mi?
+agent-consent-lead = Aracı orada sizin adınıza işlem yapacak. <strong>{ $email }</strong> olarak oturum açtınız.
+agent-consent-service = Hizmet
+agent-consent-destination = Erişimin verileceği yer
+agent-on-device = Bu cihazdaki bir program
+agent-consent-name = Aracının kendine verdiği ad
+agent-consent-name-hint = Bu adı kimse doğrulamadı.
+agent-unnamed = Adsız aracı
+agent-consent-device-warning = Bu cihazdaki herhangi bir program bu adı kullanabilir. Yalnızca az önce bir aracıdan bağlanmasını istediyseniz izin verin.
+agent-consent-host-warning = Yalnızca az önce { $host } adresindeki bir aracıdan bağlanmasını istediyseniz izin verin.
+agent-consent-duration = Oturumu kapatmanızdan sonra da aracının erişimi sürer. Erişimi istediğiniz zaman <apps>Bağlı uygulamalar</apps> sayfasından iptal edebilirsiniz.
+
+agent-refused-title = Bu aracı bağlanamıyor
+agent-refused-request = Sizi buraya yönlendiren aracı, kabul edilemeyen bir istekte bulundu. Tekrar bağlanmayı deneyin veya bir yöneticiye bildirin.
+agent-refused-callback = Aracı, erişiminin { $callback } adresine gönderilmesini istiyor, ancak burada buna izin verilmiyor. Bu aracıya güveniyorsanız bir yöneticiden izin vermesini isteyin.
+agent-refused-max-age = { $service } düzenli olarak kişilerden kimliklerini doğrulamalarını ister. Bir aracı bunu yapamadığı için bu hizmeti kullanamaz.
+
+agent-list-title = Yapay zekâ aracıları
+agent-list-hint = Bu aracıların her biri, oturumunuz kapalıyken bile tek bir hizmeti sizin adınıza kullanabilir. Aracılar adlarını kendileri seçti.
+agent-list-service = { $service } hizmetini kullanabilir
+agent-list-allowed-host = { $date } tarihinde { $host } için izin verildi
+agent-list-allowed-device = { $date } tarihinde cihazınızdaki bir program için izin verildi
+agent-revoke = Erişimi iptal et
+agent-revoke-label = Erişimi iptal et: { $name } aracısının { $service } erişimi
+agent-revoked = Aracının artık erişimi yok.
+
 ## Choosing a language.
 
 language-label = Dil

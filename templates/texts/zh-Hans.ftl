@@ -1153,6 +1153,35 @@ mail-moved-lead = 管理员已将您的账号迁移到 { $name }。请使用此�
 mail-moved-button = 登录
 mail-moved-note = 如果您忘记了密码，可以在那里设置新密码。
 
+## AI agents: programs such as Claude or Cursor that use a service in a person's name.
+
+agent-consent-title = 授权 AI 智能体
+agent-consent-heading = 要允许 AI 智能体使用 { $service } 吗？
+agent-consent-lead = 该智能体将在那里以您的名义操作。您已使用 <strong>{ $email }</strong> 登录。
+agent-consent-service = 服务
+agent-consent-destination = 访问权限将授予
+agent-on-device = 此设备上的某个程序
+agent-consent-name = 该智能体自称
+agent-consent-name-hint = 此名称未经任何人核实。
+agent-unnamed = 未命名的智能体
+agent-consent-device-warning = 此设备上的任何程序都可以使用这个名称。请仅在您刚刚要求某个智能体连接时才允许。
+agent-consent-host-warning = 请仅在您刚刚要求 { $host } 上的智能体连接时才允许。
+agent-consent-duration = 您退出登录后，该智能体仍保有访问权限。您可以随时在<apps>已关联的应用</apps>中撤销。
+
+agent-refused-title = 此智能体无法连接
+agent-refused-request = 将您转到这里的智能体发出了无法接受的请求。请尝试重新连接，或告知管理员。
+agent-refused-callback = 该智能体要求将其访问权限发送到 { $callback }，但这里不允许这样做。如果您信任此智能体，请联系管理员予以允许。
+agent-refused-max-age = { $service } 会定期要求用户确认身份。智能体无法做到这一点，因此不能使用此服务。
+
+agent-list-title = AI 智能体
+agent-list-hint = 这些智能体各自可以以您的名义使用一项服务，即使您已退出登录也是如此。其名称由智能体自行选定。
+agent-list-service = 可使用 { $service }
+agent-list-allowed-host = 已于 { $date } 授权给 { $host }
+agent-list-allowed-device = 已于 { $date } 授权给您设备上的某个程序
+agent-revoke = 撤销
+agent-revoke-label = 撤销 { $name } 对 { $service } 的访问权限
+agent-revoked = 该智能体已不再有访问权限。
+
 ## Choosing a language.
 
 language-label = 语言
