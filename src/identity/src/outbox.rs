@@ -330,7 +330,7 @@ impl MailKind {
         matches!(self, Self::Invite | Self::Welcome)
     }
 
-    /// Whether it warns of something that an intruder may have done to the account.
+    /// Whether it warns of something that an intruder may have done, or helps to take the account back.
     pub fn is_warning(self) -> bool {
         match self {
             Self::EmailChanged
@@ -340,11 +340,11 @@ impl MailKind {
             | Self::ConfirmFactor
             | Self::PasswordChanged
             | Self::RecoveryCodeUsed
-            | Self::TokenAdded => true,
+            | Self::TokenAdded
+            | Self::VerifyEmail
+            | Self::Recover => true,
             Self::SignUp
             | Self::AddressTaken
-            | Self::VerifyEmail
-            | Self::Recover
             | Self::NoAccount
             | Self::Invite
             | Self::ChangeEmail

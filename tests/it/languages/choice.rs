@@ -36,6 +36,7 @@ async fn console_and_api_stay_english() {
     let (_, page) = ada.page("/admin/invite").await;
     assert_eq!(language_of(&page), "en");
     assert!(!page.contains("action=\"/language\""));
+    assert_eq!(language_at(&mut ada, "/admin/nothing").await, "en");
     let fields = [("email", "nobody")];
     let refused = ada.form("/admin/invite", &fields).await;
     let page = refused.text().await.expect("read the page");
@@ -87,6 +88,20 @@ async fn only_first_sign_in_guesses_the_language() {
         sign_in(&mut browser, ADA).await;
         assert_eq!(language_at(&mut browser, "/account").await, shown);
     }
+}
+
+#[tokio::test]
+async fn others_cannot_choose_language_of_an_account() {
+    let (node, _) = site(&[]).await;
+    node.add_account(super::BOB).await;
+    let app = TestApp::add(&node, "wiki").await;
+    let mut shared = node.visitor().speaking("fr");
+    sign_in(&mut shared, super::BOB).await;
+    choose(&mut shared, "ar").await;
+    shared.form("/logout", &[]).await;
+    shared.get(&app.request_path(&[("ui_locales", "ja")])).await;
+    sign_in(&mut shared, ADA).await;
+    assert_eq!(node.account(ADA).await["language"], "fr");
 }
 
 #[tokio::test]

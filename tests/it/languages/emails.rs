@@ -17,12 +17,13 @@ async fn stranger_cannot_choose_language_of_recovery() {
     assert!(text.contains(&words("tr", "mail-sign-up-note")), "{text}");
 
     sign_in(&mut node.visitor().speaking("fr"), ADA).await;
-    for (path, id) in [
-        ("/recover", "mail-recover-subject"),
-        ("/signup", "mail-address-taken-subject"),
+    let recovery = ["fr", "en"].map(|tag| words(tag, "mail-recover-subject"));
+    for (path, subject) in [
+        ("/recover", recovery.join(" / ")),
+        ("/signup", words("fr", "mail-address-taken-subject")),
     ] {
         stranger.form(path, &[("email", ADA)]).await;
-        assert_eq!(mailbox.receive(ADA, "").await.subject, words("fr", id));
+        assert_eq!(mailbox.receive(ADA, "").await.subject, subject);
     }
 }
 

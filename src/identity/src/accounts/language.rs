@@ -41,13 +41,15 @@ fn set_language(locale: Option<Locale>) -> LanguageEdit {
 }
 
 impl Accounts {
-    /// Stores the visitor's choice of a language. Until the cluster was upgraded, it does nothing.
+    /// Stores the visitor's choice of a language. Returns `false` until the cluster was upgraded.
     ///
     /// # Errors
     /// As for [`Visitor::require_account_cookie`]; `Unavailable`, `OutcomeUnknown`.
-    pub async fn choose_language(&self, visitor: &Visitor, locale: Locale) -> Result<()> {
+    pub async fn choose_language(&self, visitor: &Visitor, locale: Locale) -> Result<bool> {
         let edit = LanguageEdit::Choose(locale.tag().to_owned());
-        self.edit_own_language(visitor, edit).await
+        let is_supported = self.log.format() >= format::LANGUAGES;
+        self.edit_own_language(visitor, edit).await?;
+        Ok(is_supported)
     }
 
     /// Withdraws the visitor's choice. Emails then have the language of their browser.

@@ -38,10 +38,13 @@ impl Request {
 
     /// The language for an account or an email that has none.
     ///
-    /// While only one is offered, nothing is stored: it would stay when the operator offers more.
+    /// While only one is offered, nothing is stored: it would stay when the operator offers more. An
+    /// app's language is never stored, because any website can link to its sign-in with another one.
     pub(crate) fn language_to_store(&self, settings: &WebSettings) -> Option<Locale> {
-        let locale = self.requested_language(settings)?.locale;
-        locale.filter(|_| settings.languages.has_choice())
+        let language = self
+            .chosen_language(settings)
+            .or_else(|| self.browser_language(settings));
+        language?.locale.filter(|_| settings.languages.has_choice())
     }
 
     fn requested_language(&self, settings: &WebSettings) -> Option<&'static Language> {

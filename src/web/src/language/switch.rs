@@ -141,9 +141,7 @@ pub(super) async fn switch_language(
     let settings = viewer.settings;
     let form = viewer.request.parse_form()?;
     let choice = read_choice(form.text("language")?, settings)?;
-    if viewer.is_owner() {
-        store_choice(context, viewer, choice).await?;
-    }
+    let is_in_account = viewer.is_owner() && store_choice(context, viewer, choice).await?;
     let response = if form.has_field(STEP_FIELD) {
         // browsers then send the same form there
         let mut response = response::redirect(CONFIRM_PATH)?;
@@ -153,7 +151,8 @@ pub(super) async fn switch_language(
         let page = read_page(&form, viewer.request, settings);
         response::redirect(page.as_deref().unwrap_or("/"))?
     };
-    let (tag, lifetime) = match choice {
+    // a cookie would outlast the session, and reach the account of whoever signs in here next
+    let (tag, lifetime) = match choice.filter(|_| !is_in_account) {
         Some(locale) => (locale.tag(), limits::LANGUAGE_COOKIE_LIFETIME),
         None => ("", Duration::ZERO),
     };
@@ -171,11 +170,12 @@ fn read_choice(tag: &str, settings: &WebSettings) -> Result<Option<Locale>> {
     Ok(offered)
 }
 
+/// Returns whether the account has a choice now.
 async fn store_choice(
     context: &WebContext,
     viewer: &Viewer<'_>,
     choice: Option<Locale>,
-) -> Result<()> {
+) -> Result<bool> {
     let accounts = &context.identity.accounts;
     if let Some(locale) = choice {
         return accounts.choose_language(viewer, locale).await;
@@ -183,5 +183,6 @@ async fn store_choice(
     let of_browser = viewer.request.browser_language(viewer.settings);
     accounts
         .follow_browser_language(viewer, of_browser.and_then(|it| it.locale))
-        .await
+        .await?;
+    Ok(false)
 }

@@ -48,7 +48,9 @@ use sojourn_base::listen::slots::SlotPool;
 use sojourn_base::logging::LogLimit;
 use sojourn_base::text::{Text, text};
 use sojourn_http::{Handler, HttpListener, HttpPeer, ResponseBody};
+use sojourn_identity::is_privileged;
 use sojourn_identity::{Event, Permission, Scopes, Visitor};
+use sojourn_languages::Language;
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 use warp::Filter as _;
@@ -672,7 +674,14 @@ fn render_problem<'a>(
         } else {
             Visitor::default()
         };
-        problem.to_page(settings, Reader::of(request, settings, &visitor))
+        let is_in_console = request.path.starts_with("/admin")
+            && visitor.user.as_deref().is_some_and(is_privileged);
+        let reader = if is_in_console {
+            Reader::in_language(Language::english())
+        } else {
+            Reader::of(request, settings, &visitor)
+        };
+        problem.to_page(settings, reader)
     })
 }
 
