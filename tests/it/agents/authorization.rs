@@ -238,10 +238,10 @@ async fn wrong_requests_return_to_a_registered_agent() {
 async fn browser_reaches_only_allowed_callbacks() {
     let (node, mut ada) = site().await;
     let unlisted = "ask an administrator to allow it";
-    let command = format!("sojourn settings set 'agents.callbacks={HOSTED},cursor://app/cb'");
+    let command = "sojourn settings set 'agents.callbacks=…,cursor://app/cb'";
     for (callback, expected) in [
         ("https://evil.example/callback", unlisted),
-        ("cursor://app/cb", &command),
+        ("cursor://app/cb", command),
         (
             "http://localhost:3000/account/delete",
             "must not lead to this server",
@@ -270,6 +270,32 @@ async fn browser_reaches_only_allowed_callbacks() {
         status == 400 && page.contains("has not registered"),
         "{page}"
     );
+    node.done(&["user", "admin", super::ADA]).await;
+    let agent = TestAgent::register(&node, "cursor://app/cb").await;
+    let (_, page) = node
+        .person_again(super::ADA)
+        .await
+        .page(&agent.path(&[]))
+        .await;
+    assert!(
+        unescape(&page).contains(&command.replace('…', HOSTED)),
+        "{page}"
+    );
+}
+
+#[tokio::test]
+async fn old_session_authenticates_again_before_it_allows() {
+    let (node, mut ada) = site().await;
+    let agent = TestAgent::register(&node, LOOPBACK).await;
+    node.pass(540);
+    let (_, page) = ada.page(&agent.path(&[])).await;
+    let fields = crate::openid::client::hidden_fields(&page, "/consent");
+    node.pass(61);
+    let answered = super::submit(&mut ada, "/consent", &fields, &[("answer", "allow")]).await;
+    for response in [answered, ada.get(&agent.path(&[])).await] {
+        let next = super::location(&response);
+        assert!(next.starts_with("/account/confirm"), "{next}");
+    }
 }
 
 #[tokio::test]

@@ -251,4 +251,20 @@ async fn user_has_at_most_fifty_agents() {
     assert_eq!(revocation_paths(&mut ada).await.len(), 50);
     assert_eq!(status_with(&node, &all[0], MCP).await, 401);
     assert_eq!(status_with(&node, &all[1], MCP).await, 200);
+    let events = node.done(&["activity", "--json"]).await;
+    assert_eq!(events.matches("\"agent.revoked\"").count(), 1, "{events}");
+
+    // so that one user cannot push all others out of the audit log
+    let agent = TestAgent::register(&node, LOOPBACK).await;
+    let mut statuses = Vec::new();
+    for _ in 51..102 {
+        statuses.push(
+            agent
+                .redeem(&agent.ask_for_code(&mut ada).await)
+                .await
+                .0
+                .as_u16(),
+        );
+    }
+    assert_eq!((statuses[0], statuses[50]), (200, 429));
 }

@@ -49,7 +49,7 @@ impl fmt::Display for AccessChange {
             let effect = if self.opens {
                 "can now ask people for access"
             } else {
-                "lose their access"
+                "lose their access for good: after an undo, users must allow them again"
             };
             return write!(f, "AI agents with the callback {callback} {effect}");
         }

@@ -158,6 +158,12 @@ impl OAuth {
         let Some(live) = self.check_grant(StoredGrant::new(grant)).await? else {
             return Ok(None);
         };
+        if live.stored.grant.is_of_agent() {
+            let rate_limits = &self.agents.rate_limits;
+            rate_limits
+                .try_add_token(&live.stored.grant.user, request.client)
+                .await?;
+        }
         let now = self.log.now();
         let create = Op::When {
             conditions: vec![code.unused(now)],

@@ -9,7 +9,7 @@ use sojourn_base::config::Setting;
 use sojourn_base::error::Result;
 use sojourn_base::text::{Text, text};
 use sojourn_identity::access::AppAccess;
-use sojourn_identity::{AgentPrompt, AgentRefusal};
+use sojourn_identity::{AgentPrompt, AgentRefusal, Permission, User};
 
 use super::MessagePage;
 use crate::signin::redirect::next_query;
@@ -75,6 +75,11 @@ pub(super) fn show_refusal(
             mut listed,
         } => {
             let text = text!("agent-refused-callback", callback = &callback);
+            // the list may name internal hosts
+            let may_read = |user: &User| Permission::ReadAll.is_held_by(user);
+            if !listed.is_empty() && !viewer.user.as_deref().is_some_and(may_read) {
+                listed = vec!["…".to_owned()];
+            }
             listed.push(callback);
             // a well-formed callback contains no quote
             let command = format!(

@@ -95,6 +95,12 @@ impl Agents {
         self.revoke_agent(actor, user, handle).await
     }
 
+    /// Revokes a grant that no person has asked to revoke, and records that.
+    pub(in crate::oauth) async fn revoke_as_system(&self, grant: &Grant) -> Result<()> {
+        self.revoke_agent(Actor::System, &grant.user, &grant.handle())
+            .await
+    }
+
     async fn revoke_agent(&self, actor: Actor<'_>, user: &str, handle: &str) -> Result<()> {
         for _ in 0..TRIES_MAX {
             self.log.refresh().await?;
@@ -140,7 +146,7 @@ impl OAuth {
         others.retain(|other| other.grant.is_of_agent() && other.id != new.id);
         others.sort_by_key(|other| Reverse(other.grant.refreshed_at));
         for other in others.iter().skip(limits::openid::AGENTS_PER_USER_MAX - 1) {
-            self.replace_grant(other, None).await?;
+            self.agents.revoke_as_system(&other.grant).await?;
         }
         Ok(())
     }

@@ -154,6 +154,12 @@ impl OAuth {
         if let Some(step) = self.deny_agent(&authorization, &request, user, session, visitor)? {
             return Ok(step);
         }
+        // like a key, an agent outlasts the session
+        let is_refused = answer.as_ref().is_some_and(|answer| !answer.is_allowed);
+        if !is_refused && visitor.require_recent_proof(self.log.now()).is_err() {
+            let next = self.next_page(&authorization)?;
+            return Ok(AuthorizationStep::ProveAgain { next });
+        }
         let Some(answer) = answer else {
             let name = match agent {
                 AgentId::Registered { name, .. } => name.clone(),
