@@ -190,7 +190,7 @@ fn combine_sets<T>(
     for other in &entries[1..] {
         let decode_steps = other.as_ref().map_or(0, read_steps) * MEMBER_STEPS;
         let mut search_steps = usize::MAX;
-        if operation != SetOperation::Union {
+        if operation == SetOperation::Inter || operation == SetOperation::Diff && is_large(other) {
             txn.work.charge(first.pass_steps())?;
             search_steps = first
                 .iter()

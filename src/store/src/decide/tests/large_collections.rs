@@ -292,6 +292,14 @@ fn changes_beyond_the_work_limit_rebuild_the_collection() {
 }
 
 #[test]
+fn difference_with_small_sets_reads_the_first_once() {
+    let world = World::with_collections(5_000);
+    world.command(&["SADD", "small", &name(0)]);
+    let subtract = [&["SDIFFSTORE", "result", "s"][..], &["small"; 5_000]].concat();
+    assert_eq!(world.command(&subtract), Reply::Int(4_999));
+}
+
+#[test]
 fn stopped_script_leaves_no_edit() {
     let world = World::with_collections(200);
     let script = "redis.call('SADD', 's', 'b') redis.call('RENAME', 's', 't') \
