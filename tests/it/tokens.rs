@@ -457,7 +457,7 @@ async fn password_change_ends_tokens_on_request() {
     let (second, _) = create_token(&mut ada, &["profile"]).await;
     let (_, page) = ada.page("/account/security").await;
     let checkbox =
-        "name=\"end_tokens\" type=\"checkbox\" value=\"yes\" checked> Also end my 2 tokens";
+        "name=\"end_tokens\" type=\"checkbox\" value=\"yes\" checked> Also revoke my 2 tokens";
     assert!(page.contains(checkbox), "{page}");
     let fields = [
         ("current", PASSWORD),
