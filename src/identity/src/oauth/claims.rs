@@ -9,7 +9,7 @@ use sojourn_base::config::{AttributeConfig, is_local_url, web_origin};
 use sojourn_store::state::{AuthMethods, OauthClient, Proof, format};
 
 use super::grant::LiveGrant;
-use super::token_format::AccessTokenKind;
+use super::token_format::{AccessToken, AccessTokenKind};
 use super::{OAuth, OauthError, OauthScopes, refuse};
 use crate::User;
 
@@ -131,8 +131,8 @@ impl OAuth {
                 "The access token is invalid, or the user has signed out.",
             )
         };
-        let token = self
-            .read_access_token(AccessTokenKind::App, access_token)
+        let token = AccessToken::read(&self.sealer, AccessTokenKind::App, access_token)
+            .await?
             .ok_or_else(invalid)?;
         let live = self
             .find_live_grant(&token.grant)

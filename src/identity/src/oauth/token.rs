@@ -13,7 +13,7 @@ use sojourn_store::state::{Key, format};
 use super::client::ClientRequest;
 use super::code::RedeemedCode;
 use super::grant::{GrantEnd, LiveGrant, StoredGrant};
-use super::token_format::{AccessTokenKind, RefreshToken};
+use super::token_format::{AccessToken, AccessTokenKind, RefreshToken};
 use super::{OAuth, OauthError, OauthScopes, find_field, refuse};
 use crate::{AppTokenInfo, IntrospectionResult};
 
@@ -120,7 +120,7 @@ impl OAuth {
         text: &str,
         caller: &str,
     ) -> Result<Option<IntrospectionResult>> {
-        let Some(token) = self.read_access_token(AccessTokenKind::App, text) else {
+        let Some(token) = AccessToken::read(&self.sealer, AccessTokenKind::App, text).await? else {
             return Ok(None);
         };
         let Some(live) = self.find_live_grant(&token.grant).await? else {
@@ -157,7 +157,7 @@ impl OAuth {
         let refresh = RefreshToken::parse(text);
         let id = match &refresh {
             Some(token) => token.grant.clone(),
-            None => match self.read_access_token(AccessTokenKind::of(text), text) {
+            None => match AccessToken::read(&self.sealer, AccessTokenKind::of(text), text).await? {
                 Some(token) => token.grant,
                 None => return Ok(()),
             },

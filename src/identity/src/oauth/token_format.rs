@@ -11,6 +11,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::hmac;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
+use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_store::state::codec;
 
@@ -78,11 +79,24 @@ pub(super) struct RefreshToken {
 
 impl AccessToken {
     /// `None` if it is forged or has expired. Its grant may have ended.
-    pub fn read(sealer: &Sealer, kind: AccessTokenKind, text: &str) -> Option<Self> {
+    ///
+    /// # Errors
+    /// `Unavailable` if it seems expired, and the leader cannot confirm this node's time.
+    pub async fn read(sealer: &Sealer, kind: AccessTokenKind, text: &str) -> Result<Option<Self>> {
+        let Some(token) = Self::verify(sealer, kind, text) else {
+            return Ok(None);
+        };
+        if token.expires_at <= sealer.log.now() {
+            // a node that has just started follows its own clock until it hears from the leader
+            sealer.log.refresh().await?;
+        }
+        Ok((token.expires_at > sealer.log.now()).then_some(token))
+    }
+
+    fn verify(sealer: &Sealer, kind: AccessTokenKind, text: &str) -> Option<Self> {
         let (mac, content) = split(kind.prefix(), text)?;
         hmac::verify(&kind.key(sealer), &content, &mac).ok()?;
-        let token: Self = codec::decode(&content).ok()?;
-        (token.expires_at > sealer.log.now()).then_some(token)
+        codec::decode(&content).ok()
     }
 }
 
@@ -121,14 +135,6 @@ impl OAuth {
             &content,
         )
     }
-
-    pub(super) fn read_access_token(
-        &self,
-        kind: AccessTokenKind,
-        text: &str,
-    ) -> Option<AccessToken> {
-        AccessToken::read(&self.sealer, kind, text)
-    }
 }
 
 fn join(prefix: &str, secret: &[u8], content: &[u8]) -> String {
@@ -159,9 +165,7 @@ mod tests {
             identity
                 .oauth
                 .create_access_token(AccessTokenKind::App, "u1:x", OauthScopes::EMAIL);
-        let token = identity
-            .oauth
-            .read_access_token(AccessTokenKind::App, &text)
+        let token = AccessToken::verify(&identity.oauth.sealer, AccessTokenKind::App, &text)
             .expect("read the token");
         assert_eq!(
             (token.grant.as_str(), token.scopes),
@@ -175,9 +179,7 @@ mod tests {
             };
             let changed = format!("{}{other}{}", &text[..at], &text[at + 1..]);
             assert_eq!(
-                identity
-                    .oauth
-                    .read_access_token(AccessTokenKind::App, &changed),
+                AccessToken::verify(&identity.oauth.sealer, AccessTokenKind::App, &changed),
                 None,
                 "{at}"
             );
@@ -191,10 +193,23 @@ mod tests {
             &format!("sja_{}", "A".repeat(1_000_000)),
         ] {
             assert_eq!(
-                identity.oauth.read_access_token(AccessTokenKind::App, bad),
+                AccessToken::verify(&identity.oauth.sealer, AccessTokenKind::App, bad),
                 None
             );
         }
+    }
+
+    #[tokio::test]
+    async fn only_the_leaders_time_expires_a_token() {
+        let (identity, log) = Identity::with_in_memory_log();
+        let (oauth, kind) = (&identity.oauth, AccessTokenKind::App);
+        let text = oauth.create_access_token(kind, "u1:x", OauthScopes::EMAIL);
+        let read = async |text: &str| AccessToken::read(&oauth.sealer, kind, text).await;
+        log.advance(86_400_000);
+        assert!(matches!(read(&text).await, Ok(None)));
+        log.cut_off();
+        assert!(read(&text).await.is_err());
+        assert!(matches!(read("sja_forged").await, Ok(None)));
     }
 
     #[test]

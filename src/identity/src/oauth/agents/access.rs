@@ -46,7 +46,8 @@ impl Agents {
     /// # Errors
     /// `Unavailable` if this node cannot confirm that its data is current.
     pub async fn find_agent(&self, token: &str) -> Result<Option<ValidAgent>> {
-        let Some(token) = AccessToken::read(&self.sealer, AccessTokenKind::Agent, token) else {
+        let Some(token) = AccessToken::read(&self.sealer, AccessTokenKind::Agent, token).await?
+        else {
             return Ok(None);
         };
         let key = Key::grant(&token.grant);
