@@ -928,8 +928,8 @@ refusal-group-members = { $count ->
     [many] لا يزال في المجموعة { $count } عضوًا. أخرجهم أولًا.
    *[other] لا يزال في المجموعة { $count } عضو. أخرجهم أولًا.
 }
-refusal-group-in-rule = هذه المجموعة مذكورة في قاعدة { $door }. غيّر تلك القاعدة أولًا.
-refusal-group-last = هذه آخر مجموعة يُسمح لها بفتح { $door }. من دونها، سيتمكن من ذلك كل شخص تمت الموافقة عليه. غيّر القاعدة أو أزِلها بدلًا من ذلك.
+refusal-group-in-rule = هذه المجموعة مذكورة في قاعدة { $target }. غيّر تلك القاعدة أولًا.
+refusal-group-last = هذه آخر مجموعة يُسمح لها بفتح { $target }. من دونها، سيتمكن من ذلك كل شخص تمت الموافقة عليه. غيّر القاعدة أو أزِلها بدلًا من ذلك.
 refusal-token-scope-unknown = النطاقات هي profile و sessions و admin و settings و activity.
 refusal-token-scope-missing = اختر نطاقًا واحدًا على الأقل.
 refusal-token-scope-role = يتطلب رمز الوصول ذو النطاق { $scope } دورًا لا يملكه هذا الحساب.

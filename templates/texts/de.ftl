@@ -858,8 +858,8 @@ refusal-group-members = { $count ->
     [one] Die Gruppe hat noch ein Mitglied. Entfernen Sie es zuerst.
    *[other] Die Gruppe hat noch { $count } Mitglieder. Entfernen Sie sie zuerst.
 }
-refusal-group-in-rule = Die Regel für { $door } nennt diese Gruppe. Ändern Sie zuerst diese Regel.
-refusal-group-last = Das ist die letzte Gruppe, die { $door } öffnen darf. Ohne sie könnte das jede freigeschaltete Person. Ändern oder entfernen Sie stattdessen die Regel.
+refusal-group-in-rule = Die Regel für { $target } nennt diese Gruppe. Ändern Sie zuerst diese Regel.
+refusal-group-last = Das ist die letzte Gruppe, die { $target } öffnen darf. Ohne sie könnte das jede freigeschaltete Person. Ändern oder entfernen Sie stattdessen die Regel.
 refusal-token-scope-unknown = Mögliche Berechtigungen sind profile, sessions, admin, settings und activity.
 refusal-token-scope-missing = Wählen Sie mindestens eine Berechtigung.
 refusal-token-scope-role = Ein Token mit der Berechtigung { $scope } erfordert eine Rolle, die dieses Konto nicht hat.

@@ -905,8 +905,8 @@ refusal-group-members = { $count ->
     [one] The group still has a member. Take them out first.
    *[other] The group still has { $count } members. Take them out first.
 }
-refusal-group-in-rule = The rule for { $door } names this group. Change that rule first.
-refusal-group-last = This is the last group that may open { $door }. Without it, every approved person could. Change or remove the rule instead.
+refusal-group-in-rule = The rule for { $target } names this group. Change that rule first.
+refusal-group-last = This is the last group that may open { $target }. Without it, every approved person could. Change or remove the rule instead.
 refusal-token-scope-unknown = Scopes are profile, sessions, admin, settings and activity.
 refusal-token-scope-missing = Choose at least one scope.
 refusal-token-scope-role = A token with the scope { $scope } needs a role that this account does not have.

@@ -858,8 +858,8 @@ refusal-group-members = { $count ->
     [one] El grupo aún tiene un miembro. Primero quítalo.
    *[other] El grupo aún tiene { $count } miembros. Primero quítalos.
 }
-refusal-group-in-rule = La regla de { $door } menciona este grupo. Primero cambia esa regla.
-refusal-group-last = Este es el último grupo que puede abrir { $door }. Sin él, podría hacerlo cualquier persona aprobada. En su lugar, cambia o quita la regla.
+refusal-group-in-rule = La regla de { $target } menciona este grupo. Primero cambia esa regla.
+refusal-group-last = Este es el último grupo que puede abrir { $target }. Sin él, podría hacerlo cualquier persona aprobada. En su lugar, cambia o quita la regla.
 refusal-token-scope-unknown = Los permisos son profile, sessions, admin, settings y activity.
 refusal-token-scope-missing = Elige al menos un permiso.
 refusal-token-scope-role = Un token con el permiso { $scope } requiere un rol que esta cuenta no tiene.

@@ -858,8 +858,8 @@ refusal-group-members = { $count ->
     [one] Le groupe compte encore un membre. Retirez-le d’abord.
    *[other] Le groupe compte encore { $count } membres. Retirez-les d’abord.
 }
-refusal-group-in-rule = La règle de { $door } mentionne ce groupe. Modifiez d’abord cette règle.
-refusal-group-last = C’est le dernier groupe autorisé à ouvrir { $door }. Sans lui, toute personne approuvée le pourrait. Modifiez ou supprimez plutôt la règle.
+refusal-group-in-rule = La règle de { $target } mentionne ce groupe. Modifiez d’abord cette règle.
+refusal-group-last = C’est le dernier groupe autorisé à ouvrir { $target }. Sans lui, toute personne approuvée le pourrait. Modifiez ou supprimez plutôt la règle.
 refusal-token-scope-unknown = Les portées possibles sont profile, sessions, admin, settings et activity.
 refusal-token-scope-missing = Choisissez au moins une portée.
 refusal-token-scope-role = Un jeton ayant la portée { $scope } nécessite un rôle que ce compte n’a pas.

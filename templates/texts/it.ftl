@@ -858,8 +858,8 @@ refusal-group-members = { $count ->
     [one] Il gruppo ha ancora un membro. Prima rimuovilo.
    *[other] Il gruppo ha ancora { $count } membri. Prima rimuovili.
 }
-refusal-group-in-rule = La regola per { $door } indica questo gruppo. Modifica prima quella regola.
-refusal-group-last = Questo è l’ultimo gruppo che può aprire { $door }. Senza di esso, potrebbe farlo ogni persona approvata. Modifica o rimuovi invece la regola.
+refusal-group-in-rule = La regola per { $target } indica questo gruppo. Modifica prima quella regola.
+refusal-group-last = Questo è l’ultimo gruppo che può aprire { $target }. Senza di esso, potrebbe farlo ogni persona approvata. Modifica o rimuovi invece la regola.
 refusal-token-scope-unknown = Gli ambiti sono profile, sessions, admin, settings e activity.
 refusal-token-scope-missing = Scegli almeno un ambito.
 refusal-token-scope-role = Un token con l’ambito { $scope } richiede un ruolo che questo account non ha.

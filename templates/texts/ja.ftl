@@ -852,8 +852,8 @@ refusal-app-secrets = { $count ->
 refusal-group-members = { $count ->
    *[other] このグループには、まだメンバーが{ $count }人います。先にグループから外してください。
 }
-refusal-group-in-rule = { $door }のルールでこのグループが指定されています。先にそのルールを変更してください。
-refusal-group-last = これは{ $door }を開ける最後のグループです。このグループがなくなると、承認済みの人は誰でも開けるようになってしまいます。代わりに、ルールを変更または削除してください。
+refusal-group-in-rule = { $target }のルールでこのグループが指定されています。先にそのルールを変更してください。
+refusal-group-last = これは{ $target }を開ける最後のグループです。このグループがなくなると、承認済みの人は誰でも開けるようになってしまいます。代わりに、ルールを変更または削除してください。
 refusal-token-scope-unknown = スコープは profile、sessions、admin、settings、activity です。
 refusal-token-scope-missing = スコープを1つ以上選択してください。
 refusal-token-scope-role = スコープ { $scope } のトークンに必要なロールが、このアカウントにはありません。

@@ -858,8 +858,8 @@ refusal-group-members = { $count ->
     [one] De groep heeft nog een lid. Haal dat lid er eerst uit.
    *[other] De groep heeft nog { $count } leden. Haal ze er eerst uit.
 }
-refusal-group-in-rule = De regel voor { $door } noemt deze groep. Wijzig eerst die regel.
-refusal-group-last = Dit is de laatste groep die { $door } mag openen. Zonder deze groep zou elke goedgekeurde persoon dat kunnen. Wijzig of verwijder in plaats daarvan de regel.
+refusal-group-in-rule = De regel voor { $target } noemt deze groep. Wijzig eerst die regel.
+refusal-group-last = Dit is de laatste groep die { $target } mag openen. Zonder deze groep zou elke goedgekeurde persoon dat kunnen. Wijzig of verwijder in plaats daarvan de regel.
 refusal-token-scope-unknown = De mogelijke rechten zijn profile, sessions, admin, settings en activity.
 refusal-token-scope-missing = Kies minstens één recht.
 refusal-token-scope-role = Voor een token met het recht { $scope } is een rol nodig die dit account niet heeft.

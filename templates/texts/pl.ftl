@@ -872,8 +872,8 @@ refusal-group-members = { $count ->
     [many] W grupie jest jeszcze { $count } osób. Najpierw usuń je z grupy.
    *[other] W grupie jest jeszcze { $count } osoby. Najpierw usuń je z grupy.
 }
-refusal-group-in-rule = Reguła dla { $door } wskazuje tę grupę. Najpierw zmień tę regułę.
-refusal-group-last = To ostatnia grupa, która może otwierać { $door }. Bez niej mogłaby to robić każda zatwierdzona osoba. Zamiast tego zmień lub usuń regułę.
+refusal-group-in-rule = Reguła dla { $target } wskazuje tę grupę. Najpierw zmień tę regułę.
+refusal-group-last = To ostatnia grupa, która może otwierać { $target }. Bez niej mogłaby to robić każda zatwierdzona osoba. Zamiast tego zmień lub usuń regułę.
 refusal-token-scope-unknown = Dostępne zakresy to profile, sessions, admin, settings i activity.
 refusal-token-scope-missing = Wybierz co najmniej jeden zakres.
 refusal-token-scope-role = Token z zakresem { $scope } wymaga roli, której to konto nie ma.

@@ -858,8 +858,8 @@ refusal-group-members = { $count ->
     [one] O grupo ainda tem { $count } membro. Primeiro remova essa pessoa.
    *[other] O grupo ainda tem { $count } membros. Primeiro remova essas pessoas.
 }
-refusal-group-in-rule = A regra de { $door } cita este grupo. Primeiro altere essa regra.
-refusal-group-last = Este é o último grupo que pode abrir { $door }. Sem ele, qualquer pessoa aprovada poderia. Em vez disso, altere ou remova a regra.
+refusal-group-in-rule = A regra de { $target } cita este grupo. Primeiro altere essa regra.
+refusal-group-last = Este é o último grupo que pode abrir { $target }. Sem ele, qualquer pessoa aprovada poderia. Em vez disso, altere ou remova a regra.
 refusal-token-scope-unknown = Os escopos são profile, sessions, admin, settings e activity.
 refusal-token-scope-missing = Escolha pelo menos um escopo.
 refusal-token-scope-role = Um token com o escopo { $scope } exige uma função que esta conta não tem.

@@ -858,8 +858,8 @@ refusal-group-members = { $count ->
     [one] Grupta hâlâ bir üye var. Önce bu üyeyi çıkarın.
    *[other] Grupta hâlâ { $count } üye var. Önce bu üyeleri çıkarın.
 }
-refusal-group-in-rule = { $door } kuralında bu grup geçiyor. Önce o kuralı değiştirin.
-refusal-group-last = Bu, { $door } için erişim izni olan son grup. Bu grup olmazsa onaylanmış herkes erişebilir. Bunun yerine kuralı değiştirin veya kaldırın.
+refusal-group-in-rule = { $target } kuralında bu grup geçiyor. Önce o kuralı değiştirin.
+refusal-group-last = Bu, { $target } için erişim izni olan son grup. Bu grup olmazsa onaylanmış herkes erişebilir. Bunun yerine kuralı değiştirin veya kaldırın.
 refusal-token-scope-unknown = Kapsamlar şunlardır: profile, sessions, admin, settings ve activity.
 refusal-token-scope-missing = En az bir kapsam seçin.
 refusal-token-scope-role = { $scope } kapsamına sahip bir belirteç için bu hesapta olmayan bir rol gerekir.

@@ -852,8 +852,8 @@ refusal-app-secrets = { $count ->
 refusal-group-members = { $count ->
    *[other] 该群组还有 { $count } 名成员。请先将其移出。
 }
-refusal-group-in-rule = { $door } 的规则中指定了此群组。请先更改该规则。
-refusal-group-last = 这是最后一个可以打开 { $door } 的群组。没有它，所有已获批准的人都将可以打开。请改为更改或移除该规则。
+refusal-group-in-rule = { $target } 的规则中指定了此群组。请先更改该规则。
+refusal-group-last = 这是最后一个可以打开 { $target } 的群组。没有它，所有已获批准的人都将可以打开。请改为更改或移除该规则。
 refusal-token-scope-unknown = 权限范围包括 profile、sessions、admin、settings 和 activity。
 refusal-token-scope-missing = 请至少选择一个权限范围。
 refusal-token-scope-role = 权限范围为 { $scope } 的令牌需要此账号不具备的角色。

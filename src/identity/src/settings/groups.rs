@@ -236,15 +236,21 @@ fn to_values(name: &str, change: &GroupChange, before: &SettingValues) -> Result
                 return Err(Error::NotFound("rule for this group"));
             }
             if groups.is_empty() {
-                return Err(Error::Conflict(text!("refusal-group-last", door = target)));
+                return Err(Error::Conflict(text!(
+                    "refusal-group-last",
+                    target = target
+                )));
             }
             Ok(())
         })?,
         GroupChange::Remove => {
             let mut rules = before.rules();
             if let Some((target, _)) = rules.find(|it| it.1.groups().any(|group| group == name)) {
-                let door = target.to_string();
-                return Err(Error::Conflict(text!("refusal-group-in-rule", door = door)));
+                let target = target.to_string();
+                return Err(Error::Conflict(text!(
+                    "refusal-group-in-rule",
+                    target = target
+                )));
             }
             SettingValues::single(table, Value::UNSET)
         }
