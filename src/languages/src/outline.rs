@@ -134,7 +134,8 @@ impl<'a> Outline<'a> {
         if let Some(name) = self.names().difference(&original.names()).next() {
             return Err(format!("has the unknown placeholder {{ ${name} }}"));
         }
-        let (own, wanted) = (self.word_variants(), original.word_variants());
+        let own = self.word_variants();
+        let wanted = original.word_variants();
         if let Some((selector, key)) = wanted.difference(&own).next() {
             return Err(format!("lacks the variant [{key}] of ${selector}"));
         }

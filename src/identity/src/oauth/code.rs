@@ -175,8 +175,10 @@ impl OAuth {
             op: Box::new(create),
         };
         let grant = &live.stored.grant;
-        let (user, app, address) = (&grant.user, &grant.app, request.client.address);
-        let (handle, host) = (grant.handle(), name_service(app, &grant.resource));
+        let Grant { user, app, .. } = grant;
+        let address = request.client.address;
+        let handle = grant.handle();
+        let host = name_service(app, &grant.resource);
         let event = if grant.is_of_agent() {
             Event::AgentAllowed {
                 grant: AgentGrant {

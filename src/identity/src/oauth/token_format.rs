@@ -202,7 +202,8 @@ mod tests {
     #[tokio::test]
     async fn only_the_leaders_time_expires_a_token() {
         let (identity, log) = Identity::with_in_memory_log();
-        let (oauth, kind) = (&identity.oauth, AccessTokenKind::App);
+        let oauth = &identity.oauth;
+        let kind = AccessTokenKind::App;
         let text = oauth.create_access_token(kind, "u1:x", OauthScopes::EMAIL);
         let read = async |text: &str| AccessToken::read(&oauth.sealer, kind, text).await;
         log.advance(86_400_000);

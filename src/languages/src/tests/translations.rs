@@ -58,7 +58,8 @@ fn compare(locale: Locale, outline: &Outline<'_>, original: &Outline<'_>) -> Res
         return Err(format!("lacks ${name}"));
     }
     for selector in original.names() {
-        let (own, english) = (keys_of(outline, selector), keys_of(original, selector));
+        let own = keys_of(outline, selector);
+        let english = keys_of(original, selector);
         let mut wanted: Vec<&str> = english
             .iter()
             .copied()

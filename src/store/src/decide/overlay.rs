@@ -424,13 +424,21 @@ impl<'a> Overlay<'a> {
 
     /// Adds a decided effect, so that later Ops of the batch see it.
     pub(crate) fn stage(&mut self, effect: &Effect) {
-        let (key, entry) = match effect {
-            Effect::Put(key, entry) => (key, Some(entry.clone())),
-            Effect::Remove(key) => (key, None),
-            Effect::Notify(_) => return,
-            Effect::Edit(key, edit) => (key, edit.result(key, |base| self.get(base))),
-        };
-        self.stage_entry(key, entry);
+        match effect {
+            Effect::Put(key, _) | Effect::Remove(key) | Effect::Edit(key, _) => {
+                self.stage_entry(key, self.result_of(effect));
+            }
+            Effect::Notify(_) => {}
+        }
+    }
+
+    /// The entry that an effect leaves under its key.
+    pub(crate) fn result_of(&self, effect: &Effect) -> Option<Entry> {
+        match effect {
+            Effect::Put(_, entry) => Some(entry.clone()),
+            Effect::Edit(key, edit) => edit.result(key, |base| self.get(base)),
+            Effect::Remove(_) | Effect::Notify(_) => None,
+        }
     }
 
     /// Shows this entry under the key from now on. Returns the entry that it replaces.

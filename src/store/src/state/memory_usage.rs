@@ -93,8 +93,8 @@ impl MemoryUsage {
 }
 
 /// Memory that an entry needs beyond its key and its packed bytes: moka's nodes, reference counts,
-/// the index of user sessions, and about 30 bytes for a client without other sessions. Measured
-/// with a million sessions (`benches/restart`).
+/// the index of user sessions and the allocator's rounding. A million sessions need about 470 bytes
+/// each (`benches/restart`); the rest is a margin.
 pub const ENTRY_OVERHEAD_BYTES: u64 = 520;
 
 pub(super) fn memory_cost(entry: &Entry) -> u64 {

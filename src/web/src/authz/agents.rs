@@ -138,7 +138,8 @@ pub(super) fn add_challenge(
     } else {
         ""
     };
-    let (origin, resource) = (context.settings.origin(), url.replacen("://", "/", 1));
+    let origin = context.settings.origin();
+    let resource = url.replacen("://", "/", 1);
     let challenge =
         format!("Bearer resource_metadata=\"{origin}{METADATA_PATH}/{resource}\"{error}");
     if let Ok(challenge) = HeaderValue::from_str(&challenge) {

@@ -203,7 +203,8 @@ impl OAuth {
         let access = match ruling.decide(&subject) {
             AccessDecision::Pass => return Ok(None),
             AccessDecision::ProofRequired => {
-                let (next, demand) = (self.next_page(authorization)?, ruling.demand());
+                let next = self.next_page(authorization)?;
+                let demand = ruling.demand();
                 return Ok(Some(AuthorizationStep::MeetRule { next, demand }));
             }
             AccessDecision::Waits => AppAccess::Waiting,

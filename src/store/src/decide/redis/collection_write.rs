@@ -48,7 +48,7 @@ impl CollectionWrite {
 }
 
 impl Txn<'_, '_> {
-    /// Whether to build a large collection of this size anew, instead of changing it in `edit_steps`.
+    /// Whether to rebuild a large collection of this size, instead of changing it in `edit_steps`.
     /// That writes more to the log, so it is only for changes that would exceed the work limit.
     pub(super) fn prefers_rewrite(&self, edit_steps: usize, members: usize, bytes: usize) -> bool {
         edit_steps > self.work.remaining()

@@ -50,11 +50,7 @@ impl Effects {
     }
 
     pub fn add(&mut self, overlay: &mut Overlay<'_>, effect: Effect) {
-        let result = match &effect {
-            Effect::Put(_, entry) => Some(entry.clone()),
-            Effect::Edit(key, edit) => edit.result(key, |base| overlay.get(base)),
-            Effect::Remove(_) | Effect::Notify(_) => None,
-        };
+        let result = overlay.result_of(&effect);
         self.add_with_result(overlay, effect, result);
     }
 
