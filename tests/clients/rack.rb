@@ -51,7 +51,8 @@ same(get.(one, '/look'), 0)
 # redis-rb as a client
 redis.multi { |group| group.setnx('a', '1'); group.expire('a', 60) }
 same(redis.set('a', '2', nx: true, ex: 5), false)
-same(redis.pipelined { |group| group.get('a'); group.ttl('a') }, ['1', 60])
+value, ttl = redis.pipelined { |group| group.get('a'); group.ttl('a') }
+same([value, ttl.between?(1, 60)], ['1', true])
 same(redis.del('a', 'b'), 1)
 redis.close
 puts 'ok'

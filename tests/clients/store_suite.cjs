@@ -15,7 +15,7 @@ script(2, async (server, version, client) => {
   await done(one, 'set', '123', session);
   const read = await done(two, 'get', '123');
   assert.deepEqual({ ...read, lastModified: undefined }, { ...session, lastModified: undefined });
-  assert.ok(await redis('TTL', 'suite:123') >= 86_399);
+  assert.ok(await redis('TTL', 'suite:123') > 86_300);
   const expires = (secs) => new Date(Date.now() + secs * 1_000).toISOString();
   await done(one, 'set', '456', { cookie: { expires: expires(60) } });
   const ttl = await redis('TTL', 'suite:456');

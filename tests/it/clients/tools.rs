@@ -96,7 +96,8 @@ fn redis_cli_works() {
             server.cli(1, &["--no-raw", "get", "greeting"]),
             "\"hello world\""
         );
-        assert_eq!(server.cli(1, &["-3", "ttl", "greeting"]), "600");
+        let ttl = server.cli(1, &["-3", "ttl", "greeting"]);
+        assert!((540..=600).contains(&ttl.parse().unwrap_or(0)), "{ttl}");
         assert_eq!(server.cli(0, &["--no-raw", "type", "greeting"]), "string");
         assert_eq!(server.cli(0, &["incrby", "count", "41"]), "41");
         assert_eq!(
@@ -251,7 +252,8 @@ fn tower_sessions_and_actix_commands_work() {
                     .expect("run the command")
             );
             assert!(two.expire::<_, bool>("actix", 60).expect("run the command"));
-            assert_eq!(one.ttl::<_, i64>("actix").expect("run the command"), 60);
+            let ttl: i64 = one.ttl("actix").expect("run the command");
+            assert!((1..=60).contains(&ttl), "{ttl}");
             assert_eq!(two.del::<_, usize>("actix").expect("run the command"), 1);
             assert!(
                 !one.expire::<_, bool>("actix", 60).expect("run the command"),

@@ -455,7 +455,7 @@ fn scripts_of_dotnet_php_and_python_run() {
         &[
             (Same, hset),
             (Same, "HMGET net:1 absexp sldexp data"),
-            (Same, "TTL net:1"),
+            (Same, "PERSIST net:1"),
         ],
         &[
             (Same, nested),
