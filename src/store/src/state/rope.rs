@@ -95,6 +95,11 @@ impl Rope {
     pub fn splice(&mut self, ranks: Range<usize>, packed: &[u8]) {
         let end = ranks.end.min(self.len());
         let ranks = ranks.start.min(end)..end;
+        if let Some(root) = &mut self.root
+            && root.try_splice_leaf(ranks.clone(), packed)
+        {
+            return;
+        }
         let mut level = match &self.root {
             Some(root) => root.spliced(ranks, packed),
             None => leaves(packed),
@@ -143,6 +148,40 @@ impl Node {
         }
     }
 
+    /// Changes the items of one leaf, unless nodes would have to be split or merged. Branches that no
+    /// other version shares change in place, so a command with many members copies each only once.
+    fn try_splice_leaf(&mut self, ranks: Range<usize>, packed: &[u8]) -> bool {
+        if ranks.end > self.len {
+            return false;
+        }
+        match &mut self.content {
+            Content::Leaf(old) => {
+                let (before, after) = around(old, ranks);
+                let bytes = before.len() + packed.len() + after.len();
+                let bytes_min = old.len().min(LEAF_BYTES_MAX / 2);
+                if !(bytes_min..=LEAF_BYTES_MAX).contains(&bytes) {
+                    return false;
+                }
+                let Ok([leaf]) = <[Self; 1]>::try_from(leaves(&[before, packed, after].concat()))
+                else {
+                    return false;
+                };
+                *self = leaf;
+            }
+            Content::Branch(children) => {
+                let (at, start) = child_at(children, ranks.start);
+                let child = &mut Arc::make_mut(children)[at];
+                let (old_len, old_bytes) = (child.len, child.bytes);
+                if !child.try_splice_leaf(start..start + ranks.len(), packed) {
+                    return false;
+                }
+                self.len = self.len - old_len + child.len;
+                self.bytes = self.bytes - old_bytes + child.bytes;
+            }
+        }
+        true
+    }
+
     /// The nodes of this height that replace this one: none, one or many.
     fn spliced(&self, ranks: Range<usize>, packed: &[u8]) -> Vec<Self> {
         match &self.content {
@@ -154,9 +193,7 @@ impl Node {
                 nodes
             }
             Content::Leaf(old) => {
-                let removed_and_after = skip(old, ranks.start);
-                let before = &old[..old.len() - removed_and_after.len()];
-                let after = skip(removed_and_after, ranks.len());
+                let (before, after) = around(old, ranks);
                 leaves(&[before, packed, after].concat())
             }
             Content::Branch(children) => {
@@ -254,6 +291,13 @@ fn branches(nodes: Vec<Node>) -> Vec<Node> {
 
 fn unpack(mut packed: &[u8]) -> impl Iterator<Item = &[u8]> {
     std::iter::from_fn(move || read_string(&mut packed))
+}
+
+/// The packed items before and after these ranks.
+fn around(packed: &[u8], ranks: Range<usize>) -> (&[u8], &[u8]) {
+    let rest = skip(packed, ranks.start);
+    let before = &packed[..packed.len() - rest.len()];
+    (before, skip(rest, ranks.len()))
 }
 
 /// The packed items after the first `count`.

@@ -120,6 +120,15 @@ fn change_copies_one_path() {
 }
 
 #[test]
+fn unshared_branches_change_in_place() {
+    let mut rope = numbers(500_000);
+    let old: HashSet<_> = rope.root.iter().flat_map(allocations).collect();
+    rope.splice(250_000..250_001, &pack(["new"]));
+    let new = rope.root.iter().flat_map(allocations);
+    assert_eq!(new.filter(|it| !old.contains(it)).count(), 1);
+}
+
+#[test]
 fn long_item_is_not_copied_for_neighbours() {
     let mut old = Rope::default();
     old.splice(0..0, &pack([vec![0; 100_000]]));
