@@ -7,8 +7,9 @@
 //! arrived before it ended go before the next such Op.
 //!
 //! An app with a slow Op is paused for as long as the Op took, and twice as long after each further
-//! slow Op. So an app that would keep the leader busy gets about a hundredth of its time. While an
-//! app's long step runs on another thread, only the Ops of that app wait.
+//! slow Op, up to a limit that grows with the Op's duration. So an app that loads data in Ops of 20 ms
+//! gets a fifth of the leader's time, and one with Ops of 100 ms a hundredth. While an app's long step
+//! runs on another thread, only the Ops of that app wait.
 
 use std::collections::{HashSet, VecDeque};
 use std::time::Duration;
@@ -16,7 +17,7 @@ use std::time::Duration;
 use sojourn_base::error::Error;
 use tokio::time::Instant;
 
-use super::pending_op::{PendingOp, QUEUE_MAX, queue_full_error};
+use super::pending_op::{LEADER_TIMEOUT, PendingOp, QUEUE_MAX, queue_full_error};
 use crate::decide::{Locks, Op};
 use crate::state::Key;
 
@@ -374,12 +375,14 @@ impl FairQueue {
         let last = lane
             .pause
             .filter(|pause| now < pause.until + PAUSE_RESET_AFTER);
-        let factor = last.map_or(1, |pause| (pause.factor * 2).min(PAUSE_FACTOR_MAX));
+        let last_factor = last.map_or(0, |pause| pause.factor);
+        let factor = (last_factor * 2).clamp(1, pause_factor_max(took));
         lane.pause = Some(Pause {
             until: now + (took * factor).min(PAUSE_MAX),
-            factor,
+            // a shorter Op in between does not shorten the pauses after long ones
+            factor: factor.max(last_factor),
         });
-        if factor == PAUSE_FACTOR_MAX {
+        if took * factor > LEADER_TIMEOUT {
             tracing::warn!(
                 app = lane.app,
                 ?took,
@@ -428,6 +431,14 @@ impl FairQueue {
         self.lanes
             .retain(|lane| !lane.is_empty() || lane.is_held || !may_drop(lane));
     }
+}
+
+/// The longest pause after a slow Op, as a multiple of its duration.
+///
+/// A longer Op delays more Ops of others, and each of them for longer, so this grows with the square.
+fn pause_factor_max(took: Duration) -> u32 {
+    let square = took.div_duration_f64(SLOW_OP).powi(2);
+    (square as u32).clamp(1, PAUSE_FACTOR_MAX)
 }
 
 /// The locked keys: those of the Ops in flight.

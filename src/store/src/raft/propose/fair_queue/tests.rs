@@ -233,21 +233,46 @@ async fn many_waiting_keys_are_compared_in_parts() {
 async fn each_slow_op_pauses_its_app_for_longer() {
     let mut queue = queue([pending_op("slow", "set x v")]);
     queue.push(pending_op("other", "set y v"));
-    for factor in [1, 2, 4] {
-        queue.pause_if_slow(0, SLOW_OP);
+    let took = SLOW_OP * 3;
+    for factor in [1, 2, 4, 8, 9, 9] {
+        queue.pause_if_slow(0, took);
         let resumes = queue.next_resume().expect("pause the app");
-        assert_eq!(resumes - Instant::now(), SLOW_OP * factor);
+        assert_eq!(resumes - Instant::now(), took * factor);
         assert!(!take(&mut queue, &mut KeyLocks::default()).contains(&"slow".to_owned()));
-        tokio::time::advance(SLOW_OP * factor).await;
+        tokio::time::advance(took * factor).await;
     }
     assert_eq!(take(&mut queue, &mut KeyLocks::default()), ["slow"]);
     queue.push(pending_op("slow", "set x v"));
     tokio::time::advance(PAUSE_RESET_AFTER).await;
-    queue.pause_if_slow(0, SLOW_OP);
-    assert_eq!(
-        queue.next_resume().expect("pause the app") - Instant::now(),
-        SLOW_OP
-    );
+    assert_eq!(pause_after(&mut queue, took).await, took);
+}
+
+/// Waits out the pause of the first lane after an Op of this duration, and returns its length.
+async fn pause_after(queue: &mut FairQueue, took: Duration) -> Duration {
+    queue.pause_if_slow(0, took);
+    let pause = queue.next_resume().expect("pause the app") - Instant::now();
+    tokio::time::advance(pause).await;
+    pause
+}
+
+#[tokio::test(start_paused = true)]
+async fn barely_slow_ops_keep_half_of_the_time() {
+    let mut queue = queue([pending_op("loads", "set x v")]);
+    for _ in 0..20 {
+        assert_eq!(pause_after(&mut queue, SLOW_OP).await, SLOW_OP);
+    }
+    let outlier = SLOW_OP * 10;
+    assert_eq!(pause_after(&mut queue, outlier).await, outlier * 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn shorter_ops_do_not_reset_the_pause() {
+    let mut queue = queue([pending_op("slow", "set x v")]);
+    let took = SLOW_OP * 10;
+    for factor in [1, 2, 4, 8] {
+        assert_eq!(pause_after(&mut queue, took).await, took * factor);
+        assert_eq!(pause_after(&mut queue, SLOW_OP).await, SLOW_OP);
+    }
 }
 
 #[tokio::test]
