@@ -156,17 +156,16 @@ impl Node {
         }
         match &mut self.content {
             Content::Leaf(old) => {
+                let inserted = unpack(packed).count();
+                let len = self.len - ranks.len() + inserted;
                 let (before, after) = around(old, ranks);
                 let bytes = before.len() + packed.len() + after.len();
                 let bytes_min = old.len().min(LEAF_BYTES_MAX / 2);
-                if !(bytes_min..=LEAF_BYTES_MAX).contains(&bytes) {
+                let is_well_formed = skip(packed, inserted).is_empty();
+                if !is_well_formed || !(bytes_min..=LEAF_BYTES_MAX).contains(&bytes) {
                     return false;
                 }
-                let Ok([leaf]) = <[Self; 1]>::try_from(leaves(&[before, packed, after].concat()))
-                else {
-                    return false;
-                };
-                *self = leaf;
+                *self = Self::leaf(&[before, packed, after].concat(), len);
             }
             Content::Branch(children) => {
                 let (at, start) = child_at(children, ranks.start);

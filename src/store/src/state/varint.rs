@@ -29,7 +29,17 @@ pub fn write_string(out: &mut Vec<u8>, bytes: &[u8]) {
 }
 
 /// Takes a number from the front of `rest`.
+#[inline]
 pub fn read_number(rest: &mut &[u8]) -> Option<u64> {
+    // most are lengths of members, of which one lookup reads hundreds
+    if let [byte @ ..0x80, after @ ..] = *rest {
+        *rest = after;
+        return Some(u64::from(*byte));
+    }
+    read_long_number(rest)
+}
+
+fn read_long_number(rest: &mut &[u8]) -> Option<u64> {
     let mut number = 0;
     for shift in (0..64_u32).step_by(7) {
         let (&byte, after) = rest.split_first()?;
@@ -43,6 +53,7 @@ pub fn read_number(rest: &mut &[u8]) -> Option<u64> {
 }
 
 /// Takes a string from the front of `rest`.
+#[inline]
 pub fn read_string<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
     let length = usize::try_from(read_number(rest)?).ok()?;
     read_bytes(rest, length)
