@@ -26,7 +26,7 @@ const LATENCY_SIZES: [usize; 3] = [1_000, 100_000, 1_000_000];
 /// Single writes that are timed for each type and size.
 const SAMPLES: usize = 300;
 /// Members that one command adds while a collection is filled.
-const BATCH: usize = 500;
+const BATCH: usize = 1_000;
 const KEY: &str = RedisBenchmark::SET_KEY;
 
 /// A command that adds members to a collection.
