@@ -377,9 +377,10 @@ impl FairQueue {
             .filter(|pause| now < pause.until + PAUSE_RESET_AFTER);
         let last_factor = last.map_or(0, |pause| pause.factor);
         let factor = (last_factor * 2).clamp(1, pause_factor_max(took));
+        let until = now + (took * factor).min(PAUSE_MAX);
+        // a shorter Op shortens neither a running pause nor those after later long Ops
         lane.pause = Some(Pause {
-            until: now + (took * factor).min(PAUSE_MAX),
-            // a shorter Op in between does not shorten the pauses after long ones
+            until: last.map_or(until, |pause| pause.until.max(until)),
             factor: factor.max(last_factor),
         });
         if took * factor > LEADER_TIMEOUT {

@@ -273,6 +273,9 @@ async fn shorter_ops_do_not_reset_the_pause() {
         assert_eq!(pause_after(&mut queue, took).await, took * factor);
         assert_eq!(pause_after(&mut queue, SLOW_OP).await, SLOW_OP);
     }
+    // both in one record
+    queue.pause_if_slow(0, SLOW_OP * 3);
+    assert_eq!(pause_after(&mut queue, SLOW_OP).await, SLOW_OP * 27);
 }
 
 #[tokio::test]
