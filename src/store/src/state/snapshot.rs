@@ -111,7 +111,8 @@ fn write_draft(
     let is_packed = |entry: &Entry| entry.large().is_none() && !large_keys.contains(entry.key());
     let entries = generation.entries.iter_entries();
     write_entries(entries.filter(is_kept).filter(is_packed), &mut out)?;
-    for collection in large.iter().filter(|entry| is_kept(entry)) {
+    // the expired ones, too: a later record can have an earlier stamp, and edit them
+    for collection in large {
         write_large_collection(collection, &mut out)?;
     }
     generation.users.mark_applied(head.index)?;

@@ -374,6 +374,27 @@ impl Leader {
         all.sort_by(|(a, _), (b, _)| a.cmp(b));
         all
     }
+
+    /// Asserts that a follower gets the same entries from a snapshot that began at `index`, and the
+    /// later records.
+    fn assert_replay_after_snapshot(&self, index: usize, large: &[Entry]) {
+        let (before, after) = self.records.split_at(index);
+        let head = snapshot::SnapshotHead {
+            index: index as u64,
+            stamp: before[index - 1].stamp,
+            label: Vec::new(),
+        };
+        let path = self.dir.path().join("snapshot");
+        snapshot::write_while_applying(&self.state.generation(), &head, large, &path)
+            .expect("write the snapshot");
+        let mut follower = Self::new();
+        follower.state.install(&path).expect("install the snapshot");
+        follower.records = before.to_vec();
+        for record in after {
+            follower.apply(record.clone());
+        }
+        assert_eq!(follower.entries(), self.entries());
+    }
 }
 
 #[test]
@@ -395,22 +416,18 @@ fn replay_after_a_fuzzy_snapshot_repeats_no_edit() {
     leader.run(NOW, &admin(&[&["ZPOPMIN", "z"], &["RENAME", "h", "moved"]]));
     leader.run(NOW, &add_op(["SADD", "grows"], 5..300));
     leader.run(NOW, &admin(&[&["SPOP", "grows"]]));
-    let head = snapshot::SnapshotHead {
-        index: index as u64,
-        stamp: NOW,
-        label: Vec::new(),
-    };
-    let path = leader.dir.path().join("snapshot");
-    snapshot::write_while_applying(&leader.state.generation(), &head, &large, &path)
-        .expect("write the snapshot");
+    leader.assert_replay_after_snapshot(index, &large);
+}
 
-    let mut follower = Leader::new();
-    follower.state.install(&path).expect("install the snapshot");
-    follower.records = leader.records[..index].to_vec();
-    leader.records[index..]
-        .iter()
-        .for_each(|record| follower.apply(record.clone()));
-    assert_eq!(follower.entries(), leader.entries());
+#[test]
+fn snapshot_keeps_collections_for_overtaken_edits() {
+    let mut leader = Leader::new();
+    leader.run(NOW, &add_op(["SADD", "s"], 0..300));
+    leader.run(NOW, &admin(&[&["PEXPIRE", "s", "5"]]));
+    leader.run(NOW + 10, &admin(&[]));
+    let large = leader.state.generation().entries.large_collections();
+    leader.run(NOW, &admin(&[&["PERSIST", "s"]]));
+    leader.assert_replay_after_snapshot(3, &large);
 }
 
 #[test]
