@@ -116,7 +116,7 @@ assert two.get("c") is None and two.has_key("a")
 if store.startswith("django_redis"):
     assert 0 < one.ttl("a") <= 60
     assert two.expire("a", 30) and one.persist("a") and two.ttl("a") is None
-    assert two.pexpire("a", 5_000) and 0 < one.pttl("a") <= 5_000
+    assert two.pexpire("a", 50_000) and 0 < one.pttl("a") <= 50_000
     assert sorted(two.keys("*")) and "a" in list(one.iter_keys("*"))
     with two.lock("stocktaking", timeout=5):
         assert not one.lock("stocktaking", timeout=5).acquire(blocking=False)

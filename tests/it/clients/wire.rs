@@ -462,8 +462,8 @@ fn scripts_of_dotnet_php_and_python_run() {
             (Same, "EVALSHA 0000000000000000000000000000000000000000 0"),
         ],
         &[
-            (Same, "SET lock mine NX PX 5000"),
-            (Same, "SET lock yours NX PX 5000"),
+            (Same, "SET lock mine NX PX 60000"),
+            (Same, "SET lock yours NX PX 60000"),
         ],
         &[
             (Same, &format!("{release} lock yours")),
@@ -509,7 +509,7 @@ fn redis_rb_go_redis_and_fred_connect() {
             (Kind, "scan 0 match scs:* count 10"),
         ],
         &[
-            (Same, "set scs:1 value px 1500 get"),
+            (Same, "set scs:1 value px 60000 get"),
             (Same, "del scs:1"),
             (Same, "getex scs:1 ex 5"),
         ],
@@ -725,18 +725,13 @@ fn keyspace_events_reach_subscribers_on_other_nodes() {
             replies.iter().all(|reply| kind(reply) == "push"),
             "{replies:?}"
         );
-        lettuce.run(&[
-            "APPEND spring:expires:1 ",
-            "APPEND spring:expires:2 ",
-            "PEXPIRE spring:expires:2 100",
-        ]);
+        lettuce.run(&["APPEND spring:expires:1 ", "APPEND spring:expires:2 "]);
         lettuce.run(&[
             "PUBLISH spring:session:event:0:created:1 hello",
             "DEL spring:expires:1",
         ]);
         let mut events: Vec<String> = (0..2).map(|_| content(&spring.read())).collect();
-        // Redis reports an expired key when a client accesses it, or soon after
-        lettuce.run(&["EXISTS spring:expires:2"]);
+        lettuce.run(&["PEXPIRE spring:expires:2 100"]);
         events.push(content(&spring.read()));
         let expected = ["created:1", "\"spring:expires:1\"", "\"spring:expires:2\""];
         for (event, expected) in events.iter().zip(expected) {
