@@ -286,10 +286,11 @@ async fn only_own_tokens_decide_access() {
         check(&anonymous, &format!("Bearer {narrow}")).await,
         (403, None)
     );
+    let last = if good.ends_with('x') { 'y' } else { 'x' };
     for bad in [
         "Bearer sjt_",
         "Bearer sjt_x",
-        &format!("Bearer {}x", &good[..39]),
+        &format!("Bearer {}{last}", &good[..39]),
     ] {
         assert_eq!(check(&anonymous, bad).await, (401, None));
         assert_eq!(
