@@ -456,7 +456,7 @@ fn is_selected_by_a_script(attribute: &str) -> bool {
             "needs root ",
             "needs Prometheus (",
             "needs Traefik (",
-            "needs Caddy and real clients (",
+            "real clients (",
         ];
         return steps.iter().any(|step| attribute.contains(step));
     }

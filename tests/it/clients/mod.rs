@@ -347,13 +347,13 @@ macro_rules! clients {
             use super::*;
 
             #[test]
-            #[ignore = "needs real clients (.ci/run)"]
+            #[ignore = "needs real clients (tests/all)"]
             fn pass_with_a_real_redis() {
                     RedisEndpoint::redis().run_all($clients);
             }
 
             #[test]
-            #[ignore = "needs real clients (.ci/run)"]
+            #[ignore = "needs real clients (tests/all)"]
             fn pass_with_one_node() {
                     RedisEndpoint::one().run_all($clients);
             }

@@ -138,7 +138,7 @@ fn redis_cli_works() {
 }
 
 #[test]
-#[ignore = "needs real clients (.ci/run)"]
+#[ignore = "needs real clients (tests/all)"]
 fn redis_benchmark_completes() {
     with_each(|server| {
         for more in [&[][..], &["-P", "16"], &["-3"]] {
