@@ -7,8 +7,8 @@
 //! arrived before it ended go before the next such Op.
 //!
 //! An app with a slow Op is paused for as long as the Op took, and twice as long after each further
-//! slow Op, up to a limit that grows with the Op's duration. So an app that loads data in Ops of 20 ms
-//! gets a fifth of the leader's time, and one with Ops of 100 ms a hundredth. While an app's long step
+//! slow Op, up to a limit that grows with the Op's duration. So an app that loads data in Ops of 12 ms
+//! gets half of the leader's time, and one with Ops of 50 ms a hundredth. While an app's long step
 //! runs on another thread, only the Ops of that app wait.
 
 use std::collections::{HashSet, VecDeque};
@@ -436,10 +436,10 @@ impl FairQueue {
 
 /// The longest pause after a slow Op, as a multiple of its duration.
 ///
-/// A longer Op delays more Ops of others, and each of them for longer, so this grows with the square.
+/// A longer Op delays more Ops of others, and each of them for longer, so this grows steeply.
 fn pause_factor_max(took: Duration) -> u32 {
-    let square = took.div_duration_f64(SLOW_OP).powi(2);
-    (square as u32).clamp(1, PAUSE_FACTOR_MAX)
+    let cube = took.div_duration_f64(SLOW_OP).powi(3);
+    (cube as u32).clamp(1, PAUSE_FACTOR_MAX)
 }
 
 /// The locked keys: those of the Ops in flight.

@@ -233,8 +233,8 @@ async fn many_waiting_keys_are_compared_in_parts() {
 async fn each_slow_op_pauses_its_app_for_longer() {
     let mut queue = queue([pending_op("slow", "set x v")]);
     queue.push(pending_op("other", "set y v"));
-    let took = SLOW_OP * 3;
-    for factor in [1, 2, 4, 8, 9, 9] {
+    let took = SLOW_OP * 2;
+    for factor in [1, 2, 4, 8, 8] {
         queue.pause_if_slow(0, took);
         let resumes = queue.next_resume().expect("pause the app");
         assert_eq!(resumes - Instant::now(), took * factor);
@@ -275,7 +275,7 @@ async fn shorter_ops_do_not_reset_the_pause() {
     }
     // both in one record
     queue.pause_if_slow(0, SLOW_OP * 3);
-    assert_eq!(pause_after(&mut queue, SLOW_OP).await, SLOW_OP * 27);
+    assert_eq!(pause_after(&mut queue, SLOW_OP).await, SLOW_OP * 48);
 }
 
 #[tokio::test]
