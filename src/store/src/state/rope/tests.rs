@@ -153,6 +153,7 @@ fn malformed_items_are_dropped() {
     let mut rope = Rope::default();
     rope.splice(5..9, &[1, b'a', 9, b'b']);
     rope.splice(1..1, &[1, b'c', 9, b'd']);
+    assert_eq!(rope.bytes(), 4);
     assert!(rope.iter_from(0).eq([b"a", b"c"]));
     assert_eq!(rope.root.as_ref().map(checked_height), Some(1));
 }
