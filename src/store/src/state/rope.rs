@@ -170,7 +170,8 @@ impl Node {
             Content::Branch(children) => {
                 let (at, start) = child_at(children, ranks.start);
                 let child = &mut Arc::make_mut(children)[at];
-                let (old_len, old_bytes) = (child.len, child.bytes);
+                let old_len = child.len;
+                let old_bytes = child.bytes;
                 if !child.try_splice_leaf(start..start + ranks.len(), packed) {
                     return false;
                 }
