@@ -75,7 +75,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A node lags far behind the leader, so it serves stale data or none."
+          summary: "A node lags far behind the leader, so it serves stale data or none, or a new node does not vote yet."
           action: "Look for a slow disk or network on the node that `sojourn status` names."
 
       - alert: SojournClockOff

@@ -30,6 +30,25 @@ fn status(setup: &NodeSetup) -> (bool, String) {
 
 #[test]
 #[ignore = "is slow (.ci/run)"]
+fn all_is_well_only_when_joined_nodes_vote() {
+    let setups = [place(), place(), place()];
+    let mut programs = vec![setups[0].start()];
+    for setup in &setups[1..] {
+        programs.push(join(&setups[0], setup));
+        until("all is well", || status(&setups[0]).0);
+        assert!(votes(&setups[0], programs.len()));
+    }
+
+    // an edge node never votes
+    let edge = place();
+    let token = setups[0].done(&["cluster", "token"]);
+    let _edge = ready(edge.spawn_with(&["serve", "--join", token.trim(), "--learner"]));
+    until("all is well", || status(&setups[0]).0);
+    assert!(votes(&setups[0], 3));
+}
+
+#[test]
+#[ignore = "is slow (.ci/run)"]
 fn lost_majority_is_no_success() {
     let (setups, mut programs) = three();
     until("all is well", || setups.iter().all(|setup| status(setup).0));

@@ -30,7 +30,7 @@ const CLUSTER_CHECKS: [Check; 7] = [
     ("settings_differ", check_settings),
     ("node_silent", check_silent_nodes),
     ("rotation_waits", check_rotation),
-    ("node_behind", check_lagging_nodes),
+    ("node_behind", check_nodes_behind),
     ("clock_off", check_clocks),
 ];
 
@@ -154,6 +154,20 @@ fn check_rotation(facts: &ClusterFacts) -> Vec<Finding> {
     vec![Finding(message, hint)]
 }
 
+fn check_nodes_behind(facts: &ClusterFacts) -> Vec<Finding> {
+    let mut findings = check_lagging_nodes(facts);
+    findings.extend(check_joining_nodes(facts));
+    findings
+}
+
+/// Scripts wait until all is well before they stop a node. If a new node does not vote by then, the
+/// cluster can lose its quorum.
+fn check_joining_nodes(facts: &ClusterFacts) -> Vec<Finding> {
+    let hint = "a new node becomes a voter once it has caught up; wait for that before you stop another node";
+    let finding = |id: &u64| Finding(format!("{} does not vote yet", facts.call(*id)), hint);
+    facts.joining.iter().map(finding).collect()
+}
+
 fn check_lagging_nodes(facts: &ClusterFacts) -> Vec<Finding> {
     let lagging = facts
         .nodes
@@ -273,6 +287,7 @@ pub mod tests {
         let nodes = vec![node(1, "one"), node(2, "two"), node(3, "three")];
         ClusterFacts {
             nodes,
+            joining: Vec::new(),
             has_leader: true,
             differing_settings: Vec::new(),
             differing_files: Vec::new(),
@@ -343,6 +358,7 @@ pub mod tests {
             facts.nodes[0].clock_offset_ms = Some(-3_600_000);
             facts.nodes[1].lag = Some(10_001);
             facts.nodes[1].holds_up_rotation = true;
+            facts.joining.push(2);
             facts.nodes[2].name.clear();
             facts.nodes[2].answers = false;
             let differing = |setting: &str, nodes| DifferingSetting {
@@ -368,6 +384,7 @@ pub mod tests {
                 "no answer from node 3 at 10.0.0.3:3001",
                 "the rotation of the cluster's secret waits for two",
                 "the log of two is 10001 entries behind",
+                "two does not vote yet",
                 "the clock of one is 3600 s behind cluster time",
             ]
         );

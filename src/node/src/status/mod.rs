@@ -39,6 +39,8 @@ pub use watch::start;
 #[derive(Debug, Clone)]
 struct ClusterFacts {
     nodes: Vec<ClusterNodeDetails>,
+    /// The nodes that answer, and wait to become voters.
+    joining: Vec<u64>,
     /// Whether a leader has just confirmed that it has a majority.
     has_leader: bool,
     differing_settings: Vec<DifferingSetting>,
@@ -68,9 +70,15 @@ impl ClusterFacts {
             Some((node.id, note))
         });
         let settings_notes = settings_notes.collect();
+        let joining = members
+            .iter()
+            .filter(|node| node.is_joining && node.status.is_some())
+            .map(|node| node.id)
+            .collect();
         let (nodes, differing_settings) = describe_nodes(log, members, &behind);
         Self {
             nodes,
+            joining,
             has_leader: refreshed.is_ok(),
             differing_settings,
             differing_files,

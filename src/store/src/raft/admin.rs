@@ -34,6 +34,8 @@ pub struct MemberStatus {
     /// The address of its cluster port.
     pub address: String,
     pub is_voter: bool,
+    /// Whether it is to become a voter, but cannot replace a failed one yet.
+    pub is_joining: bool,
     /// Its own report; `None` when it does not answer.
     pub status: Option<PeerStatus>,
     /// How long the request for its status took.
@@ -59,6 +61,7 @@ impl RaftLog {
                         id,
                         address: member.address,
                         is_voter,
+                        is_joining: self.context.members.is_joining(id),
                         status,
                         response_time: started.elapsed(),
                     }

@@ -24,6 +24,8 @@ struct MembershipView {
     members: HashMap<NodeId, Member>,
     ids_by_key: HashMap<Ed25519PublicKey, NodeId>,
     voters: Vec<NodeId>,
+    /// See [`ClusterMembers::is_joining`].
+    joining: Vec<NodeId>,
 }
 
 /// The membership as this node knows it, and how far it can rely on that.
@@ -98,9 +100,18 @@ impl ClusterMembers {
                 .get(id)
                 .is_some_and(|member| member.address != *address)
         });
+        // during a change, the first set has the earlier voters, whose majority is still needed
+        let earlier_voters = stored.membership().get_joint_config().first();
+        let was_voter = |id| earlier_voters.is_some_and(|voters| voters.contains(id));
+        let joining = stored
+            .nodes()
+            .filter(|(id, member)| !member.is_permanent_learner && !was_voter(*id))
+            .map(|(id, _)| *id)
+            .collect();
         self.view.store(Arc::new(MembershipView {
             ids_by_key,
             voters: stored.voter_ids().collect(),
+            joining,
             members,
         }));
         self.changes.send_replace(());
@@ -233,5 +244,10 @@ impl ClusterMembers {
     /// The ids of the voters.
     pub fn voters(&self) -> Vec<NodeId> {
         self.view.load().voters.clone()
+    }
+
+    /// Whether this member is to become a voter, and the change is not complete yet.
+    pub fn is_joining(&self, id: NodeId) -> bool {
+        self.view.load().joining.contains(&id)
     }
 }
