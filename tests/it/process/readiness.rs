@@ -115,9 +115,11 @@ async fn stopping_node_serves_until_the_balancer_knows() {
     let token = setups[0].done(&["cluster", "token"]).trim().to_owned();
     let second = ready(setups[1].spawn_with(&["serve", "--join", &token]));
     let mut balancer = TestBrowser::at(&second.url);
-    let interval = Duration::from_millis(200);
-    for _ in 0..4 {
+    let interval = Duration::from_millis(500);
+    // the node learns the interval from these rounds, so they include the page, which is slow at first
+    for _ in 0..3 {
         balancer.get("/readyz").await;
+        balancer.get("/login").await;
         tokio::time::sleep(interval).await;
     }
     second.signal(Signal::TERM);
