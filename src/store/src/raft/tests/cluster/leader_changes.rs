@@ -28,8 +28,15 @@ fn last_entry(node: &RaftTestNode) -> LogId {
 #[tokio::test(flavor = "multi_thread")]
 async fn discarded_write_has_unknown_outcome() {
     let nodes = three_nodes_leader_first().await;
-    tokio::join!(nodes[1].log.shutdown(), nodes[2].log.shutdown());
     let leader = &nodes[0];
+    leader
+        .wait_until("no change is in progress", RaftTestNode::is_settled)
+        .await;
+    // the leader soon appends nothing without a majority, so do not wait for the followers' files
+    for follower in &nodes[1..] {
+        let stopped = follower.log.context.raft.shutdown().await;
+        stopped.expect("stop the follower");
+    }
     let before = last_entry(leader);
     let log = leader.log.clone();
     let started = Instant::now();
