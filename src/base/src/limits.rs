@@ -324,10 +324,11 @@ pub const REDIS_SHORT_PIPELINE_MAX: usize = 16;
 /// Most commands that run before their replies are sent, and approximate bytes of these replies.
 pub const REDIS_BATCH_COMMANDS_MAX: usize = 128;
 pub const REDIS_BATCH_REPLY_BYTES_MAX: usize = 8 << 20;
-/// Most bytes of one reply. Clients read longer listings in pages.
+/// Most bytes of one reply, and of all replies of a transaction. Clients read longer listings in
+/// pages.
 pub const REDIS_REPLY_BYTES_MAX: usize = 64 << 20;
-/// Approximate bytes of replies to commands without keys, such as `INFO` and `CLIENT LIST`, in one
-/// `EXEC`. These replies exist before they count against the app's output buffer.
+/// Approximate bytes of reports such as `INFO` and `CLIENT LIST` in one `EXEC`. These replies exist
+/// before they count against the app's output buffer.
 pub const REDIS_EXEC_LOCAL_REPLY_BYTES: usize = 256 << 10;
 /// Bytes of replies that a connection may hold without counting against its app's output buffer:
 /// most sessions are smaller.
@@ -448,14 +449,14 @@ pub const SCRIPT_STEPS_MAX: u64 = 5_000_000;
 
 // work of commands
 
-/// Longest run time of a script or a transaction on the leader: other operations wait meanwhile.
+/// Most CPU time of a script or a transaction on the leader: other operations wait meanwhile.
 pub const STEP_TIME_MAX: Duration = Duration::from_millis(100);
 /// Most work of one transaction, in units of about 4 ns (`decide/redis/work_limit.rs`): about 60 ms
 /// for the worst commands.
 pub const STEP_WORK_MAX: usize = 16_000_000;
-/// Longest run time of a script that walks many keys (`decide/long_step.rs`). The writes of its app
-/// wait meanwhile, and are refused after 2 s. A debug build is ten times slower, but callers wait
-/// only 5 s.
+/// Most CPU time of a script or a transaction that needs more than an ordinary step
+/// (`decide/long_step.rs`). The writes of its app wait meanwhile, and are refused after 2 s. A debug
+/// build is ten times slower, but callers wait only 5 s.
 pub const LONG_STEP_TIME_MAX: Duration =
     Duration::from_secs(if cfg!(debug_assertions) { 4 } else { 1 });
 /// How many times the work and the instructions of an ordinary step it may use: enough to find its
@@ -480,12 +481,12 @@ pub const KEYS_WORK_MAX: usize = 100_000_000;
 /// Approximate bytes after which a transaction or a pipeline may write no more: they go into one
 /// log entry.
 pub const STEP_WRITE_BYTES_MAX: usize = 4 << 20;
-/// Approximate bytes of replies after which no further command runs: they are sent to another node
-/// in one message.
-pub const STEP_REPLY_BYTES_MAX: usize = 8 << 20;
-/// Approximate bytes that a command such as `LPOP` removes and returns. With the replies before it, they
-/// must fit into that message.
-pub const POPPED_BYTES_MAX: usize = 2 * STEP_REPLY_BYTES_MAX;
+/// Approximate bytes of replies after which the leader interrupts a pipeline: they are sent to
+/// another node in one message.
+pub const PIPELINE_REPLY_BYTES_MAX: usize = 8 << 20;
+/// Approximate bytes that a command such as `LPOP` removes and returns. They are lost if the reply
+/// does not reach the client.
+pub const POPPED_BYTES_MAX: usize = 16 << 20;
 /// Most keys that a log entry of a flush removes.
 pub const FLUSHED_KEYS_MAX: usize = 5_000;
 

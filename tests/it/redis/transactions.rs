@@ -332,7 +332,13 @@ async fn transaction_size_includes_its_scripts() {
             &format!("return 1 --{}", "x".repeat(60_000)),
         ])
         .await;
-    for (count, expected) in [(2, "[:1, :1]"), (400, "[-ERR the transaction is too large")] {
+    for (count, expected) in [
+        (2, "[:1, :1]"),
+        (
+            400,
+            "-EXECABORT Transaction discarded because of: the transaction is too large",
+        ),
+    ] {
         assert_eq!(client.run_line("MULTI").await, "+OK");
         for _ in 0..count {
             assert_eq!(client.run(&["EVALSHA", &sha[1..], "0"]).await, "+QUEUED");

@@ -158,11 +158,8 @@ impl SettingsStore {
     /// The settings in the state of this node. They are decoded only after a change.
     pub(crate) fn stored_settings(&self) -> Arc<StoredSettings> {
         let mut cached = self.stored_settings.lock();
-        // the records of apps change in the same step
-        let _applying_waits = self.state.read_guard();
-        let generation = self.state.generation();
-        let entry = generation.entries.get(&settings_key());
         let is_current = |stored: &&Arc<StoredSettings>| {
+            let entry = self.state.current().entries.get(&settings_key());
             stored.encoded.as_deref() == entry.as_ref().map(|entry| entry.value())
                 && stored.apps_version == self.state.apps_version()
                 && (stored.unreadable.is_empty() || stored.data_key == self.log.known_data_key())
@@ -170,6 +167,9 @@ impl SettingsStore {
         if let Some(stored) = cached.as_ref().filter(is_current) {
             return stored.clone();
         }
+        // the records of apps change in the same step
+        let _applying_waits = self.state.read_guard();
+        let generation = self.state.generation();
         let stored = Arc::new(self.decode_settings(&generation.entries));
         cached.insert(stored).clone()
     }

@@ -1,11 +1,15 @@
 //! Bulk delete: removes more keys than fit into one step: `FLUSHDB`, `FLUSHALL`, and `DEL` with
 //! many keys.
+//!
+//! If a later step fails, some keys are gone already. The client then gets "outcome unknown", because
+//! `TRYAGAIN` would tell it that nothing was done.
 
 use sojourn_base::error::{Error, Result};
+use sojourn_base::limits::REDIS_KEY_BYTES_MAX;
 use sojourn_store::decide::redis::{FLUSH_KEYS, check_flush_mode};
-use sojourn_store::decide::{Commands, Op, Outcome};
 
-use super::{Call, DATABASES, Keyspace, Reply, Scope};
+use super::transaction::submit_transaction;
+use super::{Call, DATABASES, Keyspace, Reply, Scope, TransactionResult, errors};
 
 /// Keys, and bytes of their names, that are removed in one step.
 pub(super) const BATCH_KEYS: usize = 500;
@@ -20,18 +24,23 @@ impl Keyspace {
             return Ok(error);
         }
         let is_all = call.0[0].eq_ignore_ascii_case(b"flushall");
-        for db in if is_all {
+        let databases = if is_all {
             0..DATABASES
         } else {
             scope.db..scope.db + 1
-        } {
+        };
+        let mut has_removed = false;
+        for db in databases {
             let scope = Scope {
                 db,
                 ..scope.clone()
             };
             for _ in 0..FLUSH_ROUNDS_MAX {
-                if !self.flush_round(&scope).await? {
-                    break;
+                match self.flush_round(&scope).await {
+                    Ok(true) => has_removed = true,
+                    Ok(false) => break,
+                    Err(_) if has_removed => return Err(Error::OutcomeUnknown),
+                    Err(error) => return Err(error),
                 }
             }
         }
@@ -63,12 +72,15 @@ impl Keyspace {
         if let Err(refusal) = scope.check_access(keys) {
             return Ok(refusal);
         }
+        if keys.iter().any(|raw| raw.len() > REDIS_KEY_BYTES_MAX) {
+            return Ok(errors::key_too_long());
+        }
         let _lock = self.slow_read_locks.lock(scope).await;
         self.remove_in_batches(scope, "del", keys).await
     }
 
     /// Removes keys with `command`, in steps, so that other clients run in between. Returns the sum
-    /// of the replies, or the first error.
+    /// of the replies, or the error of the first step.
     async fn remove_in_batches<N: AsRef<[u8]>>(
         &self,
         scope: &Scope,
@@ -78,6 +90,7 @@ impl Keyspace {
         let mut rest = names;
         let mut removed = 0;
         while !rest.is_empty() {
+            let is_first = rest.len() == names.len();
             let mut bytes = 0;
             let fits = |name: &&N| {
                 bytes += name.as_ref().len();
@@ -88,23 +101,16 @@ impl Keyspace {
             rest = remaining;
             let arguments =
                 std::iter::once(command.as_bytes()).chain(batch.iter().map(AsRef::as_ref));
-            let commands = Commands {
-                scope: scope.clone(),
-                calls: vec![Call::new(arguments)],
-                watched: Vec::new(),
-                is_atomic: true,
-            };
-            match self.log.submit(Op::RunCommands(Box::new(commands))).await? {
-                Outcome::Replies(replies) => match replies.into_iter().next() {
-                    Some(Reply::Int(count)) => removed += count,
-                    Some(error @ Reply::Error(_)) => return Ok(error),
-                    _ => {}
-                },
-                other => {
-                    return Err(Error::Internal(format!(
-                        "unexpected outcome of a removal: {other:?}"
-                    )));
+            let calls = vec![Call::new(arguments)];
+            let result = submit_transaction(&*self.log, scope, calls, Vec::new()).await;
+            match result.map(TransactionResult::into_first_reply) {
+                Ok(Some(Reply::Int(count))) => removed += count,
+                Ok(Some(Reply::Error(_))) | Err(_) if !is_first => {
+                    return Err(Error::OutcomeUnknown);
                 }
+                Ok(Some(error @ Reply::Error(_))) => return Ok(error),
+                Ok(_) => {}
+                Err(error) => return Err(error),
             }
         }
         Ok(Reply::Int(removed))

@@ -18,6 +18,7 @@ use sojourn_store::state::{Generation, NEVER, State};
 use super::imported_key::{
     Base64Bytes, ImportedKey, ImportedValue, KeyImportChunk, KeyImportResult, OverwriteCondition,
 };
+use super::transaction::{TransactionResult, submit_transaction};
 
 const KEYS_PER_OP: usize = 64;
 /// Operations in flight.
@@ -90,9 +91,9 @@ impl KeyImporter {
             .iter()
             .filter_map(|key| set_call(key, self.log.to_date(now), &["NX"]))
             .collect();
-        let replies = self.run(scope, calls, Vec::new()).await?;
+        let replies = self.run_pipeline(scope, calls).await?;
         let mut done = Vec::with_capacity(keys.len());
-        for (key, reply) in keys.into_iter().zip(replies.unwrap_or_default()) {
+        for (key, reply) in keys.into_iter().zip(replies) {
             done.push(match reply {
                 Reply::Error(why) => reject_key(&why)?,
                 Reply::Null => self.compare_existing(scope, key, now).await?,
@@ -155,7 +156,7 @@ impl KeyImporter {
         now: Millis,
         over: Option<u64>,
     ) -> Result<KeyImportResult> {
-        // otherwise the old value would be removed, and the list refused
+        // an older leader would remove the old value, and refuse the list
         if matches!(key.holds, ImportedValue::List(_)) && self.log.format() < LISTS {
             return reject_key("it is a list, and the cluster is not upgraded yet");
         }
@@ -167,11 +168,11 @@ impl KeyImporter {
             })
             .into_iter()
             .collect();
-        let Some(replies) = self
-            .run(scope, overwrite_calls(key, self.log.to_date(now)), watched)
-            .await?
-        else {
-            return Ok(KeyImportResult::Kept);
+        let calls = overwrite_calls(key, self.log.to_date(now));
+        let replies = match submit_transaction(&*self.log, scope, calls, watched).await? {
+            TransactionResult::Replies(replies) => replies,
+            TransactionResult::WatchedKeyChanged => return Ok(KeyImportResult::Kept),
+            TransactionResult::Refused(refusal) => vec![refusal.error],
         };
         let refusal = replies.into_iter().find_map(|reply| {
             if let Reply::Error(why) = reply {
@@ -195,26 +196,26 @@ impl KeyImporter {
         })
     }
 
-    /// Runs commands as one step; `None` if a watched key has changed.
-    async fn run(
-        &self,
-        scope: &Scope,
-        calls: Vec<Call>,
-        watched: Vec<WatchedKey>,
-    ) -> Result<Option<Vec<Reply>>> {
-        let commands = Commands {
-            scope: scope.clone(),
-            calls,
-            watched,
-            is_atomic: true,
-        };
-        match self.log.submit(Op::RunCommands(Box::new(commands))).await? {
-            Outcome::Replies(replies) => Ok(Some(replies)),
-            Outcome::Aborted => Ok(None),
-            other => Err(Error::Internal(format!(
-                "unexpected outcome of an import: {other:?}"
-            ))),
+    /// Runs commands that do not depend on each other, in as many steps as the leader needs.
+    async fn run_pipeline(&self, scope: &Scope, calls: Vec<Call>) -> Result<Vec<Reply>> {
+        let mut replies = Vec::with_capacity(calls.len());
+        while replies.len() < calls.len() {
+            let commands = Commands {
+                scope: scope.clone(),
+                calls: calls[replies.len()..].to_vec(),
+                watched: Vec::new(),
+                is_atomic: false,
+            };
+            match self.log.submit(Op::RunCommands(Box::new(commands))).await? {
+                Outcome::Replies(more) if !more.is_empty() => replies.extend(more),
+                other => {
+                    return Err(Error::Internal(format!(
+                        "unexpected outcome of an import: {other:?}"
+                    )));
+                }
+            }
         }
+        Ok(replies)
     }
 
     fn reader<'a>(&self, generation: &'a Generation, scope: &'a Scope) -> CommandReader<'a> {

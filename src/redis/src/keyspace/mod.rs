@@ -7,7 +7,7 @@
 //! # The path of a request
 //!
 //! 1. `resp` passes the commands that a client sent together to [`Keyspace::run`], and a
-//!    transaction to [`Keyspace::transact`].
+//!    transaction to [`Keyspace::transact`] (`transaction`).
 //! 2. `pipeline` splits them. Reads before the first write are answered from local memory, after a
 //!    read index from the leader. From the first write to the last, commands go to the leader in
 //!    batches; each batch is one operation and at most one log record.
@@ -44,6 +44,7 @@ pub mod pubsub;
 mod scan_cache;
 mod script_cache;
 pub mod tracking;
+mod transaction;
 mod unread_replies;
 mod waiters;
 
@@ -63,28 +64,22 @@ use script_cache::ScriptCache;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::RedisReadMode;
 use sojourn_base::error::{Error, Result};
-use sojourn_base::limits::{REDIS_REQUEST_BYTES_MAX, SIGN_IN_RESERVE_PERCENT};
+use sojourn_base::limits::SIGN_IN_RESERVE_PERCENT;
 pub use sojourn_store::decide::notify::KEYSPACE_EVENTS_SETTING as EVENTS;
 use sojourn_store::decide::notify::{APP_KEYSPACE_EVENTS_SETTING, EnabledKeyspaceEvents};
 use sojourn_store::decide::redis::CommandReader;
 pub use sojourn_store::decide::redis::{
     Access, AppScope, BlockingCall, Call, CommandSpec, DATABASES, DatabaseStats, Glob, KeySpec,
-    NameTable, Reply, Scope, WatchedKey, accepts_arity, all_commands, errors, find_command,
-    format_double, parse_int, parse_select, sha1_hex, unknown_command,
+    NameTable, Refusal, Reply, Scope, WatchedKey, accepts_arity, all_commands, errors,
+    find_command, format_double, parse_int, parse_select, sha1_hex, unknown_command,
 };
-use sojourn_store::decide::{Commands, CompareAndSet, Op, Outcome};
+use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::format::OLDEST;
 use sojourn_store::state::{Generation, Key, State};
 use tracking::Tracking;
+pub use transaction::TransactionResult;
 pub use unread_replies::{CloseConnection, UnreadReplies};
 pub use waiters::{Waiter, Waiters};
-
-/// Keys that `WATCH` reads before it yields to other clients on the thread.
-const WATCHES_PER_TURN: usize = 200;
-/// Largest transaction including the texts of its scripts: it may name one script thousands of
-/// times.
-const TRANSACTION_BYTES_MAX: usize = 2 * REDIS_REQUEST_BYTES_MAX;
 
 /// Attempts to change a value that other clients change at the same time.
 const COMPARE_AND_SET_TRIES_MAX: usize = 8;
@@ -303,76 +298,6 @@ impl Keyspace {
         };
         self.update_internal_key(scope, &Key::setting(APP_KEYSPACE_EVENTS_SETTING), change)
             .await
-    }
-
-    /// Reads the versions of keys, for `WATCH`.
-    ///
-    /// # Errors
-    /// `Unavailable` if no leader answers.
-    pub async fn watch(&self, scope: &Scope, keys: &[Bytes]) -> Result<Vec<WatchedKey>> {
-        self.ensure_fresh().await?;
-        let generation = self.state.generation();
-        let reader = self.reader(&generation, scope);
-        let mut watched = Vec::with_capacity(keys.len());
-        for chunk in keys.chunks(WATCHES_PER_TURN) {
-            {
-                let _guard = self.state.read_guard();
-                watched.extend(chunk.iter().map(|raw| reader.watch_key(raw)));
-            }
-            tokio::task::yield_now().await;
-        }
-        Ok(watched)
-    }
-
-    /// Runs commands as one step if no watched key has changed; otherwise returns `None`.
-    ///
-    /// # Errors
-    /// `Unavailable`, `OutcomeUnknown`.
-    pub async fn transact(
-        &self,
-        scope: &Scope,
-        calls: Vec<Call>,
-        watched: Vec<WatchedKey>,
-    ) -> Result<Option<Vec<Reply>>> {
-        // an older leader would refuse the commands that it does not know, and run the others
-        let formats = calls
-            .iter()
-            .filter_map(|call| Some(call.spec()?.since_format));
-        if let Some(format) = formats.max().filter(|format| *format > OLDEST) {
-            self.log.needs(format)?;
-        }
-        let mut calls = calls;
-        let rejected = self.resolve_evalsha(scope, &mut calls).await;
-        // replaced by a command without effect, so that the positions of the replies stay the same
-        rejected
-            .iter()
-            .for_each(|(at, _)| calls[*at] = Call::new(["echo", ""]));
-        let published = self.find_published(&calls);
-        let commands = Commands {
-            scope: scope.clone(),
-            calls,
-            watched,
-            is_atomic: true,
-        };
-        if commands.approx_bytes() > TRANSACTION_BYTES_MAX {
-            let too_large =
-                Reply::err("ERR the transaction is too large, including the texts of its scripts");
-            return Ok(Some(vec![too_large; commands.calls.len()]));
-        }
-        match self.log.submit(Op::RunCommands(Box::new(commands))).await? {
-            Outcome::Replies(mut replies) => {
-                self.count_receivers(scope, published, &mut replies).await;
-                for (at, refusal) in rejected {
-                    replies[at] = refusal;
-                }
-                Ok(Some(replies))
-            }
-            Outcome::Aborted => Ok(None),
-            Outcome::Full => Err(Error::Full),
-            other => Err(Error::Internal(format!(
-                "unexpected outcome of a transaction: {other:?}"
-            ))),
-        }
     }
 
     /// Waits until this node has applied every write that was acknowledged before the call.

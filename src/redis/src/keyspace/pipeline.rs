@@ -8,7 +8,7 @@
 use bytes::Bytes;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::{READ_YIELD_WORK, REDIS_OP_BYTES_MAX, REDIS_OP_COMMANDS_MAX};
-use sojourn_store::decide::redis::{CommandReader, RunsOn, WorkLimit};
+use sojourn_store::decide::redis::{CommandReader, RunsOn, Txn, WorkLimit};
 use sojourn_store::decide::{Commands, Op, Outcome};
 use sojourn_store::replicated_log::Consistency;
 
@@ -81,11 +81,12 @@ impl Keyspace {
         let calls = &calls[..count];
         if count > 0 && !self.is_up_to_date() {
             // a touch that must be written goes to the leader anyway, without a read index first
-            if is_deadline_change(&calls[0])
-                && self.read_from_memory(scope, &calls[..1], &mut UnreadReplies::default())
-                    == LocalReadProgress::NeedsWrite
-            {
-                return;
+            if is_deadline_change(&calls[0]) {
+                let mut discarded = UnreadReplies::default();
+                let progress = self.read_from_memory(scope, &calls[..1], &mut discarded);
+                if progress.await == LocalReadProgress::NeedsWrite {
+                    return;
+                }
             }
             if self.are_reads_fresh()
                 && let Err(error) = self.log.refresh().await
@@ -136,7 +137,7 @@ impl Keyspace {
         loop {
             let before = out.len();
             let confirmed = self.log.last_confirmation();
-            let progress = self.read_from_memory(scope, calls, out);
+            let progress = self.read_from_memory(scope, calls, out).await;
             let is_slow = progress == LocalReadProgress::Partial && out.len() == before;
             if is_slow {
                 out.push(self.read_off_thread(scope, &calls[0]).await?);
@@ -158,44 +159,19 @@ impl Keyspace {
 
     /// Answers reads from memory, up to the first touch that would write, or until the work of one
     /// turn is done.
-    fn read_from_memory(
+    async fn read_from_memory(
         &self,
         scope: &Scope,
         calls: &[Call],
         out: &mut UnreadReplies,
     ) -> LocalReadProgress {
-        let generation = self.state.current();
-        let reader = self.reader(&generation, scope);
-        let work = WorkLimit::new(READ_YIELD_WORK);
-        let _guard = self.state.read_guard();
-        reader.with_txn(&work, |txn| {
-            for call in calls {
-                if work.is_spent() || out.is_full() {
-                    return LocalReadProgress::Partial;
-                }
-                let is_touch = is_deadline_change(call);
-                let reply = if is_touch {
-                    txn.run_if_unchanged(call)
-                } else {
-                    Some(txn.read(call))
-                };
-                match reply {
-                    None => return LocalReadProgress::NeedsWrite,
-                    // rejected only because it exceeds the work of one turn
-                    Some(_) if work.is_exceeded() && is_touch => {
-                        return LocalReadProgress::NeedsWrite;
-                    }
-                    Some(_) if work.is_exceeded() => return LocalReadProgress::Partial,
-                    Some(reply) => out.push(reply),
-                }
-            }
-            // after a full turn, other clients run first
-            if work.is_spent() {
-                LocalReadProgress::Partial
-            } else {
-                LocalReadProgress::Complete
-            }
-        })
+        let read = || {
+            let generation = self.state.current();
+            let work = WorkLimit::new(READ_YIELD_WORK);
+            let reader = self.reader(&generation, scope);
+            reader.with_txn(&work, |txn| run_reads(txn, &work, calls, out))
+        };
+        self.state.read_between_records(read).await
     }
 
     /// Runs an expensive read off the async threads. Each app runs one at a time.
@@ -290,7 +266,10 @@ impl Keyspace {
         let result = match &*name {
             b"flushdb" | b"flushall" => self.flush(scope, call).await,
             b"del" | b"unlink" => self.delete_many(scope, call).await,
-            _ => self.run_full_scan(scope, call).await,
+            _ => {
+                let reply = self.run_full_scan(scope, call).await;
+                reply.map(Reply::within_size_limit)
+            }
         };
         let is_outcome_unknown = matches!(result, Err(Error::OutcomeUnknown));
         let first = out.len();
@@ -300,6 +279,39 @@ impl Keyspace {
         } else {
             self.reserve_for_completed(scope, first, out)
         }
+    }
+}
+
+/// Answers reads until `work`, the limit of `txn`, is spent.
+fn run_reads(
+    txn: &mut Txn<'_, '_>,
+    work: &WorkLimit,
+    calls: &[Call],
+    out: &mut UnreadReplies,
+) -> LocalReadProgress {
+    for call in calls {
+        if work.is_spent() || out.is_full() {
+            return LocalReadProgress::Partial;
+        }
+        let is_touch = is_deadline_change(call);
+        let reply = if is_touch {
+            txn.run_if_unchanged(call)
+        } else {
+            Some(txn.read(call))
+        };
+        match reply {
+            None => return LocalReadProgress::NeedsWrite,
+            // rejected only because it exceeds the work of one turn
+            Some(_) if work.is_exceeded() && is_touch => return LocalReadProgress::NeedsWrite,
+            Some(_) if work.is_exceeded() => return LocalReadProgress::Partial,
+            Some(reply) => out.push(reply),
+        }
+    }
+    // after a full turn, other clients run first
+    if work.is_spent() {
+        LocalReadProgress::Partial
+    } else {
+        LocalReadProgress::Complete
     }
 }
 

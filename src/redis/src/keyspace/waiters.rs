@@ -215,8 +215,8 @@ impl Waiter<'_> {
 
     /// Has the leader run the call; `None` if another client was faster.
     async fn request(&self, call: Call) -> Result<Option<Reply>> {
-        let replies = self.keyspace.transact(&self.scope, vec![call], Vec::new());
-        match replies.await?.and_then(|mut replies| replies.pop()) {
+        let result = self.keyspace.transact(&self.scope, vec![call], Vec::new());
+        match result.await?.into_first_reply() {
             Some(Reply::Null | Reply::NullArray) | None => {
                 // until this node has applied what the other client did, it still sees the element
                 self.keyspace.ensure_fresh().await?;

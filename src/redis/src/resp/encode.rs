@@ -3,9 +3,8 @@
 //! Values are copied directly from the entry into the write buffer.
 
 use bytes::{BufMut as _, BytesMut};
-use sojourn_base::limits::REDIS_REPLY_BYTES_MAX;
 
-use crate::keyspace::{Reply, errors, format_double};
+use crate::keyspace::{Reply, format_double};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Proto {
@@ -32,15 +31,9 @@ pub struct ReplyEncoder {
 }
 
 impl ReplyEncoder {
-    /// Replaces a reply above the size limit with an error.
     pub fn new(reply: Reply, proto: Proto) -> Self {
-        let is_too_large = reply.item_count() > 0 && reply.approx_bytes() > REDIS_REPLY_BYTES_MAX;
         Self {
-            reply: Some(if is_too_large {
-                errors::reply_too_large()
-            } else {
-                reply
-            }),
+            reply: Some(reply),
             open_lists: Vec::new(),
             proto,
         }
@@ -239,17 +232,6 @@ mod tests {
                 [two, three]
             );
         }
-    }
-
-    #[test]
-    fn reply_above_limit_becomes_error() {
-        let large = Reply::Bulk(vec![b'x'; 1 << 20].into());
-        let encoded = encode_all(&Reply::Array(vec![large; 65]), Proto::Resp2);
-        assert!(
-            encoded.starts_with("-ERR the reply would be too large"),
-            "{}",
-            &encoded[..40]
-        );
     }
 
     #[test]

@@ -1,10 +1,10 @@
-//! Long step: decides a script that walks many keys, while the leader goes on with other Ops.
+//! Long step: decides a long script or transaction, while the leader goes on with other Ops.
 //!
-//! The script runs on another thread, without locks, and each entry that it reads is recorded. Then
+//! It runs on another thread, without locks, and each entry that it reads is recorded. Then
 //! the leader locks all keys for a moment, and accepts the change if those entries are still the
 //! same. The app's own writes wait meanwhile, so only people and other apps can change them.
 //!
-//! Keys that these others create meanwhile may be missing in the script's `SCAN` and `KEYS`.
+//! Keys that these others create meanwhile may be missing in its `SCAN` and `KEYS`.
 
 use sojourn_base::clock::Millis;
 

@@ -19,16 +19,17 @@
 //!    (`notify`).
 //! 5. The caller gets an [`Outcome`]. A refusal is an outcome, not an error, and changes nothing.
 //!
-//! A script that needs more keys or more time than it has is dropped, and decided again in another
-//! [`RunMode`] (`run_mode`, `long_step`).
+//! A script or a transaction that needs more keys or more time than it has is undone, and decided
+//! again in another [`RunMode`] (`run_mode`, `long_step`). `brief` keeps long decisions off the
+//! threads that serve requests.
 //!
 //! Until the cluster is upgraded, `formats` keeps out of the log what older programs cannot read.
 //!
 //! # Decisions
 //!
 //! - **The result depends only on the overlay, the `Op` and the time.** Apart from commands that
-//!   pick random members, nothing here is random, and nothing reads a clock, except to stop scripts
-//!   that run too long. This makes whole histories testable without a cluster.
+//!   pick random members, nothing here is random, and nothing reads a clock, except to stop
+//!   commands that run too long. This makes whole histories testable without a cluster.
 //! - **Conditions are evaluated once, on the leader.** Followers remove expired entries at
 //!   different times and could decide differently. The cost is that every write goes to the leader,
 //!   even a `SET … NX` that changes nothing.
@@ -43,6 +44,7 @@
 //!   in.
 
 mod attempts;
+mod brief;
 mod conditions;
 pub mod foreign_session;
 mod formats;
@@ -66,6 +68,7 @@ mod uses;
 
 use bytes::Bytes;
 
+pub use self::brief::{BRIEF_TIME_MAX, decide_briefly};
 pub use self::formats::for_first_version;
 pub use self::locks::{Locks, required_locks};
 pub use self::long_step::LongStep;
@@ -74,9 +77,9 @@ pub use self::op::{
     AttemptBudget, BeginSession, CompareAndSet, Condition, EditSession, EndUserSessions, Op,
     Outcome, ProvedSession, QueuedMail, RefundAttempts,
 };
-pub use self::overlay::Overlay;
+pub use self::overlay::{Overlay, Stopwatch};
 pub use self::postpone::Postponement;
-pub use self::redis::{Call, Commands, Reply, Scope};
+pub use self::redis::{Call, Commands, Refusal, Reply, Scope};
 pub use self::run_mode::RunMode;
 pub use self::uses::remaining_uses;
 

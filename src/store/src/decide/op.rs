@@ -9,7 +9,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::postpone::Postponement;
-use super::redis::{Commands, Reply};
+use super::redis::{Commands, Refusal, Reply};
 use crate::state::activity::ActivityEvent;
 use crate::state::codec::{self, Framed};
 use crate::state::{Entry, Key, Proof, SignedIn, UserChange, UserOutcome};
@@ -279,6 +279,8 @@ pub enum Outcome {
     ClientQuotaExceeded,
     /// Another node could not read the change, because the cluster is not upgraded yet.
     NeedsUpgrade,
+    /// A Redis transaction has met a limit, so nothing was done.
+    Refused(Refusal),
 }
 
 impl Outcome {
@@ -349,6 +351,7 @@ impl fmt::Debug for Outcome {
             Self::Aborted => f.write_str("Aborted"),
             Self::ClientQuotaExceeded => f.write_str("ClientQuotaExceeded"),
             Self::NeedsUpgrade => f.write_str("NeedsUpgrade"),
+            Self::Refused(refusal) => refusal.fmt(f),
         }
     }
 }

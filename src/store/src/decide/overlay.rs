@@ -20,7 +20,7 @@ use crate::state::format::NEWEST;
 use crate::state::memory_usage::MemoryOwner;
 use crate::state::{Effect, Entries, Entry, Key, KeyPrefixes, SessionMeta, read_epoch};
 
-/// Returns how long the current decision has taken so far.
+/// Returns how much CPU time the current decision has taken so far.
 pub type Stopwatch = Arc<dyn Fn() -> Duration + Send + Sync>;
 
 /// Who needs more memory. Each class has its own limit.
@@ -80,11 +80,13 @@ pub struct Overlay<'a> {
     /// The session that requests the `Op`, if it is refused without it
     /// ([`Op::IfSessionLive`](super::Op::IfSessionLive)).
     pub(super) requester: Option<Key>,
-    /// Limits the time of scripts, if set.
+    /// Limits the time of scripts and transactions, if set.
     stopwatch: Option<Stopwatch>,
     /// Counts the receivers of messages that scripts publish. Without it, there are none.
     pub(super) receiver_counter: Option<Arc<dyn ReceiverCounter>>,
     pub(super) run_mode: RunMode,
+    /// Whether this is a brief attempt (`brief`).
+    pub(super) is_brief: bool,
     /// Set if the last `Op` was dropped, and must be decided again in this mode.
     pub(super) next_run_mode: Option<RunMode>,
     /// In a long step, each applied entry as it was first read.
@@ -110,6 +112,7 @@ impl<'a> Overlay<'a> {
             stopwatch: None,
             receiver_counter: None,
             run_mode: RunMode::Once,
+            is_brief: false,
             next_run_mode: None,
             reads: RefCell::default(),
         }

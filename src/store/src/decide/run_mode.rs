@@ -1,7 +1,7 @@
 //! Run mode: which keys an `Op` may use while it is decided, and for how long.
 //!
-//! What a script needs shows only while it runs. If it needs more than its mode allows, its effects
-//! are dropped, and the leader decides the `Op` again in another mode.
+//! What a script or a transaction needs shows only while it runs. If it needs more than its mode
+//! allows, its effects are undone, and the leader decides the `Op` again in another mode.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ pub enum RunMode {
 }
 
 impl RunMode {
-    /// The mode for a script that has exceeded the limits of this one.
+    /// The mode for an `Op` that has exceeded the limits of this one.
     pub(super) fn longer(self) -> Option<Self> {
         match self {
             Self::Shared | Self::Alone => Some(Self::Long),

@@ -51,6 +51,7 @@ mod admin;
 mod clock_follower;
 mod cluster_clock;
 mod context;
+mod hand_off;
 mod log_ticks;
 mod maintenance;
 pub(crate) mod membership;

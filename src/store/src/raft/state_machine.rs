@@ -2,7 +2,7 @@
 //! when openraft asks.
 //!
 //! `state` defines what a record means; this module only passes records on, on a blocking thread if
-//! they change users in SQLite. After a restart the state is rebuilt from the last snapshot and the
+//! they change users in SQLite or are large. After a restart the state is rebuilt from the last snapshot and the
 //! log after it, so `applied_state` returns the snapshot's index, not SQLite's. openraft purges the
 //! log after a snapshot, so a snapshot is reported only once it is on disk. A snapshot that cannot
 //! be written does not stop the node.
@@ -24,7 +24,7 @@ use super::snapshot::paths::{
 use crate::raft::rpc::body::TempFile;
 use crate::raft::store::approx_entry_bytes;
 use crate::raft::types::{self, Applied, LogId, SnapshotMeta, StoredMembership, TypeConfig};
-use crate::state::{Entry, Generation, Record, State, UserOutcome, codec, files, snapshot};
+use crate::state::{Effect, Entry, Generation, Record, State, UserOutcome, codec, files, snapshot};
 
 /// A snapshot with its metadata, as openraft passes it on.
 pub type Snapshot = types::SnapshotOf<SnapshotFile>;
@@ -125,6 +125,7 @@ impl StateMachine {
         let changes_users = batch
             .iter()
             .any(|(_, record)| record.changes.iter().any(|c| c.user_change.is_some()));
+        let work: usize = batch.iter().map(|(_, record)| apply_work(record)).sum();
         let state = self.state.clone();
         let apply = move || {
             let records: Vec<(u64, &Record)> = batch
@@ -133,7 +134,7 @@ impl StateMachine {
                 .collect();
             state.apply(&records)
         };
-        if changes_users {
+        if changes_users || work > BRIEF_APPLY_WORK_MAX {
             tokio::task::spawn_blocking(apply)
                 .await
                 .map_err(io::Error::other)?
@@ -141,6 +142,21 @@ impl StateMachine {
             apply()
         }
     }
+}
+
+/// Most work of records that are applied on a thread that also serves requests: 2 or 3 ms.
+const BRIEF_APPLY_WORK_MAX: usize = 1_500;
+
+/// The work of applying a record, in units of a microsecond or two: a key that is written, a splice,
+/// or a KiB that is copied.
+fn apply_work(record: &Record) -> usize {
+    let effects = record.changes.iter().flat_map(|change| &change.effects);
+    let work = effects.map(|effect| match effect {
+        Effect::Put(_, entry) => 1 + (entry.len() >> 10),
+        Effect::Edit(_, edit) => 1 + edit.splices.len() + (edit.approx_bytes() >> 10),
+        Effect::Remove(_) | Effect::Notify(_) => 1,
+    });
+    work.sum()
 }
 
 /// Most log entries that are applied in one batch.
@@ -347,7 +363,7 @@ mod tests {
     use std::fs;
 
     use super::*;
-    use crate::state::{Change, Effect, Key, NEVER};
+    use crate::state::{Change, Key, NEVER};
 
     fn put(machine: &mut StateMachine, index: u64, key: &str) {
         let effects = vec![Effect::Put(Key::new(key), Entry::plain(b"", NEVER, 1))];

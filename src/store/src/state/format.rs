@@ -14,7 +14,7 @@ use super::{Entries, Key, codec};
 pub const OLDEST: u32 = 1;
 /// The newest format that this program reads and writes. Raise it for each new step, and give the
 /// step a name below.
-pub const NEWEST: u32 = APP_RULES;
+pub const NEWEST: u32 = REFUSED_TRANSACTIONS;
 
 /// Snapshots contain the users' database with rows of frames. Before, each field of a user had a
 /// column. The log can change the status of an account, and Ops can require a live session.
@@ -65,6 +65,8 @@ pub const CONDITIONS: u32 = 9;
 pub const LANGUAGES: u32 = 9;
 /// Access rules admit AI agents, whose grants name a resource.
 pub const AGENTS: u32 = 9;
+/// The leader tells a follower that it has refused a transaction as a whole.
+pub const REFUSED_TRANSACTIONS: u32 = 10;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

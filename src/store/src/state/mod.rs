@@ -106,6 +106,7 @@ use arc_swap::ArcSwap;
 use parking_lot::RwLock;
 use sojourn_base::clock::Millis;
 use sojourn_base::fault_injection::{self, Fault};
+use tokio::sync::Notify;
 
 pub use app::{AppRecord, OauthClient};
 pub use collection_edit::{CollectionEdit, EditBase};
@@ -143,6 +144,8 @@ pub struct State {
     receivers: ArcSwap<Vec<Arc<dyn NotificationReceiver>>>,
     /// Held for writing while a record is applied.
     apply_lock: RwLock<()>,
+    /// Wakes the tasks that have found `apply_lock` held.
+    apply_unlocked: Notify,
 }
 
 /// Receives the notifications of applied records.
@@ -182,6 +185,7 @@ impl State {
             applied: AtomicU64::new(0),
             receivers: ArcSwap::default(),
             apply_lock: RwLock::default(),
+            apply_unlocked: Notify::new(),
         })
     }
 
@@ -208,8 +212,23 @@ impl State {
     }
 
     /// Blocks the applying of records. For callers that read several entries that belong together.
+    ///
+    /// It blocks the thread while a record is applied, which can take 0.1 s. Async tasks use
+    /// [`read_between_records`](Self::read_between_records).
     pub fn read_guard(&self) -> impl Drop + '_ {
         self.apply_lock.read()
+    }
+
+    /// Calls `read` while no record is applied. It must not take long.
+    pub async fn read_between_records<T>(&self, read: impl FnOnce() -> T) -> T {
+        loop {
+            // created first, so that it cannot miss the end of a record
+            let unlocked = self.apply_unlocked.notified();
+            if let Some(_guard) = self.apply_lock.try_read() {
+                return read();
+            }
+            unlocked.await;
+        }
     }
 
     /// The entry of a key, if it is live at `now`.
@@ -276,6 +295,7 @@ impl State {
             let write_guard = self.apply_lock.write();
             effects().for_each(|effect| generation.entries.apply(effect, *index));
             drop(write_guard);
+            self.apply_unlocked.notify_waiters();
             generation.entries.remove_expired_collections(record.stamp);
             let receivers = self.receivers.load();
             for receiver in receivers.iter() {

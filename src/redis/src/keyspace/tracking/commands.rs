@@ -14,8 +14,8 @@ use super::Tracker;
 use crate::keyspace::bulk_delete::BATCH_KEYS;
 use crate::keyspace::script_cache::command_for_text;
 use crate::keyspace::{
-    Access, Call, CloseConnection, CommandSpec, KeySpec, Keyspace, Reply, Scope, UnreadReplies,
-    WatchedKey, error_reply, find_command, parse_select,
+    Access, Call, CloseConnection, CommandSpec, KeySpec, Keyspace, Scope, TransactionResult,
+    UnreadReplies, WatchedKey, error_reply, find_command, parse_select,
 };
 
 /// Keys that are registered before the task yields to other clients.
@@ -91,7 +91,7 @@ impl Keyspace {
         scope: &Scope,
         mut calls: Vec<Call>,
         watched: Vec<WatchedKey>,
-    ) -> Result<Option<Vec<Reply>>> {
+    ) -> Result<TransactionResult> {
         let keys = keys_read_by(client, scope, &calls);
         if !keys.is_empty() {
             self.ensure_fresh().await?;
@@ -102,11 +102,11 @@ impl Keyspace {
             let id = client.tracker.id.to_le_bytes();
             calls.push(Call::new([NAME_ORIGIN.name.as_bytes(), &id]));
         }
-        let mut replies = self.transact(scope, calls, watched).await?;
-        if let Some(replies) = &mut replies {
+        let mut result = self.transact(scope, calls, watched).await?;
+        if let TransactionResult::Replies(replies) = &mut result {
             replies.truncate(count);
         }
-        Ok(replies)
+        Ok(result)
     }
 
     /// Whether the tracker's writes name it. Until all nodes can read that, its client learns of its
@@ -142,8 +142,8 @@ impl Keyspace {
         let result = self
             .transact_tracked(client, scope, vec![call.clone()], Vec::new())
             .await;
-        let reply = result.and_then(|replies| {
-            let reply = replies.and_then(|mut replies| replies.pop());
+        let reply = result.and_then(|result| {
+            let reply = result.into_first_reply();
             reply.ok_or_else(|| Error::Internal("a write got no reply".into()))
         });
         let is_outcome_unknown = matches!(reply, Err(Error::OutcomeUnknown));

@@ -13,7 +13,7 @@ use sojourn_base::limits::{REDIS_TRACKED_PREFIX_BYTES_MAX, REDIS_TRACKED_PREFIXE
 use crate::keyspace::tracking::{
     Invalidation, InvalidationReceiver as _, TrackedClient, Tracker, TrackerSettings,
 };
-use crate::keyspace::{Call, Reply, WatchedKey, errors, parse_int};
+use crate::keyspace::{Call, Reply, TransactionResult, WatchedKey, errors, parse_int};
 use crate::resp::client_session::ClientSession;
 use crate::resp::clients::{ClientInfo, TrackingStatus};
 use crate::resp::invalidations::Route;
@@ -235,7 +235,7 @@ impl ClientSession {
         &self,
         calls: Vec<Call>,
         watched: Vec<WatchedKey>,
-    ) -> Result<Option<Vec<Reply>>> {
+    ) -> Result<TransactionResult> {
         let keyspace = &self.context.keyspace;
         match &self.tracking {
             Some(tracking) => {

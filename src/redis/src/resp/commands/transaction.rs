@@ -2,7 +2,7 @@
 //!
 //! At `EXEC`, the leader checks the watched keys and runs all commands on keys in one step.
 //! Commands without keys, such as `PING` and `INFO`, run here; their replies take their place among
-//! the others.
+//! the others. If a limit refuses the step, none of the commands runs.
 
 use std::collections::HashSet;
 
@@ -13,7 +13,8 @@ use sojourn_base::limits::{
 };
 
 use super::connection_commands::{self, Action};
-use crate::keyspace::{Call, Reply, WatchedKey, errors, parse_select};
+use super::subcommands;
+use crate::keyspace::{Call, Refusal, Reply, TransactionResult, WatchedKey, errors, parse_select};
 use crate::resp::client_session::ClientSession;
 use crate::resp::transaction_queue::TransactionQueue;
 
@@ -103,20 +104,28 @@ impl ClientSession {
         for call in queue.calls.iter().filter(|call| is_local(call)) {
             self.context.keyspace.cache_script(&self.scope, call);
         }
-        let replies = if key_calls.is_empty() && watched.is_empty() {
-            Ok(Some(Vec::new()))
+        let result = if key_calls.is_empty() && watched.is_empty() {
+            Ok(TransactionResult::Replies(Vec::new()))
         } else {
             self.transact(key_calls, watched).await
         };
-        let mut replies = match replies {
-            Ok(Some(replies)) => replies.into_iter(),
-            Ok(None) => return Reply::NullArray,
+        let mut replies = match result {
+            Ok(TransactionResult::Replies(replies)) => replies.into_iter(),
+            Ok(TransactionResult::WatchedKeyChanged) => return Reply::NullArray,
+            Ok(TransactionResult::Refused(Refusal { at, error })) => {
+                let mut key_calls = queue.calls.iter().filter(|call| !is_local(call));
+                if let Some(call) = key_calls.nth(at) {
+                    self.observe_reply(call, &error);
+                }
+                return discarded_because_of(&error);
+            }
             Err(error) => return self.error_reply(&error),
         };
         let mut all = Vec::with_capacity(queue.calls.len());
-        let mut local_bytes = 0;
+        let mut report_bytes = 0;
         for call in &queue.calls {
-            if is_local(call) && local_bytes > REDIS_EXEC_LOCAL_REPLY_BYTES {
+            let is_report = is_report(call);
+            if is_report && report_bytes > REDIS_EXEC_LOCAL_REPLY_BYTES {
                 all.push(errors::reply_too_large());
                 continue;
             }
@@ -124,7 +133,9 @@ impl ClientSession {
                 // boxed because the call is recursive for the compiler; a queued command is never
                 // `EXEC`
                 Box::pin(self.run_queued_command(call, &mut all)).await;
-                local_bytes += all.last().map_or(0, Reply::approx_bytes);
+                if is_report {
+                    report_bytes += all.last().map_or(0, Reply::approx_bytes);
+                }
                 continue;
             }
             let reply = replies.next().unwrap_or(Reply::Null);
@@ -145,6 +156,26 @@ impl ClientSession {
         self.is_closing |= matches!(error, Error::OutcomeUnknown);
         crate::keyspace::error_reply(error)
     }
+}
+
+/// The reply to an `EXEC` that a limit has refused. Redis words its own refusal for `OOM` like this.
+fn discarded_because_of(error: &Reply) -> Reply {
+    let text = error.error_text();
+    let why = text.strip_prefix("ERR ").unwrap_or(&text);
+    Reply::err(format!("EXECABORT Transaction discarded because of: {why}"))
+}
+
+/// Whether a command without keys changes nothing, and can have a much longer reply than its
+/// arguments. A committed transaction may leave out only these.
+fn is_report(call: &Call) -> bool {
+    connection_commands::find_called(call).is_some_and(|command| {
+        let name = subcommands::full_name(command.name, &call.0);
+        matches!(
+            command.action,
+            Action::Command | Action::Info | Action::Pubsub
+        ) || matches!(name, "client|list" | "client|trackinginfo" | "config|get")
+            || name.ends_with("|help")
+    })
 }
 
 /// Approximate bytes that a connection uses for watched keys.

@@ -1,11 +1,12 @@
 //! Commands: what a client sent together, as one `Op`.
 //!
-//! The leader runs them in one step, as far as the limits of a step allow (`run`).
+//! The leader runs them in one step, as far as the limits of a step allow (`step`).
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::call::Call;
+use super::reply::Reply;
 use super::scope::Scope;
 
 /// Commands that run one after another, with no other write between them.
@@ -14,8 +15,8 @@ pub struct Commands {
     pub scope: Scope,
     pub calls: Vec<Call>,
     pub watched: Vec<WatchedKey>,
-    /// Whether all commands must run in one step. Otherwise, commands beyond the limits of a step
-    /// are not run and get no reply.
+    /// Whether this is a transaction: all commands take effect, or none. In a pipeline, commands
+    /// beyond the limits of a step are not run and get no reply.
     pub is_atomic: bool,
 }
 
@@ -26,6 +27,14 @@ pub struct WatchedKey {
     pub raw: Bytes,
     /// Log index of the key's last write; 0 if the key did not exist.
     pub index: u64,
+}
+
+/// Why a transaction has changed nothing.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Refusal {
+    /// The position of the command that has met a limit.
+    pub at: usize,
+    pub error: Reply,
 }
 
 impl Commands {

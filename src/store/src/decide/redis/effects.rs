@@ -106,6 +106,12 @@ impl Effects {
         });
     }
 
+    /// Whether the running script has written a key.
+    pub fn has_script_written(&self) -> bool {
+        let script = self.script.as_ref();
+        script.is_some_and(|script| !script.entries.is_empty())
+    }
+
     pub fn undo_script(&mut self, overlay: &mut Overlay<'_>) {
         let Some(script) = self.script.take() else {
             return;

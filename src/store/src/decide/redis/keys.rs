@@ -296,9 +296,7 @@ pub(super) fn flushdb(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     check_flush_mode(args)?;
     let names = txn.flushed_names()?;
     if names.len() > FLUSHED_KEYS_MAX {
-        return Err(Reply::err(
-            "ERR too many keys to flush in one step; send FLUSHDB by itself",
-        ));
+        return Err(errors::too_many_keys_to_flush());
     }
     remove_silently(txn, &names);
     Ok(Reply::OK)

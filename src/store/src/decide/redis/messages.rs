@@ -63,7 +63,7 @@ pub(super) fn name_origin(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResul
 /// The name of a channel in the log. Each app has its own channels.
 fn internal_channel(txn: &Txn<'_, '_>, channel: &[u8]) -> Result<Vec<u8>, Reply> {
     if channel.len() > REDIS_CHANNEL_BYTES_MAX {
-        return Err(Reply::err("ERR channel name is too long"));
+        return Err(errors::channel_too_long());
     }
     Ok(match &txn.scope.app {
         Some(app) => notify::app_channel(&app.name, channel),

@@ -4,7 +4,7 @@
 //! 1. A client's command is a [`Call`]: a name with arguments, as it was sent. `command_table` lists
 //!    each command with its arity, its keys and its function.
 //! 2. Those that a client sent together are [`Commands`], with its [`Scope`]: what the client may
-//!    access. Only the leader runs commands that write (`run`), and only their effects enter the
+//!    access. Only the leader runs commands that write (`step`), and only their effects enter the
 //!    log. Any node runs commands that read (`reader`).
 //! 3. `run` checks a call, and calls its function, which is in the file of its type: `strings`,
 //!    `hash`, `list`, `set`, `sorted_set`, `keys`, `scan`, `scripts`. `absent` explains the commands
@@ -54,6 +54,7 @@ mod sorted_keys;
 mod sorted_set;
 mod sorted_set_combine;
 mod sorted_set_range;
+mod step;
 mod strings;
 mod txn;
 mod work_limit;
@@ -65,7 +66,7 @@ pub use command_table::{
     Access, CommandSpec, FLUSH_KEYS, KeySpec, NAME_ORIGIN, RunsOn, accepts_arity, all_commands,
     find_command,
 };
-pub use commands::{Commands, WatchedKey};
+pub use commands::{Commands, Refusal, WatchedKey};
 pub use glob::Glob;
 pub use keys::check_flush_mode;
 pub use messages::ReceiverCounter;
@@ -73,10 +74,10 @@ pub use name_table::NameTable;
 pub use number::{format_double, parse_float, parse_int};
 pub use reader::{CommandReader, DatabaseStats};
 pub use reply::{CommandResult, Reply, errors};
-pub(crate) use run::run_commands;
 pub use scan::ScanQuery;
 pub use scope::{AppScope, DATABASES, IMPORT_APP_NAME, Scope, parse_select};
 pub use scripts::sha1_hex;
 pub use sorted_keys::{ListVersion, SortedKeys};
+pub(crate) use step::run_commands;
 pub use txn::{KeyState, Txn};
 pub use work_limit::WorkLimit;

@@ -6,6 +6,7 @@ use std::borrow::Cow;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use sojourn_base::limits::REDIS_REPLY_BYTES_MAX;
 
 use crate::state::Entry;
 
@@ -96,12 +97,31 @@ impl Reply {
         }
     }
 
+    /// This reply, or an error if it is too large. Only for commands that have changed nothing.
+    #[must_use]
+    pub fn within_size_limit(self) -> Self {
+        if self.approx_bytes() > REDIS_REPLY_BYTES_MAX {
+            errors::reply_too_large()
+        } else {
+            self
+        }
+    }
+
     /// Number of items of a list, set or map; otherwise 0.
     pub fn item_count(&self) -> usize {
         match self {
             Self::Array(items) | Self::Set(items) | Self::Push(items) => items.len(),
             Self::Map(pairs) | Self::Pairs(pairs) => pairs.len() * 2,
             _ => 0,
+        }
+    }
+
+    /// The code and the message of an error; empty for other replies.
+    pub fn error_text(&self) -> Cow<'_, str> {
+        match self {
+            Self::Error(text) => Cow::Borrowed(text),
+            Self::RawError(bytes) => String::from_utf8_lossy(bytes),
+            _ => Cow::Borrowed(""),
         }
     }
 
@@ -149,17 +169,32 @@ impl std::fmt::Debug for Reply {
 
 /// Error replies, with Redis's texts where Redis has one.
 pub mod errors {
-    use sojourn_base::limits::{LONG_STEP_KEYS_MAX, REDIS_CHANNEL_BYTES_MAX};
+    use sojourn_base::limits::{LONG_STEP_KEYS_MAX, REDIS_CHANNEL_BYTES_MAX, STEP_WRITE_BYTES_MAX};
 
     use super::Reply;
     use crate::state::format::UPGRADE_NEEDED;
 
     /// Defines a function for each of these texts.
     macro_rules! fixed_texts {
-        ($($name:ident: $text:literal,)*) => {
+        ($($name:ident: $text:expr,)*) => {
             $(pub fn $name() -> Reply {
                 Reply::err($text)
             })*
+        };
+    }
+
+    /// Like `fixed_texts`, for the errors that [`is_from_limit`] recognizes.
+    macro_rules! limit_texts {
+        ($($name:ident: $text:expr,)*) => {
+            fixed_texts! { $($name: $text,)* }
+
+            /// Whether a limit has refused a command, which is not wrong in itself.
+            ///
+            /// Redis never meets such a limit in the middle of a transaction or a script, so no app
+            /// is prepared for it. These are therefore undone.
+            pub fn is_from_limit(reply: &Reply) -> bool {
+                reply.is_error() && ($(*reply == $name())||*)
+            }
         };
     }
 
@@ -168,34 +203,32 @@ pub mod errors {
         syntax: "ERR syntax error",
         not_an_integer: "ERR value is not an integer or out of range",
         not_a_float: "ERR value is not a valid float",
-        reply_too_large: "ERR the reply would be too large; request it in parts",
-        too_much_work: "ERR too much work for one step; split the command",
-        too_many_keys: "ERR too many keys to scan in one step; send this command outside transactions and scripts, or \
-                        use SCAN",
         no_such_key: "ERR no such key",
-        string_too_long: "ERR string exceeds maximum allowed size (proto-max-bulk-len)",
-        collection_too_large: "ERR collection exceeds maximum allowed size",
         overflow: "ERR increment or decrement would overflow",
         nan_or_infinity: "ERR increment would produce NaN or Infinity",
         out_of_range: "ERR value is out of range",
         not_positive: "ERR value is out of range, must be positive",
+    }
+
+    limit_texts! {
+        reply_too_large: "ERR the reply would be too large; request it in parts",
+        too_much_work: "ERR too much work for one step; split the command",
+        too_much_time: "ERR the transaction takes too long for one step; split it",
+        too_much_written: format!("ERR too much is written in one step: the limit is {} MiB", STEP_WRITE_BYTES_MAX >> 20),
+        too_many_keys: "ERR too many keys to scan in one step; send this command outside transactions and scripts, or \
+                        use SCAN",
+        too_many_keys_to_flush: "ERR too many keys to flush in one step; send FLUSHDB by itself",
+        too_many_keys_in_long_step: format!(
+            "ERR a script or a transaction may use at most {LONG_STEP_KEYS_MAX} keys; nothing was changed. Use SCAN \
+             outside of it"
+        ),
+        channel_too_long: "ERR channel name is too long",
+        key_too_long: "ERR key is too long",
+        string_too_long: "ERR string exceeds maximum allowed size (proto-max-bulk-len)",
+        collection_too_large: "ERR collection exceeds maximum allowed size",
+        pattern_too_long: format!("ERR a pattern may have at most {REDIS_CHANNEL_BYTES_MAX} bytes"),
         out_of_memory: "OOM command not allowed when used memory > 'maxmemory'.",
-    }
-
-    pub fn too_many_keys_in_long_step() -> Reply {
-        Reply::err(format!(
-            "ERR a script may use at most {LONG_STEP_KEYS_MAX} keys; nothing was changed. Use SCAN outside a script"
-        ))
-    }
-
-    pub fn upgrade_needed() -> Reply {
-        Reply::error_from_bytes(format!("ERR this command is {UPGRADE_NEEDED}").as_bytes())
-    }
-
-    pub fn pattern_too_long() -> Reply {
-        Reply::err(format!(
-            "ERR a pattern may have at most {REDIS_CHANNEL_BYTES_MAX} bytes"
-        ))
+        upgrade_needed: format!("ERR this command is {UPGRADE_NEEDED}").replace('\n', " "),
     }
 
     pub fn wrong_arity(command: &str) -> Reply {

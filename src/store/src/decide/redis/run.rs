@@ -1,88 +1,23 @@
-//! Run: runs commands, after the checks that all of them have in common.
+//! Run: runs one command, after the checks that all commands have in common.
 //!
 //! These are the number of arguments, the permission for the keys, the free memory, and the limits
 //! of a step.
 
 use bytes::Bytes;
-use sojourn_base::limits::{
-    PIPELINE_YIELD_WORK, REDIS_KEY_BYTES_MAX, STEP_REPLY_BYTES_MAX, STEP_WRITE_BYTES_MAX,
-};
+use sojourn_base::limits::{REDIS_KEY_BYTES_MAX, STEP_WRITE_BYTES_MAX};
 
 use super::absent::unknown_command;
 use super::call::Call;
 use super::command_table::{Access, CommandSpec};
-use super::commands::Commands;
-use super::reply::{Reply, errors};
+use super::reply::{CommandResult, Reply, errors};
 use super::scope::parse_select;
 use super::txn::Txn;
-use super::work_limit::{self, KEY_STEPS, WorkLimit};
-use crate::decide::overlay::Overlay;
-use crate::decide::{Outcome, RunMode};
-use crate::state::Change;
+use super::work_limit::{self, KEY_STEPS};
 
 /// Steps for each argument, which is read, compared or copied.
 const ARGUMENT_STEPS: usize = 8;
 /// Steps to write a key; every node applies the write.
 const WRITE_STEPS: usize = 768;
-
-/// Runs commands in order; each sees the effects of those before it. Effects are staged in the
-/// overlay. A step is limited in written bytes, reply bytes, work and time.
-pub(crate) fn run_commands(
-    overlay: &mut Overlay<'_>,
-    commands: &Commands,
-    change: &mut Change,
-) -> Outcome {
-    let work = WorkLimit::new(overlay.run_mode.work_max());
-    let mut txn = Txn::new(overlay, &commands.scope, &work);
-    if commands
-        .watched
-        .iter()
-        .any(|watched| txn.version(watched.db, &watched.raw) != watched.index)
-    {
-        return Outcome::Aborted;
-    }
-    let mut replies = Vec::with_capacity(commands.calls.len());
-    let mut reply_bytes = 0;
-    for call in &commands.calls {
-        let is_over = reply_bytes > STEP_REPLY_BYTES_MAX || txn.has_timed_out();
-        if !replies.is_empty() && !commands.is_atomic {
-            if is_over
-                || txn.effects.bytes() > STEP_WRITE_BYTES_MAX
-                || work.done() > PIPELINE_YIELD_WORK
-                || txn.run_mode() == RunMode::Long
-            {
-                break;
-            }
-            work.renew();
-        }
-        let reply = if is_over {
-            Reply::err("ERR not run: the commands before it used up the limits of one step")
-        } else {
-            txn.run_or_select(call)
-        };
-        if txn.overlay.next_run_mode.is_some() {
-            if commands.is_atomic || replies.is_empty() {
-                txn.effects.undo_all(txn.overlay);
-                return Outcome::Aborted;
-            }
-            // the script begins the client's next batch
-            txn.overlay.next_run_mode = None;
-            break;
-        }
-        if txn.overlay.has_read_too_much() {
-            let refused = if commands.is_atomic {
-                commands.calls.len()
-            } else {
-                1
-            };
-            return Outcome::Replies(vec![errors::too_many_keys_in_long_step(); refused]);
-        }
-        reply_bytes += reply.approx_bytes();
-        replies.push(reply);
-    }
-    change.effects = txn.into_effects();
-    Outcome::Replies(replies)
-}
 
 impl Txn<'_, '_> {
     /// Runs a command. `SELECT` changes the database for the commands after it.
@@ -111,13 +46,25 @@ impl Txn<'_, '_> {
         if !spec.accepts_arity(call.0.len()) {
             return errors::wrong_arity(spec.name);
         }
-        if let Err(refused) = self.check_call(spec, &call.0) {
-            return refused;
+        let reply = self
+            .run_checked(spec, &call.0)
+            .unwrap_or_else(|error| error);
+        if errors::is_from_limit(&reply) {
+            self.limit_error = Some(reply.clone());
         }
-        let reply = (spec.run)(self, &call.0[1..]).unwrap_or_else(|error| error);
+        reply
+    }
+
+    fn run_checked(&mut self, spec: &CommandSpec, call: &[Bytes]) -> CommandResult {
+        self.check_call(spec, call)?;
+        let reply = (spec.run)(self, &call[1..])?;
         self.work
             .count(reply.item_count() * work_limit::MEMBER_STEPS + reply.approx_bytes() / 64);
-        reply
+        // commands that write check the size of their replies first
+        Ok(match spec.access {
+            Access::Read => reply.within_size_limit(),
+            Access::Write => reply,
+        })
     }
 
     /// Runs a command that only reads.
@@ -152,7 +99,7 @@ impl Txn<'_, '_> {
             self.check_keys(keys)?;
         }
         if spec.access == Access::Write && self.effects.bytes() > STEP_WRITE_BYTES_MAX {
-            return Err(Reply::err("ERR too much is written in one step"));
+            return Err(errors::too_much_written());
         }
         if spec.deny_oom && self.is_out_of_memory(&keys.unwrap_or_default()) {
             return Err(errors::out_of_memory());
@@ -164,7 +111,7 @@ impl Txn<'_, '_> {
     fn check_keys(&self, keys: &[&Bytes]) -> Result<(), Reply> {
         self.scope.check_access(keys)?;
         if keys.iter().any(|raw| raw.len() > REDIS_KEY_BYTES_MAX) {
-            return Err(Reply::err("ERR key is too long"));
+            return Err(errors::key_too_long());
         }
         Ok(())
     }

@@ -46,6 +46,8 @@ pub struct Txn<'v, 'e> {
     pub(super) work: &'v WorkLimit,
     pub(super) db: u8,
     pub(super) effects: Effects,
+    /// The error of the last command or script that a limit has refused.
+    pub(super) limit_error: Option<Reply>,
     /// The stopwatch at the start of the step.
     started_at: Duration,
     /// The enabled keyspace events, read on first use.
@@ -66,6 +68,7 @@ impl<'v, 'e> Txn<'v, 'e> {
             work,
             db: scope.db,
             effects: Effects::default(),
+            limit_error: None,
             started_at,
             enabled_events: None,
             scan_list: None,
@@ -322,7 +325,7 @@ impl<'v, 'e> Txn<'v, 'e> {
 
     /// The stopwatch, if the overlay has one, and its value when the time of the step is over.
     pub(super) fn time_limit(&self) -> Option<(Stopwatch, Duration)> {
-        let ends_at = self.started_at + self.run_mode().time_max();
+        let ends_at = self.started_at + self.overlay.time_max();
         Some((self.overlay.stopwatch()?, ends_at))
     }
 
@@ -333,7 +336,7 @@ impl<'v, 'e> Txn<'v, 'e> {
         };
         let before = stopwatch();
         let result = work();
-        self.started_at += stopwatch() - before;
+        self.started_at += stopwatch().saturating_sub(before);
         result
     }
 

@@ -25,6 +25,8 @@ pub(super) const ENTRY_STEPS: usize = 64;
 /// The steps that are allowed, and those done so far.
 pub struct WorkLimit {
     max: Cell<usize>,
+    /// Work beyond this is refused too, but commands choose their method by `max`.
+    interrupted_at: usize,
     done: Cell<usize>,
     is_exceeded: Cell<bool>,
 }
@@ -40,8 +42,17 @@ impl WorkLimit {
     pub fn new(max: usize) -> Self {
         Self {
             max: Cell::new(max),
+            interrupted_at: usize::MAX,
             done: Cell::new(0),
             is_exceeded: Cell::new(false),
+        }
+    }
+
+    /// This limit for a brief attempt, which has the same result as a full one if it has any.
+    pub(super) fn interrupted_at(self, steps: usize) -> Self {
+        Self {
+            interrupted_at: steps,
+            ..self
         }
     }
 
@@ -51,7 +62,7 @@ impl WorkLimit {
     /// `ERR` if the work exceeds the limit.
     pub fn charge(&self, steps: usize) -> Result<(), Reply> {
         self.count(steps);
-        if self.done.get() <= self.max.get() {
+        if self.done.get() <= self.max.get().min(self.interrupted_at) {
             return Ok(());
         }
         self.is_exceeded.set(true);

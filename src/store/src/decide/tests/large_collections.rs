@@ -304,12 +304,15 @@ fn stopped_script_leaves_no_edit() {
     let world = World::with_collections(200);
     let script = "redis.call('SADD', 's', 'b') redis.call('RENAME', 's', 't') \
                   redis.call('DEL', 'l') while true do end";
-    let replies = replies(world.run(&admin(&[
-        &["SADD", "s", "a"],
-        &["COPY", "z", "l", "REPLACE"],
-        &["EVAL", script, "0"],
-        &["SADD", "s", "c"],
-    ])));
+    let calls = vec![
+        Call::new(["SADD", "s", "a"]),
+        Call::new(["COPY", "z", "l", "REPLACE"]),
+        Call::new(["EVAL", script, "0"]),
+        Call::new(["SADD", "s", "c"]),
+    ];
+    let (change, _) = world.decide(&transaction(Scope::of_admin(), calls.clone()));
+    assert!(change.is_empty());
+    let replies = replies(world.run(&pipeline(calls)));
     assert!(replies[2].is_error() && replies[3] == Reply::Int(1));
     let found = world.command(&["SMISMEMBER", "s", "a", "b", "c"]);
     assert_eq!(found, Reply::Array([1, 0, 1].map(Reply::Int).into()));

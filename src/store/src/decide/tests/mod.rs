@@ -23,6 +23,7 @@ mod replication;
 mod run_modes;
 mod scripts;
 mod step_limits;
+mod transactions;
 mod work_limit;
 
 use bytes::Bytes;
@@ -145,9 +146,21 @@ fn commands(scope: Scope, calls: &[&[&str]]) -> Op {
     transaction(scope, calls.iter().map(|args| Call::new(*args)).collect())
 }
 
+/// Commands of which the leader may leave some to another step.
+fn pipeline(calls: Vec<Call>) -> Op {
+    Op::RunCommands(Box::new(Commands {
+        scope: Scope::of_admin(),
+        calls,
+        watched: Vec::new(),
+        is_atomic: false,
+    }))
+}
+
+/// The replies of commands, or the one error with which a limit has refused all of them.
 fn replies(outcome: Outcome) -> Vec<Reply> {
     match outcome {
         Outcome::Replies(replies) => replies,
+        Outcome::Refused(refusal) => vec![refusal.error],
         other => panic!("the commands were refused: {other:?}"),
     }
 }

@@ -87,14 +87,19 @@ fn script_beyond_a_limit_changes_nothing() {
         "for i = 1, 9 do pcall(redis.call, 'SET', i, string.rep('x', 1e6)) end",
     ] {
         let script = format!("redis.call('DEL', 'k') redis.call('SET', 'new', 1) {excess}");
-        let outcome = world.run(&commands(
-            Scope::of_admin(),
-            &[&["SET", "k", "v"], &["EVAL", &script, "0"], &["KEYS", "*"]],
-        ));
-        let replies = replies(outcome);
-        assert!(replies[1].is_error(), "{excess}");
-        assert_eq!(replies[2], Reply::Array(vec![Reply::bulk("k")]), "{excess}");
-        assert_eq!(world.command(&["EXISTS", "k", "new"]), Reply::Int(1));
+        let calls = vec![
+            Call::new(["SET", "k", "v"]),
+            Call::new(["EVAL", &script, "0"]),
+        ];
+        let (change, outcome) = world.decide(&transaction(Scope::of_admin(), calls.clone()));
+        assert!(change.is_empty(), "{excess}");
+        assert!(matches!(outcome, Outcome::Refused(refusal) if refusal.at == 1));
+        assert!(
+            replies(world.run(&pipeline(calls)))[1].is_error(),
+            "{excess}"
+        );
+        let keys = world.command(&["KEYS", "*"]);
+        assert_eq!(keys, Reply::Array(vec![Reply::bulk("k")]), "{excess}");
         assert_eq!(text(&world.command(&["GET", "k"])), "v");
     }
 }

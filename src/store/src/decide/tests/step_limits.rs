@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use super::*;
+use crate::decide::redis::errors;
 
 #[test]
 #[ignore = "is slow (.ci/run)"]
@@ -279,15 +280,6 @@ fn script_writes_are_limited_to_one_record() {
     );
 }
 
-fn pipeline(calls: Vec<Call>) -> Op {
-    Op::RunCommands(Box::new(Commands {
-        scope: Scope::of_admin(),
-        calls,
-        watched: Vec::new(),
-        is_atomic: false,
-    }))
-}
-
 #[test]
 fn large_steps_are_split_or_refused() {
     let world = World::new();
@@ -301,13 +293,10 @@ fn large_steps_are_split_or_refused() {
         (vec![Reply::OK; 5], 5),
         "the rest is left for the next step"
     );
-    let (change, outcome) = world.decide(&transaction(Scope::of_admin(), sets));
-    let is_refused: Vec<bool> = replies(outcome).iter().map(Reply::is_error).collect();
-    assert_eq!(
-        (is_refused, change.effects.len()),
-        ([[false; 5].as_slice(), &[true; 15]].concat(), 5)
-    );
     world.apply(&change);
+    let (change, outcome) = world.decide(&transaction(Scope::of_admin(), sets));
+    assert!(change.is_empty());
+    assert_eq!(replies(outcome), [errors::too_much_written()]);
     let gets: Vec<Call> = (0..20).map(|_| Call::new(["GET", "k1"])).collect();
     let (_, outcome) = world.decide(&pipeline(gets));
     assert_eq!(replies(outcome).len(), 9, "replies are limited, too");
@@ -327,9 +316,12 @@ fn large_replies_are_refused() {
         Scope::of_admin(),
         &[&["HSET", "h", "f", &value], &["SADD", "s", &value]],
     ));
+    world.command(&["SET", "k", &value]);
     let fields = [&["HMGET", "h"][..], &["f"; 100]].concat();
+    let keys = [&["MGET"][..], &["k"; 100]].concat();
     for args in [
         &fields[..],
+        &keys[..],
         &["SRANDMEMBER", "s", "-60000"],
         &["HRANDFIELD", "h", "-60000", "WITHVALUES"],
     ] {

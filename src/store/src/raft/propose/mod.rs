@@ -12,3 +12,4 @@ mod op_formats;
 pub(crate) mod op_queues;
 pub(crate) mod pending_op;
 pub(crate) mod proposer;
+mod stopwatch;

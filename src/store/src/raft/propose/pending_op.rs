@@ -1,5 +1,7 @@
 //! Pending Op: an Op that waits for the leader's decision, with the channel to its caller.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use sojourn_base::error::{Error, Result};
@@ -8,12 +10,25 @@ use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
-use crate::decide::{Locks, LongStep, Op, Outcome, RunMode};
+use crate::decide::{Locks, LongStep, Op, Outcome, Reply, RunMode};
 
 /// How many Ops may wait in one queue.
 pub const QUEUE_MAX: usize = 8_192;
 /// How long an Op waits for a leader to decide it.
 pub const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
+/// Bytes of Redis replies in a response to a follower, from which on its further Ops are not
+/// decided. The last Op may add those of a pipeline, and one reply of the largest size.
+const RESPONSE_REPLY_BYTES_MAX: usize = 32 << 20;
+
+/// The approximate bytes of the Redis replies so far, for the Ops that a follower has sent together.
+#[derive(Clone, Default)]
+pub struct ResponseSize(Arc<AtomicUsize>);
+
+impl ResponseSize {
+    pub fn bytes(&self) -> usize {
+        self.0.load(Ordering::Relaxed)
+    }
+}
 
 /// The outcome of an Op, and the log entry that contains its effects.
 #[derive(Debug)]
@@ -29,8 +44,8 @@ pub struct PendingOp {
     op: Op,
     caller: oneshot::Sender<Result<IndexedOutcome>>,
     queued_at: Instant,
-    /// Whether another node sent it. It is then not forwarded again.
-    is_forwarded: bool,
+    /// Set if another node sent it. It is then not forwarded again.
+    response_size: Option<ResponseSize>,
     /// The locks that an app's commands need, once computed. They do not depend on the state.
     locks: Option<Locks>,
     run_mode: RunMode,
@@ -47,7 +62,7 @@ impl PendingOp {
                 op,
                 caller: sender,
                 queued_at: Instant::now(),
-                is_forwarded: false,
+                response_size: None,
                 locks: None,
                 run_mode: RunMode::Shared,
                 long_step: None,
@@ -57,11 +72,14 @@ impl PendingOp {
     }
 
     /// Creates a pending Op that another node has sent.
-    pub fn forwarded(op: Op) -> (Self, oneshot::Receiver<Result<IndexedOutcome>>) {
+    pub fn forwarded(
+        op: Op,
+        response_size: ResponseSize,
+    ) -> (Self, oneshot::Receiver<Result<IndexedOutcome>>) {
         let (pending, answer) = Self::new(op);
         (
             Self {
-                is_forwarded: true,
+                response_size: Some(response_size),
                 ..pending
             },
             answer,
@@ -69,7 +87,24 @@ impl PendingOp {
     }
 
     pub fn is_forwarded(&self) -> bool {
-        self.is_forwarded
+        self.response_size.is_some()
+    }
+
+    /// Whether its replies would reach the caller's node. If not, it must not be decided: the
+    /// follower sends it again in another request.
+    pub fn has_room_for_replies(&self) -> bool {
+        let size = self.response_size.as_ref();
+        size.is_none_or(|size| size.bytes() < RESPONSE_REPLY_BYTES_MAX)
+    }
+
+    /// Adds the replies of a decided Op to the size of its response.
+    pub fn count_replies(&self, outcome: &Outcome) {
+        if let Some(ResponseSize(size)) = &self.response_size
+            && let Outcome::Replies(replies) = outcome
+        {
+            let bytes = replies.iter().map(Reply::approx_bytes).sum();
+            size.fetch_add(bytes, Ordering::Relaxed);
+        }
     }
 
     pub fn op(&self) -> &Op {

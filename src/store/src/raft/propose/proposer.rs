@@ -7,8 +7,8 @@
 //! Ops of a record that was not appended are decided again. If the record may have been appended,
 //! their callers get "outcome unknown", and nothing is retried.
 //!
-//! A script that needs more keys or more time is put back with another `RunMode`. A long step runs
-//! on another thread, and returns to the queue to be confirmed.
+//! A script or a transaction that needs more keys or more time is put back with another `RunMode`. A
+//! long step runs on another thread, and returns to the queue to be confirmed.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use openraft::ReadPolicy;
 use openraft::errors::ClientWriteError;
 use openraft::impls::ProgressResponder;
 use openraft::raft::ClientWriteResult;
-use sojourn_base::clock::{Millis, thread_cpu_time};
+use sojourn_base::clock::Millis;
 use sojourn_base::error::Error;
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits::STEP_TIME_MAX;
@@ -29,13 +29,18 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::fair_queue::{BATCH_MAX, FairQueue, KeyLocks, ReadyOp, SLOW_OP};
+use super::fair_queue::{BATCH_MAX, FairQueue, KeyLocks, ReadyOp};
 use super::pending_op::{IndexedOutcome, LEADER_TIMEOUT, PendingOp, QUEUE_MAX, stopped_error};
-use crate::decide::{Locks, LongStep, Outcome, Overlay, RunMode, decide, required_locks};
+use super::stopwatch::start_stopwatch;
+use crate::decide::{
+    BRIEF_TIME_MAX, Locks, LongStep, Outcome, Overlay, RunMode, Stopwatch, decide, decide_briefly,
+    required_locks,
+};
 use crate::raft::context::RaftContext;
+use crate::raft::hand_off::hand_off;
 use crate::raft::store::approx_change_bytes;
 use crate::raft::types::{Applied, TypeConfig};
-use crate::state::{Entries, Key, Record};
+use crate::state::{Change, Entries, Key, Record};
 
 /// About how many bytes one record contains, and how long deciding it takes. The Op that reaches
 /// either limit is the record's last. Later Ops wait until the record is on disk, so it is a tenth
@@ -231,7 +236,7 @@ impl Proposer {
         let context = self.context.clone();
         self.long_steps.spawn_blocking(move || {
             let generation = context.state.generation();
-            let overlay = new_overlay(&context, &generation.entries, stamp, Instant::now());
+            let overlay = new_overlay(&context, &generation.entries, stamp, start_stopwatch());
             let step = catch_unwind(AssertUnwindSafe(|| LongStep::run(overlay, pending.op())));
             (pending, step.ok())
         });
@@ -277,14 +282,13 @@ impl Proposer {
         } else {
             (DECIDE_TIME_MAX, RECORD_BYTES_MAX)
         };
-        let started = Instant::now();
-        let cpu_before = thread_cpu_time();
-        let mut overlay = new_overlay(&self.context, &generation.entries, stamp, started)
+        let stopwatch = start_stopwatch();
+        let mut overlay = new_overlay(&self.context, &generation.entries, stamp, stopwatch.clone())
             .with_in_flight(self.in_flight_bytes as u64);
         let mut elapsed = Duration::ZERO;
         let mut bytes = 0;
         let mut ops = Vec::<DecidedOp>::new();
-        // Ops whose scripts need another mode
+        // Ops that need another mode
         let mut dropped = Vec::new();
         let mut record = Record {
             stamp,
@@ -296,27 +300,22 @@ impl Proposer {
             locks,
         }) = ready.next()
         {
-            let decided = match pending.take_long_step() {
-                Some(step) => Ok(step.confirm(&overlay)),
-                None if pending.run_mode() == RunMode::Long => {
-                    self.begin_long_step(pending, stamp, waiting);
-                    break;
-                }
-                None => {
-                    overlay.set_run_mode(pending.run_mode());
-                    catch_unwind(AssertUnwindSafe(|| {
-                        Some(decide(&mut overlay, pending.op()))
-                    }))
-                }
-            };
-            let took = started.elapsed() - elapsed;
-            elapsed += took;
-            if took >= SLOW_OP {
-                // on a busy machine the thread may have waited for a processor, which is not the
-                // app's fault
-                let cpu_time = thread_cpu_time().saturating_sub(cpu_before);
-                waiting.pause_if_slow(lane, took.min(cpu_time));
+            if !pending.has_room_for_replies() {
+                pending.fail(Error::Unavailable(
+                    "other commands on this node have very large replies".into(),
+                ));
+                continue;
             }
+            if pending.run_mode() == RunMode::Long && !pending.has_long_step() {
+                self.begin_long_step(pending, stamp, waiting);
+                break;
+            }
+            let decided = catch_unwind(AssertUnwindSafe(|| {
+                decide_pending(&mut overlay, &mut pending, elapsed)
+            }));
+            let took = stopwatch().saturating_sub(elapsed);
+            elapsed += took;
+            waiting.pause_if_slow(lane, took);
             let change_bytes = match &decided {
                 Ok(Some((change, _))) => approx_change_bytes(change),
                 Ok(None) => 0,
@@ -327,7 +326,8 @@ impl Proposer {
                 Ok(Some(decided)) if change_bytes <= CHANGE_BYTES_MAX => decided,
                 Ok(None) => {
                     pending.fail(Error::Unavailable(
-                        "other clients changed keys of this script while it ran".into(),
+                        "other clients changed keys of this script or transaction while it ran"
+                            .into(),
                     ));
                     break;
                 }
@@ -336,12 +336,8 @@ impl Proposer {
                 _ => {
                     waiting.pause_if_slow(lane, STEP_TIME_MAX);
                     pending.fail(failed_error());
-                    // the overlay contains its partial effects, so the other Ops are decided again
-                    // at once
-                    waiting.put_back_ready(ready);
-                    waiting.put_back(ops.into_iter().map(|op| op.pending).chain(dropped).rev());
-                    self.backoff_until = Some(Instant::now());
-                    return None;
+                    // the overlay contains its partial effects, which no later Op may see
+                    break;
                 }
             };
             if let Some(run_mode) = overlay.take_next_run_mode() {
@@ -349,6 +345,7 @@ impl Proposer {
                 dropped.push(pending);
             } else {
                 bytes += change_bytes;
+                pending.count_replies(&outcome);
                 ops.push(DecidedOp {
                     pending,
                     outcome,
@@ -473,15 +470,34 @@ impl Proposer {
     }
 }
 
-/// What the Ops of a record see. The time of scripts counts from `started`.
+/// Decides an Op, or confirms its long step; `None` if that no longer holds. `elapsed` is how long
+/// the record has taken so far. Other tasks wait for this thread for only some milliseconds.
+fn decide_pending(
+    overlay: &mut Overlay<'_>,
+    pending: &mut PendingOp,
+    elapsed: Duration,
+) -> Option<(Change, Outcome)> {
+    if let Some(step) = pending.take_long_step() {
+        return hand_off(|| step.confirm(overlay));
+    }
+    overlay.set_run_mode(pending.run_mode());
+    if elapsed < BRIEF_TIME_MAX
+        && let Some(decided) = decide_briefly(overlay, pending.op())
+    {
+        return Some(decided);
+    }
+    Some(hand_off(|| decide(overlay, pending.op())))
+}
+
+/// What the Ops of a record see.
 fn new_overlay<'a>(
     context: &RaftContext,
     entries: &'a Entries,
     stamp: Millis,
-    started: Instant,
+    stopwatch: Stopwatch,
 ) -> Overlay<'a> {
     Overlay::new(entries, stamp)
-        .with_stopwatch(Arc::new(move || started.elapsed()))
+        .with_stopwatch(stopwatch)
         .with_unix_epoch(context.clock.unix_epoch())
         .with_format(context.state.format().number)
         .with_receiver_counter(context.receiver_counter.get().cloned())

@@ -14,6 +14,7 @@ use serde::de::DeserializeOwned;
 use tokio::io::AsyncWriteExt as _;
 use tokio::time::timeout;
 
+use crate::raft::hand_off::hand_off_if_long;
 use crate::raft::transport::refusal::RpcRefusal;
 use crate::raft::types::{SnapshotMeta, Vote};
 use crate::state::codec;
@@ -89,8 +90,8 @@ pub async fn decode_body<T: DeserializeOwned>(
         status: StatusCode::BAD_REQUEST,
         reason: why,
     };
-    let body = match timeout(READ_TIMEOUT, Limited::new(body, bytes_max).collect()).await {
-        Ok(Ok(body)) => body.to_bytes(),
+    let mut body = match timeout(READ_TIMEOUT, Limited::new(body, bytes_max).collect()).await {
+        Ok(Ok(body)) => body.aggregate(),
         Ok(Err(e)) if e.is::<LengthLimitError>() => {
             let why = format!("the request has more than {bytes_max} bytes");
             return Err(RpcRefusal {
@@ -106,5 +107,7 @@ pub async fn decode_body<T: DeserializeOwned>(
             });
         }
     };
-    codec::decode(&body).map_err(|e| malformed(e.to_string()))
+    let bytes = body.remaining();
+    hand_off_if_long(bytes, || codec::decode(&body.copy_to_bytes(bytes)))
+        .map_err(|e| malformed(e.to_string()))
 }

@@ -30,15 +30,15 @@ use super::append_order::AppendOrder;
 use super::body::{TempFile, decode_body, receive_snapshot};
 use super::messages::{ForwardedOpResult, ReadIndexRequest, ReadIndexResponse};
 use super::{elections, heartbeat, questions, routes, status};
-use crate::decide::redis::errors;
-use crate::decide::{Op, Outcome, Reply};
+use crate::decide::{Op, Outcome};
 use crate::raft::context::RaftContext;
+use crate::raft::hand_off::hand_off_if_long;
 use crate::raft::membership::join::{JoinInfo, JoinRequest, older_joiner_reason};
 use crate::raft::membership::peer_lookup::{PeerIdentity, PeerLookup};
 use crate::raft::membership::removal::RemovalNotice;
 use crate::raft::membership::requests::{MembershipController, MembershipRequest};
 use crate::raft::propose::op_queues::OpQueues;
-use crate::raft::propose::pending_op::{IndexedOutcome, PendingOp};
+use crate::raft::propose::pending_op::{IndexedOutcome, PendingOp, ResponseSize};
 use crate::raft::snapshot::backup::SnapshotControl;
 use crate::raft::state_machine::{Snapshot, SnapshotFile};
 use crate::raft::store::{DAMAGE_HINT, LogStore};
@@ -62,9 +62,6 @@ const ENTRIES_BYTES_MAX: usize = 64 << 20;
 const REQUEST_BYTES_MAX: usize = 8 << 20;
 /// Most bytes of a request that only identifies a node.
 const SMALL_REQUEST_BYTES_MAX: usize = 64 << 10;
-
-/// Most bytes of replies in one response, approximately.
-const REPLIES_BYTES_MAX: usize = 32 << 20;
 
 /// The server on the cluster port, if this node has one.
 pub struct RpcServer {
@@ -384,8 +381,9 @@ impl PeerService {
     /// once they are applied here.
     async fn propose_forwarded(&self, body: Incoming) -> RpcResult {
         let ops: Vec<Op> = decode_body(body, ENTRIES_BYTES_MAX).await?;
+        let size = ResponseSize::default();
         let results = ops.into_iter().map(|op| async {
-            let (mut pending, answer) = PendingOp::forwarded(op);
+            let (mut pending, answer) = PendingOp::forwarded(op, size.clone());
             pending.precompute_command_locks();
             pending.enqueue(&self.op_queues.local_ops);
             match answer.await {
@@ -403,28 +401,8 @@ impl PeerService {
                 Ok(Err(_)) | Err(_) => ForwardedOpResult::Unknown,
             }
         });
-        let mut results = futures_util::future::join_all(results).await;
-        drop_excess_replies(&mut results);
-        Ok(encode(&results))
-    }
-}
-
-/// Replaces replies by an error from the point where all of them exceed one response. The Ops
-/// remain done.
-fn drop_excess_replies(results: &mut [ForwardedOpResult]) {
-    let mut bytes = 0;
-    for result in results {
-        let ForwardedOpResult::Done {
-            outcome: Outcome::Replies(replies),
-            ..
-        } = result
-        else {
-            continue;
-        };
-        bytes += replies.iter().map(Reply::approx_bytes).sum::<usize>();
-        if bytes > REPLIES_BYTES_MAX {
-            replies.fill(errors::reply_too_large());
-        }
+        let results = futures_util::future::join_all(results).await;
+        Ok(hand_off_if_long(size.bytes(), move || encode(&results)))
     }
 }
 

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use bytes::Bytes;
+use bytes::{Buf as _, Bytes};
 use http_body_util::combinators::UnsyncBoxBody;
 use http_body_util::{BodyExt as _, Full, Limited};
 use hyper::client::conn::http2::{Builder, SendRequest};
@@ -26,6 +26,7 @@ use super::certificates::TrustSet;
 use super::format_headers::FormatHeaders;
 use super::keys::{self, Ed25519PublicKey, SERVER_NAME};
 use super::tls::{self, Dialer};
+use crate::raft::hand_off::hand_off_if_long;
 use crate::state::codec;
 
 /// How long connecting may take, with the TLS handshake.
@@ -34,8 +35,6 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 const PING_INTERVAL: Duration = Duration::from_secs(1);
 /// The flow-control window: how many bytes may be in transit unread.
 const WINDOW_BYTES: u32 = 8 << 20;
-/// Most bytes of a response.
-const RESPONSE_BYTES_MAX: usize = 64 << 20;
 
 /// The body of a request.
 pub type RpcBody = UnsyncBoxBody<Bytes, io::Error>;
@@ -187,7 +186,7 @@ impl PeerConnection {
             _ => return Err(CallError::Refused(why())),
         }
         readable.map_err(|why| lost(&why))?;
-        codec::decode(&body).map_err(|e| lost(&e))
+        hand_off_if_long(body.len(), || codec::decode(&body)).map_err(|e| lost(&e))
     }
 
     /// Returns the open connection, or opens one.
@@ -286,9 +285,10 @@ fn causes<'e>(
 }
 
 async fn read_body(response: Response<Incoming>) -> io::Result<Bytes> {
-    let read = Limited::new(response.into_body(), RESPONSE_BYTES_MAX)
+    let read = Limited::new(response.into_body(), codec::FRAME_MAX)
         .collect()
         .await;
-    read.map(http_body_util::Collected::to_bytes)
-        .map_err(io::Error::other)
+    let mut parts = read.map_err(io::Error::other)?.aggregate();
+    let bytes = parts.remaining();
+    Ok(hand_off_if_long(bytes, || parts.copy_to_bytes(bytes)))
 }

@@ -2,7 +2,7 @@
 //!
 //! A script runs in a sandbox with the base library, `string`, `table`, `math`, `cjson`, `struct` and
 //! `redis`, and without access to the system. As in Redis, the writes of a script that fails are
-//! kept. One that exceeds its memory, steps, time or writes leaves no change (`stop`).
+//! kept. One that meets a limit leaves no change (`stop`).
 //!
 //! Only the keys that a script declares are locked. If it names another, it is stopped and runs
 //! again alone. One that declares none runs alone at once.
@@ -13,16 +13,14 @@ mod convert;
 mod sandbox;
 mod stop;
 
-use std::cell::{Cell, RefCell};
+use std::cell::{OnceCell, RefCell};
 use std::collections::HashSet;
 
 use bytes::Bytes;
 use mlua::{Lua, MultiValue, Value};
 use sha1::{Digest as _, Sha1};
 use sojourn_base::hex;
-use sojourn_base::limits::{
-    SCRIPT_ARGS_MAX, SCRIPT_BYTES_MAX, SCRIPT_STEPS_MAX, STEP_WRITE_BYTES_MAX,
-};
+use sojourn_base::limits::{SCRIPT_ARGS_MAX, SCRIPT_BYTES_MAX, SCRIPT_STEPS_MAX};
 
 use super::absent::unknown_command_in_script;
 use super::blocking::is_blocking;
@@ -59,13 +57,6 @@ pub(super) fn eval(txn: &mut Txn<'_, '_>, args: &[Bytes], access: Access) -> Com
     let (keys, rest) = args[2..]
         .split_at_checked(count)
         .ok_or_else(|| Reply::err("ERR Number of keys can't be greater than number of args"))?;
-    if args.len() - 2 > SCRIPT_ARGS_MAX || args[0].len() > SCRIPT_BYTES_MAX {
-        let args = SCRIPT_ARGS_MAX;
-        let kib = SCRIPT_BYTES_MAX >> 10;
-        return Err(Reply::err(format!(
-            "ERR a script has at most {args} keys and arguments, and {kib} KiB of text"
-        )));
-    }
     let is_shared = txn.run_mode() == RunMode::Shared;
     let (text, access) = strip_shebang(&args[0], access)?;
     let script = Script {
@@ -74,19 +65,18 @@ pub(super) fn eval(txn: &mut Txn<'_, '_>, args: &[Bytes], access: Access) -> Com
         args: rest,
         access,
         locked_keys: is_shared.then(|| keys.iter().collect()),
-        stop: Cell::new(None),
+        stop: OnceCell::new(),
     };
     txn.effects.begin_script();
     let reply = script.run(txn, text);
-    if let Some(stop) = script.stop.get() {
-        txn.effects.undo_script(txn.overlay);
-        txn.overlay.next_run_mode = stop.next_mode(txn);
-        return Err(stop.error(script.text));
-    }
-    if matches!(&reply, Err(Reply::Error(why)) if why.starts_with(NO_MEMORY)) {
-        txn.effects.undo_script(txn.overlay);
-    }
-    reply
+    let Some(stop) = script.stop.get() else {
+        return reply;
+    };
+    txn.effects.undo_script(txn.overlay);
+    txn.overlay.next_run_mode = stop.next_mode(txn);
+    let error = stop.error(script.text);
+    txn.limit_error = Some(error.clone());
+    Err(error)
 }
 
 /// The SHA-1 of a script, in hexadecimal.
@@ -101,23 +91,24 @@ struct Script<'a> {
     access: Access,
     /// The keys that it may use; `None`: all of its app.
     locked_keys: Option<HashSet<&'a Bytes>>,
-    stop: Cell<Option<Stop>>,
+    /// The first reason for which it was stopped.
+    stop: OnceCell<Stop>,
 }
 
 impl Script<'_> {
-    /// Runs `text`, the script without its shebang. The reply does not count if it sets `stop`.
+    /// Runs `text`, the script without its shebang. The reply is void if it sets `stop`.
     fn run(&self, txn: &mut Txn<'_, '_>, text: &[u8]) -> CommandResult {
+        self.check_size().map_err(|error| self.exceed(error))?;
+        if txn.overlay.is_brief && !sandbox::compiles_quickly(text) {
+            _ = self.stop.set(Stop::TooLong);
+            return Ok(Reply::Null);
+        }
         let no_memory = |_| Reply::err(NO_MEMORY);
         // a small machine may need more time for a new sandbox than a script has
         budget::reset(SCRIPT_STEPS_MAX, None);
         let sandbox = txn.off_the_clock(Sandbox::acquire).map_err(no_memory)?;
         budget::reset(txn.run_mode().script_steps_max(), txn.time_limit());
-        let body = sandbox.load(text);
-        let body = body.map_err(|why| {
-            Reply::error_from_bytes(
-                format!("ERR Error compiling script (new function): {why}").as_bytes(),
-            )
-        })?;
+        let body = sandbox.load(text).map_err(|why| compile_error(&why))?;
         let txn = RefCell::new(txn);
         let command = |lua: &Lua, arguments: MultiValue| {
             self.run_command(lua, &mut txn.borrow_mut(), arguments)
@@ -131,16 +122,45 @@ impl Script<'_> {
             .map_err(no_memory)
             .and_then(|outcome| self.build_reply(outcome));
         if budget::is_exceeded() {
-            self.stop.set(self.stop.get().or(Some(Stop::TooLong)));
+            _ = self.stop.set(Stop::TooLong);
         }
         sandbox.release();
-        reply
+        match reply {
+            Err(Reply::Error(why)) if why.starts_with(NO_MEMORY) => {
+                Err(self.exceed(Reply::Error(why)))
+            }
+            reply => reply,
+        }
+    }
+
+    fn check_size(&self) -> Result<(), Reply> {
+        if self.keys.len() + self.args.len() > SCRIPT_ARGS_MAX || self.text.len() > SCRIPT_BYTES_MAX
+        {
+            let args = SCRIPT_ARGS_MAX;
+            let kib = SCRIPT_BYTES_MAX >> 10;
+            return Err(Reply::err(format!(
+                "ERR a script has at most {args} keys and arguments, and {kib} KiB of text"
+            )));
+        }
+        sandbox::check_words(self.text).map_err(|why| compile_error(&why))
+    }
+
+    /// Stops the script with this error, because it has exceeded a limit of its own.
+    fn exceed(&self, error: Reply) -> Reply {
+        _ = self.stop.set(Stop::TooLarge(error.clone()));
+        error
     }
 
     fn build_reply(&self, outcome: ScriptOutcome) -> CommandResult {
         match outcome.result {
-            Ok(value) => convert::to_reply(&value, outcome.resp_version)
-                .map_err(|why| Reply::err(format!("ERR {why}"))),
+            Ok(value) => convert::to_reply(&value, outcome.resp_version).map_err(|why| {
+                let error = Reply::err(format!("ERR {why}"));
+                if budget::is_exceeded() {
+                    error
+                } else {
+                    self.exceed(error)
+                }
+            }),
             Err(failure) => {
                 let text = failure.as_string().map_or_else(
                     || b"ERR unknown error".to_vec(),
@@ -174,7 +194,7 @@ impl Script<'_> {
                 match self.check_command(&call) {
                     Some(refusal) => refusal,
                     None => self.run_within_limits(txn, &call).map_err(|stop| {
-                        self.stop.set(Some(stop));
+                        _ = self.stop.set(stop);
                         budget::exhaust()
                     })?,
                 }
@@ -196,13 +216,15 @@ impl Script<'_> {
             if !self.locked_keys.as_ref().is_none_or(is_locked) {
                 return Err(Stop::UndeclaredKey);
             }
-            if spec.access == Access::Write && txn.effects.bytes() > STEP_WRITE_BYTES_MAX {
-                return Err(Stop::TooMuchWritten);
-            }
         }
         let reply = txn.run(call);
         if txn.work.is_exceeded() || txn.overlay.has_read_too_much() {
             return Err(Stop::TooLong);
+        }
+        // as in Redis, a script may handle `OOM` as long as it has written nothing
+        let may_handle = || reply == errors::out_of_memory() && !txn.effects.has_script_written();
+        if errors::is_from_limit(&reply) && !may_handle() {
+            return Err(Stop::CommandRefused(reply));
         }
         if reply.is_error() {
             return Ok(reply);
@@ -241,6 +263,10 @@ impl Script<'_> {
         (self.access == Access::Read)
             .then(|| Reply::err("ERR Write commands are not allowed from read-only scripts."))
     }
+}
+
+fn compile_error(why: &str) -> Reply {
+    Reply::error_from_bytes(format!("ERR Error compiling script (new function): {why}").as_bytes())
 }
 
 /// Removes the shebang line, if any; returns the rest and the access that the line allows.

@@ -132,16 +132,8 @@ impl Sandbox {
 /// deeper than a thread's stack allows, which would end the process. So longer scripts are compiled
 /// on a thread with a larger stack.
 ///
-/// Luau's tables of names and constants have no seed, so a script can be written whose names all
-/// collide. Compiling it takes quadratic time, and nothing can interrupt that. So the number of
-/// different names is limited. Constant folding is off: `a..b` of 200 short constants can become
-/// 9,000 colliding strings.
+/// Constant folding is off: `a..b` of 200 short constants can become 9,000 colliding strings.
 fn compile(text: &[u8]) -> Result<Vec<u8>, String> {
-    if distinct_words(text) > SCRIPT_DISTINCT_TOKENS_MAX {
-        return Err(format!(
-            "user_script: more than {SCRIPT_DISTINCT_TOKENS_MAX} different names, numbers and strings"
-        ));
-    }
     let compile = || {
         Compiler::new()
             .set_optimization_level(0)
@@ -151,7 +143,7 @@ fn compile(text: &[u8]) -> Result<Vec<u8>, String> {
                 other => other.to_string(),
             })
     };
-    if text.len() <= INLINE_COMPILE_MAX {
+    if compiles_quickly(text) {
         return compile();
     }
     let stack = (1 << 20) + text.len() * STACK_PER_BYTE;
@@ -170,6 +162,27 @@ fn compile(text: &[u8]) -> Result<Vec<u8>, String> {
         }
         _ => Err("cannot start a thread to compile the script".into()),
     }
+}
+
+/// Whether a script is too short to take long in the compiler, which nothing can interrupt.
+pub(super) fn compiles_quickly(text: &[u8]) -> bool {
+    text.len() <= INLINE_COMPILE_MAX
+}
+
+/// Limits the number of different names in a script.
+///
+/// Luau's tables of names and constants have no seed, so a script can be written whose names all
+/// collide. Compiling it takes quadratic time.
+///
+/// # Errors
+/// A message like those of the compiler.
+pub(super) fn check_words(text: &[u8]) -> Result<(), String> {
+    if distinct_words(text) > SCRIPT_DISTINCT_TOKENS_MAX {
+        return Err(format!(
+            "user_script: more than {SCRIPT_DISTINCT_TOKENS_MAX} different names, numbers and strings"
+        ));
+    }
+    Ok(())
 }
 
 /// An upper bound of the different names, numbers and strings in a script. It is found without

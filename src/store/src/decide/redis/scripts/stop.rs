@@ -5,7 +5,6 @@
 
 use sojourn_base::limits::{
     LONG_STEP_KEYS_MAX, LONG_STEP_TIME_MAX, LONG_STEP_WORK_MIN, SCRIPT_STEPS_MAX, STEP_TIME_MAX,
-    STEP_WRITE_BYTES_MAX,
 };
 
 use super::sha1_hex;
@@ -13,41 +12,44 @@ use crate::decide::RunMode;
 use crate::decide::redis::reply::Reply;
 use crate::decide::redis::txn::Txn;
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug)]
 pub(super) enum Stop {
     /// It has named a key that is not locked.
     UndeclaredKey,
     /// It has used up its time, its instructions or the work of its commands.
     TooLong,
-    TooMuchWritten,
+    /// Its text, its arguments, its memory or its result have exceeded a limit, with this error.
+    TooLarge(Reply),
+    /// A limit has refused one of its commands, with this error.
+    CommandRefused(Reply),
 }
 
 impl Stop {
     /// The mode in which the script may succeed.
-    pub fn next_mode(self, txn: &Txn<'_, '_>) -> Option<RunMode> {
+    pub fn next_mode(&self, txn: &Txn<'_, '_>) -> Option<RunMode> {
         match self {
             Self::UndeclaredKey => Some(RunMode::Alone),
-            Self::TooLong if txn.work.done() >= LONG_STEP_WORK_MIN => txn.run_mode().longer(),
-            Self::TooLong | Self::TooMuchWritten => None,
+            Self::TooLong if txn.overlay.is_brief || txn.work.done() >= LONG_STEP_WORK_MIN => {
+                txn.overlay.mode_with_more_time()
+            }
+            Self::TooLong | Self::TooLarge(_) | Self::CommandRefused(_) => None,
         }
     }
 
     /// The error for a script that does not run again.
-    pub fn error(self, script: &[u8]) -> Reply {
+    pub fn error(&self, script: &[u8]) -> Reply {
         let why = match self {
             Self::UndeclaredKey => {
-                "Script attempted to access a key that it did not declare".into()
+                "ERR Script attempted to access a key that it did not declare".into()
             }
             Self::TooLong => format!(
-                "Script ran for too long and was stopped: it may take {STEP_TIME_MAX:?} and {SCRIPT_STEPS_MAX} \
+                "ERR Script ran for too long and was stopped: it may take {STEP_TIME_MAX:?} and {SCRIPT_STEPS_MAX} \
                  instructions, or {LONG_STEP_TIME_MAX:?} to walk at most {LONG_STEP_KEYS_MAX} keys"
             ),
-            Self::TooMuchWritten => format!(
-                "too much is written in one step: a script may write {} MiB",
-                STEP_WRITE_BYTES_MAX >> 20
-            ),
+            Self::TooLarge(error) => return error.clone(),
+            Self::CommandRefused(error) => error.error_text().trim_end_matches('.').into(),
         };
         let sha = sha1_hex(script);
-        Reply::err(format!("ERR {why}. It changed nothing. script: {sha}"))
+        Reply::err(format!("{why}. It changed nothing. script: {sha}"))
     }
 }

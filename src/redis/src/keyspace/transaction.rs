@@ -1,0 +1,118 @@
+//! Transaction: has the leader run commands as one step, unless a watched key has changed.
+
+use bytes::Bytes;
+use sojourn_base::error::{Error, Result};
+use sojourn_base::limits::REDIS_REQUEST_BYTES_MAX;
+use sojourn_store::decide::{Commands, Op, Outcome};
+use sojourn_store::replicated_log::ReplicatedLog;
+use sojourn_store::state::format::OLDEST;
+
+use super::{Call, Keyspace, Refusal, Reply, Scope, WatchedKey};
+
+/// Keys that `WATCH` reads before it yields to other clients on the thread.
+const WATCHES_PER_TURN: usize = 200;
+/// Largest transaction including the texts of its scripts: it may name one script thousands of
+/// times.
+const TRANSACTION_BYTES_MAX: usize = 2 * REDIS_REQUEST_BYTES_MAX;
+
+/// What has become of a transaction.
+pub enum TransactionResult {
+    /// One reply for each command.
+    Replies(Vec<Reply>),
+    /// Nothing was done, because a watched key has changed.
+    WatchedKeyChanged,
+    /// Nothing was done, because of a limit.
+    Refused(Refusal),
+}
+
+impl TransactionResult {
+    /// The reply to the first command, or the error that has refused the transaction.
+    pub fn into_first_reply(self) -> Option<Reply> {
+        match self {
+            Self::Replies(replies) => replies.into_iter().next(),
+            Self::WatchedKeyChanged => None,
+            Self::Refused(refusal) => Some(refusal.error),
+        }
+    }
+}
+
+impl Keyspace {
+    /// Reads the versions of keys, for `WATCH`.
+    ///
+    /// # Errors
+    /// `Unavailable` if no leader answers.
+    pub async fn watch(&self, scope: &Scope, keys: &[Bytes]) -> Result<Vec<WatchedKey>> {
+        self.ensure_fresh().await?;
+        let generation = self.state.generation();
+        let reader = self.reader(&generation, scope);
+        let mut watched = Vec::with_capacity(keys.len());
+        for chunk in keys.chunks(WATCHES_PER_TURN) {
+            let watch = || watched.extend(chunk.iter().map(|raw| reader.watch_key(raw)));
+            self.state.read_between_records(watch).await;
+            tokio::task::yield_now().await;
+        }
+        Ok(watched)
+    }
+
+    /// Runs a client's commands as one step.
+    ///
+    /// # Errors
+    /// `Unavailable`, `OutcomeUnknown`.
+    pub async fn transact(
+        &self,
+        scope: &Scope,
+        mut calls: Vec<Call>,
+        watched: Vec<WatchedKey>,
+    ) -> Result<TransactionResult> {
+        // an older leader would refuse the commands that it does not know, and run the others
+        let formats = calls
+            .iter()
+            .filter_map(|call| Some(call.spec()?.since_format));
+        if let Some(format) = formats.max().filter(|format| *format > OLDEST) {
+            self.log.needs(format)?;
+        }
+        let rejected = self.resolve_evalsha(scope, &mut calls).await;
+        // replaced by a command without effect, so that the positions of the replies stay the same
+        rejected
+            .iter()
+            .for_each(|(at, _)| calls[*at] = Call::new(["echo", ""]));
+        let published = self.find_published(&calls);
+        let mut result = submit_transaction(&*self.log, scope, calls, watched).await?;
+        if let TransactionResult::Replies(replies) = &mut result {
+            self.count_receivers(scope, published, replies).await;
+            for (at, refusal) in rejected {
+                replies[at] = refusal;
+            }
+        }
+        Ok(result)
+    }
+}
+
+/// Sends commands to the leader as they are.
+pub(super) async fn submit_transaction(
+    log: &dyn ReplicatedLog,
+    scope: &Scope,
+    calls: Vec<Call>,
+    watched: Vec<WatchedKey>,
+) -> Result<TransactionResult> {
+    let commands = Commands {
+        scope: scope.clone(),
+        calls,
+        watched,
+        is_atomic: true,
+    };
+    if commands.approx_bytes() > TRANSACTION_BYTES_MAX {
+        let error =
+            Reply::err("ERR the transaction is too large, including the texts of its scripts");
+        return Ok(TransactionResult::Refused(Refusal { at: 0, error }));
+    }
+    match log.submit(Op::RunCommands(Box::new(commands))).await? {
+        Outcome::Replies(replies) => Ok(TransactionResult::Replies(replies)),
+        Outcome::Aborted => Ok(TransactionResult::WatchedKeyChanged),
+        Outcome::Refused(refusal) => Ok(TransactionResult::Refused(refusal)),
+        Outcome::Full => Err(Error::Full),
+        other => Err(Error::Internal(format!(
+            "unexpected outcome of a transaction: {other:?}"
+        ))),
+    }
+}

@@ -1,0 +1,164 @@
+//! Step: runs the commands that a client sent together, within the limits of one step.
+//!
+//! A step is limited in written bytes, reply bytes, work and CPU time. A pipeline ends early at such
+//! a limit, and the client's node sends the rest again. A transaction takes effect whole or not at
+//! all: it runs again as a long step if it needs more work or time, and is refused at any other
+//! limit. A command's own error, such as `WRONGTYPE`, undoes nothing, as in Redis.
+
+use sojourn_base::limits::{
+    PIPELINE_REPLY_BYTES_MAX, PIPELINE_YIELD_WORK, REDIS_REPLY_BYTES_MAX, STEP_WRITE_BYTES_MAX,
+};
+
+use super::call::Call;
+use super::commands::{Commands, Refusal};
+use super::reply::{Reply, errors};
+use super::txn::Txn;
+use super::work_limit::WorkLimit;
+use crate::decide::brief::BRIEF_WORK_MAX;
+use crate::decide::overlay::Overlay;
+use crate::decide::{Outcome, RunMode};
+use crate::state::Change;
+use crate::state::format::REFUSED_TRANSACTIONS;
+
+/// Why the effects of a step are undone.
+enum Undo {
+    /// The leader decides the step again, in this mode. After a brief attempt, it is the same mode.
+    RunAgain(RunMode),
+    Refuse(Refusal),
+}
+
+/// Runs commands in order; each sees the effects of those before it. Effects are staged in the
+/// overlay.
+pub(crate) fn run_commands(
+    overlay: &mut Overlay<'_>,
+    commands: &Commands,
+    change: &mut Change,
+) -> Outcome {
+    let mut work = WorkLimit::new(overlay.run_mode.work_max());
+    if overlay.is_brief {
+        work = work.interrupted_at(BRIEF_WORK_MAX);
+    }
+    let mut txn = Txn::new(overlay, &commands.scope, &work);
+    if commands
+        .watched
+        .iter()
+        .any(|watched| txn.version(watched.db, &watched.raw) != watched.index)
+    {
+        return Outcome::Aborted;
+    }
+    let result = if commands.is_atomic {
+        txn.run_transaction(&commands.calls)
+    } else {
+        txn.run_pipeline(&commands.calls)
+    };
+    let undo = match result {
+        Ok(replies) => {
+            change.effects = txn.into_effects();
+            return Outcome::Replies(replies);
+        }
+        Err(undo) => undo,
+    };
+    txn.effects.undo_all(txn.overlay);
+    match undo {
+        Undo::RunAgain(run_mode) => {
+            overlay.next_run_mode = Some(run_mode);
+            Outcome::Aborted
+        }
+        Undo::Refuse(refusal) => refused_outcome(commands, refusal, overlay.format),
+    }
+}
+
+fn refused_outcome(commands: &Commands, refusal: Refusal, format: u32) -> Outcome {
+    if !commands.is_atomic {
+        // only a long step of one script
+        Outcome::Replies(vec![refusal.error])
+    } else if format < REFUSED_TRANSACTIONS {
+        Outcome::Replies(vec![refusal.error; commands.calls.len()])
+    } else {
+        Outcome::Refused(refusal)
+    }
+}
+
+impl Txn<'_, '_> {
+    fn run_transaction(&mut self, calls: &[Call]) -> Result<Vec<Reply>, Undo> {
+        let mut replies = Vec::with_capacity(calls.len());
+        let mut reply_bytes = 0;
+        for (at, call) in calls.iter().enumerate() {
+            if at > 0 && self.has_timed_out() {
+                return Err(self.run_longer_or_refuse(at, errors::too_much_time()));
+            }
+            let reply = self.run_in_step(at, call)?;
+            if let Some(error) = self.limit_error.take() {
+                // a single command has the same limit as outside a transaction
+                return Err(if self.work.is_exceeded() && calls.len() > 1 {
+                    self.run_longer_or_refuse(at, error)
+                } else {
+                    Undo::Refuse(Refusal { at, error })
+                });
+            }
+            reply_bytes += reply.approx_bytes();
+            if reply_bytes > REDIS_REPLY_BYTES_MAX {
+                let error = errors::reply_too_large();
+                return Err(Undo::Refuse(Refusal { at, error }));
+            }
+            replies.push(reply);
+        }
+        Ok(replies)
+    }
+
+    /// Runs at least the first command.
+    fn run_pipeline(&mut self, calls: &[Call]) -> Result<Vec<Reply>, Undo> {
+        let mut replies = Vec::with_capacity(calls.len());
+        let mut reply_bytes = 0;
+        for (at, call) in calls.iter().enumerate() {
+            if at > 0 {
+                let has_timed_out = self.has_timed_out();
+                if has_timed_out && self.overlay.is_brief {
+                    return Err(Undo::RunAgain(self.run_mode()));
+                }
+                if has_timed_out || reply_bytes > PIPELINE_REPLY_BYTES_MAX || self.must_yield() {
+                    break;
+                }
+                self.work.renew();
+            }
+            let reply = match self.run_in_step(at, call) {
+                // a script that needs another mode begins the client's next batch
+                Err(Undo::RunAgain(run_mode)) if at > 0 && run_mode != self.run_mode() => break,
+                result => result?,
+            };
+            reply_bytes += reply.approx_bytes();
+            replies.push(reply);
+        }
+        Ok(replies)
+    }
+
+    /// Whether a pipeline leaves its next command to another step.
+    fn must_yield(&self) -> bool {
+        self.effects.bytes() > STEP_WRITE_BYTES_MAX
+            || self.work.done() > PIPELINE_YIELD_WORK
+            || self.run_mode() == RunMode::Long
+    }
+
+    fn run_in_step(&mut self, at: usize, call: &Call) -> Result<Reply, Undo> {
+        let reply = self.run_or_select(call);
+        if let Some(run_mode) = self.overlay.next_run_mode.take() {
+            return Err(Undo::RunAgain(run_mode));
+        }
+        if self.overlay.is_brief && self.work.is_exceeded() {
+            return Err(Undo::RunAgain(self.run_mode()));
+        }
+        if self.overlay.has_read_too_much() {
+            let error = errors::too_many_keys_in_long_step();
+            return Err(Undo::Refuse(Refusal { at, error }));
+        }
+        Ok(reply)
+    }
+
+    /// What becomes of a transaction that has used up its work or its time.
+    fn run_longer_or_refuse(&self, at: usize, error: Reply) -> Undo {
+        match self.overlay.mode_with_more_time() {
+            Some(run_mode) => Undo::RunAgain(run_mode),
+            None => Undo::Refuse(Refusal { at, error }),
+        }
+    }
+}
