@@ -1,5 +1,6 @@
 //! Channels: messages and keyspace events reach subscribers on every node.
 
+use super::dialogue::{Step, play_on_cluster, play_on_redis};
 use super::{connect, start_open_node, start_three_nodes};
 
 #[tokio::test]
@@ -164,4 +165,37 @@ async fn pubsub_command_lists_subscriptions() {
         other.run_line("PUBSUB CHANNELS").await == "[]"
     })
     .await;
+}
+
+/// The events of class `n`, and their place among those of class `g`.
+const NEW_KEYS: &[Step] = &[
+    (0, "CONFIG SET notify-keyspace-events Kng", "+OK"),
+    (1, "SUBSCRIBE __keyspace@0__:k", "[$subscribe, …"),
+    (0, "SET k 1", "+OK"),
+    (1, "", "[$message, $__keyspace@0__:k, $new]"),
+    (0, "INCR k", ":2"),
+    (0, "SADD other a", ":1"),
+    (0, "SUNIONSTORE k other", ":1"),
+    (0, "DEL k", ":1"),
+    (1, "", "[$message, $__keyspace@0__:k, $del]"),
+    (0, "RPUSH k a", ":1"),
+    (1, "", "[$message, $__keyspace@0__:k, $new]"),
+    (0, "RPUSH k b", ":2"),
+    (0, "COPY other k REPLACE", ":1"),
+    (1, "", "[$message, $__keyspace@0__:k, $new]"),
+    (1, "", "[$message, $__keyspace@0__:k, $copy_to]"),
+    (0, "RENAME other k", "+OK"),
+    (1, "", "[$message, $__keyspace@0__:k, $new]"),
+    (1, "", "[$message, $__keyspace@0__:k, $rename_to]"),
+];
+
+#[tokio::test]
+async fn new_keys_are_published() {
+    play_on_cluster(&start_three_nodes().await, NEW_KEYS).await;
+}
+
+#[tokio::test]
+#[ignore = "needs redis-server (.ci/run)"]
+async fn redis_publishes_the_expected_new_keys() {
+    play_on_redis(NEW_KEYS).await;
 }

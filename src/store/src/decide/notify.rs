@@ -35,6 +35,10 @@ impl KeyspaceEvent<'static> {
         class: b'x',
         name: "expired",
     };
+    pub const NEW: Self = Self {
+        class: b'n',
+        name: "new",
+    };
     pub const SET: Self = Self::string("set");
 }
 

@@ -38,7 +38,11 @@ pub(crate) fn add_notifications(view: &Overlay<'_>, op: &Op, effects: &mut Vec<E
                 (Some(_), _) => KeyspaceEvent::SET,
                 (None, _) => KeyspaceEvent::DEL,
             };
-            notifications.extend(event_messages(&events.flags_for(raw), event, db, raw));
+            let flags = events.flags_for(raw);
+            if new.is_some() && view.get(key).is_none_or(|old| old.deadline() <= view.now) {
+                notifications.extend(event_messages(&flags, KeyspaceEvent::NEW, db, raw));
+            }
+            notifications.extend(event_messages(&flags, event, db, raw));
         }
         if sessions {
             let old = view.get(key).filter(|entry| !entry.is_tombstone());

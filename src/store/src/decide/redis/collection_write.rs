@@ -3,6 +3,7 @@
 //! A command first prepares a [`CollectionWrite`] for each of its keys, which can fail. Storing them
 //! cannot, so a command that moves a member between two keys never does half of it.
 
+use sojourn_base::clock::Millis;
 use sojourn_base::limits::{
     REDIS_COLLECTION_BYTES_MAX, REDIS_NEW_COLLECTION_BYTES_MAX, REDIS_VALUE_BYTES_MAX,
 };
@@ -74,6 +75,21 @@ impl Txn<'_, '_> {
             KeyState::Live(entry) => entry.deadline(),
             KeyState::Absent => NEVER,
         };
+        self.store_collection_until(raw, kind, write, deadline, event);
+    }
+
+    /// Writes a collection's members with this deadline, to a key that has no tombstone.
+    pub(super) fn store_collection_until(
+        &mut self,
+        raw: &[u8],
+        kind: EntryKind,
+        write: CollectionWrite,
+        deadline: Millis,
+        event: KeyspaceEvent<'_>,
+    ) {
+        if !matches!(write, CollectionWrite::Empty) {
+            self.notify_if_new(raw);
+        }
         let now = self.now();
         let entry = |packed: &[u8]| Entry::collection(kind, packed, deadline, now);
         match write {
@@ -117,6 +133,7 @@ impl Txn<'_, '_> {
                 entry(&[]).with_members(members)
             }
         };
+        self.notify_if_new(raw);
         self.replace(raw, event, |_, _| entry);
     }
 }

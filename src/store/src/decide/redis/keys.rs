@@ -208,6 +208,7 @@ fn move_key(txn: &mut Txn<'_, '_>, from: &Bytes, to: &Bytes, entry: &Entry) -> R
         txn.require_memory(to)?;
     }
     let [removed, added] = ["rename_from", "rename_to"].map(KeyspaceEvent::generic);
+    notify_destination(txn, to);
     if entry.large().is_some() && !txn.is_tombstone(to) {
         // the log names the old key instead of carrying the members
         let moved = entry.with_deadline(entry.deadline(), txn.now());
@@ -221,6 +222,13 @@ fn move_key(txn: &mut Txn<'_, '_>, from: &Bytes, to: &Bytes, entry: &Entry) -> R
     Ok(())
 }
 
+/// As in Redis, the destination of `RENAME` and `COPY` is a new key even if it replaces another.
+fn notify_destination(txn: &mut Txn<'_, '_>, to: &[u8]) {
+    if !txn.is_tombstone(to) {
+        txn.notify_keyspace_event(KeyspaceEvent::NEW, to);
+    }
+}
+
 /// Copies an entry. A session's metadata is derived from the value again, with the rights of this
 /// app.
 fn copy_entry(txn: &mut Txn<'_, '_>, to: &[u8], entry: &Entry, event: KeyspaceEvent<'_>) {
@@ -228,7 +236,7 @@ fn copy_entry(txn: &mut Txn<'_, '_>, to: &[u8], entry: &Entry, event: KeyspaceEv
         if txn.live(to).is_some() {
             txn.remove_for_replacement(to);
         }
-        txn.put_string(to, entry.value(), entry.deadline(), event);
+        txn.replace_with_string(to, entry.value(), entry.deadline(), event);
     } else {
         txn.put(to, entry.with_deadline(entry.deadline(), txn.now()), event);
     }
@@ -273,6 +281,7 @@ pub(super) fn copy(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
         txn.work
             .charge(read_steps(&entry) * work_limit::MEMBER_STEPS)?;
     }
+    notify_destination(txn, &args[1]);
     copy_entry(txn, &args[1], &entry, KeyspaceEvent::generic("copy_to"));
     Ok(Reply::Int(1))
 }

@@ -220,6 +220,18 @@ impl<'v, 'e> Txn<'v, 'e> {
         deadline: Millis,
         event: KeyspaceEvent<'_>,
     ) -> bool {
+        self.notify_if_new(raw);
+        self.replace_with_string(raw, value, deadline, event)
+    }
+
+    /// Like [`put_string`](Self::put_string), without the event for a new key.
+    pub(super) fn replace_with_string(
+        &mut self,
+        raw: &[u8],
+        value: &[u8],
+        deadline: Millis,
+        event: KeyspaceEvent<'_>,
+    ) -> bool {
         self.replace(raw, event, |txn, old| {
             // the value is searched for the user that it names
             txn.work.count(value.len() / 4);
@@ -313,14 +325,26 @@ impl<'v, 'e> Txn<'v, 'e> {
         if event.name.is_empty() {
             return;
         }
-        let overlay = &self.overlay;
-        let enabled = self
-            .enabled_events
-            .get_or_insert_with(|| notify::enabled_keyspace_events(overlay))
-            .flags_for(raw);
-        for message in notify::event_messages(&enabled, event, self.db, raw) {
+        for message in notify::event_messages(&self.event_flags(raw), event, self.db, raw) {
             self.add_effect(message);
         }
+    }
+
+    /// Publishes `new` before a write that creates its key.
+    pub(super) fn notify_if_new(&mut self, raw: &[u8]) {
+        if self.event_flags(raw).contains(&KeyspaceEvent::NEW.class)
+            && matches!(self.key_state(raw), KeyState::Absent)
+        {
+            self.notify_keyspace_event(KeyspaceEvent::NEW, raw);
+        }
+    }
+
+    /// The flags of the keyspace events that are enabled for a key.
+    fn event_flags(&mut self, raw: &[u8]) -> Vec<u8> {
+        let overlay = &self.overlay;
+        self.enabled_events
+            .get_or_insert_with(|| notify::enabled_keyspace_events(overlay))
+            .flags_for(raw)
     }
 
     /// The stopwatch, if the overlay has one, and its value when the time of the step is over.
