@@ -74,21 +74,34 @@ impl Rope {
 
     /// The number of items for which `is_before` holds. These must come before all others.
     pub fn partition_point(&self, is_before: impl Fn(&[u8]) -> bool) -> usize {
+        self.search(is_before).0
+    }
+
+    /// The [`partition_point`](Self::partition_point), and the item with that rank.
+    pub fn search(&self, is_before: impl Fn(&[u8]) -> bool) -> (usize, Option<&[u8]>) {
         let mut rank = 0;
         let mut next = self.root.as_ref();
-        while let Some(node) = next {
+        // the nearest node to the right of the path
+        let mut following = None;
+        while let Some(node) = next.take() {
             match &node.content {
                 Content::Leaf(packed) => {
-                    return rank + unpack(packed).take_while(|item| is_before(item)).count();
+                    for item in unpack(packed) {
+                        if !is_before(item) {
+                            return (rank, Some(item));
+                        }
+                        rank += 1;
+                    }
                 }
                 Content::Branch(children) => {
                     let at = children[1..].partition_point(|child| is_before(child.first()));
                     rank += children[..at].iter().map(|child| child.len).sum::<usize>();
                     next = children.get(at);
+                    following = children.get(at + 1).or(following);
                 }
             }
         }
-        rank
+        (rank, following.map(Node::first))
     }
 
     /// Replaces the items with these ranks by the `packed` ones. Ranks beyond the end stand for the end.

@@ -3,11 +3,11 @@
 //! A packed collection is `decoded` and written whole. Of a large collection, only the changed members
 //! are noted, and written as an edit.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 
 use super::collection_write::CollectionWrite;
 use super::decoded::Decoded;
-use super::large::{self, Editor};
+use super::large::{self, Editor, MemberChange, Place};
 use super::members::{CollectionValue, decode_member, encode_member, large_members_from};
 use super::reply::Reply;
 use super::txn::Txn;
@@ -42,7 +42,7 @@ impl<'a, V: CollectionValue<'a>> Collection<'a, V> {
                 txn.work.charge(lookups * LOOKUP_STEPS)?;
                 Ok(Self::Large(Changes {
                     base,
-                    changed: BTreeMap::new(),
+                    changed: HashMap::new(),
                     len: base.len(),
                 }))
             }
@@ -60,7 +60,7 @@ impl<'a, V: CollectionValue<'a>> Collection<'a, V> {
     pub fn get(&self, name: &[u8]) -> Option<V> {
         match self {
             Self::Decoded(decoded) => decoded.get(name),
-            Self::Large(changes) => changes.find(name).map(|(_, value)| value),
+            Self::Large(changes) => changes.find(name).1.map(|(_, value)| value),
         }
     }
 
@@ -143,33 +143,34 @@ pub(super) fn prepare_edited(kind: EntryKind, editor: Editor) -> Result<Collecti
 /// A large collection, and the members that a command has changed.
 pub(super) struct Changes<'a, V> {
     base: &'a LargeCollection,
-    /// `None` for a removed member.
-    changed: BTreeMap<&'a [u8], Option<V>>,
+    /// The place of each in `base`, and its value: `None` for a removed member.
+    changed: HashMap<&'a [u8], (Place<'a>, Option<V>)>,
     len: usize,
 }
 
 impl<'a, V: CollectionValue<'a>> Changes<'a, V> {
-    fn find(&self, name: &[u8]) -> Option<(&'a [u8], V)> {
-        match self.changed.get_key_value(name) {
-            Some((name, value)) => value.map(|value| (*name, value)),
-            None => decode_member(large::locate(self.base, name).1?),
+    fn find(&self, name: &[u8]) -> (Place<'a>, Option<(&'a [u8], V)>) {
+        if let Some((name, (place, value))) = self.changed.get_key_value(name) {
+            return (*place, value.map(|value| (*name, value)));
         }
+        let place = large::locate(self.base, name);
+        (place, place.member.and_then(decode_member))
     }
 
     fn insert(&mut self, name: &'a [u8], value: V) -> bool {
-        let old = self.find(name).map(|(_, old)| old);
-        if old != Some(value) {
-            self.changed.insert(name, Some(value));
+        let (place, old) = self.find(name);
+        if old.is_none_or(|(_, old)| old != value) {
+            self.changed.insert(name, (place, Some(value)));
         }
         self.len += usize::from(old.is_none());
         old.is_none()
     }
 
     fn remove(&mut self, name: &[u8]) -> bool {
-        let Some((name, _)) = self.find(name) else {
+        let (place, Some((name, _))) = self.find(name) else {
             return false;
         };
-        self.changed.insert(name, None);
+        self.changed.insert(name, (place, None));
         self.len -= 1;
         true
     }
@@ -177,15 +178,16 @@ impl<'a, V: CollectionValue<'a>> Changes<'a, V> {
     fn prepare(&self, txn: &Txn<'_, '_>) -> Result<CollectionWrite, Reply> {
         txn.work
             .charge(self.changed.len() * change_steps(V::KIND))?;
-        let mut editor = Editor::new(self.base.clone());
-        let mut encoded = Vec::new();
-        for (name, value) in &self.changed {
-            encoded.clear();
+        let mut changes = Vec::with_capacity(self.changed.len());
+        for (&name, &(place, value)) in &self.changed {
+            let mut new = None;
             if let Some(value) = value {
-                encode_member(&mut encoded, name, *value)?;
+                encode_member(new.insert(Vec::new()), name, value)?;
             }
-            editor.set(V::KIND, name, value.map(|_| encoded.as_slice()));
+            changes.push(MemberChange { name, place, new });
         }
+        let mut editor = Editor::new(self.base.clone());
+        editor.change_members(V::KIND, changes);
         prepare_edited(V::KIND, editor)
     }
 }

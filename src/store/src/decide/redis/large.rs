@@ -5,9 +5,10 @@
 //! scan can continue on any node and after any change. The ranked rope has the elements of a list as
 //! they are, and the members of a sorted set by score, then name.
 
+use std::cmp::Ordering;
 use std::ops::Range;
 
-use crate::state::varint::{read_string, write_string};
+use crate::state::varint::{read_string, write_number, write_string};
 use crate::state::{EntryKind, LargeCollection, Order, Splice};
 
 /// Up to this many members, a collection stays packed, as it does in Redis. It then keeps the order in
@@ -54,18 +55,32 @@ pub(super) fn split_hashed(item: &[u8]) -> (u32, &[u8]) {
 }
 
 fn write_hashed(out: &mut Vec<u8>, hash: u32, member: &[u8]) {
-    write_string(out, &[&hash.to_le_bytes(), member].concat());
+    write_number(out, (size_of_val(&hash) + member.len()) as u64);
+    out.extend_from_slice(&hash.to_le_bytes());
+    out.extend_from_slice(member);
 }
 
-/// The position of a name in the hashed rope, and the encoded member if it exists.
-pub(super) fn locate<'a>(members: &'a LargeCollection, name: &[u8]) -> (usize, Option<&'a [u8]>) {
-    let wanted = crc32fast::hash(name);
-    let at = members.hashed.partition_point(|item| {
-        let (hash, member) = split_hashed(item);
-        hash < wanted || hash == wanted && name_of(member) < name
+/// Where a name is in the hashed rope, or would be.
+#[derive(Clone, Copy)]
+pub(super) struct Place<'a> {
+    hash: u32,
+    rank: usize,
+    /// The encoded member, if it exists.
+    pub member: Option<&'a [u8]>,
+}
+
+pub(super) fn locate<'a>(members: &'a LargeCollection, name: &[u8]) -> Place<'a> {
+    let hash = crc32fast::hash(name);
+    let (rank, item) = members.hashed.search(|item| {
+        let (other, member) = split_hashed(item);
+        other < hash || other == hash && name_of(member) < name
     });
-    let found = members.hashed.get(at).map(|item| split_hashed(item).1);
-    (at, found.filter(|member| name_of(member) == name))
+    let member = item.map(|item| split_hashed(item).1);
+    Place {
+        hash,
+        rank,
+        member: member.filter(|member| name_of(member) == name),
+    }
 }
 
 /// The rank that an encoded member has, or would have, in a sorted set.
@@ -100,6 +115,83 @@ pub(super) fn build(kind: EntryKind, encoded: &[&[u8]]) -> LargeCollection {
     members
 }
 
+/// A member of a hash, a set or a sorted set that is added, replaced or removed.
+pub(super) struct MemberChange<'a> {
+    pub name: &'a [u8],
+    /// Its place before any of the changes.
+    pub place: Place<'a>,
+    /// The encoded member afterwards.
+    pub new: Option<Vec<u8>>,
+}
+
+/// Splices of one rope, in ascending order. All of them name ranks from before the first.
+struct SplicePlan {
+    order: Order,
+    splices: Vec<Splice>,
+}
+
+impl SplicePlan {
+    fn new(order: Order) -> Self {
+        Self {
+            order,
+            splices: Vec::new(),
+        }
+    }
+
+    /// Plans to replace these ranks by the packed items that `write` appends. Neighbours share a
+    /// splice.
+    fn replace(&mut self, removed: Range<usize>, write: impl FnOnce(&mut Vec<u8>)) {
+        if let Some(last) = self.splices.last_mut()
+            && last.removed.end == removed.start
+        {
+            last.removed.end = removed.end;
+            return write(&mut last.inserted);
+        }
+        let mut inserted = Vec::new();
+        write(&mut inserted);
+        self.splices.push(Splice {
+            order: self.order,
+            removed,
+            inserted,
+        });
+    }
+}
+
+fn plan_hashed(changes: &mut [MemberChange<'_>]) -> SplicePlan {
+    changes.sort_unstable_by_key(|change| (change.place.hash, change.name));
+    let mut plan = SplicePlan::new(Order::Hashed);
+    for MemberChange { place, new, .. } in changes {
+        let removed = place.rank..place.rank + usize::from(place.member.is_some());
+        plan.replace(removed, |out| {
+            if let Some(new) = new {
+                write_hashed(out, place.hash, new);
+            }
+        });
+    }
+    plan
+}
+
+fn plan_ranked(members: &LargeCollection, changes: &[MemberChange<'_>]) -> SplicePlan {
+    let added = changes.iter().filter_map(|change| change.new.as_deref());
+    let removed = changes.iter().filter_map(|change| change.place.member);
+    let mut moves: Vec<_> = added
+        .map(|member| (score_and_name(member), false, member))
+        .chain(removed.map(|member| (score_and_name(member), true, member)))
+        .collect();
+    // scores are never NaN
+    moves.sort_unstable_by(|a, b| a.partial_cmp(b).unwrap_or(Ordering::Equal));
+    let mut plan = SplicePlan::new(Order::Ranked);
+    for (_, is_removed, member) in moves {
+        let rank = rank_of(members, member);
+        if is_removed {
+            plan.replace(rank..rank + 1, |_| {});
+        } else {
+            plan.replace(rank..rank, |out| write_string(out, member));
+        }
+    }
+    plan
+}
+
 /// Changes a large collection, and records the splices for the log.
 #[derive(Default)]
 pub(super) struct Editor {
@@ -125,35 +217,35 @@ impl Editor {
         self.splices.push(splice);
     }
 
-    /// Replaces the member with this name by an encoded one, or removes it.
-    pub fn set(&mut self, kind: EntryKind, name: &[u8], new: Option<&[u8]>) {
-        let (at, old) = locate(&self.members, name);
-        let replaced = at..at + usize::from(old.is_some());
+    /// Changes members whose names all differ.
+    pub fn change_members(&mut self, kind: EntryKind, mut changes: Vec<MemberChange<'_>>) {
         if kind == EntryKind::SortedSet {
-            if let Some(rank) = old.map(|old| rank_of(&self.members, old)) {
-                self.splice(Order::Ranked, rank..rank + 1, Vec::new());
-            }
-            if let Some(new) = new {
-                let rank = rank_of(&self.members, new);
-                let mut packed = Vec::new();
-                write_string(&mut packed, new);
-                self.splice(Order::Ranked, rank..rank, packed);
-            }
+            self.apply(plan_ranked(&self.members, &changes));
         }
-        let mut packed = Vec::new();
-        if let Some(new) = new {
-            write_hashed(&mut packed, crc32fast::hash(name), new);
-        }
-        self.splice(Order::Hashed, replaced, packed);
+        self.apply(plan_hashed(&mut changes));
     }
 
     /// Removes the members of a sorted set that have these ranks.
     pub fn remove_ranks(&mut self, ranks: Range<usize>) {
-        let ranked = self.members.ranked.clone();
-        for member in ranked.iter_from(ranks.start).take(ranks.len()) {
-            let (at, _) = locate(&self.members, name_of(member));
-            self.splice(Order::Hashed, at..at + 1, Vec::new());
-        }
+        let removed = self.members.ranked.iter_from(ranks.start).take(ranks.len());
+        let mut changes: Vec<_> = removed
+            .map(name_of)
+            .map(|name| MemberChange {
+                name,
+                place: locate(&self.members, name),
+                new: None,
+            })
+            .collect();
+        let plan = plan_hashed(&mut changes);
+        self.apply(plan);
         self.splice(Order::Ranked, ranks, Vec::new());
+    }
+
+    /// Begins with the last splice, which moves none of the items that the others name.
+    fn apply(&mut self, plan: SplicePlan) {
+        for splice in plan.splices.into_iter().rev() {
+            self.members.apply(&splice);
+            self.splices.push(splice);
+        }
     }
 }

@@ -174,7 +174,7 @@ pub(super) fn find_member<'a, V: CollectionValue<'a>>(
     name: &[u8],
 ) -> Option<V> {
     let found = match entry?.large() {
-        Some(members) => decode_member(large::locate(members, name).1?),
+        Some(members) => decode_member(large::locate(members, name).member?),
         None => members_of(entry).find(|(other, _)| *other == name),
     };
     found.map(|(_, value)| value)

@@ -196,7 +196,10 @@ pub(super) fn zcard(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 
 fn find_rank(entry: Option<&Entry>, name: &[u8]) -> Option<usize> {
     match entry?.large() {
-        Some(members) => Some(large::rank_of(members, large::locate(members, name).1?)),
+        Some(members) => Some(large::rank_of(
+            members,
+            large::locate(members, name).member?,
+        )),
         None => members_of::<f64>(entry).position(|(member, _)| member == name),
     }
 }

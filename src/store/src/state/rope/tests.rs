@@ -101,11 +101,12 @@ proptest! {
 }
 
 #[test]
-fn partition_point_finds_each_rank() {
+fn search_finds_each_rank_and_item() {
     let rope = numbers(20_000);
-    for number in (0..20_100_u32).step_by(7) {
-        let rank = rope.partition_point(|item| item < number.to_be_bytes().as_slice());
+    for number in 0..20_100_u32 {
+        let (rank, item) = rope.search(|item| item < number.to_be_bytes().as_slice());
         assert_eq!(rank, number.min(20_000) as usize);
+        assert_eq!(item, rope.get(rank));
     }
 }
 
