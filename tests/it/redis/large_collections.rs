@@ -30,6 +30,10 @@ const SHAPES: &[&str] = &[
     "SINTER/SUNION/SDIFF s s",
     "SINTERSTORE/SUNIONSTORE/SDIFFSTORE s s s",
     "SINTERCARD 2 s s",
+    "SINTERCARD 2 s s LIMIT c",
+    "SUNIONSTORE/SDIFFSTORE s0 s0 few",
+    "ZINTERSTORE/ZUNIONSTORE z 2 z few WEIGHTS 2 -1 AGGREGATE SUM/MIN/MAX",
+    "SADD few m m m",
     "ZADD z CH/GT/NX * f m",
     "ZREM/ZMSCORE z * m",
     "ZINCRBY/ZADD z f m",
@@ -64,7 +68,7 @@ const SHAPES: &[&str] = &[
 ];
 
 /// For each key, the commands that count and list its members.
-const KEYS: [(&str, &str, &str); 9] = [
+pub(super) const KEYS: [(&str, &str, &str); 9] = [
     ("h0", "HLEN", "HGETALL h0"),
     ("h1", "HLEN", "HGETALL h1"),
     ("s0", "SCARD", "SMEMBERS s0"),
@@ -96,7 +100,7 @@ fn random_word(rng: &mut SeededRng, word: &str, number: u64) -> String {
     }
 }
 
-fn random_command(rng: &mut SeededRng) -> String {
+pub(super) fn random_command(rng: &mut SeededRng) -> String {
     let shape = SHAPES[rng.below(SHAPES.len() as u64) as usize];
     let (once, repeated) = shape.split_once(" * ").unwrap_or((shape, ""));
     let mut words = Vec::new();
@@ -120,7 +124,7 @@ fn items(reply: &str) -> Vec<&str> {
 }
 
 /// Sends a command to both servers, and returns the reply, which must be the same.
-async fn run_on_both(clients: &mut [RespClient; 2], line: &str) -> String {
+pub(super) async fn run_on_both(clients: &mut [RespClient; 2], line: &str) -> String {
     let reply = clients[0].run_line(line).await;
     let expected = clients[1].run_line(line).await;
     let [mut ours, mut theirs] = [items(&reply), items(&expected)];

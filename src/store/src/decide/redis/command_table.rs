@@ -11,14 +11,14 @@ use super::list::ListEnd::{Left, Right};
 use super::name_table::NameTable;
 use super::number::parse_int;
 use super::reply::{CommandResult, Reply};
-use super::set::SetOperation::{Diff, Inter, Union};
+use super::set_combine::SetOperation::{Diff, Inter, Union};
 use super::sorted_set::PopEnd;
 use super::sorted_set_combine::Combination;
 use super::sorted_set_range::{RangeBy, count_range, remove_range, reply_range, zrange};
 use super::txn::Txn;
 use super::{
-    blocking, hash, keys, list, messages, scan, scripts, set, sorted_set, sorted_set_combine,
-    strings,
+    blocking, hash, keys, list, messages, scan, scripts, set, set_combine, sorted_set,
+    sorted_set_combine, strings,
 };
 use crate::state::format::{LISTS, OLDEST};
 
@@ -325,10 +325,10 @@ static COMMANDS: &[CommandSpec] = &[
     read("scan", -2, KeySpec::Any, scan::scan),
     read("scard", 2, KeySpec::At(1), set::scard),
     read("sdiff", -2, KeySpec::All, |txn, args| {
-        set::reply_combined(txn, args, Diff)
+        set_combine::reply_combined(txn, args, Diff)
     }),
     write_deny_oom("sdiffstore", -3, KeySpec::All, |txn, args| {
-        set::store_combined(txn, args, Diff, "sdiffstore")
+        set_combine::store_combined(txn, args, Diff, "sdiffstore")
     }),
     write_deny_oom("set", -3, KeySpec::At(1), strings::set),
     write_deny_oom("setex", 4, KeySpec::At(1), |txn, args| {
@@ -337,11 +337,16 @@ static COMMANDS: &[CommandSpec] = &[
     write_deny_oom("setnx", 3, KeySpec::At(1), strings::setnx),
     write_deny_oom("setrange", 4, KeySpec::At(1), strings::setrange),
     read("sinter", -2, KeySpec::All, |txn, args| {
-        set::reply_combined(txn, args, Inter)
+        set_combine::reply_combined(txn, args, Inter)
     }),
-    read("sintercard", -3, KeySpec::NumKeysAt(1), set::sintercard),
+    read(
+        "sintercard",
+        -3,
+        KeySpec::NumKeysAt(1),
+        set_combine::sintercard,
+    ),
     write_deny_oom("sinterstore", -3, KeySpec::All, |txn, args| {
-        set::store_combined(txn, args, Inter, "sinterstore")
+        set_combine::store_combined(txn, args, Inter, "sinterstore")
     }),
     read("sismember", 3, KeySpec::At(1), set::sismember),
     read("smembers", 2, KeySpec::At(1), set::smembers),
@@ -355,10 +360,10 @@ static COMMANDS: &[CommandSpec] = &[
     read("strlen", 2, KeySpec::At(1), strings::strlen),
     read("substr", 4, KeySpec::At(1), strings::getrange),
     read("sunion", -2, KeySpec::All, |txn, args| {
-        set::reply_combined(txn, args, Union)
+        set_combine::reply_combined(txn, args, Union)
     }),
     write_deny_oom("sunionstore", -3, KeySpec::All, |txn, args| {
-        set::store_combined(txn, args, Union, "sunionstore")
+        set_combine::store_combined(txn, args, Union, "sunionstore")
     }),
     read("time", 1, KeySpec::None, keys::time),
     read("touch", -2, KeySpec::All, keys::exists),

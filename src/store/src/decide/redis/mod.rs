@@ -50,6 +50,7 @@ mod scope;
 mod scripts;
 mod sessions;
 mod set;
+mod set_combine;
 mod sorted_keys;
 mod sorted_set;
 mod sorted_set_combine;

@@ -1,13 +1,14 @@
 //! Sorted sets, combined: `ZINTERSTORE` and `ZUNIONSTORE`.
 //!
-//! A set counts as a sorted set whose members all have the score 1.
+//! A set is read as a sorted set whose members all have the score 1. An intersection walks its
+//! smallest source.
 
 use std::collections::HashMap;
 
 use bytes::Bytes;
 
 use super::decoded::Decoded;
-use super::members::{member_count, members_of, read_steps};
+use super::members::{find_member, lookup_steps, member_count, members_of, read_steps};
 use super::{CommandResult, Reply, Txn, errors, parse_float, parse_int, work_limit};
 use crate::state::{Entry, EntryKind};
 
@@ -33,9 +34,23 @@ impl Source {
             Some(entry) if entry.kind() == EntryKind::Set => Some(entry),
             _ => txn.collection(raw, EntryKind::SortedSet)?,
         };
-        txn.work
-            .charge(entry.as_ref().map_or(0, read_steps) * COMBINED_MEMBER_STEPS)?;
+        txn.work.charge(entry.as_ref().map_or(0, lookup_steps))?;
         Ok(Self { entry, weight: 1.0 })
+    }
+
+    fn read_steps(&self) -> usize {
+        self.entry.as_ref().map_or(0, read_steps)
+    }
+
+    /// The score of a member times the weight, which may be NaN.
+    fn score(&self, name: &[u8]) -> Option<f64> {
+        let entry = self.entry.as_ref();
+        let score = if entry?.kind() == EntryKind::Set {
+            find_member(entry, name).map(|()| 1.0)
+        } else {
+            find_member::<f64>(entry, name)
+        };
+        Some(score? * self.weight)
     }
 
     /// The members, with their scores times the weight, which may be NaN.
@@ -106,26 +121,63 @@ pub(super) fn store_combined(
     let aggregate = parse_options(options, &mut sources)?;
     // Redis adds in this order, on which the last digits of a sum depend
     sources.sort_by_cached_key(|source| member_count(source.entry.as_ref()));
-    // the score of each member, and in how many sources it is
-    let mut combined: HashMap<&[u8], (f64, usize)> = HashMap::new();
-    for (name, score) in sources.iter().flat_map(Source::members) {
-        // in an intersection, Redis leaves NaN to the aggregate
-        let score = match combination {
-            Combination::Intersection => score,
-            Combination::Union => zero_if_nan(score),
-        };
-        combined
-            .entry(name)
-            .and_modify(|(total, found)| {
-                *total = aggregate(*total, score);
-                *found += 1;
-            })
-            .or_insert((zero_if_nan(score), 1));
-    }
-    let kept = combined
-        .into_iter()
-        .filter(|(_, (_, found))| combination == Combination::Union || *found == count);
+    let members = match combination {
+        Combination::Intersection => intersect(txn, &sources, aggregate)?,
+        Combination::Union => unite(txn, &sources, aggregate)?,
+    };
     // adding 0 turns -0 into 0
-    let result = Decoded::of_distinct(kept.map(|(name, (score, _))| (name, score + 0.0)));
+    let result = Decoded::of_distinct(members.into_iter().map(|(name, score)| (name, score + 0.0)));
     result.overwrite(txn, &args[0], command).map(Reply::count)
+}
+
+fn unite<'a>(
+    txn: &Txn<'_, '_>,
+    sources: &'a [Source],
+    aggregate: Aggregate,
+) -> Result<Vec<(&'a [u8], f64)>, Reply> {
+    let read_steps: usize = sources.iter().map(Source::read_steps).sum();
+    txn.work.charge(read_steps * COMBINED_MEMBER_STEPS)?;
+    let mut totals = HashMap::new();
+    for (name, score) in sources.iter().flat_map(Source::members) {
+        let score = zero_if_nan(score);
+        totals
+            .entry(name)
+            .and_modify(|total| *total = aggregate(*total, score))
+            .or_insert(score);
+    }
+    Ok(totals.into_iter().collect())
+}
+
+/// The first source is the smallest. As in Redis, a NaN of another one is left to the aggregate.
+fn intersect<'a>(
+    txn: &Txn<'_, '_>,
+    sources: &'a [Source],
+    aggregate: Aggregate,
+) -> Result<Vec<(&'a [u8], f64)>, Reply> {
+    txn.work
+        .charge(sources[0].read_steps() * COMBINED_MEMBER_STEPS)?;
+    let smallest = sources[0].members();
+    let mut shared: Vec<_> = smallest
+        .map(|(name, score)| (name, zero_if_nan(score)))
+        .collect();
+    for other in &sources[1..] {
+        let steps_per_lookup = other.entry.as_ref().map_or(0, lookup_steps);
+        let lookups = shared.iter();
+        let search_steps: usize = lookups
+            .map(|(name, _)| steps_per_lookup + name.len() / 4)
+            .sum();
+        let index_steps = other.read_steps() * COMBINED_MEMBER_STEPS;
+        txn.work.charge(search_steps.min(index_steps))?;
+        let index: Option<HashMap<_, _>> =
+            (index_steps < search_steps).then(|| other.members().collect());
+        shared.retain_mut(|(name, total)| {
+            let score = match &index {
+                Some(index) => index.get(name).copied(),
+                None => other.score(name),
+            };
+            *total = score.map_or(*total, |score| aggregate(*total, score));
+            score.is_some()
+        });
+    }
+    Ok(shared)
 }

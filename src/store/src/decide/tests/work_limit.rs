@@ -3,6 +3,7 @@
 use sojourn_base::limits::{PIPELINE_YIELD_WORK, READ_YIELD_WORK, STEP_WORK_MAX};
 
 use super::*;
+use crate::decide::decide_briefly;
 use crate::decide::redis::{CommandReader, ScanQuery, SortedKeys, WorkLimit};
 
 impl World {
@@ -96,9 +97,32 @@ fn long_pipelines_are_split() {
         answered > 1 && answered <= PIPELINE_YIELD_WORK / 100_000,
         "{answered}"
     );
-    // a transaction is one step, so commands beyond the limit are refused
+    // a transaction is one step, so it is refused whole
     let replies = world.send(calls, true);
-    assert!(!replies[0].is_error() && replies[99].is_error());
+    assert!(replies.len() == 1 && text(&replies[0]).contains("too much work"));
+}
+
+#[test]
+fn small_sets_are_combined_with_large_ones_by_lookups() {
+    let world = World::new();
+    world.add_set("large", 20_000);
+    world.add_set("few", 10);
+    world.command(&["SADD", "few", "new"]);
+    for (line, expected) in [
+        ("ZINTERSTORE result 2 large few", 10),
+        ("SINTERCARD 2 large large LIMIT 3", 3),
+        ("SINTERCARD 2 large few LIMIT 50", 10),
+        ("SUNIONSTORE large few large", 20_001),
+        ("SDIFFSTORE large large few", 19_990),
+    ] {
+        world.command(&["EXPIRE", "large", "100"]);
+        let op = transaction(Scope::of_admin(), vec![Call::new(line.split(' '))]);
+        let mut view = Overlay::new(&world.entries, world.now);
+        let (change, outcome) = decide_briefly(&mut view, &op).expect("decide with little work");
+        assert_eq!(replies(outcome), [Reply::Int(expected)], "{line}");
+        world.apply(&change);
+    }
+    assert_eq!(world.command(&["TTL", "large"]), Reply::Int(-1));
 }
 
 #[test]
