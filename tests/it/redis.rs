@@ -18,6 +18,7 @@ mod sentinel;
 mod subscribers;
 mod tls;
 mod tracking;
+mod transaction_limits;
 mod transactions;
 
 use crate::harness::{TestCluster, TestNode};

@@ -1,0 +1,144 @@
+//! Transaction limits: a transaction that meets a limit changes nothing, and any other has the effect
+//! that it has in redis-server. The leader and a follower answer alike.
+
+use super::large_collections::{KEYS, random_command, run_on_both};
+use super::{connect, start_three_nodes};
+use crate::harness::TestCluster;
+use crate::process::SeededRng;
+use crate::redis_compatibility::ReferenceRedis;
+use crate::wire::RespClient;
+
+const COMMANDS_PER_TRANSACTION: usize = 3;
+const MEGABYTE: usize = 1_000_000;
+
+/// Runs commands in a transaction, and returns the reply to `EXEC`.
+async fn transact(client: &mut RespClient, lines: &[String]) -> String {
+    let lines = lines.iter().map(String::as_str);
+    let all: Vec<_> = ["MULTI"].into_iter().chain(lines).chain(["EXEC"]).collect();
+    client.pipeline(&all).await.pop().expect("read the replies")
+}
+
+/// Commands that meet a limit, with a part of its error.
+fn excesses() -> Vec<(&'static str, Vec<String>)> {
+    let copies = |count| (0..count).map(|n| format!("COPY large copy{n}")).collect();
+    let pairs: String = (0..30_000).map(|n| format!(" {n} v")).collect();
+    vec![
+        (
+            "ran for too long",
+            vec!["EVAL repeat\tuntil\tfalse 0".into()],
+        ),
+        (
+            "too much work",
+            vec![format!("SUNION{}", " set".repeat(9_000))],
+        ),
+        (
+            "at most 50000 keys",
+            vec![
+                format!("MSET{pairs}"),
+                format!("MSET{}", pairs.replace(" v", "x v")),
+            ],
+        ),
+        ("reply would be too large", vec!["GET large".into(); 70]),
+        ("too much is written", copies(6)),
+        (
+            "maximum allowed size",
+            vec!["SETRANGE large 2000000 x".into()],
+        ),
+    ]
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs redis-server (.ci/run)"]
+async fn transactions_match_redis_or_change_nothing() {
+    let seed = std::env::var("TEST_SEED").map_or(52, |seed| seed.parse().expect("parse the seed"));
+    eprintln!("TEST_SEED={seed}");
+    let mut rng = SeededRng::of(seed);
+    let cluster = start_three_nodes().await;
+    let server = ReferenceRedis::start().await;
+    let leader = cluster.leader().await;
+    for node in [leader, (leader + 1) % 3] {
+        let mut clients = [
+            connect(&cluster.nodes[node]).await,
+            RespClient::connect(server.address).await,
+        ];
+        for client in &mut clients {
+            client.run_line("HELLO 3").await;
+            client.run(&["SET", "large", &"x".repeat(MEGABYTE)]).await;
+            let member = "m".repeat(MEGABYTE);
+            client.run(&["SADD", "set", &member]).await;
+        }
+        for (why, excess) in excesses() {
+            // each runs for a long time, and pauses the app
+            let is_slow = why.contains("work") || why.contains("keys");
+            let positions = 0..=COMMANDS_PER_TRANSACTION;
+            let chosen = rng.below(COMMANDS_PER_TRANSACTION as u64 + 1) as usize;
+            for at in positions.filter(|at| !is_slow || *at == chosen) {
+                let lines: Vec<_> = (0..COMMANDS_PER_TRANSACTION)
+                    .map(|_| random_command(&mut rng))
+                    .collect();
+                let excessive = [&lines[..at], &excess, &lines[at..]].concat();
+                let reply = transact_patiently(&mut clients[0], &excessive).await;
+                assert!(reply.starts_with("-EXECABORT"), "{why}: {reply:.200}");
+                assert!(is_slow || reply.contains(why), "{why}: {reply}");
+                assert_same_keys(&mut clients).await;
+
+                let reply = transact_patiently(&mut clients[0], &lines).await;
+                assert!(reply.starts_with('['), "{reply}");
+                transact(&mut clients[1], &lines).await;
+                assert_same_keys(&mut clients).await;
+            }
+        }
+    }
+}
+
+/// Repeats a transaction while the app is paused for its slow commands.
+async fn transact_patiently(client: &mut RespClient, lines: &[String]) -> String {
+    loop {
+        let reply = transact(client, lines).await;
+        if !reply.starts_with("-TRYAGAIN") {
+            return reply;
+        }
+    }
+}
+
+async fn assert_same_keys(clients: &mut [RespClient; 2]) {
+    run_on_both(clients, "EXISTS copy0 0 0x").await;
+    for (_, _, list) in KEYS {
+        run_on_both(clients, list).await;
+    }
+}
+
+#[tokio::test]
+async fn full_memory_refuses_a_transaction_whole_on_every_node() {
+    let settings = [("redis.listen", "127.0.0.1:0"), ("sessions.memory_max", "8MiB")];
+    let cluster = TestCluster::with(2, &settings).await;
+    let fill = |n| format!("SETRANGE filler{n} {MEGABYTE} x");
+    let lines = ["INCR n".into(), fill(0), fill(1), fill(2), "INCR n".into()];
+    let mut client = connect(&cluster.nodes[0]).await;
+    for n in 3..8 {
+        assert_eq!(client.run_line(&fill(n)).await, ":1000001");
+    }
+    for node in &cluster.nodes {
+        let mut client = connect(node).await;
+        let reply = transact(&mut client, &lines).await;
+        assert!(
+            reply.starts_with("-EXECABORT Transaction discarded because of: OOM"),
+            "{reply}"
+        );
+        assert_eq!(client.run_line("DBSIZE").await, ":5");
+    }
+}
+
+#[tokio::test]
+async fn committed_write_keeps_its_reply_beside_large_ones_on_every_node() {
+    let cluster = start_three_nodes().await;
+    let leader = cluster.leader().await;
+    let lines = ["INCR n".into(), format!("MGET{}", " large".repeat(40))];
+    for (count, node) in [(1, leader), (2, (leader + 1) % 3)] {
+        let mut client = connect(&cluster.nodes[node]).await;
+        client.run(&["SET", "large", &"x".repeat(MEGABYTE)]).await;
+        let reply = transact(&mut client, &lines).await;
+        assert!(reply.starts_with(&format!("[:{count}, [")), "{reply:.200}");
+        assert!(reply.len() > 40 * MEGABYTE);
+    }
+}
