@@ -40,11 +40,11 @@ impl Latencies {
         }
     }
 
-    /// A table with count, p50, p99 and maximum, without and with attacks.
-    pub fn compare(alone: &Self, attacked: &Self) -> String {
+    /// A table with count, p50, p99 and maximum, alone and in the phase with this name.
+    pub fn compare(alone: &Self, phase: &str, attacked: &Self) -> String {
         let mut text = format!(
             "{:14} {:>7} {:>9} {:>9} {:>9}  {:>8} {:>9} {:>9} {:>9}\n",
-            "ms", "alone", "p50", "p99", "max", "attacked", "p50", "p99", "max"
+            "ms", "alone", "p50", "p99", "max", phase, "p50", "p99", "max"
         );
         for (kind, latencies) in &alone.by_kind {
             let _ = write!(text, "{kind:14}");
@@ -68,7 +68,7 @@ impl Latencies {
             }
             text.push('\n');
         }
-        for (phase, latencies) in [("alone", alone), ("during the attacks", attacked)] {
+        for (phase, latencies) in [("alone", alone), (phase, attacked)] {
             let _ = writeln!(text, "refused {phase}: {:?}", latencies.refused);
         }
         let _ = write!(

@@ -1,12 +1,13 @@
 //! Hostile: one app attacks three nodes with everything that its password allows, while others use
 //! them.
 //!
-//! Users and a second app are measured twice: first alone, then during the attacks. No node may
-//! stop, and every node must work afterwards. The test prints both latencies, and which attacks
+//! Users and a second app are measured alone, beside bulk changes, and during the attacks. No node may
+//! stop, and every node must work afterwards. The test prints the latencies, and which attacks
 //! were running when a client waited long. `TEST_HOSTILE_SECS` sets the duration; `tests/hostile`
 //! does so.
 
 mod attacks;
+mod bulk;
 mod clients;
 
 use std::sync::Arc;
@@ -20,6 +21,7 @@ use crate::process::SeededRng;
 use crate::process::cluster::{free_address, place, together};
 use crate::program::NodeSetup;
 use attacks::Attackers;
+use bulk::BulkApp;
 use clients::{Latencies, MeasuredClients};
 
 /// How long the attacks last if `TEST_HOSTILE_SECS` is not set.
@@ -51,17 +53,23 @@ async fn hostile_app_stops_neither_nodes_nor_clients() {
     let nodes = together(&setups);
     let hostile = add_app(&setups[0], "hostile");
     let shop = add_app(&setups[0], "shop");
+    let bulk = add_app(&setups[0], "bulk");
     let urls: Vec<&str> = nodes.iter().map(|node| node.url.as_str()).collect();
     let redis = redis.map(|address| address.parse().expect("parse an address"));
     let mut clients = MeasuredClients::start(&urls, &redis, &shop).await;
 
     let alone = clients.measure(Duration::from_secs(secs / 2)).await;
+    let bulk_app = BulkApp::start(redis, bulk).await;
+    let beside_bulk = clients.measure(Duration::from_secs(secs / 2)).await;
+    println!("bulk changes: {:?}", bulk_app.finish());
+    println!("{}", Latencies::compare(&alone, "bulk", &beside_bulk));
+
     let is_over = Arc::new(AtomicBool::new(false));
     let attackers = Attackers::start(&redis, ATTACKERS_PER_NODE, &hostile, &mut rng, &is_over);
     clients.watch(attackers.running());
     let attacked = clients.measure(Duration::from_secs(secs)).await;
     is_over.store(true, Ordering::Relaxed);
-    println!("{}", Latencies::compare(&alone, &attacked));
+    println!("{}", Latencies::compare(&alone, "attacked", &attacked));
     println!("{}", attackers.finish());
 
     for node in &nodes {
