@@ -4,7 +4,8 @@
 //! always`). First, redis-benchmark adds 10,000 new members to one set over 50 connections. The set
 //! is filled again before each round. Second, one connection adds single members to collections of
 //! each type and size, to the node and to Redis in turn. The fsync takes most of that time, so the
-//! table also shows the node's processor time.
+//! table also shows the node's processor time. Third, a million members are loaded in commands of
+//! 1,000; this peer has no persistence, and only processor time is compared.
 
 mod kit;
 
@@ -27,6 +28,8 @@ const LATENCY_SIZES: [usize; 3] = [1_000, 100_000, 1_000_000];
 const SAMPLES: usize = 300;
 /// Members that one command adds while a collection is filled.
 const BATCH: usize = 1_000;
+/// Members that the third measurement loads.
+const LOADED: usize = 1_000_000;
 const KEY: &str = RedisBenchmark::SET_KEY;
 
 /// A command that adds members to a collection.
@@ -97,6 +100,42 @@ fn main() {
     let servers = [redis_port, redis.address];
     report_rates(servers);
     report_times(servers, node.pid());
+    drop(redis);
+    if let Some(redis) = Redis::start(&scratch.path("volatile"), RedisPersistence::Nothing) {
+        report_loading([(redis_port, node.pid()), (redis.address, redis.pid())]);
+    }
+}
+
+fn report_loading(servers: [(SocketAddr, u32); 2]) {
+    println!();
+    let mut table = Table::new(&["loading 1,000,000", "node CPU", "Redis CPU", "ratio"]);
+    let mut ratios = Vec::new();
+    for write in Write::ALL {
+        match servers.map(|(address, pid)| measure_loading(address, pid, write)) {
+            [Ok(ours), Ok(peer)] => {
+                let [node, redis] = [ours, peer].map(|secs| format!("{secs:.2} s"));
+                let ratio = ours / peer;
+                table.row([write.name().to_owned(), node, redis, format!("{ratio:.1}")]);
+                ratios.push((write, ratio));
+            }
+            [Err(error), _] | [_, Err(error)] => println!("  MISSED {}: {error}", write.name()),
+        }
+    }
+    table.print();
+    for (write, ratio) in ratios {
+        let what = format!("{}: CPU time of loading / redis-server's", write.name());
+        print_target(&what, ratio, TargetBound::AtMost(4.0));
+    }
+}
+
+/// Seconds of processor time that a server needs to load a collection.
+fn measure_loading(address: SocketAddr, pid: u32, write: Write) -> Result<f64, String> {
+    let mut client = RedisClient::connect(address);
+    client.call(&["DEL", KEY])?;
+    node::wait_until_idle(pid);
+    let cpu_before = node::cpu(pid);
+    write.fill(&mut client, LOADED)?;
+    Ok(node::cpu(pid).saturating_sub(cpu_before).as_secs_f64())
 }
 
 fn report_rates(servers: [SocketAddr; 2]) {
