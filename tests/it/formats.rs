@@ -4,10 +4,11 @@
 //! `tests/data/formats`, and list their content. The tests open both in several ways, and look for
 //! everything through the public interfaces. Unpacking needs tar and gzip.
 //!
-//! `format_8` checks what formats 5 to 8 added. `upgrade` checks what old data refuses until the
-//! cluster changes its format.
+//! `format_8` checks what formats 5 to 8 added, and `format_9` what that format did. `upgrade` checks
+//! what old data refuses until the cluster changes its format.
 
 mod format_8;
+mod format_9;
 mod upgrade;
 
 use std::collections::BTreeMap;
@@ -31,6 +32,7 @@ use sojourn_node::RestoreOptions;
 use crate::harness::{TestBrowser, TestNode, body};
 use crate::wire::RespClient;
 use format_8::{Format8Data, SharedSettings};
+use format_9::Format9Data;
 
 /// Names and values, as a browser keeps them.
 type Cookies = Vec<(String, String)>;
@@ -49,6 +51,8 @@ struct GoldenData {
     apps: Vec<Value>,
     /// Present from format 8 on.
     shared: Option<SharedSettings>,
+    /// From format 9 on: commands that read a large collection, and the digest of its members.
+    collections: Option<BTreeMap<String, String>>,
     parts: Vec<GoldenPart>,
 }
 
@@ -72,6 +76,7 @@ struct GoldenPart {
     newer: Option<NewerData>,
     /// What came with formats 5 to 8.
     format_8: Option<Format8Data>,
+    format_9: Option<Format9Data>,
 }
 
 /// What formats 2 to 4 added: second factors, providers, apps with OpenID Connect and their grants.
@@ -244,8 +249,9 @@ impl GoldenData {
         .await;
         check_output(node, "app list", &json!(self.apps)).await;
         if let Some(shared) = &self.shared {
-            shared.check(node).await;
+            shared.check(node, is_restored).await;
         }
+        self.check_events_and_collections(node).await;
         for part in &self.parts {
             let tokens = TokenRequest::List {
                 email: part.member.clone(),
@@ -270,6 +276,9 @@ impl GoldenData {
                 part.name
             );
             part.check(node, &self.password).await;
+            if let Some(data) = &part.format_9 {
+                data.check(node, part, &self.password, is_restored).await;
+            }
         }
         format_8::check_queued_emails(node, &self.parts, is_restored).await;
     }
@@ -280,6 +289,7 @@ impl GoldenPart {
     fn needs_factor(&self, email: &str) -> bool {
         self.newer.iter().any(|newer| newer.guarded == email)
             || self.format_8.iter().any(|data| data.needs_factor(email))
+            || self.format_9.iter().any(|data| data.needs_factor(email))
     }
 
     async fn check(&self, node: &TestNode, password: &str) {

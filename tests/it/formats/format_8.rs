@@ -8,12 +8,13 @@ use std::collections::BTreeMap;
 
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::header::LOCATION;
-use reqwest::{Method, Response, StatusCode};
+use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use sojourn_base::limits::SETTINGS_HISTORY_MAX;
 
 use super::{
-    Cookies, GoldenData, GoldenPart, browser_with, check_output, check_recovery_code,
+    Cookies, GoldenData, GoldenPart, as_items, browser_with, check_output, check_recovery_code,
     check_replies, refresh, run_json,
 };
 use crate::harness::{TestBrowser, TestMailbox, TestNode, body, eventually};
@@ -26,7 +27,7 @@ pub(super) struct SharedSettings {
     /// The content of the old node's `sojourn.toml`.
     pub(super) file: String,
     /// The value of `redis.password`, which the cluster stores encrypted.
-    redis_password: String,
+    pub(super) redis_password: String,
     /// All settings that differ from their defaults.
     values: BTreeMap<String, Value>,
     /// Commands, and what they printed with `--json`.
@@ -100,7 +101,7 @@ struct QueuedEmails {
 
 impl SharedSettings {
     /// Must run before anybody signs in or changes a setting.
-    pub(super) async fn check(&self, node: &TestNode) {
+    pub(super) async fn check(&self, node: &TestNode, is_restored: bool) {
         let shown = run_json(node, "settings show").await;
         assert_eq!(shown["in_cluster"], true);
         let values = shown["values"].as_array().expect("list the settings");
@@ -109,7 +110,12 @@ impl SharedSettings {
             assert_eq!(found.map(|it| &it["value"]), Some(expected), "{key}");
         }
         for (command, expected) in &self.listings {
-            check_output(node, command, expected).await;
+            let mut expected = expected.clone();
+            // a restore uses up guest links
+            if is_restored && let Some(uses) = expected.pointer_mut("/0/guest_link/uses_left") {
+                *uses = json!(0);
+            }
+            check_output(node, command, &expected).await;
         }
         let (_, page) = node.visitor().page("/login").await;
         assert!(page.contains("Brewery"), "the branding is lost: {page}");
@@ -204,12 +210,21 @@ impl Access {
         assert_eq!((status, &logo), (StatusCode::OK, &self.logo));
     }
 
-    /// Undoes a change of the old program with a token that it issued.
+    /// Undoes a change of the old program with a token that it issued, unless later changes have
+    /// pushed it out of the history. `SharedSettings::check` proves that the history is complete.
     async fn check_undo(&self, node: &TestNode, member: &TestBrowser) {
+        let history = run_json(node, "settings history").await;
+        let mut changes = as_items(&history).iter();
+        let is_kept = changes.any(|change| change["revision"] == self.revision);
         let path = format!("/api/v1/settings/changes/{}/undo", self.revision);
         let request = node.visitor().request(Method::POST, &path);
         let response = request.bearer_auth(&self.token).send().await;
         let status = response.expect("send the request").status();
+        if !is_kept {
+            assert_eq!(as_items(&history).len(), SETTINGS_HISTORY_MAX, "{path}");
+            assert_eq!(status, StatusCode::NOT_FOUND, "{path}");
+            return;
+        }
         assert_eq!(status, StatusCode::OK, "{path}");
         eventually("the earlier rule applies again", async || {
             let response = forward_auth(member, "GET", &self.host, "/archive").await;
@@ -270,6 +285,11 @@ pub(super) async fn check_queued_emails(node: &TestNode, parts: &[GoldenPart], i
     for data in parts.iter().flat_map(|part| &part.format_8) {
         data.emails.check(node, &mailbox, is_restored).await;
     }
+    if !is_restored {
+        for data in parts.iter().flat_map(|part| &part.format_9) {
+            data.check_invitation(node, &mailbox).await;
+        }
+    }
 }
 
 /// Lets the node send its queued emails to a new mailbox.
@@ -295,12 +315,18 @@ async fn check_account_history(node: &TestNode, part: &GoldenPart, password: &st
         text_between(&page, "id=\"last-sign-in\">", "<"),
         "None recorded"
     );
+    if part.format_9.is_some() {
+        // from this format on, the audit log has the changes of accounts
+        let events = text_between(&page, "id=\"activity-title\">", "</section>");
+        assert!(events.contains("<dt>Disabled</dt>"), "{events}");
+        return;
+    }
     let history = text_between(&page, "id=\"history\">", "</ul>");
     assert!(history.contains("a command on a node"), "{history}");
 }
 
 /// Signs in with a new browser. `login` is an email address or a user name.
-async fn signed_in(node: &TestNode, login: &str, password: &str) -> TestBrowser {
+pub(super) async fn signed_in(node: &TestNode, login: &str, password: &str) -> TestBrowser {
     let mut browser = node.visitor();
     let status = browser.sign_in(login, password).await.status();
     assert_eq!(status, StatusCode::OK, "{login}");
@@ -309,14 +335,25 @@ async fn signed_in(node: &TestNode, login: &str, password: &str) -> TestBrowser 
 
 /// Asks the node about a request of this browser, as a reverse proxy does.
 async fn forward_auth(browser: &TestBrowser, method: &str, host: &str, path: &str) -> Response {
-    let request = browser
+    let request = forward_auth_request(browser, method, host, path, "127.0.0.1");
+    request.send().await.expect("ask the node")
+}
+
+/// The question of a reverse proxy about a request from this IP address.
+pub(super) fn forward_auth_request(
+    browser: &TestBrowser,
+    method: &str,
+    host: &str,
+    path: &str,
+    address: &str,
+) -> RequestBuilder {
+    browser
         .request(Method::GET, "/api/authz/forward-auth")
         .header("x-forwarded-proto", "https")
         .header("x-forwarded-host", host)
         .header("x-forwarded-uri", path)
         .header("x-forwarded-method", method)
-        .header("x-forwarded-for", "127.0.0.1");
-    request.send().await.expect("ask the node")
+        .header("x-forwarded-for", address)
 }
 
 fn text_between<'a>(page: &'a str, start: &str, end: &str) -> &'a str {
