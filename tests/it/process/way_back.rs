@@ -4,6 +4,10 @@
 //! format may contain, and `tests/data/formats` has data of each older program, so that the usual
 //! tests need none.
 
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
 use super::mixed::binaries;
 use super::mixed::operators::run_all_commands;
 use crate::harness::PASSWORD;
@@ -26,6 +30,14 @@ fn old_node(old: &std::path::Path) -> NodeSetup {
     setup
 }
 
+/// The ids in the audit log. There are none before format 9, and those programs lack the command.
+fn event_ids(setup: &NodeSetup) -> BTreeSet<u64> {
+    let listed = setup.run(&["activity", "--json"]).out;
+    let events: Vec<Value> = serde_json::from_str(&listed).unwrap_or_default();
+    let ids = events.iter().map(|event| event["id"].as_u64());
+    ids.map(|id| id.expect("read the id")).collect()
+}
+
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs the program of a release (tests/mixed)"]
 async fn old_program_opens_data_after_all_commands() {
@@ -41,10 +53,15 @@ async fn old_program_opens_data_after_all_commands() {
             .status()
             .is_success()
     );
+    let events = event_ids(&setup);
     assert_eq!(node.stop(), Some(0));
 
     setup.set_binary(&old);
     let node = setup.start();
+    assert!(
+        event_ids(&setup).is_superset(&events),
+        "the old program misses events of the new one"
+    );
     assert!(
         ada.at_url(&node.url).is_signed_in().await,
         "the old program refuses a session of the new one"

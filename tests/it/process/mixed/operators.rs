@@ -72,6 +72,8 @@ const COMMANDS: &[&str] = &[
     "app add proxied-NAME --url https://NAME.example.com --allow staff",
     "app show NAME",
     "group add NAME",
+    "settings set groups.NAME.members=awaited-NAME@example.com",
+    "settings unset groups.NAME.members",
     "group list",
     "group show staff",
     "group join staff invited-NAME@example.com",
@@ -97,6 +99,7 @@ const COMMANDS: &[&str] = &[
     "app remove NAME",
     "user delete NAME@example.com",
     "activity",
+    "activity forget NAME@example.com",
     "backup BACKUP",
 ];
 
@@ -111,12 +114,10 @@ const OTHER_COMMANDS: &[&str] = &[
     "session show",
     // sends the request of `token remove`
     "pass remove",
-    // needs a change on a page, which needs the upgrade
+    // needs a change that was made on a page
     "settings confirm",
     // is `settings apply --replace --dry-run`, with status 1 for a difference
     "settings diff",
-    // needs events, which need the upgrade
-    "activity forget",
     // need a Redis server and a proxy
     "import",
     "doctor",
