@@ -1,6 +1,6 @@
-//! Apps: two apps that use the sessions of a cluster. `wiki` signs people in through OpenID
-//! Connect, and hears of each ended session by a logout token. `shop` reads and saves sessions
-//! through the Redis port.
+//! Apps: three apps that use a cluster. `wiki` signs people in through OpenID Connect, and hears of
+//! each ended session by a logout token. `shop` reads and saves sessions through the Redis port.
+//! `bank` runs transactions there; it is an app of its own, because long ones pause an app's writes.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -16,11 +16,13 @@ use crate::openid::server::start_server;
 
 /// Where `wiki` receives authorization codes.
 pub const CALLBACK: &str = "https://wiki.example.com/callback";
+const SESSION_PREFIX: &str = "sess:";
 
-/// Both apps, with what they know.
+/// The apps, with what they know.
 pub struct HistoryApps {
     pub wiki_secret: String,
     pub shop_password: String,
+    pub bank_password: String,
     logout_tokens: Arc<Mutex<Vec<LogoutToken>>>,
 }
 
@@ -33,7 +35,7 @@ pub struct LogoutToken {
 }
 
 impl HistoryApps {
-    /// Adds both apps by commands to a node.
+    /// Adds the apps by commands to a node.
     pub async fn add(
         send_command: impl AsyncFn(AppRequest) -> Result<ControlResponse, String>,
     ) -> Self {
@@ -51,7 +53,7 @@ impl HistoryApps {
             let app = AppRegistration {
                 name: name.to_owned(),
                 prefix: prefix.to_owned(),
-                may_sign_in: oauth.is_none(),
+                may_sign_in: prefix == SESSION_PREFIX,
                 share: 50,
                 oauth,
             };
@@ -67,7 +69,8 @@ impl HistoryApps {
         };
         Self {
             wiki_secret: add("wiki", "", Some(wiki)).await,
-            shop_password: add("shop", "sess:", None).await,
+            shop_password: add("shop", SESSION_PREFIX, None).await,
+            bank_password: add("bank", "bank:", None).await,
             logout_tokens,
         }
     }

@@ -1,11 +1,12 @@
 //! Check: finds violations of the promises in the record of a run.
 //!
 //! Simple rules come first, because their messages say what is wrong. The linearizability checker
-//! comes last and finds what no simple rule does. Each violation names the session or the address.
+//! comes last and finds what no simple rule does. Each violation names the session, the address or
+//! the transfer.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::record::{ActionResult, ClientAction, RecordedAction, RunHistory};
+use super::record::{ActionResult, ClientAction, Ledger, RecordedAction, RunHistory};
 use super::{logout_tokens, session_model};
 
 /// How long a node may accept an ended session, and how old a stale read may be: the default of
@@ -19,6 +20,11 @@ pub fn violations(history: &RunHistory) -> Vec<String> {
     let actions = history.actions.lock();
     let mut violations: Vec<String> = actions.iter().filter_map(unexpected_result).collect();
     violations.extend(account_violations(&actions, &history.accounts.lock()));
+    let ledgers = history.ledgers.lock();
+    violations.extend(changed_sum(&actions, &ledgers));
+    for ledger in ledgers.iter() {
+        violations.extend(miscounted_transfers(&actions, ledger));
+    }
     violations.extend(logout_tokens::violations(history, &actions));
     let mut sessions: BTreeMap<usize, Vec<&RecordedAction>> = BTreeMap::new();
     for recorded in actions.iter() {
@@ -110,6 +116,63 @@ fn account_violations(
                 recorded.slot
             ));
         }
+    }
+    violations
+}
+
+/// A node showed a part of a transfer: the two balances did not add up to zero. Reports only the
+/// first such read, because a transfer that was stored in part spoils all later ones.
+fn changed_sum(actions: &[RecordedAction], ledgers: &[Ledger]) -> Option<String> {
+    let reads = actions.iter().filter_map(|read| match read.result {
+        ActionResult::Balances(balances) => Some((read.slot, balances, Some(read.began_us))),
+        _ => None,
+    });
+    let last_reads = ledgers.iter().map(|it| (it.slot, it.balances, None));
+    let (slot, balances, began_us) = reads
+        .chain(last_reads)
+        .find(|(_, balances, _)| balances.payer + balances.payee != 0)?;
+    let when = began_us.map_or("the end".to_owned(), |us| format!("{us} µs"));
+    Some(format!(
+        "the sum has changed: node {slot} returned {balances:?} at {when}"
+    ))
+}
+
+/// An acknowledged transfer must have run once, a refused one never, and any other at most once.
+/// The payee must have received what the transfers in the ledger have sent.
+fn miscounted_transfers(actions: &[RecordedAction], ledger: &Ledger) -> Vec<String> {
+    let Ledger { slot, balances, .. } = ledger;
+    let mut runs: BTreeMap<i64, i64> = BTreeMap::new();
+    for number in &ledger.numbers {
+        *runs.entry(*number).or_default() += 1;
+    }
+    let mut violations = Vec::new();
+    let mut sent = 0;
+    for RecordedAction { action, result, .. } in actions {
+        let ClientAction::Transfer(transfer) = action else {
+            continue;
+        };
+        let count = runs.remove(&transfer.number).unwrap_or_default();
+        let allowed = match result {
+            ActionResult::Done => 1..=1,
+            ActionResult::Refused => 0..=0,
+            _ => 0..=1,
+        };
+        if !allowed.contains(&count) {
+            violations.push(format!(
+                "{transfer:?} was {result:?}, but ran {count} times on node {slot}"
+            ));
+        }
+        sent += count * transfer.amount;
+    }
+    if !runs.is_empty() {
+        violations.push(format!(
+            "node {slot} has transfers that no client sent: {runs:?}"
+        ));
+    }
+    if balances.payee != sent {
+        violations.push(format!(
+            "the transfers on node {slot} have sent {sent}, but it has {balances:?}"
+        ));
     }
     violations
 }
@@ -317,7 +380,7 @@ fn timeline(actions: &[&RecordedAction]) -> String {
 #[cfg(test)]
 mod tests {
     use super::super::credentials::Credential;
-    use super::super::record::SessionData;
+    use super::super::record::{Balances, SessionData, Transfer};
     use super::*;
 
     fn recorded(
@@ -482,6 +545,64 @@ mod tests {
         ];
         for (actions, expected) in cases {
             let violations = violations_of(actions);
+            assert!(
+                violations.len() == 1 && violations[0].contains(expected),
+                "{expected}: {violations:?}"
+            );
+        }
+    }
+
+    /// The violations after three transfers: an acknowledged one of 1, a refused one of 20, and one
+    /// of 300 with an unknown outcome. A client has read `seen`, and the node ends with `last`.
+    fn transfer_violations(seen: (i64, i64), last: (i64, i64), numbers: &[i64]) -> Vec<String> {
+        let balances = |(payer, payee)| Balances { payer, payee };
+        let transfer = |number, amount| ClientAction::Transfer(Transfer { number, amount });
+        let actions = [
+            (transfer(1, 1), ActionResult::Done),
+            (transfer(2, 20), ActionResult::Refused),
+            (transfer(3, 300), ActionResult::Unknown),
+            (
+                ClientAction::ReadBalances,
+                ActionResult::Balances(balances(seen)),
+            ),
+        ];
+        let history = RunHistory::new();
+        for (action, result) in actions {
+            history.actions.lock().push(RecordedAction {
+                session: None,
+                ..recorded(action, result, (0, 1))
+            });
+        }
+        history.ledgers.lock().push(Ledger {
+            slot: 0,
+            balances: balances(last),
+            numbers: numbers.to_vec(),
+        });
+        violations(&history)
+    }
+
+    #[test]
+    fn unknown_transfer_may_run_or_not() {
+        for (last, numbers) in [((-1, 1), &[1][..]), ((-301, 301), &[3, 1])] {
+            let violations = transfer_violations((-1, 1), last, numbers);
+            assert_eq!(violations, Vec::<String>::new());
+        }
+    }
+
+    #[test]
+    fn split_lost_and_repeated_transfers_are_found() {
+        let cases: [(_, _, &[i64], _); 8] = [
+            ((-301, 9), (-301, 301), &[1, 3], "sum has changed"),
+            ((0, 0), (-9, 1), &[1], "at the end"),
+            ((0, 0), (0, 0), &[], "Done, but ran 0 times"),
+            ((0, 0), (-2, 2), &[1, 1], "Done, but ran 2 times"),
+            ((0, 0), (-21, 21), &[1, 2], "Refused, but ran 1 times"),
+            ((0, 0), (-601, 601), &[1, 3, 3], "Unknown, but ran 2 times"),
+            ((0, 0), (-1, 1), &[1, 3], "have sent 301"),
+            ((0, 0), (-1, 1), &[1, 4], "no client sent"),
+        ];
+        for (seen, last, numbers, expected) in cases {
+            let violations = transfer_violations(seen, last, numbers);
             assert!(
                 violations.len() == 1 && violations[0].contains(expected),
                 "{expected}: {violations:?}"

@@ -269,7 +269,9 @@ impl HistoryClient {
             | ClientAction::EnterApp
             | ClientAction::EndByOther
             | ClientAction::Expire
-            | ClientAction::Save => unreachable!("these have methods of their own"),
+            | ClientAction::Save
+            | ClientAction::Transfer(_)
+            | ClientAction::ReadBalances => unreachable!("these have methods of their own"),
         };
         let mut start = self.start(slot);
         start.index = session.written_index.load(Ordering::SeqCst);

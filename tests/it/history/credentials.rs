@@ -9,7 +9,7 @@ use tokio::time::timeout;
 use super::apps::{CALLBACK, HistoryApps, claim};
 use super::client::{TIMEOUT, common_result, send};
 use super::record::ActionResult;
-use crate::wire::RespClient;
+use crate::wire::{RespClient, encode_command};
 
 /// What is asked with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -197,34 +197,49 @@ pub async fn run_as_shop(
     apps: &HistoryApps,
     words: &[&str],
 ) -> Result<String, ActionResult> {
+    run_as_app(node, ("shop", &apps.shop_password), &[words]).await
+}
+
+/// Sends Redis commands at once, on a new connection. Returns the last reply.
+pub async fn run_as_app(
+    node: &NodeAddress,
+    (name, password): (&str, &str),
+    commands: &[&[&str]],
+) -> Result<String, ActionResult> {
     let run = async {
         let stream = TcpStream::connect(&node.redis)
             .await
             .map_err(|_| ActionResult::Refused)?;
         let mut client = RespClient::new(stream);
-        let mut reply = String::new();
-        for words in [&["auth", "shop", apps.shop_password.as_str()], words] {
-            reply = client.try_run(words).await.ok_or(ActionResult::Unknown)?;
-            match reply.strip_prefix('-') {
-                None => {}
-                Some(error)
-                    if ["TRYAGAIN", "LOADING"]
-                        .iter()
-                        .any(|code| error.starts_with(code)) =>
-                {
-                    return Err(ActionResult::Refused);
-                }
-                Some(error) if error.contains("outcome unknown") => {
-                    return Err(ActionResult::Unknown);
-                }
-                Some(_) => return Err(ActionResult::Unexpected(reply)),
-            }
+        check_reply(client.try_run(&["auth", name, password]).await)?;
+        let request: Vec<u8> = commands.iter().flat_map(|words| encode(words)).collect();
+        client.send_bytes(&request).await;
+        let mut reply = None;
+        for _ in commands {
+            reply = client.try_read_reply().await;
         }
-        Ok(reply)
+        check_reply(reply)
     };
     timeout(TIMEOUT, run)
         .await
         .unwrap_or(Err(ActionResult::Unknown))
+}
+
+fn encode(words: &[&str]) -> Vec<u8> {
+    encode_command(&words.iter().map(|word| word.as_bytes()).collect::<Vec<_>>())
+}
+
+/// The reply, unless it is missing or an error.
+fn check_reply(reply: Option<String>) -> Result<String, ActionResult> {
+    let reply = reply.ok_or(ActionResult::Unknown)?;
+    match reply.strip_prefix('-') {
+        None => Ok(reply),
+        Some(error) if error.starts_with("TRYAGAIN") || error.starts_with("LOADING") => {
+            Err(ActionResult::Refused)
+        }
+        Some(error) if error.contains("outcome unknown") => Err(ActionResult::Unknown),
+        Some(_) => Err(ActionResult::Unexpected(reply)),
+    }
 }
 
 async fn read_status(request: RequestBuilder) -> ActionResult {

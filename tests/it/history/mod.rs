@@ -4,8 +4,8 @@
 //! `cluster` starts the nodes. Each is a process with a settable clock (`node`) and disk
 //! (`slow_disk`), and proxies between them can hold back their messages (`network`). `workload`
 //! runs users (`client`) who sign up, write and sign out. They ask with every kind of credential
-//! (`credentials`), and use two apps (`apps`), one of which saves sessions that have ended
-//! (`late_saves`) and changes large `collections`.
+//! (`credentials`), and use `apps`. One app saves sessions that have ended (`late_saves`) and changes
+//! large `collections`; another sends `transfers` in transactions.
 //! `record` keeps every request with its result. `nemesis` injects the faults.
 //! Finally, `check` and `logout_tokens` verify the promises from the record alone; for each
 //! session, `check` uses a linearizability checker (`session_model`).
@@ -27,6 +27,7 @@ mod node;
 pub mod record;
 mod session_model;
 pub mod slow_disk;
+mod transfers;
 mod workload;
 
 use std::time::Duration;

@@ -21,6 +21,8 @@ const TEN_YEARS_MS: i64 = 3_652 * 86_400_000;
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(12);
 /// How long most pauses last at least: more than `max_staleness`.
 const PAUSE_MS: u64 = 1_200;
+/// How often a stalling node stands still.
+const STALLS: usize = 10;
 /// How long most cuts last at least: more than `max_staleness`.
 const CUT_MS: u64 = 1_300;
 /// How much longer an fsync takes on a slow disk: longer than openraft waits for a vote.
@@ -41,6 +43,9 @@ enum NemesisFault {
     /// Long enough that others end sessions and ask again, and the node must not answer from what
     /// it knew.
     PauseLong,
+    /// The leader stands still again and again, as under a CPU limit, but too briefly for an
+    /// election.
+    StallLeader,
     CutOffLeader,
     CutOffOther,
     /// Longer than `max_staleness`, so that the node must refuse reads.
@@ -81,9 +86,10 @@ type FaultClass = (&'static str, &'static [NemesisFault]);
 
 /// The faults by class; the hardest of each comes first. A run fails unless a fault of each class
 /// takes effect.
-const CLASSES: [FaultClass; 10] = [
+const CLASSES: [FaultClass; 11] = [
     ("kill", &[KillLeader, KillAll, RestartLeader, KillOther]),
     ("pause", &[PauseLeader, PauseOther, PauseLong]),
+    ("stall", &[StallLeader]),
     ("cut both ways", &[CutOffLeader, CutOffOther, CutOffLong]),
     (
         "cut one way",
@@ -250,6 +256,7 @@ async fn inject(
         PauseLeader => pause(cluster, rng, leader, PAUSE_MS).await,
         PauseOther => pause(cluster, rng, other, PAUSE_MS).await,
         PauseLong => pause(cluster, rng, other, 3_000).await,
+        StallLeader => stall(cluster, rng, leader).await,
         CutOffLeader => cut(cluster, rng, both_directions(leader), CUT_MS).await,
         CutOffOther => cut(cluster, rng, both_directions(other), CUT_MS).await,
         CutOffLong => cut(cluster, rng, both_directions(other), 4_000).await,
@@ -313,6 +320,18 @@ async fn pause(cluster: &FaultyCluster, rng: &mut SeededRng, victim: usize, leas
     cluster.pause(victim);
     wait(rng, least_ms).await;
     cluster.resume(victim);
+    true
+}
+
+/// Pauses a node for 0.1 to 0.3 s each time: longer than one atomic step may take.
+async fn stall(cluster: &FaultyCluster, rng: &mut SeededRng, victim: usize) -> bool {
+    for _ in 0..STALLS {
+        cluster.pause(victim);
+        tokio::time::sleep(Duration::from_millis(100 + rng.below(200))).await;
+        cluster.resume(victim);
+        // the transactions that have waited are decided in this time
+        tokio::time::sleep(Duration::from_millis(5 + rng.below(60))).await;
+    }
     true
 }
 

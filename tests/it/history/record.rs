@@ -19,6 +19,30 @@ pub struct SessionData {
     pub n: i64,
 }
 
+/// A transaction that moves an amount from the payer to the payee.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Transfer {
+    /// Its entry in the ledger; no other transfer has this number.
+    pub number: i64,
+    pub amount: i64,
+}
+
+/// The two keys that transfers change. Both begin at zero.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Balances {
+    pub payer: i64,
+    pub payee: i64,
+}
+
+/// What the transfers have left on a node at the end.
+#[derive(Debug, Clone)]
+pub struct Ledger {
+    pub slot: usize,
+    pub balances: Balances,
+    /// The number of each transfer that ran.
+    pub numbers: Vec<i64>,
+}
+
 /// A request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ClientAction {
@@ -47,6 +71,9 @@ pub enum ClientAction {
     Expire,
     /// An app saves the old value of a session that has ended.
     Save,
+    Transfer(Transfer),
+    /// Reads both balances atomically.
+    ReadBalances,
 }
 
 /// The result of a request.
@@ -54,6 +81,7 @@ pub enum ClientAction {
 pub enum ActionResult {
     Done,
     Data(SessionData),
+    Balances(Balances),
     /// The session does not exist, or the credentials are invalid.
     Gone,
     /// The address already has an account.
@@ -95,7 +123,8 @@ pub struct AppSession {
     pub entered_us: i64,
 }
 
-/// All requests, what apps heard of sessions, and the accounts on every node at the end.
+/// All requests, what apps heard of sessions, and the accounts and the ledger on every node at the
+/// end.
 pub struct RunHistory {
     begun: Instant,
     pub actions: Mutex<Vec<RecordedAction>>,
@@ -104,6 +133,7 @@ pub struct RunHistory {
     pub logout_tokens: Mutex<Vec<(String, i64)>>,
     /// By slot: the addresses that have an account.
     pub accounts: Mutex<Vec<(usize, Vec<String>)>>,
+    pub ledgers: Mutex<Vec<Ledger>>,
 }
 
 impl RunHistory {
@@ -114,6 +144,7 @@ impl RunHistory {
             app_sessions: Mutex::default(),
             logout_tokens: Mutex::default(),
             accounts: Mutex::default(),
+            ledgers: Mutex::default(),
         }
     }
 
@@ -178,6 +209,8 @@ impl ClientAction {
             Self::EndByOther => "sign-out elsewhere",
             Self::Expire => "deadline",
             Self::Save => "late save",
+            Self::Transfer(_) => "transfer",
+            Self::ReadBalances => "read balances",
         }
     }
 }
@@ -185,7 +218,7 @@ impl ClientAction {
 impl ActionResult {
     fn name(&self) -> &'static str {
         match self {
-            Self::Done | Self::Data(_) => "done",
+            Self::Done | Self::Data(_) | Self::Balances(_) => "done",
             Self::Gone => "gone",
             Self::Taken => "taken",
             Self::Refused => "refused",

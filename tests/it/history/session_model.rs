@@ -49,7 +49,10 @@ impl Specification for SessionModel {
             ActionResult::Gone => *state == ModelState::Ended,
             ActionResult::Data(data) => after == ModelState::Alive(*data),
             ActionResult::Done => action.is_end() || matches!(state, ModelState::Alive(_)),
-            ActionResult::Taken | ActionResult::Refused | ActionResult::Unexpected(_) => false,
+            ActionResult::Balances(_)
+            | ActionResult::Taken
+            | ActionResult::Refused
+            | ActionResult::Unexpected(_) => false,
         };
         (is_valid, if is_valid { after } else { *state })
     }

@@ -4,7 +4,7 @@
 //! Afterwards every node is asked whether the ended session is still valid. Some addresses are
 //! contested: several users sign up with them. One session of each client lives until the end of
 //! the run. Other users have sessions that end in every way, and that an app saves too late
-//! (`late_saves`).
+//! (`late_saves`). Another app sends `transfers`.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU32, AtomicUsize, Ordering};
@@ -25,6 +25,8 @@ use crate::process::SeededRng;
 
 /// Users at one time.
 const USERS: usize = 5;
+/// Clients that send transfers at one time.
+const PAYERS: usize = 2;
 /// A series of requests on one session has 2 to `REQUESTS + 1`.
 const REQUESTS: u64 = 10;
 /// A series ends after this many unknown outcomes, because the checker has to try every combination
@@ -52,7 +54,8 @@ pub struct WorkloadState {
 pub struct Workload {
     state: Arc<WorkloadState>,
     users: JoinSet<Option<(HistoryClient, HistorySession)>>,
-    late_saves: JoinSet<()>,
+    /// The tasks of `late_saves` and `transfers`.
+    apps: JoinSet<()>,
 }
 
 impl Workload {
@@ -71,15 +74,15 @@ impl Workload {
         for _ in 0..USERS {
             users.spawn(state.clone().run_users(rng.split()));
         }
-        let mut late_saves = JoinSet::new();
+        let mut apps = JoinSet::new();
         for end in SessionEnd::ALL {
-            late_saves.spawn(state.clone().save_late(end, rng.split()));
+            apps.spawn(state.clone().save_late(end, rng.split()));
         }
-        Self {
-            state,
-            users,
-            late_saves,
+        for _ in 0..PAYERS {
+            apps.spawn(state.clone().send_transfers(rng.split()));
         }
+        apps.spawn(state.clone().read_balances(rng.split()));
+        Self { state, users, apps }
     }
 
     /// Waits until there are `USERS` sessions that live until the end of the run.
@@ -88,16 +91,16 @@ impl Workload {
         eventually("all users have a session", are_signed_in).await;
     }
 
-    /// Lets all users finish. Then reads the remaining sessions and all accounts from every node,
-    /// and waits for the last logout tokens.
+    /// Lets all users finish. Then reads the remaining sessions, all accounts and the ledger from
+    /// every node, and waits for the last logout tokens.
     pub async fn finish(mut self, cluster: &FaultyCluster) -> Arc<RunHistory> {
         self.state.is_over.store(true, Ordering::SeqCst);
         let mut kept = Vec::new();
         while let Some(user) = self.users.join_next().await {
             kept.extend(user.expect("join the task of a user"));
         }
-        while let Some(ended) = self.late_saves.join_next().await {
-            ended.expect("join a task that saves sessions");
+        while let Some(ended) = self.apps.join_next().await {
+            ended.expect("join the task of an app");
         }
         for slot in cluster.running() {
             for (client, session) in &kept {
@@ -105,6 +108,8 @@ impl Workload {
             }
             let accounts = accounts(cluster, slot).await;
             self.state.history.accounts.lock().push((slot, accounts));
+            let ledger = self.state.new_client().read_ledger(slot).await;
+            self.state.history.ledgers.lock().push(ledger);
         }
         let history = self.state.history.clone();
         let begun = Instant::now();
@@ -183,6 +188,11 @@ impl WorkloadState {
         self.next_session.fetch_add(1, Ordering::SeqCst)
     }
 
+    /// A number that no client has written yet.
+    pub fn next_value(&self) -> i64 {
+        self.last_number.fetch_add(1, Ordering::SeqCst) + 1
+    }
+
     pub async fn sign_in_with(
         &self,
         client: &HistoryClient,
@@ -254,7 +264,7 @@ impl WorkloadState {
     fn pick_action(&self, session: &HistorySession, rng: &mut SeededRng) -> ClientAction {
         match rng.below(12) {
             0..4 => ClientAction::Add,
-            4..6 => ClientAction::Write(self.last_number.fetch_add(1, Ordering::SeqCst) + 1),
+            4..6 => ClientAction::Write(self.next_value()),
             6..8 => ClientAction::Read,
             8 => ClientAction::OwnRead,
             9 => ClientAction::StaleRead,
