@@ -2,12 +2,14 @@
 //!
 //! A transfer first appends its number to a ledger. Then it debits one unit after the other, and
 //! credits as many. Long ones keep the leader busy, so that some pauses begin in the middle of its
-//! decision. `check` compares the balances and the ledger with the replies.
+//! decision. These are within the limits, so `EXECABORT` is a violation. Others exceed a limit after
+//! their debits, and must be discarded. `check` compares the balances and the ledger with the replies.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use sojourn_base::limits::REDIS_KEY_BYTES_MAX;
 use tokio::time::sleep;
 
 use super::client::HistoryClient;
@@ -24,6 +26,8 @@ const SHORT_AMOUNT_MAX: u64 = 5;
 const PAUSE_MAX_MS: u64 = 80;
 /// Entries of the ledger that one command reads.
 const PAGE_ENTRIES: usize = 5_000;
+
+const DISCARDED: &str = "-EXECABORT Transaction discarded because of: key is too long";
 
 const PAYER: &str = "bank:payer";
 const PAYEE: &str = "bank:payee";
@@ -44,7 +48,8 @@ impl WorkloadState {
                 amount: 1 + i64::try_from(rng.below(amount_max)).expect("convert a small number"),
             };
             let slot = self.pick_node(&mut rng).await;
-            client.transfer(slot, transfer).await;
+            let exceeds_limit = rng.below(8) == 0;
+            client.transfer(slot, transfer, exceeds_limit).await;
             sleep(Duration::from_millis(rng.below(PAUSE_MAX_MS))).await;
         }
     }
@@ -66,17 +71,26 @@ impl WorkloadState {
 }
 
 impl HistoryClient {
-    async fn transfer(&self, slot: usize, transfer: Transfer) {
+    async fn transfer(&self, slot: usize, transfer: Transfer, exceeds_limit: bool) {
         let number = transfer.number.to_string();
         let entry = ["RPUSH", LEDGER, &number];
         let mut commands: Vec<&[&str]> = vec![&["MULTI"], &entry];
-        for command in [&["DECR", PAYER], &["INCR", PAYEE]] {
-            commands.extend((0..transfer.amount).map(|_| command.as_slice()));
+        let long_key = PAYER.to_owned() + &"x".repeat(REDIS_KEY_BYTES_MAX);
+        let excess = ["INCR", &long_key];
+        commands.extend((0..transfer.amount).map(|_| ["DECR", PAYER].as_slice()));
+        if exceeds_limit {
+            commands.push(&excess);
         }
+        commands.extend((0..transfer.amount).map(|_| ["INCR", PAYEE].as_slice()));
         commands.push(&["EXEC"]);
         let start = self.start(slot);
         let result = match self.read_numbers(slot, &commands).await {
-            Ok(replies) if replies.len() == commands.len() - 2 => ActionResult::Done,
+            Err(ActionResult::Unexpected(reply)) if exceeds_limit && reply == DISCARDED => {
+                ActionResult::Refused
+            }
+            Ok(replies) if !exceeds_limit && replies.len() == commands.len() - 2 => {
+                ActionResult::Done
+            }
             Ok(replies) => ActionResult::Unexpected(format!("{} replies", replies.len())),
             Err(result) => result,
         };

@@ -18,13 +18,15 @@ use std::time::{Duration, Instant};
 
 use reqwest::{Method, StatusCode};
 use serde_json::json;
+use sojourn_base::limits::REDIS_KEY_BYTES_MAX;
 use sojourn_store::state::format;
 use tokio::net::TcpStream;
+use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 
 use super::cluster::{free_address, make_leader, nodes, place, ready, together, until, votes};
 use super::rolling::{ClientImpact, Nginx, use_cluster};
-use crate::harness::{PASSWORD, TestBrowser, body};
+use crate::harness::{PASSWORD, TestBrowser, body, eventually};
 use crate::program::{NodeProcess, NodeSetup};
 use crate::wire::RespClient;
 use operators::{check_all_commands_are_listed, run_all_commands};
@@ -56,6 +58,7 @@ fn knows_formats(setup: &NodeSetup) -> bool {
 struct MixedCluster {
     setups: [NodeSetup; 3],
     programs: Vec<NodeProcess>,
+    redis: [String; 3],
 }
 
 impl MixedCluster {
@@ -71,7 +74,11 @@ impl MixedCluster {
             setup
         });
         let programs = together(&setups);
-        Self { setups, programs }
+        Self {
+            setups,
+            programs,
+            redis: redis.clone(),
+        }
     }
 
     /// The addresses of the HTTP servers.
@@ -161,6 +168,46 @@ impl MixedCluster {
         self.setups[at].done(&["user", "add", &format!("after-{stage}@example.com")]);
     }
 
+    /// Sends each node a transaction that exceeds a limit after its first write. The leader must run
+    /// the new program. Returns the replies to `EXEC`.
+    fn refuse_transactions(&self, app: &str) -> Vec<String> {
+        let add = [
+            "app",
+            "add",
+            app,
+            "--prefix",
+            &format!("{app}:"),
+            "--share",
+            "5",
+        ];
+        let login = format!("AUTH {app} {}", self.setups[1].done(&add).trim());
+        let write = format!("SET {app}:first x");
+        let excess = format!("SET {app}:{} x", "x".repeat(REDIS_KEY_BYTES_MAX));
+        let refuse = async |address: &str| {
+            let mut client = RespClient::connect(address.parse().expect("parse the address")).await;
+            eventually("the node knows the app", async || {
+                client.run_line(&login).await == "+OK"
+            })
+            .await;
+            let mut replies = client.pipeline(&["MULTI", &write, &excess, "EXEC"]).await;
+            let reply = replies.pop().expect("read the reply");
+            assert!(
+                reply.contains("key is too long") && !reply.contains("+OK"),
+                "{address}: {reply}"
+            );
+            assert_eq!(
+                client.run_line("DBSIZE").await,
+                ":0",
+                "{address} has a part of a transaction"
+            );
+            reply
+        };
+        let addresses = self.redis.iter();
+        addresses
+            .map(|address| Handle::current().block_on(refuse(address)))
+            .collect()
+    }
+
     /// Upgrades all nodes. Meanwhile, both programs lead, and one node goes back to the old one.
     fn upgrade(&mut self, old: &Path, new: &Path) {
         make_leader(&self.setups[0]);
@@ -169,6 +216,7 @@ impl MixedCluster {
         check_all_commands_are_listed(&self.setups[1]);
         self.use_commands(1, "new-follower", false);
         make_leader(&self.setups[1]);
+        self.refuse_transactions("early");
         self.use_commands(1, "new-leader", false);
         self.use_commands(0, "old-follower", true);
         self.add_and_remove_node(old);
@@ -185,6 +233,9 @@ impl MixedCluster {
         until("all nodes write the new format", || {
             (0..3).all(|at| self.format(at) == u64::from(format::NEWEST))
         });
+        for reply in self.refuse_transactions("late") {
+            assert!(reply.starts_with("-EXECABORT"), "{reply}");
+        }
         until("the files agree, so the cluster takes them", || {
             self.setups[2].json(&["settings", "show"])["in_cluster"] == true
         });
