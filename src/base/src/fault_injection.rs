@@ -41,10 +41,12 @@ pub enum Fault {
     WallClock,
     /// The leader raises the cluster's format although a member cannot read it.
     EarlyUpgrade,
+    /// A transaction that a limit refuses keeps the effects of its first commands.
+    PartialTransaction,
 }
 
 #[cfg(feature = "planted")]
-const NAMES: [(&str, Fault); 15] = [
+const NAMES: [(&str, Fault); 16] = [
     ("ack-before-fsync", Fault::AckBeforeFsync),
     ("skip-freshness", Fault::SkipFreshness),
     ("freshness-first", Fault::FreshnessFirst),
@@ -60,6 +62,7 @@ const NAMES: [(&str, Fault); 15] = [
     ("skip-replay", Fault::SkipReplay),
     ("wall-clock", Fault::WallClock),
     ("early-upgrade", Fault::EarlyUpgrade),
+    ("partial-exec", Fault::PartialTransaction),
 ];
 
 /// Whether this fault is active.

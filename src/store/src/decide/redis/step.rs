@@ -5,6 +5,7 @@
 //! all: it runs again as a long step if it needs more work or time, and is refused at any other
 //! limit. A command's own error, such as `WRONGTYPE`, undoes nothing, as in Redis.
 
+use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits::{
     PIPELINE_REPLY_BYTES_MAX, PIPELINE_YIELD_WORK, REDIS_REPLY_BYTES_MAX, STEP_WRITE_BYTES_MAX,
 };
@@ -55,6 +56,10 @@ pub(crate) fn run_commands(
         Ok(replies) => {
             change.effects = txn.into_effects();
             return Outcome::Replies(replies);
+        }
+        Err(Undo::Refuse(refusal)) if fault_injection::is_injected(Fault::PartialTransaction) => {
+            change.effects = txn.into_effects();
+            return refused_outcome(commands, refusal, overlay.format);
         }
         Err(undo) => undo,
     };
