@@ -569,6 +569,40 @@ fn only_permissions_read_the_admin_flag() {
     assert_none(&reads);
 }
 
+/// A function of `identity` that acts as the operator is the entry point of a command. If other code
+/// called it, the audit log would name a command in place of whoever has made the request.
+#[test]
+fn only_commands_act_as_the_operator() {
+    let mut entry_points = BTreeSet::new();
+    let mut violations = Vec::new();
+    for source in sources()
+        .iter()
+        .filter(|it| it.name.starts_with("identity/"))
+    {
+        let mut header = "";
+        for (at, line) in &source.code {
+            if line.contains("fn ") {
+                header = line.trim_start();
+            }
+            // these only compare it, or translate a request that is a command
+            let is_match = line.contains("=>") || line.contains("matches!(");
+            let is_table = source.name == "identity/src/security_log/stored";
+            if line.contains("Actor::Operator") && !is_match && !is_table {
+                match header.strip_prefix("pub async fn ") {
+                    Some(rest) => entry_points.extend(rest.split('(').next().map(str::to_owned)),
+                    None => violations.push(format!("src/{}.rs:{at}: {header}", source.name)),
+                }
+            }
+        }
+    }
+    assert!(entry_points.contains("edit_account"), "{entry_points:?}");
+    let owners = ["node/", "cli/", "identity/src/test_log"];
+    for name in entry_points {
+        violations.extend(find_outside(&owners, &format!(".{name}(")));
+    }
+    assert_none(&violations);
+}
+
 #[test]
 fn no_type_has_more_than_80_methods() {
     let mut counts = std::collections::BTreeMap::<String, usize>::new();

@@ -71,8 +71,10 @@ pub const SETTINGS_BYTES_MAX: usize = 8 << 20;
 pub const LOGOS_BYTES_MAX: usize = 16 << 20;
 /// Bytes of the values in one event of the audit log. Further ones are left out, and the event says so.
 pub const ACTIVITY_DETAILS_BYTES_MAX: usize = 2 << 10;
-/// Visits that may wait on a node until they are written to the audit log. The same number of refusals may wait.
-pub const ACTIVITY_QUEUE_MAX: usize = 10_000;
+/// Events of one kind that may wait on a node until they are written to the audit log. One account can have half.
+pub const ACTIVITY_QUEUE_MAX: usize = 20_000;
+/// With `users.auto_approve`, how long a new account shares its room in the audit log with all other new ones.
+pub const ACTIVITY_NEW_ACCOUNT_MS: i64 = 7 * 86_400_000;
 /// Services for which the audit log records a person's visit on one day. Clients choose the host.
 pub const ACTIVITY_SERVICES_PER_DAY_MAX: usize = 50;
 /// Tickets for other domains that one node gives a user in a minute. A browser needs one for each host.

@@ -104,7 +104,12 @@ impl ActivityArgs {
             limit: Some(1),
             ..query.clone()
         };
-        let newest = search(&mut client, probe)?.newest;
+        let ActivityPage {
+            newest, dropped, ..
+        } = search(&mut client, probe)?;
+        for dropped in dropped {
+            eprintln!("warning: {dropped}");
+        }
         let mut printer = self.start_output(out)?;
         if self.follow {
             query
@@ -182,6 +187,7 @@ fn follow(
                 events,
                 next,
                 newest,
+                ..
             }) => {
                 printer.print(out, &events)?;
                 out.flush()?;

@@ -137,7 +137,8 @@ impl AccessTokens {
     ) -> Result<IssuedToken> {
         let (user, _) = visitor.require_recent_proof(self.log.now())?;
         self.rate_limits.try_add_token(&user.id, client).await?;
-        self.issue_token(user, Some(visitor), request).await
+        self.issue_token(Actor::User(user), user, Some(visitor), request)
+            .await
     }
 
     /// Creates a token for the account with this address, for an operator.
@@ -150,11 +151,13 @@ impl AccessTokens {
         request: AccessTokenRequest,
     ) -> Result<IssuedToken> {
         let row = self.users.require_account(address).await?;
-        self.issue_token(&row.user, None, request).await
+        self.issue_token(Actor::Operator, &row.user, None, request)
+            .await
     }
 
     async fn issue_token(
         &self,
+        actor: Actor<'_>,
         user: &User,
         visitor: Option<&Visitor>,
         request: AccessTokenRequest,
@@ -174,7 +177,7 @@ impl AccessTokens {
             max: limits::TOKENS_PER_USER_MAX,
         };
         let op = Op::ChangeUser { change, end: None };
-        let token = self.submit_new(user, visitor, token, op).await?;
+        let token = self.submit_new(actor, user, visitor, token, op).await?;
         Ok(IssuedToken { token, secret })
     }
 
@@ -200,9 +203,10 @@ impl AccessTokens {
         Ok((secret, token))
     }
 
-    /// Submits `op`, which adds `token`, and emails its owner. Without a visitor, an operator acts.
+    /// Submits `op`, which adds `token`, and emails its owner. The visitor's session must still be live.
     pub(crate) async fn submit_new(
         &self,
+        actor: Actor<'_>,
         user: &User,
         visitor: Option<&Visitor>,
         token: PersonalAccessToken,
@@ -216,7 +220,7 @@ impl AccessTokens {
         }
         let event = Event::TokenIssued {
             token: &token,
-            is_own: visitor.is_some(),
+            actor,
         };
         match self.users.submit_user_change(op, event).await? {
             UserOutcome::Done => {}
@@ -327,12 +331,16 @@ impl AccessTokens {
 
     /// Ends the tokens of a user whose password was just replaced. In the first cluster format, the
     /// new password does not end them by itself.
-    pub(crate) async fn end_tokens_in_first_format(&self, user: &str) -> Result<()> {
+    pub(crate) async fn end_tokens_in_first_format(
+        &self,
+        actor: Actor<'_>,
+        user: &str,
+    ) -> Result<()> {
         if self.log.format() > format::OLDEST {
             return Ok(());
         }
         for token in self.load_tokens(user.to_owned()).await? {
-            match self.delete_token(&token.id, Actor::Operator).await {
+            match self.delete_token(&token.id, actor).await {
                 // the user ended it meanwhile
                 Ok(()) | Err(Error::NotFound(_)) => {}
                 Err(error) => return Err(error),

@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
 use sojourn_store::state::User;
+use sojourn_store::state::activity::Way;
 
 use crate::permission::{Permission, not_admin_error};
 use crate::settings_store::consent::Consent;
@@ -25,6 +27,16 @@ pub enum Actor<'a> {
     File,
     /// The cluster itself, for what is due.
     System,
+    /// Whoever made an earlier change, which the leader now completes. They had the permission then.
+    Earlier(&'a Author),
+}
+
+/// An actor as the cluster remembers them. It is a frame: add new fields at the end.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Author {
+    pub(crate) way: Way,
+    /// The id of the admin, or empty.
+    pub(crate) admin: String,
 }
 
 impl<'a> Actor<'a> {
@@ -33,7 +45,7 @@ impl<'a> Actor<'a> {
         match self {
             Self::User(user) | Self::Token(user) => Some(user),
             Self::Admin(visitor, _) => visitor.user.as_ref(),
-            Self::Operator | Self::File | Self::System => None,
+            Self::Operator | Self::File | Self::System | Self::Earlier(_) => None,
         }
     }
 
@@ -41,7 +53,34 @@ impl<'a> Actor<'a> {
     pub fn admin(self) -> Option<&'a Arc<User>> {
         match self {
             Self::Admin(..) | Self::Token(_) => self.user(),
-            Self::User(_) | Self::Operator | Self::File | Self::System => None,
+            Self::User(_) | Self::Operator | Self::File | Self::System | Self::Earlier(_) => None,
+        }
+    }
+
+    /// The id of the admin whom the logs name, if any.
+    pub(crate) fn admin_id(self) -> Option<&'a str> {
+        match self {
+            Self::Earlier(author) => Some(&*author.admin).filter(|id| !id.is_empty()),
+            _ => self.admin().map(|admin| &*admin.id),
+        }
+    }
+
+    pub(crate) fn way(self) -> Way {
+        match self {
+            Self::User(_) => Way::Own,
+            Self::Admin(..) => Way::Page,
+            Self::Token(_) => Way::Api,
+            Self::Operator => Way::Command,
+            Self::File => Way::File,
+            Self::System => Way::System,
+            Self::Earlier(author) => author.way,
+        }
+    }
+
+    pub(crate) fn to_author(self) -> Author {
+        Author {
+            way: self.way(),
+            admin: self.admin_id().unwrap_or_default().to_owned(),
         }
     }
 
@@ -69,7 +108,7 @@ impl<'a> Actor<'a> {
             }
             Self::Token(owner) => permission.check(owner),
             // whoever can reach the socket or the file can also read the data directory
-            Self::Operator | Self::File | Self::System => Ok(()),
+            Self::Operator | Self::File | Self::System | Self::Earlier(_) => Ok(()),
         }
     }
 }

@@ -1,7 +1,8 @@
 //! Activity: what the audit log records, and how commands and the API read it.
 //!
-//! `limits` has its bounds, `pages` the admin console, and `process/activity` what happens when nodes are killed.
+//! `limits` and `floods` have its bounds, `pages` the admin console, and `process/activity` what happens when nodes are killed.
 
+mod floods;
 mod limits;
 mod pages;
 
@@ -13,6 +14,7 @@ use crate::settings::may_enter;
 
 const ADMIN: &str = "ada@example.com";
 const BOB: &str = "bob@example.com";
+const SUPPORT: &str = "sam@example.com";
 const WIKI: &str = "wiki.example.com";
 const BEHIND_PROXY: (&str, &str) = ("web.trusted_proxies", "127.0.0.0/8");
 
@@ -20,6 +22,12 @@ async fn admin(node: &TestNode) -> TestBrowser {
     node.add_account(ADMIN).await;
     node.done(&["user", "admin", ADMIN]).await;
     node.person_again(ADMIN).await
+}
+
+async fn support(node: &TestNode) -> TestBrowser {
+    node.add_account(SUPPORT).await;
+    node.done(&["user", "role", SUPPORT, "support"]).await;
+    node.person_again(SUPPORT).await
 }
 
 /// The events that match these flags, the oldest first.
@@ -241,6 +249,45 @@ async fn forgotten_person_keeps_only_an_id() {
         !everything.contains(BOB) && !everything.contains("127.0.0.1"),
         "{everything}"
     );
+}
+
+#[tokio::test]
+async fn waiting_refusals_respect_an_erasure() {
+    let mut node = TestNode::start().await;
+    node.add_account(BOB).await;
+    for _ in 0..3 {
+        node.visitor().sign_in(BOB, "a wrong password").await;
+    }
+    wait_for_events(&node, &["--action", "refused"], 1).await;
+    node.done(&["user", "delete", BOB]).await;
+    node.done(&["activity", "forget", BOB]).await;
+    node.pass(61);
+    node.restart().await;
+    let refusals = events(&node, &["--action", "refused"]).await;
+    assert_eq!(refusals.len(), 2);
+    assert!(
+        refusals.iter().all(|it| it["address"] == ""),
+        "{refusals:?}"
+    );
+}
+
+#[tokio::test]
+async fn member_list_names_the_admin_who_changed_it() {
+    let node = TestNode::start().await;
+    admin(&node).await;
+    node.add_account(BOB).await;
+    let token = node
+        .done(&["token", "add", ADMIN, "--name", "ci", "--scope", "settings"])
+        .await;
+    for (members, count) in [(json!([BOB]), 1), (json!([]), 2)] {
+        let change = json!({"values": {"groups.finance.members": members}});
+        let request = node.visitor().request(Method::PATCH, "/api/v1/settings");
+        let response = request.bearer_auth(token.trim()).json(&change).send().await;
+        assert_eq!(response.expect("send the change").status(), StatusCode::OK);
+        let filter = ["--user", BOB, "--action", "user.changed"];
+        let last = &wait_for_events(&node, &filter, count).await[count - 1];
+        assert_eq!([&last["actor"]["name"], &last["way"]], [ADMIN, "api"]);
+    }
 }
 
 #[tokio::test]

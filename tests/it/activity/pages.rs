@@ -154,6 +154,22 @@ async fn support_reads_about_one_person_only() {
 }
 
 #[tokio::test]
+async fn support_gets_no_list_of_groups_or_apps() {
+    let node = TestNode::start().await;
+    let mut sam = super::support(&node).await;
+    let mut ada = admin(&node).await;
+    node.done(&["settings", "set", "groups.takeover.description=Board"])
+        .await;
+    add_wiki(&node).await;
+    for (path, name) in [("/admin/people", "takeover"), ("/admin/activity", "Wiki")] {
+        assert!(read(&mut ada, path).await.contains(name), "{path}");
+        assert!(!read(&mut sam, path).await.contains(name), "{path}");
+    }
+    let page = read(&mut sam, "/admin/activity?app=wiki").await;
+    assert!(!page.contains("Wiki"), "{page}");
+}
+
+#[tokio::test]
 async fn checklist_ticks_what_commands_and_visits_did() {
     let node = TestNode::with(&[BEHIND_PROXY]).await;
     let mut ada = admin(&node).await;

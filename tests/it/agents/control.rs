@@ -152,6 +152,9 @@ async fn operators_and_agents_revoke_tokens() {
         );
         assert_eq!(status_with(&node, &tokens, MCP).await, 401, "{kind}");
     }
+    let own = events(&node, "account.agent_revoked").await;
+    assert_eq!(own.iter().filter(|it| it["way"] == "self").count(), 2);
+    assert!(events(&node, "agent.revoked").await.is_empty());
     for command in [
         &["session", "revoke", "--user", ADA][..],
         &["user", "disable", ADA],
@@ -252,7 +255,12 @@ async fn user_has_at_most_fifty_agents() {
     assert_eq!(status_with(&node, &all[0], MCP).await, 401);
     assert_eq!(status_with(&node, &all[1], MCP).await, 200);
     let events = node.done(&["activity", "--json"]).await;
-    assert_eq!(events.matches("\"agent.revoked\"").count(), 1, "{events}");
+    assert_eq!(
+        events.matches("\"account.agent_revoked\"").count(),
+        1,
+        "{events}"
+    );
+    assert!(!events.contains("\"agent.revoked\""), "{events}");
 
     // so that one user cannot push all others out of the audit log
     let agent = TestAgent::register(&node, LOOPBACK).await;

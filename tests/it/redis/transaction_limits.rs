@@ -110,7 +110,10 @@ async fn assert_same_keys(clients: &mut [RespClient; 2]) {
 
 #[tokio::test]
 async fn full_memory_refuses_a_transaction_whole_on_every_node() {
-    let settings = [("redis.listen", "127.0.0.1:0"), ("sessions.memory_max", "8MiB")];
+    let settings = [
+        ("redis.listen", "127.0.0.1:0"),
+        ("sessions.memory_max", "8MiB"),
+    ];
     let cluster = TestCluster::with(2, &settings).await;
     let fill = |n| format!("SETRANGE filler{n} {MEGABYTE} x");
     let lines = ["INCR n".into(), fill(0), fill(1), fill(2), "INCR n".into()];

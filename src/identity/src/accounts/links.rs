@@ -273,7 +273,9 @@ impl Accounts {
             }
             spent => spent?,
         }
-        self.tokens.end_tokens_in_first_format(&user.id).await?;
+        self.tokens
+            .end_tokens_in_first_format(Actor::User(&user), &user.id)
+            .await?;
         self.outbox
             .queue_mail(MailKind::PasswordChanged, &user.email, Some(&user.id))
             .await?;

@@ -27,6 +27,8 @@ use crate::actor::Actor;
 pub use crate::calendar::Calendar;
 use crate::live_config::LiveConfig;
 use crate::permission::Permission;
+pub use crate::recorder::dropped::DroppedEvents;
+use crate::recorder::find_expiry;
 use crate::security_log::event::Event;
 use crate::user_store::UserStore;
 use crate::user_store::changes::check_user_outcome;
@@ -44,6 +46,10 @@ pub struct ActivityPage {
     pub next: Option<i64>,
     /// The id of the newest event in the whole audit log. After the last page, pass it as `after` to get newer events.
     pub newest: i64,
+    /// The kinds that lack events from within `activity.keep`, because there was no room for them.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub dropped: Vec<DroppedEvents>,
 }
 
 pub struct Activity {
@@ -71,6 +77,7 @@ impl Activity {
             .unwrap_or(PAGE_EVENTS_MAX)
             .clamp(1, PAGE_EVENTS_MAX) as usize;
         let ActivityQuery { before, after, .. } = *query;
+        let dropped = self.list_dropped(&filter);
         let search = self.users.query(move |users| {
             let newest = *users.activity_ids()?.end();
             let first = after.map_or(0, |id| id.saturating_add(1));
@@ -86,6 +93,7 @@ impl Activity {
                 events,
                 next,
                 newest,
+                dropped,
             })
         });
         search.await
@@ -107,8 +115,9 @@ impl Activity {
     /// Removes a person's IP addresses and the values of their account from all events.
     ///
     /// # Errors
-    /// `Invalid` if no event names the person; `Conflict` if their account exists.
-    pub async fn forget(&self, name: &str) -> Result<()> {
+    /// As for [`Actor::require`]; `Invalid` if no event names the person; `Conflict` if their account exists.
+    pub async fn forget(&self, actor: Actor<'_>, name: &str) -> Result<()> {
+        actor.require(Permission::Manage, self.log.now())?;
         self.log.needs(format::ACTIVITY)?;
         self.log.refresh().await?;
         let mut ids = Vec::new();
@@ -130,10 +139,23 @@ impl Activity {
         for user in &ids {
             let change = UserChange::ForgetActivity { user: user.clone() };
             let op = Op::ChangeUser { change, end: None };
-            let event = Event::ActivityForgotten(user);
+            let event = Event::ActivityForgotten(actor, user);
             check_user_outcome(self.users.submit_user_change(op, event).await?)?;
         }
         Ok(())
+    }
+
+    /// The losses that may have hit events which match the filter.
+    fn list_dropped(&self, filter: &ActivityFilter) -> Vec<DroppedEvents> {
+        let now = self.log.to_date(self.log.now());
+        let expired_at = find_expiry(&self.config.load().activity, now);
+        let actions = &filter.actions;
+        let mut dropped = DroppedEvents::of_state(&self.users.state);
+        dropped.retain(|it| it.until > expired_at && it.until >= filter.time.start);
+        dropped.retain(|it| {
+            actions.is_empty() || actions.iter().any(|action| action.kind() == it.kind)
+        });
+        dropped
     }
 
     /// Support may read the events about one person, and nothing else.

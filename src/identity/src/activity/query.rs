@@ -110,6 +110,12 @@ impl Activity {
                 for deletion in users.find_deletions_by_login(login)? {
                     found.push(users.find_lifetime(&deletion.user, deletion.id)?);
                 }
+                if found.is_empty() {
+                    for user in users.find_former_owners(login)? {
+                        let events = 0..=i64::MAX;
+                        found.push(Lifetime { user, events });
+                    }
+                }
             }
             if found.is_empty() {
                 let by_id = ActivityFilter {

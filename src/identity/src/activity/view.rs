@@ -96,18 +96,27 @@ impl ActivityView {
             self.count.to_string(),
             self.details_line(),
         ];
-        cells.map(to_csv_cell).join(",") + "\r\n"
+        cells.map(|cell| to_csv_cell(&cell)).join(",") + "\r\n"
     }
 }
 
 /// Quotes a cell (RFC 4180). An apostrophe keeps a spreadsheet from running it as a formula.
-fn to_csv_cell(mut text: String) -> String {
-    if text.starts_with(['=', '+', '-', '@', '\t', '\r']) {
-        text.insert(0, '\'');
+///
+/// Spreadsheets in many countries split at semicolons, and do not honour quotes inside a line. So a cell
+/// can also begin after a separator in the text, and quotes and spaces there may be skipped.
+fn to_csv_cell(value: &str) -> String {
+    let mut text = String::with_capacity(value.len());
+    if value.starts_with(['\t', '\r']) {
+        text.push('\'');
     }
-    // spreadsheets in many countries split at semicolons, and do not honour quotes inside a line
-    for start in ["=", "+", "-", "@"] {
-        text = text.replace(&format!(";{start}"), &format!(";'{start}"));
+    let mut may_begin_cell = true;
+    for c in value.chars() {
+        if may_begin_cell && matches!(c, '=' | '+' | '-' | '@') {
+            text.push('\'');
+        }
+        let is_skipped = c == '"' || c.is_whitespace();
+        may_begin_cell = matches!(c, ';' | '\t' | '\r' | '\n') || may_begin_cell && is_skipped;
+        text.push(c);
     }
     if text.contains([',', ';', '"', '\n', '\r']) {
         return format!("\"{}\"", text.replace('"', "\"\""));
@@ -176,5 +185,25 @@ impl<'a> Names<'a> {
             person.deleted = false;
         }
         Ok(Some(person))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_separator_reveals_a_formula() {
+        for (value, cell) in [
+            ("=1", "'=1"),
+            (" @a", " '@a"),
+            ("x;=1", r#""x;'=1""#),
+            (r#"x;"=1+1"#, r#""x;""'=1+1""#),
+            (r#"x; " -1"#, r#""x; "" '-1""#),
+            ("x\n+1", "\"x\n'+1\""),
+            ("a-b@c; d: e=f", r#""a-b@c; d: e=f""#),
+        ] {
+            assert_eq!(to_csv_cell(value), cell);
+        }
     }
 }

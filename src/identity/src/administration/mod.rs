@@ -294,7 +294,7 @@ impl Administration {
         self.apply_action(Actor::Operator, &row.user, what).await
     }
 
-    /// Applies an action to this user, for an operator.
+    /// Applies an action to this user. The caller has checked the permission.
     pub(crate) async fn apply_action(
         &self,
         actor: Actor<'_>,

@@ -243,7 +243,9 @@ impl Administration {
     /// # Errors
     /// `NotFound`.
     pub async fn delete_account(&self, address: &str) -> Result<()> {
-        self.change_account(address, AdminAction::Delete).await
+        let row = self.users.require_account(address).await?;
+        self.apply_action(Actor::Operator, &row.user, AdminAction::Delete)
+            .await
     }
 
     /// Replaces the account's groups.
@@ -307,7 +309,9 @@ impl Administration {
                 ChangeKind::SetPassword,
             )
             .await?;
-        self.tokens.end_tokens_in_first_format(&row.user.id).await?;
+        self.tokens
+            .end_tokens_in_first_format(Actor::Operator, &row.user.id)
+            .await?;
         self.outbox
             .queue_mail(
                 MailKind::PasswordChanged,

@@ -43,7 +43,7 @@ impl Admins {
                 self.only_while_permitted(owner, Permission::Help, op).await
             }
             Actor::Token(owner) => self.only_while_admin(owner, op).await,
-            Actor::Operator | Actor::File | Actor::System => Ok(op),
+            Actor::Operator | Actor::File | Actor::System | Actor::Earlier(_) => Ok(op),
         }
     }
 

@@ -18,6 +18,7 @@ use subtle::ConstantTimeEq as _;
 
 use super::{AppDetails, AppScope, Apps, concurrent_change_error};
 use crate::Client;
+use crate::actor::Actor;
 use crate::security_log::event::Event;
 
 /// What is stored of an app's password or client secret.
@@ -137,7 +138,7 @@ impl Apps {
     /// `NotFound`; `Conflict` if a rotation has begun before, if the app is public, or if it was
     /// changed meanwhile.
     pub async fn rotate_app_password(&self, name: &str) -> Result<(AppDetails, String)> {
-        self.begin_rotation(name, None).await
+        self.begin_rotation(Actor::Operator, name, None).await
     }
 
     /// Like [`Apps::rotate_app_password`], with a client secret that the operator has chosen.
@@ -150,11 +151,13 @@ impl Apps {
         secret: String,
     ) -> Result<(AppDetails, String)> {
         check_chosen_secret(&secret)?;
-        self.begin_rotation(name, Some(secret)).await
+        self.begin_rotation(Actor::Operator, name, Some(secret))
+            .await
     }
 
     async fn begin_rotation(
         &self,
+        actor: Actor<'_>,
         name: &str,
         chosen_secret: Option<String>,
     ) -> Result<(AppDetails, String)> {
@@ -188,7 +191,7 @@ impl Apps {
             },
         };
         if !self
-            .compare_and_set_app(name, Some(current), Some(&record))
+            .compare_and_set_app(actor, name, Some(current), Some(&record))
             .await?
         {
             return Err(concurrent_change_error());
@@ -221,7 +224,7 @@ impl Apps {
             ..record
         };
         if !self
-            .compare_and_set_app(name, Some(current), Some(&record))
+            .compare_and_set_app(Actor::Operator, name, Some(current), Some(&record))
             .await?
         {
             return Err(concurrent_change_error());

@@ -116,12 +116,17 @@ impl Apps {
     /// `Unavailable` for several prefixes until the cluster was upgraded.
     pub async fn add_app(&self, new: AppRegistration) -> Result<(AppDetails, String)> {
         if let Some(oauth) = new.oauth.clone() {
-            return self.add_oauth_app(new, oauth, None).await;
+            return self.add_oauth_app(Actor::Operator, new, oauth, None).await;
         }
         check_prefixes(&new.prefix)?;
         let password = random::token::<32>();
         let view = self
-            .insert_app(new, digest_password(password.as_bytes()), None)
+            .insert_app(
+                Actor::Operator,
+                new,
+                digest_password(password.as_bytes()),
+                None,
+            )
             .await?;
         Ok((view, password))
     }
@@ -140,11 +145,13 @@ impl Apps {
         if oauth.callbacks.is_empty() || oauth.public || oauth.native {
             return Err(credentials::no_choice_error());
         }
-        self.add_oauth_app(new, oauth, Some(secret)).await
+        self.add_oauth_app(Actor::Operator, new, oauth, Some(secret))
+            .await
     }
 
     async fn insert_app(
         &self,
+        actor: Actor<'_>,
         new: AppRegistration,
         digest: AppPasswordDigest,
         oauth: Option<OauthClient>,
@@ -165,7 +172,7 @@ impl Apps {
         }
         self.check_prefix_overlap(&record).await?;
         if !self
-            .compare_and_set_app(&record.name, None, Some(&record))
+            .compare_and_set_app(actor, &record.name, None, Some(&record))
             .await?
         {
             return Err(Error::Conflict(
@@ -175,7 +182,7 @@ impl Apps {
         // another node may have added an overlapping app meanwhile: the one that comes second in
         // the log sees the first
         if let Err(overlap) = self.check_prefix_overlap(&record).await {
-            self.compare_and_set_app(&record.name, Some(record.encode()), None)
+            self.compare_and_set_app(actor, &record.name, Some(record.encode()), None)
                 .await?;
             return Err(overlap);
         }
@@ -202,7 +209,10 @@ impl Apps {
     /// `NotFound`; `Conflict` if the app was changed meanwhile.
     pub async fn remove_app(&self, name: &str) -> Result<()> {
         let (_, current) = self.load_app(name).await?;
-        if !self.compare_and_set_app(name, Some(current), None).await? {
+        if !self
+            .compare_and_set_app(Actor::Operator, name, Some(current), None)
+            .await?
+        {
             return Err(concurrent_change_error());
         }
         Ok(())
@@ -234,12 +244,13 @@ impl Apps {
     /// Writes or removes an app's record. `false` if the current record is not `expected`.
     async fn compare_and_set_app(
         &self,
+        actor: Actor<'_>,
         name: &str,
         expected: Option<Vec<u8>>,
         value: Option<&AppRecord>,
     ) -> Result<bool> {
         if self.settings_store.stored_settings().is_in_cluster() {
-            return self.set_app_in_settings(name, expected, value).await;
+            return self.set_app_in_settings(actor, name, expected, value).await;
         }
         let value = value.map(|record| Bytes::from(record.encode()));
         let op = Op::CompareAndSet(CompareAndSet {
@@ -260,26 +271,25 @@ impl Apps {
     /// replaces it.
     async fn set_app_in_settings(
         &self,
+        actor: Actor<'_>,
         name: &str,
         expected: Option<Vec<u8>>,
         value: Option<&AppRecord>,
     ) -> Result<bool> {
-        let written = self
-            .settings_store
-            .write_settings(Actor::Operator, |_, draft| {
-                let current = self.state.live_entry(&Key::app(name), self.log.now());
-                if current.as_ref().map(|entry| entry.value()) != expected.as_deref() {
-                    return Ok(false);
+        let written = self.settings_store.write_settings(actor, |_, draft| {
+            let current = self.state.live_entry(&Key::app(name), self.log.now());
+            if current.as_ref().map(|entry| entry.value()) != expected.as_deref() {
+                return Ok(false);
+            }
+            match value {
+                Some(record) => {
+                    read_record(record, &mut draft.values);
+                    draft.app_records.insert(name.to_owned(), record.clone());
                 }
-                match value {
-                    Some(record) => {
-                        read_record(record, &mut draft.values);
-                        draft.app_records.insert(name.to_owned(), record.clone());
-                    }
-                    None => draft.values.set(&Collection::Apps.of(name), Value::UNSET),
-                }
-                Ok(true)
-            });
+                None => draft.values.set(&Collection::Apps.of(name), Value::UNSET),
+            }
+            Ok(true)
+        });
         Ok(written.await?.0)
     }
 

@@ -18,6 +18,7 @@ use sojourn_store::state::{AppRecord, Key, OauthClient, format};
 use super::{
     AppDetails, AppRegistration, Apps, check_prefixes, concurrent_change_error, digest_password,
 };
+use crate::actor::Actor;
 
 /// What an app may do through OpenID Connect.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,6 +67,7 @@ impl Apps {
     /// version.
     pub(super) async fn add_oauth_app(
         &self,
+        actor: Actor<'_>,
         new: AppRegistration,
         oauth: OauthDetails,
         chosen_secret: Option<String>,
@@ -98,7 +100,12 @@ impl Apps {
             always_gets_groups: oauth.always_gets_groups,
         };
         let view = self
-            .insert_app(new, if uses_redis { digest } else { [0; 32] }, Some(client))
+            .insert_app(
+                actor,
+                new,
+                if uses_redis { digest } else { [0; 32] },
+                Some(client),
+            )
             .await?;
         Ok((view, secret))
     }
@@ -128,7 +135,7 @@ impl Apps {
             always_gets_groups: changed.always_gets_groups,
             ..client
         }));
-        let is_set = self.compare_and_set_app(name, Some(current), Some(&record));
+        let is_set = self.compare_and_set_app(Actor::Operator, name, Some(current), Some(&record));
         is_set
             .await?
             .then_some(())

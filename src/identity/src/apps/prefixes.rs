@@ -8,6 +8,7 @@ use sojourn_base::limits;
 use sojourn_store::state::{AppRecord, KeyPrefixes, format};
 
 use super::{AppDetails, Apps, concurrent_change_error};
+use crate::actor::Actor;
 
 impl Apps {
     /// Replaces the prefixes of an app. Its password and its keys stay; its connections end.
@@ -32,14 +33,14 @@ impl Apps {
         };
         self.check_prefix_overlap(&record).await?;
         if !self
-            .compare_and_set_app(name, Some(current), Some(&record))
+            .compare_and_set_app(Actor::Operator, name, Some(current), Some(&record))
             .await?
         {
             return Err(concurrent_change_error());
         }
         // another node may have given an overlapping prefix to another app meanwhile
         if let Err(overlap) = self.check_prefix_overlap(&record).await {
-            self.compare_and_set_app(name, Some(record.encode()), Some(&before))
+            self.compare_and_set_app(Actor::Operator, name, Some(record.encode()), Some(&before))
                 .await?;
             return Err(overlap);
         }

@@ -176,7 +176,8 @@ impl Invitations {
             groups: &groups,
             account_expires_at: expiry.date(),
         };
-        self.replace_invitations(&email, actor, Some(event)).await?;
+        self.replace_invitations(&email, Some(actor), Some(event))
+            .await?;
         let epoch = self.state.epoch(&epoch_owner(&email), self.log.now());
         let content = LinkContent {
             account_expires_at: expiry.date(),
@@ -244,10 +245,10 @@ impl Invitations {
         if let Some(account) = self.find_welcomed_account(&email).await? {
             // the entry stays, and tells the next import that the invitation was revoked
             return self
-                .revoke_links(&email, MailKind::Welcome, account, actor, event)
+                .revoke_links(&email, MailKind::Welcome, account, Some(actor), event)
                 .await;
         }
-        self.replace_invitations(&email, actor, event).await?;
+        self.replace_invitations(&email, Some(actor), event).await?;
         self.remove_from_list(&email).await;
         // afterwards, so that no use of an invitation is overlooked
         if self
@@ -264,21 +265,28 @@ impl Invitations {
     /// Ends all invitations for this address. Call it before an account is deleted or gets another
     /// address: while the account has the address, invitations for it cannot be used.
     pub(crate) async fn end_invitations(&self, email: &str) -> Result<()> {
-        self.replace_invitations(email, Actor::System, None).await?;
+        self.replace_invitations(email, None, None).await?;
         self.remove_from_list(email).await;
         Ok(())
     }
 
-    /// Ends all invitations for this address, unless `admin` loses the right before the leader
+    /// Ends all invitations for this address, unless `actor` loses the right before the leader
     /// decides it.
     async fn replace_invitations(
         &self,
         email: &str,
-        actor: Actor<'_>,
+        actor: Option<Actor<'_>>,
         event: Option<Event<'_>>,
     ) -> Result<()> {
         self.revoke_links(email, MailKind::Invite, epoch_owner(email), actor, event)
             .await
+    }
+
+    async fn guard_op(&self, actor: Option<Actor<'_>>, op: Op) -> Result<Op> {
+        match actor {
+            Some(actor) => self.admins.guard_op(actor, op).await,
+            None => Ok(op),
+        }
     }
 
     /// Removes the waiting mails of this kind to an address, and raises the epoch of `owner`, which
@@ -288,7 +296,7 @@ impl Invitations {
         email: &str,
         kind: MailKind,
         owner: String,
-        actor: Actor<'_>,
+        actor: Option<Actor<'_>>,
         event: Option<Event<'_>>,
     ) -> Result<()> {
         // another node may have queued a mail just now
@@ -298,13 +306,8 @@ impl Invitations {
         let has_mails = !mails.is_empty();
         // first, because the leader seals the current epoch into the link of a mail that waits
         for (id, _) in mails {
-            self.log
-                .submit(
-                    self.admins
-                        .guard_op(actor, Op::UpdateMail { id, mail: None })
-                        .await?,
-                )
-                .await?;
+            let remove = Op::UpdateMail { id, mail: None };
+            self.log.submit(self.guard_op(actor, remove).await?).await?;
         }
         let end = Op::EndUserSessions(EndUserSessions {
             user: owner,
@@ -312,7 +315,7 @@ impl Invitations {
         });
         let ended = self
             .users
-            .submit_end_of_sessions(self.admins.guard_op(actor, end).await?, event)
+            .submit_end_of_sessions(self.guard_op(actor, end).await?, event)
             .await;
         if has_mails {
             ended.map_err(Error::after_earlier_write)

@@ -106,7 +106,7 @@ impl Keys {
         };
         let token = self
             .tokens
-            .submit_new(&user, maker.visitor(), link, op)
+            .submit_new(maker.actor(&user), &user, maker.visitor(), link, op)
             .await?;
         let secret = format!("{}{GUEST_LINK_PATH}{secret}", active.config.public_url);
         Ok(IssuedToken { token, secret })

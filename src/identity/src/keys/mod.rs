@@ -27,6 +27,7 @@ pub(crate) use self::targets::{Coverage, find_obstacle};
 use crate::Client;
 use crate::access::{AccessTarget, Credential};
 use crate::access_tokens::{AccessTokens, FoundToken, IssuedToken, invalid_field};
+use crate::actor::Actor;
 use crate::live_config::LiveConfig;
 use crate::rate_limit::RateLimits;
 use crate::recorder::Recorder;
@@ -52,6 +53,15 @@ pub enum Maker<'a> {
     Owner(&'a Visitor, &'a Client),
     /// An operator, for the account with this email address.
     Operator(&'a str),
+}
+
+impl Maker<'_> {
+    fn actor(self, owner: &Arc<User>) -> Actor<'_> {
+        match self {
+            Self::Owner(..) => Actor::User(owner),
+            Self::Operator(_) => Actor::Operator,
+        }
+    }
 }
 
 /// A valid key or guest link.
@@ -143,7 +153,7 @@ impl Keys {
         };
         let token = self
             .tokens
-            .submit_new(&user, maker.visitor(), key, op)
+            .submit_new(maker.actor(&user), &user, maker.visitor(), key, op)
             .await?;
         Ok(IssuedToken { token, secret })
     }

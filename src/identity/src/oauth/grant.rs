@@ -378,7 +378,7 @@ impl OAuth {
     pub(super) async fn end_grant(&self, mut stored: StoredGrant, end: GrantEnd) -> Result<()> {
         const TRIES_MAX: usize = 5;
         if stored.grant.is_of_agent() {
-            return self.agents.revoke_as_system(&stored.grant).await;
+            return self.agents.revoke_for_user(&stored.grant).await;
         }
         for _ in 0..TRIES_MAX {
             if self

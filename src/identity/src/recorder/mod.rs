@@ -3,9 +3,20 @@
 //! A change carries its event in its own `Op`, so neither exists without the other. Visits and
 //! refusals change nothing, and no request may wait for them: they are collected (`queue`,
 //! `visits`) and written once a second. A killed process loses those that wait, and a retry can
-//! repeat one. The leader deletes the oldest events (`trim`).
+//! repeat one.
+//!
+//! # A flood displaces only itself
+//! Room is limited in the queue and in the table, and both share it out by who has caused an event
+//! (`source`). The leader deletes events (`trim`, `plan`), first those of whoever holds most
+//! (`fair_share`). `dropped` remembers that events went before their time.
 
+pub(crate) mod dropped;
+mod fair_share;
+mod plan;
 mod queue;
+mod source;
+#[cfg(test)]
+mod tests;
 mod trim;
 mod visits;
 
@@ -17,6 +28,7 @@ use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock};
 use sojourn_base::clock::Millis;
+use sojourn_base::config::ActivityConfig;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::Op;
 use sojourn_store::replicated_log::ReplicatedLog;
@@ -26,7 +38,9 @@ use sojourn_store::state::{
     Entries, Notification, NotificationReceiver, Record, State, UserChange, format,
 };
 
+use self::dropped::Losses;
 use self::queue::EventQueue;
+use self::source::{Source, newcomer_until};
 use self::trim::Trimmer;
 use self::visits::Visits;
 use crate::calendar::Calendar;
@@ -46,7 +60,8 @@ pub struct Recorder {
     config: Arc<LiveConfig>,
     queue: Mutex<EventQueue>,
     visits: RwLock<Visits>,
-    decoy_hasher: RandomState,
+    /// For sources and decoys.
+    hasher: RandomState,
     /// Held while a batch is written, so that no other task writes the same one.
     writing: tokio::sync::Mutex<()>,
 }
@@ -63,7 +78,7 @@ impl Recorder {
             config,
             queue: Mutex::default(),
             visits: RwLock::default(),
-            decoy_hasher: RandomState::new(),
+            hasher: RandomState::new(),
             writing: tokio::sync::Mutex::default(),
         }
     }
@@ -101,7 +116,7 @@ impl Recorder {
     /// Queues an event that has no `Op` of its own.
     pub fn queue(&self, event: Event<'_>) {
         if let Some(event) = self.prepare(event.to_stored()) {
-            self.queue.lock().push(event);
+            self.push(event);
         }
     }
 
@@ -109,9 +124,9 @@ impl Recorder {
     /// is recorded, but stores nothing. Clients can see the log index, and must not learn from it
     /// who has an account.
     pub(crate) fn queue_decoy(&self, login: &str, address: IpAddr) {
-        let name = self.decoy_hasher.hash_one(login).to_string();
+        let name = self.hasher.hash_one(login).to_string();
         if let Some(event) = self.prepare(Event::SignInRefused(Some(&name), address).to_stored()) {
-            self.queue.lock().push(ActivityEvent {
+            self.push(ActivityEvent {
                 id: DECOY_ID,
                 ..event
             });
@@ -137,7 +152,7 @@ impl Recorder {
             ..ActivityEvent::new(Action::Entered, way)
         };
         // after a full queue, the next request tries again
-        if self.queue.lock().push(event) {
+        if self.push(event) {
             visits.insert(user, service, now);
         }
     }
@@ -153,7 +168,7 @@ impl Recorder {
         visits.begin_day(self.day_of(now));
         if !visits.is_known(id, host, now)
             && let Some(stored) = self.prepare(event.to_stored())
-            && self.queue.lock().push(stored)
+            && self.push(stored)
         {
             visits.insert(id, host, now);
             event.log();
@@ -170,17 +185,50 @@ impl Recorder {
             tokio::time::sleep(WRITE_INTERVAL).await;
             self.queue.lock().release_repeats(self.date());
             log_failure(self.write_batch().await.map(drop));
+            log_failure(self.publish_losses().await);
             if self.log.is_leader() && self.log.format() >= format::ACTIVITY {
-                let config = self.config.load().activity.clone();
-                log_failure(trimmer.trim_if_due(&self.state, &*self.log, &config).await);
+                log_failure(self.trim(&mut trimmer).await);
             }
         }
+    }
+
+    async fn trim(&self, trimmer: &mut Trimmer) -> Result<()> {
+        let config = self.config.snapshot();
+        let auto_approves = config.users.auto_approve;
+        trimmer
+            .trim_if_due(&self.state, &*self.log, &config.activity, auto_approves)
+            .await
+    }
+
+    /// Returns `false` if the event was dropped.
+    fn push(&self, event: ActivityEvent) -> bool {
+        // no request may wait for the database, and this one has usually just read the account
+        let user = self.state.current().users.cached_user(&event.user);
+        let auto_approves = self.config.load().users.auto_approve;
+        let is_newcomer =
+            user.is_some_and(|row| event.at <= newcomer_until(&row.user, auto_approves));
+        let source = Source::of(&event, is_newcomer, &self.hasher);
+        self.queue.lock().push(event, source)
+    }
+
+    /// Tells the cluster of the events that had no room in the queue.
+    async fn publish_losses(&self) -> Result<()> {
+        let losses = self.queue.lock().losses;
+        losses.publish(&self.state, &*self.log).await?;
+        let mut queue = self.queue.lock();
+        if queue.losses == losses {
+            queue.losses = Losses::default();
+        }
+        Ok(())
     }
 
     /// Writes everything that waits now, but gives up after a few seconds without a leader.
     pub async fn flush(&self) {
         self.queue.lock().release_repeats(Millis::MAX);
-        let written = async { while self.write_batch().await.is_ok_and(|has_more| has_more) {} };
+        let written = async {
+            log_failure(self.publish_losses().await);
+            while self.write_batch().await.is_ok_and(|has_more| has_more) {}
+        };
         // what is left stays in the queue
         let _ = tokio::time::timeout(FLUSH_TIMEOUT, written).await;
     }
@@ -194,7 +242,11 @@ impl Recorder {
         }
         let count = batch.len();
         batch.retain(|event| event.id != DECOY_ID);
-        let change = UserChange::RecordAll(batch);
+        let change = if self.log.format() >= format::LASTING_ERASURE {
+            UserChange::RecordQueued(batch)
+        } else {
+            UserChange::RecordAll(batch)
+        };
         self.log
             .submit(Op::ChangeUser { change, end: None })
             .await?;
@@ -249,7 +301,8 @@ impl NotificationReceiver for VisitFollower {
 
     fn record_applied(&self, record: &Record, _entries: &Entries) {
         for change in &record.changes {
-            if let Some(UserChange::RecordAll(events)) = &change.user_change
+            if let Some(UserChange::RecordAll(events) | UserChange::RecordQueued(events)) =
+                &change.user_change
                 && let Some(recorder) = self.0.upgrade()
             {
                 let today = recorder.day_of(recorder.log.to_date(record.stamp));
@@ -263,6 +316,11 @@ impl NotificationReceiver for VisitFollower {
             }
         }
     }
+}
+
+/// The date up to which events are too old at the date `now`.
+pub(crate) fn find_expiry(config: &ActivityConfig, now: Millis) -> Millis {
+    now.saturating_sub(Millis::try_from(config.keep.as_millis()).unwrap_or(Millis::MAX))
 }
 
 fn with_prepared(op: Op, event: Option<ActivityEvent>) -> Op {

@@ -104,7 +104,7 @@ pub enum Event<'a> {
     },
     TokenIssued {
         token: &'a PersonalAccessToken,
-        is_own: bool,
+        actor: Actor<'a>,
     },
     TokenRevoked {
         token: &'a str,
@@ -192,7 +192,7 @@ pub enum Event<'a> {
     BackupMade {
         uid: u32,
     },
-    ActivityForgotten(UserId<'a>),
+    ActivityForgotten(Actor<'a>, UserId<'a>),
 
     // what Sojourn changes by itself
     FirstAdminLinkMade,

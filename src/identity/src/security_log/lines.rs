@@ -83,10 +83,10 @@ impl Event<'_> {
 
             Self::AccountChanged(_, user, AccountChange::Expire) => info!(user, "an account has expired"),
             // what operators do is in the line of their command
-            Self::AccountChanged(actor, user, change) => if let Some(admin) = actor.admin() {
+            Self::AccountChanged(actor, user, change) => if let Some(admin) = actor.admin_id() {
                 match change {
-                    AccountChange::Action(what) => info!(admin = admin.id, user, ?what, "an admin changed an account"),
-                    _ => info!(admin = admin.id, user, what = format!("{change:?}"), "an admin changed an account"),
+                    AccountChange::Action(what) => info!(admin, user, ?what, "an admin changed an account"),
+                    _ => info!(admin, user, what = format!("{change:?}"), "an admin changed an account"),
                 }
             },
             Self::Invited { actor, invitation, makes_admin, .. } => if let Some(admin) = actor.admin() {
@@ -103,7 +103,7 @@ impl Event<'_> {
                 info!(uid, command, user, name, "an operator gave a command"),
             Self::BackupMade { uid } => warn!(uid, "an operator made a backup"),
             // each has another line
-            Self::SessionBegun { .. } | Self::NodeCommand { .. } | Self::ActivityForgotten(_) => {}
+            Self::SessionBegun { .. } | Self::NodeCommand { .. } | Self::ActivityForgotten(..) => {}
 
             Self::AccountsImported { .. } | Self::InvitedByImport(..) | Self::FirstAdminLinkMade
             | Self::PasswordRehashed(_) | Self::UpdatedByProvider(_) => {}

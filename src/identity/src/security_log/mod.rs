@@ -3,7 +3,7 @@
 
 pub(crate) mod event;
 mod lines;
-mod stored;
+pub(crate) mod stored;
 
 use std::collections::HashMap;
 use std::sync::Arc;

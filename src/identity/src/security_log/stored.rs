@@ -15,6 +15,10 @@ use crate::actor::Actor;
 use crate::administration::action::AdminAction;
 use crate::factors::factor_type::FactorType;
 
+// stored events are recognised by these three, so their wording stays
+const SIGN_IN_REFUSED: &str = "wrong password, or the account cannot sign in";
+const WRONG_FACTOR: &str = "wrong second factor";
+const INVALID_PASSKEY: &str = "invalid passkey";
 const WAITS: &str = "the account waits for approval";
 const NOT_ALLOWED: &str = "no access rule allows it";
 const OUTSIDE_NETWORKS: &str = "the access rule does not allow this IP address";
@@ -69,13 +73,13 @@ impl Event<'_> {
                 own(Action::AccountProviderLinked, user).from(address).with("provider", provider),
             Self::ProviderUnlinked { user, provider, address } =>
                 own(Action::AccountProviderUnlinked, user).from(address).with("provider", provider),
-            Self::TokenIssued { token, is_own } =>
-                own_or_operator(is_own, [Action::AccountTokenAdded, Action::TokenAdded], &token.user)
+            Self::TokenIssued { token, actor } =>
+                by_owner_or_admin(actor, [Action::AccountTokenAdded, Action::TokenAdded]).about(&token.user)
                     .with("token", &token.id).with("name", &token.name).with("scopes", token.scopes.names().collect::<Vec<_>>().join(","))
                     .with_limits_of(token),
             // the store looks up its owner
-            Self::TokenRevoked { token, actor: Actor::User(_) } => own(Action::AccountTokenRevoked, "").with("token", token),
-            Self::TokenRevoked { token, actor } => by(actor, Action::TokenRevoked).with("token", token),
+            Self::TokenRevoked { token, actor } =>
+                by_owner_or_admin(actor, [Action::AccountTokenRevoked, Action::TokenRevoked]).with("token", token),
             Self::KeyUsed { key, host, address } =>
                 own(Action::KeyUsed, &key.user).at_app(host, Way::Proxy).from(address).with("token", &key.id).with("name", &key.name),
             Self::GuestLinkUsed { link, host, address } =>
@@ -84,16 +88,16 @@ impl Event<'_> {
             Self::AgentAllowed { grant, client_id, resource, callback, address } =>
                 own(Action::AccountAgentAllowed, grant.user).about_agent(grant).from(address)
                     .with("resource", resource).with("callback", callback).with("client_id", client_id),
-            Self::AgentRevoked(grant, Actor::User(_)) => own(Action::AccountAgentRevoked, grant.user).about_agent(grant),
-            Self::AgentRevoked(grant, actor) => by(actor, Action::AgentRevoked).about_agent(grant),
+            Self::AgentRevoked(grant, actor) =>
+                by_owner_or_admin(actor, [Action::AccountAgentRevoked, Action::AgentRevoked]).about_agent(grant),
             Self::AgentUsed(grant, address) =>
                 own(Action::AgentUsed, grant.user).about_agent(grant).at_app(grant.host, Way::Proxy).from(address),
             Self::AppDisconnected { user, app } => own(Action::AccountAppDisconnected, user).at_app(app, Way::Own),
             Self::SessionRevoked { user, handle } => own(Action::AccountSessionsRevoked, user).with("session", handle),
             Self::SessionsRevoked { user, .. } => own(Action::AccountSessionsRevoked, user),
 
-            Self::AccountChanged(Actor::User(_), user, _) => own(Action::AccountChanged, user),
-            Self::AccountChanged(actor, user, change) => by(actor, change.action()).about(user),
+            Self::AccountChanged(actor, user, change) =>
+                by_owner_or_admin(actor, [Action::AccountChanged, change.action()]).about(user),
             Self::AccountsImported { actor, groups, invites } =>
                 by(actor, Action::UsersImported).with("groups", groups.join(",")).with("invited", invites),
             Self::InvitedByImport(actor, user) => by(actor, Action::InvitationMade).about(user).with("source", "import"),
@@ -106,16 +110,16 @@ impl Event<'_> {
             Self::BackupMade { uid } => by(Actor::Operator, Action::BackupMade).with("uid", uid),
             Self::NodeCommand { uid, command, node } =>
                 by(Actor::Operator, Action::CommandRun).with("command", command).with("node", node).with("uid", uid),
-            Self::ActivityForgotten(user) => by(Actor::Operator, Action::ActivityForgotten).about(user),
+            Self::ActivityForgotten(actor, user) => by(actor, Action::ActivityForgotten).about(user),
             Self::UpdatedByProvider(user) => by(Actor::System, Action::AccountChanged).about(user),
             Self::ProviderGroupsLapsed { user, provider } =>
                 by(Actor::System, Action::AccountChanged).about(user).with("provider", provider),
 
-            Self::SignInRefused(user, address) => refused(user?, "wrong password, or the account cannot sign in").from(address),
-            Self::FactorRefused(user, address) => refused(user, "wrong second factor").from(address),
+            Self::SignInRefused(user, address) => refused(user?, SIGN_IN_REFUSED).from(address),
+            Self::FactorRefused(user, address) => refused(user, WRONG_FACTOR).from(address),
             Self::ReauthenticationRefused(user, address) | Self::PasswordChangeRefused(user, address) =>
                 refused(user, "wrong password").from(address),
-            Self::PasskeyRefused { user, .. } => refused(user, "invalid passkey"),
+            Self::PasskeyRefused { user, .. } => refused(user, INVALID_PASSKEY),
             Self::TokenLacksSecondFactor { user, token } =>
                 refused(user, "the owner of the token has no second factor").with("token", token),
             Self::AuthorizationCodeReused { user, app } =>
@@ -176,18 +180,14 @@ impl AccountChange {
 impl Actor<'_> {
     /// An event of the audit log that names this actor.
     pub(crate) fn new_event(self, action: Action) -> ActivityEvent {
-        let (way, address) = match self {
-            Self::User(_) => (Way::Own, None),
-            Self::Admin(visitor, _) => (Way::Page, visitor.address),
-            Self::Token(_) => (Way::Api, None),
-            Self::Operator => (Way::Command, None),
-            Self::File => (Way::File, None),
-            Self::System => (Way::System, None),
+        let address = match self {
+            Self::Admin(visitor, _) => visitor.address,
+            _ => None,
         };
         ActivityEvent {
-            actor: self.admin().map(|it| it.id.clone()).unwrap_or_default(),
+            actor: self.admin_id().unwrap_or_default().to_owned(),
             address: address.map(|it| it.to_string()).unwrap_or_default(),
-            ..ActivityEvent::new(action, way)
+            ..ActivityEvent::new(action, self.way())
         }
     }
 }
@@ -245,12 +245,22 @@ fn own(action: Action, user: &str) -> Entry {
     Entry(ActivityEvent::new(action, Way::Own)).about(user)
 }
 
-fn own_or_operator(is_own: bool, [of_owner, of_operator]: [Action; 2], user: &str) -> Entry {
-    if is_own {
-        own(of_owner, user)
-    } else {
-        by(Actor::Operator, of_operator).about(user)
+/// The actor decides the kind: nothing that people do to their own accounts is among the changes of admins.
+fn by_owner_or_admin(actor: Actor<'_>, [of_owner, of_admin]: [Action; 2]) -> Entry {
+    match actor {
+        Actor::User(_) => by(actor, of_owner),
+        _ => by(actor, of_admin),
     }
+}
+
+/// Whether an event is the refusal of somebody who has not shown that the account is theirs.
+pub(crate) fn is_anonymous(event: &ActivityEvent) -> bool {
+    let mut details = event.details.iter();
+    event.action == Action::Refused
+        && details.any(|it| {
+            it.key == "reason"
+                && [SIGN_IN_REFUSED, WRONG_FACTOR, INVALID_PASSKEY].contains(&&*it.after)
+        })
 }
 
 fn refused(user: &str, reason: &str) -> Entry {

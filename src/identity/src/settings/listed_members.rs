@@ -6,6 +6,7 @@
 
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::User;
+use sojourn_store::state::codec::Framed;
 
 use super::Settings;
 use super::groups::membership_edit;
@@ -28,7 +29,10 @@ impl Settings {
             let has_other_address = || joined.iter().any(|(it, same)| it.0 == *group && same == id);
             let stays = !joins && (record.prior_members.contains(member) || has_other_address());
             if !stays && let Some(user) = if_found(self.users.load(id.clone()).await)? {
-                self.set_membership(&user, group, *joins).await?;
+                // nobody knows who changed a list before the cluster was upgraded
+                let author = record.member_authors.get(member);
+                let actor = author.map_or(Actor::System, |Framed(it)| Actor::Earlier(it));
+                self.set_membership(actor, &user, group, *joins).await?;
             }
             settled.push((member, *joins));
         }
@@ -46,6 +50,10 @@ impl Settings {
                     }
                     if record.pending_members.get(member) == Some(joins) {
                         record.pending_members.remove(member);
+                        // the address of a member waits again if their account is deleted
+                        if !joins {
+                            record.member_authors.remove(member);
+                        }
                     }
                 }
                 Ok(())
@@ -108,17 +116,27 @@ impl Settings {
         written.await.map(drop)
     }
 
-    async fn set_membership(&self, user: &User, group: &String, joins: bool) -> Result<()> {
+    async fn set_membership(
+        &self,
+        actor: Actor<'_>,
+        user: &User,
+        group: &String,
+        joins: bool,
+    ) -> Result<()> {
         if user.groups.contains(group) == joins {
             return Ok(());
         }
         let edit = membership_edit(group, joins);
-        match self.accounts.edit_account(&user.email, edit).await {
+        match self
+            .accounts
+            .edit_account_as_admin(actor, &user.id, edit)
+            .await
+        {
             Err(error @ Error::Invalid { .. }) => {
                 tracing::warn!(group, %error, "an account cannot join a group of the settings");
                 Ok(())
             }
-            edited => edited.map(drop),
+            edited => edited,
         }
     }
 }

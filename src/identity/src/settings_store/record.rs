@@ -10,12 +10,13 @@ use sojourn_base::clock::Millis;
 use sojourn_base::config::{Value, ValueKey, ValueKind};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
+use sojourn_store::state::activity::Way;
 use sojourn_store::state::codec::{self, Framed};
 use sojourn_store::state::format;
 use utoipa::ToSchema;
 
 use crate::access::stored_rule::StoredRule;
-use crate::actor::Actor;
+use crate::actor::{Actor, Author};
 use crate::sealed::{decrypt, encrypt};
 
 /// How many removed values keep the revision of their removal.
@@ -46,6 +47,9 @@ pub struct SettingsRecord {
     /// Whether an app has had a password at the Redis port. The port then stays closed to clients without
     /// one, until an operator opens it.
     pub has_had_redis_app: bool,
+    /// By group and address: who has last added it to the list, or removed it. The audit log names them
+    /// when the account changes, which can be much later.
+    pub member_authors: BTreeMap<(String, String), Framed<Author>>,
 }
 
 /// A value, and when it last changed.
@@ -105,12 +109,12 @@ pub struct Trial {
 
 impl From<Actor<'_>> for ChangeWay {
     fn from(actor: Actor<'_>) -> Self {
-        match actor {
-            Actor::File => Self::File,
-            Actor::Operator => Self::Command,
-            Actor::User(_) | Actor::Admin(..) => Self::Page,
-            Actor::Token(_) => Self::Api,
-            Actor::System => Self::Timeout,
+        match actor.way() {
+            Way::File => Self::File,
+            Way::Command => Self::Command,
+            Way::Own | Way::Page | Way::Proxy | Way::Oidc => Self::Page,
+            Way::Api => Self::Api,
+            Way::System => Self::Timeout,
         }
     }
 }
@@ -168,6 +172,9 @@ impl SettingsRecord {
         if format < format::APP_RULES {
             self.prior_members.clear();
             self.has_had_redis_app = false;
+        }
+        if format < format::MEMBER_AUTHORS {
+            self.member_authors.clear();
         }
     }
 

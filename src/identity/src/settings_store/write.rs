@@ -8,6 +8,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_base::{limits, random};
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
+use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{AppRecord, Key, codec, format};
 
 use super::activity::describe_change;
@@ -80,6 +81,9 @@ impl SettingsStore {
             let event = describe_change(actor, &change, &before, &draft, &keys);
             draft.record.has_had_redis_app |=
                 has_redis_app(&before.values) || has_redis_app(&draft.values);
+            for key in &keys {
+                note_pending_members(actor, key, &before, &mut draft);
+            }
             draft.record.fit_to(self.log.format());
             self.store_values(&before, &mut draft, &keys, &mut change)
                 .await?;
@@ -138,9 +142,6 @@ impl SettingsStore {
                 let table = key.table();
                 let slot = draft.record.slots.entry(table.to_string()).or_default();
                 slot.value = store(&table, &draft.values)?;
-            }
-            if key.member() == Some(Member::GroupMembers) {
-                note_pending_members(key, before, draft);
             }
         }
         draft.record.revision = change.revision;
@@ -264,7 +265,15 @@ fn derive_logos(draft: &mut Draft) -> Vec<(Key, Option<Bytes>)> {
 }
 
 /// Notes who has entered or left the list of a group's members. The leader changes their accounts.
-fn note_pending_members(key: &ValueKey, before: &StoredSettings, draft: &mut Draft) {
+fn note_pending_members(
+    actor: Actor<'_>,
+    key: &ValueKey,
+    before: &StoredSettings,
+    draft: &mut Draft,
+) {
+    if key.member() != Some(Member::GroupMembers) {
+        return;
+    }
     let addresses = |values: &SettingValues| -> BTreeSet<String> {
         let texts = values.texts(key).into_iter().flatten();
         texts.map(str::to_lowercase).collect()
@@ -273,6 +282,8 @@ fn note_pending_members(key: &ValueKey, before: &StoredSettings, draft: &mut Dra
     let now = addresses(&draft.values);
     for address in earlier.symmetric_difference(&now) {
         let member = (key.name().to_owned(), address.clone());
+        let authors = &mut draft.record.member_authors;
+        authors.insert(member.clone(), Framed(actor.to_author()));
         let pending = &mut draft.record.pending_members;
         pending.insert(member, now.contains(address));
     }

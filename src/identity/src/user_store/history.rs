@@ -43,7 +43,7 @@ impl UserStore {
         }
         let change = RecordedChange {
             at: self.log.to_date(self.log.now()),
-            admin: actor.user().map(|admin| admin.id.clone()),
+            admin: actor.admin_id().map(str::to_owned),
             kind,
         };
         let record = UserChange::RecordChange {

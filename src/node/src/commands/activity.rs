@@ -15,8 +15,9 @@ pub async fn execute(identity: &Identity, request: ActivityRequest) -> Result<Co
             let page = activity.search(Actor::Operator, &query).await?;
             Ok(ControlResponse::Activity(page))
         }
-        ActivityRequest::Forget { user } => {
-            activity.forget(&user).await.map(|()| ControlResponse::Done)
-        }
+        ActivityRequest::Forget { user } => activity
+            .forget(Actor::Operator, &user)
+            .await
+            .map(|()| ControlResponse::Done),
     }
 }

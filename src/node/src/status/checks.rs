@@ -35,12 +35,13 @@ const CLUSTER_CHECKS: [Check; 7] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 5] = [
+const NOTE_CHECKS: [Check; 6] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
     ("no_backups", check_backups_are_configured),
     ("backup_command_missing", check_backup_commands),
+    ("activity_dropped", check_dropped_events),
 ];
 
 /// Runs all checks. Returns the problems and the notes.
@@ -231,6 +232,12 @@ fn check_upgrade(facts: &ClusterFacts) -> Vec<Finding> {
     blocks.collect()
 }
 
+fn check_dropped_events(facts: &ClusterFacts) -> Vec<Finding> {
+    let hint = "whoever wrote most lost events first; look for a flood with `sojourn activity`, or raise activity.size";
+    let dropped = facts.dropped_events.iter();
+    dropped.map(|it| Finding(it.to_string(), hint)).collect()
+}
+
 impl ClusterFacts {
     /// Names the settings that differ, and on which nodes: "access, users.mfa on a; sessions.idle
     /// on a and b".
@@ -295,6 +302,7 @@ pub mod tests {
             upgrade,
             mails: OutboxSummary::default(),
             backup: None,
+            dropped_events: Vec::new(),
             now: 0,
         }
     }

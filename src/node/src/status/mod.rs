@@ -24,6 +24,7 @@ use sojourn_control::protocol::{
     BackupStatus, ClusterFinding, ClusterNodeDetails, ClusterReport, Role, UpgradeStatus,
 };
 use sojourn_identity::OutboxSummary;
+use sojourn_identity::activity::DroppedEvents;
 use sojourn_store::raft::{MemberStatus, RaftLog};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 
@@ -34,6 +35,9 @@ use self_report::SelfReport;
 use settings::DifferingSetting;
 pub use settings_checks::SettingsNote;
 pub use watch::start;
+
+/// How long a note says that the audit log has dropped events.
+const DROPPED_EVENTS_NOTE_MS: Millis = 7 * 86_400_000;
 
 /// What this node knows about its cluster.
 #[derive(Debug, Clone)]
@@ -50,6 +54,8 @@ struct ClusterFacts {
     upgrade: UpgradeStatus,
     mails: OutboxSummary,
     backup: Option<BackupStatus>,
+    /// What the audit log has dropped lately.
+    dropped_events: Vec<DroppedEvents>,
     /// Cluster time.
     now: Millis,
 }
@@ -76,6 +82,8 @@ impl ClusterFacts {
             .map(|node| node.id)
             .collect();
         let (nodes, differing_settings) = describe_nodes(log, members, &behind);
+        let mut dropped_events = DroppedEvents::of_state(log.state());
+        dropped_events.retain(|it| log.to_date(log.now()) - it.dropped_at < DROPPED_EVENTS_NOTE_MS);
         Self {
             nodes,
             joining,
@@ -86,6 +94,7 @@ impl ClusterFacts {
             upgrade,
             mails: OutboxSummary::of_state(log.state(), log.now()),
             backup: duty::read(log.state()),
+            dropped_events,
             now: log.now(),
         }
     }

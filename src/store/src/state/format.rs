@@ -14,7 +14,7 @@ use super::{Entries, Key, codec};
 pub const OLDEST: u32 = 1;
 /// The newest format that this program reads and writes. Raise it for each new step, and give the
 /// step a name below.
-pub const NEWEST: u32 = REFUSED_TRANSACTIONS;
+pub const NEWEST: u32 = LASTING_ERASURE;
 
 /// Snapshots contain the users' database with rows of frames. Before, each field of a user had a
 /// column. The log can change the status of an account, and Ops can require a live session.
@@ -67,6 +67,12 @@ pub const LANGUAGES: u32 = 9;
 pub const AGENTS: u32 = 9;
 /// The leader tells a follower that it has refused a transaction as a whole.
 pub const REFUSED_TRANSACTIONS: u32 = 10;
+/// Queued events of the audit log lose their personal data if their account was forgotten meanwhile.
+pub const LASTING_ERASURE: u32 = 10;
+/// The settings remember who has changed the `members` of a group.
+pub const MEMBER_AUTHORS: u32 = 10;
+/// The cluster remembers that the audit log has dropped events before their time.
+pub const DROPPED_EVENTS: u32 = 10;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

@@ -307,6 +307,9 @@ pub enum UserChange {
         key: Box<Framed<PersonalAccessToken>>,
         max: u32,
     },
+    /// Like `RecordAll`, but applies `ForgetActivity` to the events whose accounts were forgotten while
+    /// they waited.
+    RecordQueued(Vec<Framed<ActivityEvent>>),
 }
 
 impl UserChange {
@@ -373,6 +376,7 @@ impl UserChange {
                 format::ACTIVITY
             }
             Self::AddKey { .. } => format::CONDITIONS,
+            Self::RecordQueued(_) => format::LASTING_ERASURE,
         }
     }
 
@@ -380,10 +384,12 @@ impl UserChange {
     pub(super) fn is_bookkeeping(&self) -> bool {
         match self {
             Self::Record { change, .. } => change.iter().all(|change| change.is_bookkeeping()),
+            Self::Each(changes) => changes.iter().all(Self::is_bookkeeping),
             _ => matches!(
                 self,
                 Self::RecordSignIn { .. }
                     | Self::RecordAll(_)
+                    | Self::RecordQueued(_)
                     | Self::TrimActivity { .. }
                     | Self::ForgetActivity { .. }
             ),
@@ -473,6 +479,7 @@ impl fmt::Debug for UserChange {
             Self::TrimActivity { .. } => "TrimActivity",
             Self::ForgetActivity { .. } => "ForgetActivity",
             Self::AddKey { .. } => "AddKey",
+            Self::RecordQueued(_) => "RecordQueued",
         })
     }
 }

@@ -202,6 +202,9 @@ pub fn apply(c: &Connection, change: &UserChange) -> rusqlite::Result<UserOutcom
         UserChange::RecordAll(events) => {
             activity::record_all(c, events).map(|()| UserOutcome::Done)
         }
+        UserChange::RecordQueued(events) => {
+            activity::record_queued(c, events).map(|()| UserOutcome::Done)
+        }
         UserChange::TrimActivity { kind, from, to } => {
             activity::trim(c, *kind, *from, *to).map(|()| UserOutcome::Done)
         }
@@ -304,6 +307,7 @@ pub fn affected_users(change: &UserChange) -> Vec<&String> {
         | UserChange::RequireNoRole { .. }
         | UserChange::RequireExpired { .. }
         | UserChange::RecordAll(_)
+        | UserChange::RecordQueued(_)
         | UserChange::TrimActivity { .. }
         | UserChange::ForgetActivity { .. }
         | UserChange::TouchProvider { .. } => Vec::new(),

@@ -34,8 +34,13 @@ pub async fn show_activity(context: &WebContext, admin: &Owner<'_>) -> Result<Ht
     query.limit = Some(PAGE_EVENTS);
     let mut page = ActivityPage::new(&query, &fields, &config, &calendar)?;
     page.is_recording = context.identity.recorder.is_on();
-    if query.user.trim().is_empty() && !Permission::ReadAll.is_held_by(&admin.user) {
-        return admin.show(&page);
+    if !Permission::ReadAll.is_held_by(&admin.user) {
+        // support sees no list of all apps
+        let typed = (query.app.clone(), query.app.clone());
+        page.apps = Vec::from_iter((!query.app.is_empty()).then_some(typed));
+        if query.user.trim().is_empty() {
+            return admin.show(&page);
+        }
     }
     let answered = async {
         read_days(&fields, &calendar, &mut query)?;
@@ -88,6 +93,8 @@ struct Answer {
     older: Option<i64>,
     /// How far each kind reaches back; empty if there is a filter.
     reach: Vec<(&'static str, String)>,
+    /// The kinds that lack events, and up to which day.
+    dropped: Vec<(&'static str, String)>,
 }
 
 impl ActivityPage {
@@ -180,7 +187,10 @@ impl Answer {
             .zip(totals.oldest)
             .filter(|_| href.ends_with('?'));
         let reach = reach.filter_map(|(kind, at)| Some((name_kind(kind), name_day(calendar, at?))));
+        let dropped = found.dropped.iter();
+        let dropped = dropped.map(|it| (name_kind(it.kind), name_day(calendar, it.until)));
         Ok(Self {
+            dropped: dropped.collect(),
             sentence: summarize(query, &totals, &found.events, config)
                 + &name_period(calendar, since, until),
             events: tally.events,

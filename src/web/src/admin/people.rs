@@ -35,7 +35,9 @@ pub async fn show_people(context: &WebContext, admin: &Owner<'_>) -> Result<Http
             .await?
             .count;
     }
-    let groups = context.identity.settings.show_groups().await?;
+    let mut groups = context.identity.settings.show_groups().await?;
+    // support sees only the groups that the list shows beside their members
+    groups.retain(|group| group.members > 0 || Permission::ReadAll.is_held_by(&admin.user));
     let sorted = |order| query.href_with(|search| search.order = order);
     admin.show(&PeoplePage {
         notice: find_notice(parameters.text("did")?).or_else(|| find_bulk_notice(&parameters)),

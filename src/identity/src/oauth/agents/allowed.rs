@@ -95,9 +95,14 @@ impl Agents {
         self.revoke_agent(actor, user, handle).await
     }
 
-    /// Revokes a grant that no person has asked to revoke, and records that.
-    pub(in crate::oauth) async fn revoke_as_system(&self, grant: &Grant) -> Result<()> {
-        self.revoke_agent(Actor::System, &grant.user, &grant.handle())
+    /// Revokes a grant because of a request by one of its user's agents, which acts for that user.
+    pub(in crate::oauth) async fn revoke_for_user(&self, grant: &Grant) -> Result<()> {
+        self.log.refresh().await?;
+        // the grants of a deleted account are no longer valid
+        let Some(row) = self.users.find_by_id(grant.user.clone()).await? else {
+            return Ok(());
+        };
+        self.revoke_agent(Actor::User(&row.user), &grant.user, &grant.handle())
             .await
     }
 
@@ -146,7 +151,7 @@ impl OAuth {
         others.retain(|other| other.grant.is_of_agent() && other.id != new.id);
         others.sort_by_key(|other| Reverse(other.grant.refreshed_at));
         for other in others.iter().skip(limits::openid::AGENTS_PER_USER_MAX - 1) {
-            self.agents.revoke_as_system(&other.grant).await?;
+            self.agents.revoke_for_user(&other.grant).await?;
         }
         Ok(())
     }

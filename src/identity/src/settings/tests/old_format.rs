@@ -1,7 +1,7 @@
 //! Before the upgrade, the stored settings stay readable for the previous release.
 
 use serde_json::json;
-use sojourn_base::config::SettingValues;
+use sojourn_base::config::{Member, SettingValues};
 use sojourn_store::state::format;
 
 use crate::Identity;
@@ -33,6 +33,25 @@ async fn write_in_format(number: u32) -> [bool; 2] {
 async fn new_fields_wait_for_the_upgrade() {
     assert_eq!(write_in_format(format::SETTINGS).await, [false, false]);
     assert_eq!(write_in_format(format::APP_RULES).await, [true, true]);
+}
+
+#[tokio::test]
+async fn authors_of_member_lists_wait_for_the_upgrade() {
+    for (number, count) in [(format::APP_RULES, 0), (format::MEMBER_AUTHORS, 1)] {
+        let (identity, log) = Identity::with_in_memory_log();
+        log.set_format(number);
+        let store = &identity.settings_store;
+        let written = store.write_settings(Actor::Operator, |_, draft| {
+            let members = vec!["ada@example.com".to_owned()];
+            let key = Member::GroupMembers.of("staff");
+            draft.values.apply(&SettingValues::single(key, members));
+            Ok(())
+        });
+        written.await.expect("write the settings");
+        let record = &store.stored_settings().record;
+        assert_eq!(record.pending_members.len(), 1);
+        assert_eq!(record.member_authors.len(), count);
+    }
 }
 
 #[tokio::test]

@@ -15,7 +15,7 @@ use rusqlite::types::ValueRef;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 
-pub(super) use self::recording::{forget, record, record_all, trim};
+pub(super) use self::recording::{forget, record, record_all, record_queued, trim};
 pub use self::scan::{ActivityFilter, EventSummary, IDS_PER_READ, Lifetime};
 use super::codec;
 use super::frame_rows::FrameRow;
@@ -90,6 +90,7 @@ impl Way {
 
 /// Each kind has its own share of the audit log, so that frequent events cannot push out others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum ActivityKind {
     /// What admins and operators change.
     Changes,

@@ -6,10 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rusqlite::Connection;
-use sojourn_base::clock::format_rfc3339;
+use sojourn_base::clock::{Millis, format_rfc3339};
 use sojourn_base::limits::ACTIVITY_DETAILS_BYTES_MAX;
 
-use super::scan::{action_list, newest_id};
+use super::scan::{action_list, last_deletion, newest_id};
 use super::{Action, ActivityEvent, ActivityKind, Detail, Way};
 use crate::state::codec::Framed;
 use crate::state::frame_rows::FrameRow as _;
@@ -81,13 +81,37 @@ pub fn record_all(c: &Connection, events: &[Framed<ActivityEvent>]) -> rusqlite:
     events.iter().try_for_each(|it| store(c, it.0.clone()))
 }
 
+/// Stores events that have waited on a node, without the data of people who were forgotten meanwhile.
+pub fn record_queued(c: &Connection, events: &[Framed<ActivityEvent>]) -> rusqlite::Result<()> {
+    for Framed(queued) in events {
+        let mut event = queued.clone();
+        for user in [&queued.user, &queued.actor] {
+            if !user.is_empty() && is_forgotten(c, user, queued.at)? {
+                event.forget(user);
+            }
+        }
+        store(c, event)?;
+    }
+    Ok(())
+}
+
+/// Whether the account that had this id at the date `at` is gone, and no deletion says who it was.
+fn is_forgotten(c: &Connection, user: &str, at: Millis) -> rusqlite::Result<bool> {
+    let is_gone = find_user(c, user)?.is_none();
+    Ok(match last_deletion(c, user)? {
+        // an import may have given the id to another person since
+        Some(deletion) => deletion.details.is_empty() && (is_gone || at <= deletion.at),
+        None => is_gone,
+    })
+}
+
 /// Deletes the events of one kind within these ids. The newest event stays, so that no id is used twice.
 pub fn trim(c: &Connection, kind: ActivityKind, from: i64, to: i64) -> rusqlite::Result<()> {
     let actions = Action::ALL.iter().filter(|action| action.kind() == kind);
     let actions = action_list(actions);
     let sql = format!("DELETE FROM activity WHERE id BETWEEN ?1 AND ?2 AND action IN ({actions})");
     let to = to.min(newest_id(c)? - 1);
-    c.execute(&sql, [from, to]).map(drop)
+    c.prepare_cached(&sql)?.execute([from, to]).map(drop)
 }
 
 /// Removes what events say about a person: their IP addresses, and the values of their account.
@@ -95,12 +119,7 @@ pub fn forget(c: &Connection, user: &str) -> rusqlite::Result<()> {
     let mut rows = c.prepare("SELECT * FROM activity WHERE user = ?1 OR actor = ?1")?;
     let events = rows.query_map([user], ActivityEvent::read)?;
     for mut event in events.collect::<rusqlite::Result<Vec<_>>>()? {
-        if event.user == user {
-            event.details.clear();
-        }
-        if event.actor == user || event.actor.is_empty() {
-            event.address.clear();
-        }
+        event.forget(user);
         event.write(c, "INSERT OR REPLACE")?;
     }
     Ok(())
@@ -113,6 +132,16 @@ fn store(c: &Connection, mut event: ActivityEvent) -> rusqlite::Result<()> {
 }
 
 impl ActivityEvent {
+    /// Removes what it says about `user`, whom it is about or who acted.
+    fn forget(&mut self, user: &str) {
+        if self.user == user {
+            self.details.clear();
+        }
+        if self.actor == user || self.actor.is_empty() {
+            self.address.clear();
+        }
+    }
+
     /// Shortens long values and leaves out further details. A last detail with the key `…` counts those.
     pub fn limit_details(&mut self) {
         let mut bytes = 0;

@@ -3,6 +3,7 @@
 //! Sign-ins share the readers of the database, and a checkpoint waits for them. So no read covers
 //! more than [`IDS_PER_READ`] ids, and the connection is released in between.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::ops::{Range, RangeInclusive};
 
@@ -10,12 +11,14 @@ use rusqlite::types::Value;
 use rusqlite::{Connection, OptionalExtension as _, Row, params, params_from_iter};
 use sojourn_base::clock::Millis;
 
-use super::{Action, ActivityEvent};
+use super::{Action, ActivityEvent, Detail};
 use crate::state::Users;
 use crate::state::frame_rows::FrameRow as _;
 use crate::state::row_crc::check_row;
 
 pub const IDS_PER_READ: i64 = 5_000;
+/// Deleted accounts that one name can select. Each one lengthens the condition of a search.
+const ACCOUNTS_MAX: usize = 100;
 
 /// An account, and the ids of the events that can be about it. An import may give the id of a deleted
 /// account to another person.
@@ -171,6 +174,18 @@ impl Users {
         })
     }
 
+    /// Calls `each` with every event, oldest first. It may read from the database.
+    pub fn visit_events(
+        &self,
+        mut each: impl FnMut(&ActivityEvent) -> io::Result<()>,
+    ) -> io::Result<()> {
+        for part in self.split_ids(0..=i64::MAX)? {
+            let events = self.find_events(&ActivityFilter::default(), part, false, usize::MAX)?;
+            events.iter().try_for_each(&mut each)?;
+        }
+        Ok(())
+    }
+
     /// The first deletion of this account at or after the event `from`.
     pub fn find_deletion(&self, user: &str, from: i64) -> io::Result<Option<ActivityEvent>> {
         const SQL: &str = "SELECT * FROM activity INDEXED BY activity_deletions
@@ -180,6 +195,11 @@ impl Users {
             rows.query_row(params![user, from], ActivityEvent::read)
                 .optional()
         })
+    }
+
+    /// The newest deletion of an account with this id.
+    pub fn find_last_deletion(&self, user: &str) -> io::Result<Option<ActivityEvent>> {
+        self.read(|c| last_deletion(c, user))
     }
 
     /// The lifetime of the account with this id that ends with the event `end`.
@@ -197,18 +217,38 @@ impl Users {
     pub fn find_deletions_by_login(&self, login: &str) -> io::Result<Vec<ActivityEvent>> {
         const SQL: &str = "SELECT * FROM activity INDEXED BY activity_deletions
                            WHERE is_deletion = 1 AND instr(frame, ?1) > 0 ORDER BY +id DESC";
-        /// Each one lengthens the condition of a search.
-        const ACCOUNTS_MAX: usize = 100;
-        let has_login = |event: &ActivityEvent| {
-            let mut details = event.details.iter();
-            details.any(|it| matches!(&*it.key, "email" | "username") && it.before == login)
-        };
+        let has_login = |event: &ActivityEvent| logins_in(event).any(|it| it.before == login);
         self.read(|c| {
             let mut rows = c.prepare(SQL)?;
             let events = rows.query_map([login.as_bytes()], ActivityEvent::read)?;
             let events = events.filter(|event| event.as_ref().map_or(true, has_login));
             events.take(ACCOUNTS_MAX).collect()
         })
+    }
+
+    /// The ids of the deleted accounts for which any event names this email address or user name. It
+    /// reads the whole table, but needs no event of the deletion.
+    pub fn find_former_owners(&self, login: &str) -> io::Result<Vec<String>> {
+        const SQL: &str =
+            "SELECT * FROM activity WHERE id BETWEEN ?1 AND ?2 AND instr(frame, ?3) > 0
+                           AND user <> '' AND user NOT IN (SELECT id FROM users)";
+        let mut owners = BTreeSet::new();
+        for part in self.split_ids(0..=i64::MAX)? {
+            self.read(|c| {
+                let values = params![part.start(), part.end(), login.as_bytes()];
+                for event in c
+                    .prepare_cached(SQL)?
+                    .query_map(values, ActivityEvent::read)?
+                {
+                    let event = event?;
+                    if logins_in(&event).any(|it| it.before == login || it.after == login) {
+                        owners.insert(event.user);
+                    }
+                }
+                Ok(())
+            })?;
+        }
+        Ok(owners.into_iter().take(ACCOUNTS_MAX).collect())
     }
 
     fn scan(
@@ -258,6 +298,20 @@ impl Users {
 pub(super) fn newest_id(c: &Connection) -> rusqlite::Result<i64> {
     c.prepare_cached("SELECT coalesce(max(id), 0) FROM activity")?
         .query_row([], |row| row.get(0))
+}
+
+/// The newest deletion of an account with this id.
+pub(super) fn last_deletion(c: &Connection, user: &str) -> rusqlite::Result<Option<ActivityEvent>> {
+    const SQL: &str = "SELECT * FROM activity INDEXED BY activity_deletions
+                       WHERE is_deletion = 1 AND user = ?1 ORDER BY id DESC LIMIT 1";
+    c.prepare_cached(SQL)?
+        .query_row([user], ActivityEvent::read)
+        .optional()
+}
+
+fn logins_in(event: &ActivityEvent) -> impl Iterator<Item = &Detail> {
+    let details = event.details.iter();
+    details.filter(|it| matches!(&*it.key, "email" | "username"))
 }
 
 /// The numbers of these actions, for `IN (…)`.

@@ -141,3 +141,37 @@ fn searches_cross_the_ranges_of_their_reads() {
     assert_eq!(ids(10_000..=i64::MAX, false), [10_000, 10_001]);
     assert_eq!(database.events().len(), 10_001);
 }
+
+fn delete_ada(database: &Database) {
+    let delete = UserChange::Delete { user: "ada".into() };
+    database.record(Action::UserDeleted, Some(delete));
+}
+
+/// Stores a queued refusal of ada with this date. Returns whether it has kept its personal data.
+fn keeps_personal_data(database: &Database, at: Millis) -> bool {
+    let event = ActivityEvent {
+        at,
+        user: "ada".into(),
+        address: "203.0.113.7".into(),
+        details: vec![Detail::fact("reason", "wrong password")],
+        ..ActivityEvent::new(Action::Refused, Way::Own)
+    };
+    database.apply(UserChange::RecordQueued(vec![Framed(event)]));
+    let stored = database.events().pop().expect("find the event");
+    assert_eq!(stored.address.is_empty(), stored.details.is_empty());
+    !stored.address.is_empty()
+}
+
+#[test]
+fn queued_events_respect_an_earlier_erasure() {
+    let database = Database::new();
+    assert!(keeps_personal_data(&database, 0));
+    delete_ada(&database);
+    assert!(keeps_personal_data(&database, 0), "she is only deleted");
+    database.apply(UserChange::ForgetActivity { user: "ada".into() });
+    assert!(!keeps_personal_data(&database, 0));
+    assert!(!keeps_personal_data(&database, 1));
+    database.apply(UserChange::Add(new_user("ada")));
+    assert!(!keeps_personal_data(&database, 0));
+    assert!(keeps_personal_data(&database, 1), "the id has a new owner");
+}

@@ -137,6 +137,7 @@ fn each_format_adds_a_fixed_number_of_user_changes() {
         (RESERVED_IDS, 1),
         (ACTIVITY, 7),
         (CONDITIONS, 1),
+        (LASTING_ERASURE, 1),
     ];
     assert_eq!(
         formats,
