@@ -570,7 +570,7 @@ fn only_permissions_read_the_admin_flag() {
 }
 
 /// A function of `identity` that acts as the operator is the entry point of a command. If other code
-/// called it, the audit log would name a command in place of whoever has made the request.
+/// called it, the audit log would name a command in place of the actor of the request.
 #[test]
 fn only_commands_act_as_the_operator() {
     let mut entry_points = BTreeSet::new();

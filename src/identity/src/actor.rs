@@ -27,7 +27,7 @@ pub enum Actor<'a> {
     File,
     /// The cluster itself, for what is due.
     System,
-    /// Whoever made an earlier change, which the leader now completes. They had the permission then.
+    /// The author of an earlier change, which the leader now completes. They had the permission then.
     Earlier(&'a Author),
 }
 

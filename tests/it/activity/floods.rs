@@ -1,4 +1,4 @@
-//! Floods: whoever repeats a request loses only their own events, and the audit log says so.
+//! Floods: an actor who repeats a request loses only their own events, and the audit log says so.
 
 use reqwest::Method;
 use serde_json::Value;

@@ -389,7 +389,8 @@ async fn deadlines_of_old_data_pass_on_time() {
         }
         node.pass(1_800);
         for data in &parts {
-            let (service, cookies) = (&data.conditions, &data.conditions.one_factor);
+            let service = &data.conditions;
+            let cookies = &service.one_factor;
             assert!(service.admits_cookies(&node, cookies, "/").await);
             assert!(!service.admits_cookies(&node, cookies, "/pay").await);
         }

@@ -7,7 +7,7 @@
 //!
 //! # A flood displaces only itself
 //! Room is limited in the queue and in the table, and both share it out by who has caused an event
-//! (`source`). The leader deletes events (`trim`, `plan`), first those of whoever holds most
+//! (`source`). The leader deletes events (`trim`, `plan`), first those of the largest source
 //! (`fair_share`). `dropped` remembers that events went before their time.
 
 pub(crate) mod dropped;

@@ -1,8 +1,8 @@
 //! Source: who has caused an event. The queue and the stored events share their room out by it.
 //!
-//! That is not always whom the event is about: a wrong password for Bob's account comes from whoever
-//! typed it. Accounts and IP addresses that cost nothing form crowds, which count as one source. Within
-//! a crowd, its members share the room again.
+//! That is not always whom the event is about: a wrong password for Bob's account comes from the IP
+//! address that sent it. Accounts and IP addresses that cost nothing form crowds, each of which is one
+//! source. Within a crowd, its members share the room again.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::net::IpAddr;

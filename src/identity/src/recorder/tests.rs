@@ -1,4 +1,4 @@
-//! Floods: whoever fills the queue or the audit log loses only their own events.
+//! Floods: a source that fills the queue or the audit log loses only its own events.
 
 use proptest::prelude::*;
 use proptest::sample::Index;

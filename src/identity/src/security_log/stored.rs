@@ -182,7 +182,12 @@ impl Actor<'_> {
     pub(crate) fn new_event(self, action: Action) -> ActivityEvent {
         let address = match self {
             Self::Admin(visitor, _) => visitor.address,
-            _ => None,
+            Self::User(_)
+            | Self::Token(_)
+            | Self::Operator
+            | Self::File
+            | Self::System
+            | Self::Earlier(_) => None,
         };
         ActivityEvent {
             actor: self.admin_id().unwrap_or_default().to_owned(),
@@ -249,7 +254,12 @@ fn own(action: Action, user: &str) -> Entry {
 fn by_owner_or_admin(actor: Actor<'_>, [of_owner, of_admin]: [Action; 2]) -> Entry {
     match actor {
         Actor::User(_) => by(actor, of_owner),
-        _ => by(actor, of_admin),
+        Actor::Admin(..)
+        | Actor::Token(_)
+        | Actor::Operator
+        | Actor::File
+        | Actor::System
+        | Actor::Earlier(_) => by(actor, of_admin),
     }
 }
 

@@ -233,7 +233,7 @@ fn check_upgrade(facts: &ClusterFacts) -> Vec<Finding> {
 }
 
 fn check_dropped_events(facts: &ClusterFacts) -> Vec<Finding> {
-    let hint = "whoever wrote most lost events first; look for a flood with `sojourn activity`, or raise activity.size";
+    let hint = "the largest source lost its events first; look for a flood with `sojourn activity`, or raise activity.size";
     let dropped = facts.dropped_events.iter();
     dropped.map(|it| Finding(it.to_string(), hint)).collect()
 }

@@ -130,7 +130,8 @@ fn count_shared(
     limit: usize,
 ) -> Result<Option<usize>, Reply> {
     entries.sort_by_cached_key(|entry| member_count(entry.as_ref()));
-    let (smallest, others) = (entries[0].as_ref(), &entries[1..]);
+    let smallest = entries[0].as_ref();
+    let others = &entries[1..];
     let whole_steps = 2 * MEMBER_STEPS * entries.iter().flatten().map(read_steps).sum::<usize>();
     let mut steps_left = match txn.work.remaining().checked_sub(whole_steps) {
         Some(spare_steps) => spare_steps.min(whole_steps),
@@ -160,7 +161,8 @@ pub(super) fn store_combined(
     operation: SetOperation,
     event: &str,
 ) -> CommandResult {
-    let (destination, keys) = (&args[0], &args[1..]);
+    let destination = &args[0];
+    let keys = &args[1..];
     let mut entries = read_sets(txn, keys)?;
     let is_destination = |raw: &Bytes| raw == destination;
     let edited_source = match operation {
@@ -189,7 +191,8 @@ fn try_edit(
     operation: SetOperation,
     event: &str,
 ) -> Result<Option<usize>, Reply> {
-    let (edited, others) = (entries[0].as_ref(), &entries[1..]);
+    let edited = entries[0].as_ref();
+    let others = &entries[1..];
     let changes: usize = others.iter().flatten().map(read_steps).sum();
     let edit_steps = changes * (2 * LOOKUP_STEPS + SPLICE_STEPS);
     if !is_large(edited) || edit_steps > edited.map_or(0, read_steps) * BUILD_STEPS {
