@@ -8,7 +8,7 @@ use sojourn_base::limits::{REDIS_KEY_BYTES_MAX, STEP_WRITE_BYTES_MAX};
 
 use super::absent::unknown_command;
 use super::call::Call;
-use super::command_table::{Access, CommandSpec};
+use super::command_table::{Access, CommandSpec, NAME_ORIGIN};
 use super::reply::{CommandResult, Reply, errors};
 use super::scope::parse_select;
 use super::txn::Txn;
@@ -98,7 +98,9 @@ impl Txn<'_, '_> {
                 .charge(call_steps(spec.access, call.len(), keys.len()))?;
             self.check_keys(keys)?;
         }
-        if spec.access == Access::Write && self.effects.bytes() > STEP_WRITE_BYTES_MAX {
+        // the node appends `NAME_ORIGIN` after the client's last write, and it stores nothing
+        let is_write = spec.access == Access::Write && spec.name != NAME_ORIGIN.name;
+        if is_write && self.effects.bytes() > STEP_WRITE_BYTES_MAX {
             return Err(errors::too_much_written());
         }
         if spec.deny_oom && self.is_out_of_memory(&keys.unwrap_or_default()) {

@@ -8,7 +8,7 @@ use proptest::prelude::*;
 
 use super::ops::set_memory_max;
 use super::*;
-use crate::decide::redis::errors;
+use crate::decide::redis::{NAME_ORIGIN, errors};
 use crate::decide::{LongStep, RunMode, decide_briefly};
 
 /// Commands that free no memory. Some fail by themselves.
@@ -154,4 +154,16 @@ fn older_followers_get_the_error_for_each_command() {
     let (change, outcome) = decide(&mut Overlay::new(&world.entries, NOW).with_format(9), &op);
     assert!(change.is_empty());
     assert!(matches!(outcome, Outcome::Replies(all) if all == vec![errors::key_too_long(); 2]));
+}
+
+#[test]
+fn naming_the_origin_refuses_no_large_write() {
+    let value = "x".repeat(1_000_000);
+    let pairs = ["a", "b", "c", "d", "e"].map(|raw| [raw, &value]);
+    let calls = vec![
+        Call::new(["MSET"].into_iter().chain(pairs.concat())),
+        Call::new([NAME_ORIGIN.name.as_bytes(), &7_u64.to_le_bytes()]),
+    ];
+    let outcome = World::new().run(&transaction(Scope::of_admin(), calls));
+    assert_eq!(replies(outcome)[0], Reply::OK);
 }
