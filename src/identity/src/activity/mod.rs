@@ -25,6 +25,7 @@ use self::view::Names;
 pub use self::view::{ActivityView, CSV_HEADER, Person};
 use crate::actor::Actor;
 pub use crate::calendar::Calendar;
+use crate::email_address::normalize_email;
 use crate::live_config::LiveConfig;
 use crate::permission::Permission;
 pub use crate::recorder::dropped::DroppedEvents;
@@ -132,6 +133,15 @@ impl Activity {
                 ids.push(lifetime.user);
             }
         }
+        // a later account with this email address hides one whose deletion has left the log
+        if let Ok(email) = normalize_email(name.trim()) {
+            let owners = self
+                .users
+                .query(move |users| users.find_former_owners(&email));
+            ids.extend(owners.await?);
+        }
+        ids.sort_unstable();
+        ids.dedup();
         if ids.is_empty() {
             let why = "the account still exists\nhint: delete it first with `sojourn user delete`";
             return Err(Error::Conflict(why.into()));

@@ -364,6 +364,21 @@ async fn person_is_forgotten_without_their_deletion() {
 }
 
 #[tokio::test]
+async fn person_is_forgotten_although_a_later_account_has_their_email_address() {
+    const EMAIL: &str = "approved1@example.com";
+    let site = Site::new(0).await;
+    let mut added = Who::Operator.event(Action::UserAdded, 0);
+    added.details.push(Detail::fact("email", EMAIL));
+    site.queue(added, QUIET);
+    site.write().await;
+    let user = "approved0".into();
+    site.submit(UserChange::Delete { user }).await;
+    let forgotten = site.identity.activity.forget(Actor::Operator, EMAIL);
+    forgotten.await.expect("forget the earlier account");
+    assert_eq!(site.search(QUIET).await.events[0].details, []);
+}
+
+#[tokio::test]
 async fn old_cluster_trims_fairly_without_new_records() {
     let site = Site::new(0).await;
     site.log.set_format(format::ACTIVITY);
