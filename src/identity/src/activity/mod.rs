@@ -14,7 +14,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::Op;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::activity::ActivityFilter;
-pub use sojourn_store::state::activity::{Action, ActivityKind, Detail, Way};
+pub use sojourn_store::state::activity::{Action, ActivityKind, Detail, DetailKey, Way};
 use sojourn_store::state::{UserChange, format};
 use utoipa::ToSchema;
 

@@ -5,7 +5,7 @@ use std::io;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::{Millis, format_rfc3339, rfc3339};
 use sojourn_store::state::Users;
-use sojourn_store::state::activity::{Action, ActivityEvent, Detail, Way};
+use sojourn_store::state::activity::{Action, ActivityEvent, Detail, DetailKey, Way};
 use utoipa::ToSchema;
 
 /// The first line of an export as CSV.
@@ -54,9 +54,8 @@ pub struct Person {
 
 impl ActivityView {
     /// The value of a detail after the event; empty if it has none.
-    pub fn detail(&self, key: &str) -> &str {
-        let found = self.details.iter().find(|detail| detail.key == key);
-        found.map_or("", |detail| &detail.after)
+    pub fn detail(&self, key: DetailKey) -> &str {
+        Detail::find(&self.details, key).map_or("", |detail| &detail.after)
     }
 
     /// All details in one line: `groups: staff → finance,staff; device: Firefox on Linux`.
@@ -167,15 +166,9 @@ impl<'a> Names<'a> {
             deleted: true,
         };
         if let Some(deletion) = self.0.find_deletion(id, event)? {
-            let last = |key: &str| {
-                deletion
-                    .details
-                    .iter()
-                    .find(|it| it.key == key)
-                    .map(|it| it.before.clone())
-            };
-            person.name = last("email").unwrap_or(person.name);
-            let names = [last("first_name"), last("last_name")]
+            let last = |key| Detail::find(&deletion.details, key).map(|it| it.before.clone());
+            person.name = last(DetailKey::Email).unwrap_or(person.name);
+            let names = [last(DetailKey::FirstName), last(DetailKey::LastName)]
                 .into_iter()
                 .flatten();
             person.full_name = names.collect::<Vec<_>>().join(" ");

@@ -32,7 +32,9 @@ use sojourn_base::config::ActivityConfig;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::Op;
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::activity::{Action, ActivityEvent, ActivityFilter, Way};
+use sojourn_store::state::activity::{
+    Action, ActivityEvent, ActivityFilter, Detail, DetailKey, Way,
+};
 use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{
     Entries, Notification, NotificationReceiver, Record, State, UserChange, format,
@@ -336,7 +338,7 @@ fn with_prepared(op: Op, event: Option<ActivityEvent>) -> Op {
 /// The id of the person, the key or the agent whose visit an event records.
 fn find_visitor(event: &ActivityEvent) -> Option<&str> {
     if matches!(event.action, Action::KeyUsed | Action::AgentUsed) {
-        let key = event.details.iter().find(|it| it.key == "token")?;
+        let key = Detail::find(&event.details, DetailKey::Token)?;
         return Some(&key.after);
     }
     (event.action == Action::Entered).then_some(&event.user)

@@ -10,7 +10,9 @@ use std::io;
 
 use sojourn_base::clock::Millis;
 use sojourn_base::limits::ACTIVITY_NEW_ACCOUNT_MS;
-use sojourn_store::state::activity::{Action, ActivityEvent, ActivityKind, IDS_PER_READ};
+use sojourn_store::state::activity::{
+    Action, ActivityEvent, ActivityKind, DetailKey, IDS_PER_READ,
+};
 use sojourn_store::state::{UserChange, Users};
 
 use super::dropped::Losses;
@@ -222,10 +224,10 @@ impl Account {
         // the deletion has the last values of the account, but not its age
         let details = users.find_last_deletion(id)?.map(|it| it.details);
         let details = details.unwrap_or_default();
-        let had = |key: &str| details.iter().any(|it| it.key == key);
-        let newcomer_until = if had("admin") || had("role") {
+        let had = |key| details.iter().any(|it| it.is(key));
+        let newcomer_until = if had(DetailKey::Admin) || had(DetailKey::Role) {
             Millis::MIN
-        } else if !had("approved") {
+        } else if !had(DetailKey::Approved) {
             Millis::MAX
         } else if auto_approves {
             first_seen.saturating_add(ACTIVITY_NEW_ACCOUNT_MS)

@@ -5,7 +5,7 @@ use proptest::sample::Index;
 use proptest::test_runner::RngSeed;
 use sojourn_base::limits::{ACTIVITY_NEW_ACCOUNT_MS, ACTIVITY_QUEUE_MAX};
 use sojourn_store::state::NewUser;
-use sojourn_store::state::activity::{ActivityKind, Detail};
+use sojourn_store::state::activity::{ActivityKind, Detail, DetailKey};
 
 use super::*;
 use crate::activity::{ActivityPage, ActivityQuery};
@@ -155,7 +155,9 @@ impl Site {
     }
 
     fn queue_large(&self, mut event: ActivityEvent, n: usize) {
-        event.details.push(Detail::fact("name", format!("{n:400}")));
+        event
+            .details
+            .push(Detail::fact(DetailKey::Name, format!("{n:400}")));
         self.queue(event, "");
     }
 
@@ -353,7 +355,7 @@ async fn person_is_forgotten_without_their_deletion() {
     const EMAIL: &str = "approved0@example.com";
     let site = Site::new(0).await;
     let mut added = Who::Operator.event(Action::UserAdded, 0);
-    added.details.push(Detail::fact("email", EMAIL));
+    added.details.push(Detail::fact(DetailKey::Email, EMAIL));
     site.queue(added, QUIET);
     site.write().await;
     let user = "approved0".into();
@@ -368,7 +370,7 @@ async fn person_is_forgotten_although_a_later_account_has_their_email_address() 
     const EMAIL: &str = "approved1@example.com";
     let site = Site::new(0).await;
     let mut added = Who::Operator.event(Action::UserAdded, 0);
-    added.details.push(Detail::fact("email", EMAIL));
+    added.details.push(Detail::fact(DetailKey::Email, EMAIL));
     site.queue(added, QUIET);
     site.write().await;
     let user = "approved0".into();

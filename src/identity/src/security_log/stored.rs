@@ -6,7 +6,7 @@
 use std::net::IpAddr;
 
 use sojourn_base::clock::format_rfc3339;
-use sojourn_store::state::activity::{Action, ActivityEvent, Detail, Way};
+use sojourn_store::state::activity::{Action, ActivityEvent, Detail, DetailKey, Way};
 use sojourn_store::state::{AuthMethods, Factor, PersonalAccessToken, TokenKind};
 
 use super::event::{AccountChange, AgentGrant, Event};
@@ -49,71 +49,71 @@ impl Event<'_> {
     pub(crate) fn to_stored(self) -> Option<ActivityEvent> {
         let entry = match self {
             Self::SessionBegun { user, methods, device, address } =>
-                own(Action::SignedIn, user).from(address).with("methods", name_methods(methods)).with("device", device),
+                own(Action::SignedIn, user).from(address).with(DetailKey::Methods, name_methods(methods)).with(DetailKey::Device, device),
             Self::SignedUp(user, address) => own(Action::SignedUp, user).from(address),
             Self::EmailChanged(user) => own(Action::AccountChanged, user),
             Self::PasswordChanged(user, address) => own(Action::AccountPasswordSet, user).from(address),
             Self::PasswordSetByLink(user, address) =>
-                own(Action::AccountPasswordSet, user).from(address).with("purpose", "link from an admin"),
+                own(Action::AccountPasswordSet, user).from(address).with(DetailKey::Purpose, "link from an admin"),
             Self::MailLinkUsed(user, purpose, address) =>
-                own(Action::AccountLinkUsed, user).from(address).with("purpose", purpose.describe()),
+                own(Action::AccountLinkUsed, user).from(address).with(DetailKey::Purpose, purpose.describe()),
             Self::FirstAdminCreated(user, address) => own(Action::UserAdded, user).from(address),
             Self::PromotedToFirstAdmin(user, address) => own(Action::UserChanged, user).from(address),
             // sign-ins must not push out the event that names a former admin
             Self::OwnAccountDeleted { user, was_privileged: true } => own(Action::UserDeleted, user),
             Self::OwnAccountDeleted { user, was_privileged: false } => own(Action::AccountDeleted, user),
             Self::FactorAdded { factor, lost, address } =>
-                own(Action::AccountFactorAdded, &factor.user).from(address).with("factor", name_factors(&[factor]))
-                    .with("replaces", name_factors(lost)),
+                own(Action::AccountFactorAdded, &factor.user).from(address).with(DetailKey::Factor, name_factors(&[factor]))
+                    .with(DetailKey::Replaces, name_factors(lost)),
             Self::FactorsRemoved(factors) =>
-                own(Action::AccountFactorRemoved, &factors.first()?.user).with("factor", name_factors(factors)),
-            Self::RecoveryCodesMade(user) => own(Action::AccountFactorAdded, user).with("factor", FactorType::RecoveryCodes),
-            Self::SecondStepChosen { user, is_demanded } => own(Action::AccountChanged, user).with("mfa_required", is_demanded),
+                own(Action::AccountFactorRemoved, &factors.first()?.user).with(DetailKey::Factor, name_factors(factors)),
+            Self::RecoveryCodesMade(user) => own(Action::AccountFactorAdded, user).with(DetailKey::Factor, FactorType::RecoveryCodes),
+            Self::SecondStepChosen { user, is_demanded } => own(Action::AccountChanged, user).with(DetailKey::MfaRequired, is_demanded),
             Self::ProviderLinked { user, provider, address } =>
-                own(Action::AccountProviderLinked, user).from(address).with("provider", provider),
+                own(Action::AccountProviderLinked, user).from(address).with(DetailKey::Provider, provider),
             Self::ProviderUnlinked { user, provider, address } =>
-                own(Action::AccountProviderUnlinked, user).from(address).with("provider", provider),
+                own(Action::AccountProviderUnlinked, user).from(address).with(DetailKey::Provider, provider),
             Self::TokenIssued { token, actor } =>
                 by_owner_or_admin(actor, [Action::AccountTokenAdded, Action::TokenAdded]).about(&token.user)
-                    .with("token", &token.id).with("name", &token.name).with("scopes", token.scopes.names().collect::<Vec<_>>().join(","))
+                    .with(DetailKey::Token, &token.id).with(DetailKey::Name, &token.name).with(DetailKey::Scopes, token.scopes.names().collect::<Vec<_>>().join(","))
                     .with_limits_of(token),
             // the store looks up its owner
             Self::TokenRevoked { token, actor } =>
-                by_owner_or_admin(actor, [Action::AccountTokenRevoked, Action::TokenRevoked]).with("token", token),
+                by_owner_or_admin(actor, [Action::AccountTokenRevoked, Action::TokenRevoked]).with(DetailKey::Token, token),
             Self::KeyUsed { key, host, address } =>
-                own(Action::KeyUsed, &key.user).at_app(host, Way::Proxy).from(address).with("token", &key.id).with("name", &key.name),
+                own(Action::KeyUsed, &key.user).at_app(host, Way::Proxy).from(address).with(DetailKey::Token, &key.id).with(DetailKey::Name, &key.name),
             Self::GuestLinkUsed { link, host, address } =>
                 own(Action::GuestLinkUsed, &link.user).at_app(host, Way::Proxy).from(address)
-                    .with("token", &link.id).with("name", &link.name),
+                    .with(DetailKey::Token, &link.id).with(DetailKey::Name, &link.name),
             Self::AgentAllowed { grant, client_id, resource, callback, address } =>
                 own(Action::AccountAgentAllowed, grant.user).about_agent(grant).from(address)
-                    .with("resource", resource).with("callback", callback).with("client_id", client_id),
+                    .with(DetailKey::Resource, resource).with(DetailKey::Callback, callback).with(DetailKey::ClientId, client_id),
             Self::AgentRevoked(grant, actor) =>
                 by_owner_or_admin(actor, [Action::AccountAgentRevoked, Action::AgentRevoked]).about_agent(grant),
             Self::AgentUsed(grant, address) =>
                 own(Action::AgentUsed, grant.user).about_agent(grant).at_app(grant.host, Way::Proxy).from(address),
             Self::AppDisconnected { user, app } => own(Action::AccountAppDisconnected, user).at_app(app, Way::Own),
-            Self::SessionRevoked { user, handle } => own(Action::AccountSessionsRevoked, user).with("session", handle),
+            Self::SessionRevoked { user, handle } => own(Action::AccountSessionsRevoked, user).with(DetailKey::Session, handle),
             Self::SessionsRevoked { user, .. } => own(Action::AccountSessionsRevoked, user),
 
             Self::AccountChanged(actor, user, change) =>
                 by_owner_or_admin(actor, [Action::AccountChanged, change.action()]).about(user),
             Self::AccountsImported { actor, groups, invites } =>
-                by(actor, Action::UsersImported).with("groups", groups.join(",")).with("invited", invites),
-            Self::InvitedByImport(actor, user) => by(actor, Action::InvitationMade).about(user).with("source", "import"),
-            Self::ChangedByImport(actor, user) => by(actor, Action::UserChanged).about(user).with("source", "import"),
+                by(actor, Action::UsersImported).with(DetailKey::Groups, groups.join(",")).with(DetailKey::Invited, invites),
+            Self::InvitedByImport(actor, user) => by(actor, Action::InvitationMade).about(user).with(DetailKey::Source, "import"),
+            Self::ChangedByImport(actor, user) => by(actor, Action::UserChanged).about(user).with(DetailKey::Source, "import"),
             Self::Invited { actor, invitation, email, makes_admin, groups, account_expires_at } =>
-                by(actor, Action::InvitationMade).with("email", email).with("invitation", invitation).with("admin", makes_admin)
-                    .with("groups", groups.join(","))
-                    .with("account_expires_at", account_expires_at.map(format_rfc3339).unwrap_or_default()),
-            Self::InvitationWithdrawn { actor, email, .. } => by(actor, Action::InvitationWithdrawn).with("email", email),
-            Self::BackupMade { uid } => by(Actor::Operator, Action::BackupMade).with("uid", uid),
+                by(actor, Action::InvitationMade).with(DetailKey::Email, email).with(DetailKey::Invitation, invitation).with(DetailKey::Admin, makes_admin)
+                    .with(DetailKey::Groups, groups.join(","))
+                    .with(DetailKey::AccountExpiresAt, account_expires_at.map(format_rfc3339).unwrap_or_default()),
+            Self::InvitationWithdrawn { actor, email, .. } => by(actor, Action::InvitationWithdrawn).with(DetailKey::Email, email),
+            Self::BackupMade { uid } => by(Actor::Operator, Action::BackupMade).with(DetailKey::Uid, uid),
             Self::NodeCommand { uid, command, node } =>
-                by(Actor::Operator, Action::CommandRun).with("command", command).with("node", node).with("uid", uid),
+                by(Actor::Operator, Action::CommandRun).with(DetailKey::Command, command).with(DetailKey::Node, node).with(DetailKey::Uid, uid),
             Self::ActivityForgotten(actor, user) => by(actor, Action::ActivityForgotten).about(user),
             Self::UpdatedByProvider(user) => by(Actor::System, Action::AccountChanged).about(user),
             Self::ProviderGroupsLapsed { user, provider } =>
-                by(Actor::System, Action::AccountChanged).about(user).with("provider", provider),
+                by(Actor::System, Action::AccountChanged).about(user).with(DetailKey::Provider, provider),
 
             Self::SignInRefused(user, address) => refused(user?, SIGN_IN_REFUSED).from(address),
             Self::FactorRefused(user, address) => refused(user, WRONG_FACTOR).from(address),
@@ -121,7 +121,7 @@ impl Event<'_> {
                 refused(user, "wrong password").from(address),
             Self::PasskeyRefused { user, .. } => refused(user, INVALID_PASSKEY),
             Self::TokenLacksSecondFactor { user, token } =>
-                refused(user, "the owner of the token has no second factor").with("token", token),
+                refused(user, "the owner of the token has no second factor").with(DetailKey::Token, token),
             Self::AuthorizationCodeReused { user, app } =>
                 refused(user, "an authorization code was used twice").at_app(app, Way::Oidc),
             Self::RefreshTokenReused { user, app } => refused(user, "a replaced refresh token was used").at_app(app, Way::Oidc),
@@ -133,7 +133,7 @@ impl Event<'_> {
                 refused(user?, name_refusal(verdict))
                     .at_app(host, Way::Proxy).from(address),
             Self::RequestForbidden { user, method, route, address } =>
-                refused(user?, "no permission").from(address).with("request", format!("{method} {route}")),
+                refused(user?, "no permission").from(address).with(DetailKey::Request, format!("{method} {route}")),
 
             // `SessionBegun`, a visit, or the change itself has the entry
             Self::SignedIn(..) | Self::SignedInToApp { .. } | Self::OperatorCommand { .. } | Self::GroupsChanged(..)
@@ -219,8 +219,8 @@ impl Entry {
     fn about_agent(mut self, grant: AgentGrant<'_>) -> Self {
         grant.host.clone_into(&mut self.0.app);
         self.about(grant.user)
-            .with("token", grant.handle)
-            .with("name", grant.name)
+            .with(DetailKey::Token, grant.handle)
+            .with(DetailKey::Name, grant.name)
     }
 
     /// Adds what a key or a guest link opens.
@@ -229,13 +229,13 @@ impl Entry {
             return self;
         }
         let uses = token.guest_link.as_ref().map(|link| link.uses.to_string());
-        self.with("kind", token.kind().name())
-            .with("opens", token.targets.join("; "))
-            .with("uses", uses.unwrap_or_default())
+        self.with(DetailKey::Kind, token.kind().name())
+            .with(DetailKey::Opens, token.targets.join("; "))
+            .with(DetailKey::Uses, uses.unwrap_or_default())
     }
 
     /// Adds a fact, unless it is empty.
-    fn with(mut self, key: &str, value: impl ToString) -> Self {
+    fn with(mut self, key: DetailKey, value: impl ToString) -> Self {
         let fact = Some(Detail::fact(key, value)).filter(|it| !it.after.is_empty());
         self.0.details.extend(fact);
         self
@@ -268,13 +268,13 @@ pub(crate) fn is_anonymous(event: &ActivityEvent) -> bool {
     let mut details = event.details.iter();
     event.action == Action::Refused
         && details.any(|it| {
-            it.key == "reason"
+            it.is(DetailKey::Reason)
                 && [SIGN_IN_REFUSED, WRONG_FACTOR, INVALID_PASSKEY].contains(&&*it.after)
         })
 }
 
 fn refused(user: &str, reason: &str) -> Entry {
-    own(Action::Refused, user).with("reason", reason)
+    own(Action::Refused, user).with(DetailKey::Reason, reason)
 }
 
 fn name_factors(factors: &[&Factor]) -> String {

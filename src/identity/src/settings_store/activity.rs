@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value as Json;
 use sojourn_base::config::{Collection, Setting, SettingValues, Site, ValueKey};
-use sojourn_store::state::activity::{Action, ActivityEvent, Detail};
+use sojourn_store::state::activity::{Action, ActivityEvent, Detail, DetailKey};
 
 use super::record::SettingsRevision;
 use super::{Draft, StoredSettings};
@@ -26,22 +26,23 @@ pub fn describe_change(
     event.app = find_app(keys).unwrap_or_default();
     event
         .details
-        .push(Detail::fact("revision", revision.revision));
+        .push(Detail::fact(DetailKey::Revision, revision.revision));
     if let Actor::File = actor {
-        event.details.push(Detail::fact("node", &revision.by));
+        event
+            .details
+            .push(Detail::fact(DetailKey::Node, &revision.by));
     }
     // details are cut at the end, and those about access matter most
     let mut keys: Vec<&ValueKey> = keys.iter().collect();
     keys.sort_by_key(|key| key.setting() != Setting::Access);
     event.details.extend(keys.into_iter().map(|key| {
-        if key.kind().is_secret() {
-            return Detail::fact(&key.to_string(), "changed");
-        }
-        Detail {
-            key: key.to_string(),
-            before: show(key, &before.values),
-            after: show(key, &draft.values),
-        }
+        let (before, after) = if key.kind().is_secret() {
+            (String::new(), "changed".to_owned())
+        } else {
+            (show(key, &before.values), show(key, &draft.values))
+        };
+        let key = key.to_string();
+        Detail { key, before, after }
     }));
     Some(event)
 }

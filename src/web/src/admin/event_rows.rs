@@ -6,7 +6,7 @@ use sojourn_base::clock::{Millis, format_rfc3339};
 use sojourn_base::config::{Collection, Config, ValueKey};
 use sojourn_identity::TokenKind;
 use sojourn_identity::activity::{
-    Action, ActivityKind, ActivityView, Calendar, Detail, Person, Way,
+    Action, ActivityKind, ActivityView, Calendar, Detail, DetailKey, Person, Way,
 };
 use sojourn_identity::settings::ValueChange;
 
@@ -15,14 +15,24 @@ use super::setting_words::join_words;
 use crate::layout::console::count_people;
 
 /// Details that the sentence already says, or that mean nothing to people.
-const HIDDEN_KEYS: [&str; 7] = [
-    "kind",
-    "revision",
-    "invitation",
-    "token",
-    "session",
-    "reason",
-    "uid",
+const HIDDEN_KEYS: [DetailKey; 7] = [
+    DetailKey::Kind,
+    DetailKey::Revision,
+    DetailKey::Invitation,
+    DetailKey::Token,
+    DetailKey::Session,
+    DetailKey::Reason,
+    DetailKey::Uid,
+];
+
+/// Details whose values are `true` and `false`.
+const FLAG_KEYS: [DetailKey; 6] = [
+    DetailKey::Admin,
+    DetailKey::Approved,
+    DetailKey::Verified,
+    DetailKey::Disabled,
+    DetailKey::MfaRequired,
+    DetailKey::Invited,
 ];
 
 #[derive(Debug, Clone, Serialize)]
@@ -85,9 +95,9 @@ impl EventRow {
         let (settings, others) = split_settings(&event);
         let shown = others
             .into_iter()
-            .filter(|it| !HIDDEN_KEYS.contains(&&*it.key));
+            .filter(|it| !HIDDEN_KEYS.iter().any(|key| it.is(*key)));
         // the names of a deleted account are already shown
-        let shown = shown.filter(|it| !event.action.is_deletion() || it.key == "groups");
+        let shown = shown.filter(|it| !event.action.is_deletion() || it.is(DetailKey::Groups));
         let (icon, tone) = match event.action.kind() {
             ActivityKind::Changes => ("edit", "wait"),
             ActivityKind::Refusals => ("cross", "bad"),
@@ -106,7 +116,7 @@ impl EventRow {
             aside: describe_way(&event),
             changes: describe_changes(&settings, config),
             terms: shown.map(|it| Term::of(it, config)).collect(),
-            revision: event.detail("revision").to_owned(),
+            revision: event.detail(DetailKey::Revision).to_owned(),
             admin: event
                 .actor
                 .filter(|_| matches!(event.way, Way::Page | Way::Api)),
@@ -160,18 +170,18 @@ pub(super) fn name_person(person: &Person) -> &str {
 fn choose_sentence(event: &ActivityView) -> (&'static str, String) {
     let fact = |pattern, key| (pattern, event.detail(key).to_owned());
     let plain = |pattern| (pattern, String::new());
-    let agent = |pattern| match event.detail("name") {
+    let agent = |pattern| match event.detail(DetailKey::Name) {
         "" => (pattern, "without a name".to_owned()),
         name => (pattern, name.to_owned()),
     };
-    let is_key = event.detail("kind") == TokenKind::Key.name();
-    let is_guest_link = event.detail("kind") == TokenKind::GuestLink.name();
+    let is_key = event.detail(DetailKey::Kind) == TokenKind::Key.name();
+    let is_guest_link = event.detail(DetailKey::Kind) == TokenKind::GuestLink.name();
     match event.action {
         Action::SignedIn => plain("{user} signed in"),
         Action::SignedUp => plain("{user} signed up"),
         Action::Entered => plain("{user} opened {app}"),
-        Action::KeyUsed => fact("{user} opened {app} with the key {it}", "name"),
-        Action::GuestLinkUsed => fact("A guest of {user} opened {app} with the link {it}", "name"),
+        Action::KeyUsed => fact("{user} opened {app} with the key {it}", DetailKey::Name),
+        Action::GuestLinkUsed => fact("A guest of {user} opened {app} with the link {it}", DetailKey::Name),
         Action::AgentUsed => agent("The agent {it} used {app} for {user}"),
         Action::AccountAgentAllowed => agent("{user} allowed the agent {it} to use {app}"),
         Action::AccountAgentRevoked => agent("{user} revoked the access of the agent {it} to {app}"),
@@ -184,13 +194,13 @@ fn choose_sentence(event: &ActivityView) -> (&'static str, String) {
         Action::AccountLinkUsed => plain("{user} used a link from an email"),
         Action::AccountFactorAdded => plain("{user} added a second factor"),
         Action::AccountFactorRemoved => plain("{user} removed a second factor"),
-        Action::AccountProviderLinked => fact("{user} connected an account at {it}", "provider"),
-        Action::AccountProviderUnlinked => fact("{user} removed their account at {it}", "provider"),
-        Action::AccountTokenAdded if is_key => fact("{user} made the key {it}", "name"),
-        Action::AccountTokenAdded if is_guest_link => fact("{user} made the guest link {it}", "name"),
-        Action::AccountTokenAdded => fact("{user} made the token {it}", "name"),
-        Action::AccountTokenRevoked if is_key => fact("{user} revoked the key {it}", "name"),
-        Action::AccountTokenRevoked if is_guest_link => fact("{user} revoked the guest link {it}", "name"),
+        Action::AccountProviderLinked => fact("{user} connected an account at {it}", DetailKey::Provider),
+        Action::AccountProviderUnlinked => fact("{user} removed their account at {it}", DetailKey::Provider),
+        Action::AccountTokenAdded if is_key => fact("{user} made the key {it}", DetailKey::Name),
+        Action::AccountTokenAdded if is_guest_link => fact("{user} made the guest link {it}", DetailKey::Name),
+        Action::AccountTokenAdded => fact("{user} made the token {it}", DetailKey::Name),
+        Action::AccountTokenRevoked if is_key => fact("{user} revoked the key {it}", DetailKey::Name),
+        Action::AccountTokenRevoked if is_guest_link => fact("{user} revoked the guest link {it}", DetailKey::Name),
         Action::AccountTokenRevoked => plain("{user} revoked a token"),
         Action::AccountAppDisconnected => plain("{user} disconnected {app}"),
         Action::AccountSessionsRevoked => plain("{user} signed out other devices"),
@@ -211,28 +221,30 @@ fn choose_sentence(event: &ActivityView) -> (&'static str, String) {
         Action::AccountDeleted | Action::UserDeleted => plain("{actor} deleted {user}"),
         Action::UsersImported => ("{actor} imported {it}", count_people(event.count.into())),
         Action::InvitationMade if event.user.is_some() => plain("{actor} invited {user}"),
-        Action::InvitationMade => fact("{actor} invited {it}", "email"),
-        Action::InvitationWithdrawn => fact("{actor} withdrew the invitation of {it}", "email"),
-        Action::TokenAdded if is_key => fact("{actor} made the key {it} for {user}", "name"),
-        Action::TokenAdded if is_guest_link => fact("{actor} made the guest link {it} for {user}", "name"),
+        Action::InvitationMade => fact("{actor} invited {it}", DetailKey::Email),
+        Action::InvitationWithdrawn => fact("{actor} withdrew the invitation of {it}", DetailKey::Email),
+        Action::TokenAdded if is_key => fact("{actor} made the key {it} for {user}", DetailKey::Name),
+        Action::TokenAdded if is_guest_link => fact("{actor} made the guest link {it} for {user}", DetailKey::Name),
         Action::TokenAdded => plain("{actor} made a token for {user}"),
-        Action::TokenRevoked if is_key => fact("{actor} revoked the key {it} of {user}", "name"),
-        Action::TokenRevoked if is_guest_link => fact("{actor} revoked the guest link {it} of {user}", "name"),
+        Action::TokenRevoked if is_key => fact("{actor} revoked the key {it} of {user}", DetailKey::Name),
+        Action::TokenRevoked if is_guest_link => fact("{actor} revoked the guest link {it} of {user}", DetailKey::Name),
         Action::TokenRevoked => plain("{actor} revoked a token of {user}"),
         Action::SettingsChanged => plain(describe_settings_change(event)),
         Action::SettingsConfirmed => plain("{actor} confirmed a change of the settings"),
         Action::BackupMade => plain("{actor} made a backup"),
-        Action::CommandRun => fact("{actor} ran {it}", "command"),
+        Action::CommandRun => fact("{actor} ran {it}", DetailKey::Command),
         Action::ActivityForgotten => plain("{actor} erased what was recorded about a deleted person"),
     }
 }
 
 fn describe_account_change(details: &[Detail]) -> (&'static str, String) {
-    let find = |key| details.iter().find(|it| it.key == key);
-    let gains_admin = find("admin").is_some_and(|it| it.after == "true");
-    let groups = find("groups").map(Term::of_groups).unwrap_or_default();
+    let find = |key| Detail::find(details, key);
+    let gains_admin = find(DetailKey::Admin).is_some_and(|it| it.after == "true");
+    let groups = find(DetailKey::Groups)
+        .map(Term::of_groups)
+        .unwrap_or_default();
     match (
-        find("role").map(|it| &*it.after),
+        find(DetailKey::Role).map(|it| &*it.after),
         &groups.added[..],
         &groups.removed[..],
     ) {
@@ -240,7 +252,7 @@ fn describe_account_change(details: &[Detail]) -> (&'static str, String) {
         (Some(role), ..) if !role.is_empty() => {
             ("{actor} gave {user} the role {it}", role.to_owned())
         }
-        (role, ..) if role.is_some() || find("admin").is_some() => {
+        (role, ..) if role.is_some() || find(DetailKey::Admin).is_some() => {
             ("{actor} took the role from {user}", String::new())
         }
         (_, added @ [_, ..], []) => ("{actor} put {user} into {it}", join_words(added, "and")),
@@ -315,14 +327,14 @@ fn describe_way(event: &ActivityView) -> String {
         Way::Proxy => "reverse proxy",
         Way::Oidc => "OpenID Connect",
     };
-    let methods = name_methods(event.detail("methods"));
+    let methods = name_methods(event.detail(DetailKey::Methods));
     let times = format!("{} times", event.count);
     let parts = match event.action {
         Action::Refused => [
-            event.detail("reason"),
+            event.detail(DetailKey::Reason),
             if event.count > 1 { &times } else { "" },
         ],
-        Action::SignedIn => [&*methods, event.detail("device")],
+        Action::SignedIn => [&*methods, event.detail(DetailKey::Device)],
         _ => [way, ""],
     };
     parts
@@ -363,30 +375,25 @@ fn split_settings(event: &ActivityView) -> (Vec<ValueChange>, Vec<&Detail>) {
 
 impl Term {
     fn of(detail: &Detail, config: &Config) -> Self {
-        let show = |value: &str| match (&*detail.key, value) {
-            ("methods", _) => name_methods(value),
-            (
-                "admin" | "approved" | "verified" | "disabled" | "mfa_required" | "invited",
-                "true",
-            ) => "yes".into(),
-            (
-                "admin" | "approved" | "verified" | "disabled" | "mfa_required" | "invited",
-                "false",
-            ) => "no".into(),
-            _ => value.to_owned(),
+        let key = detail.fixed_key();
+        let is_flag = key.is_some_and(|key| FLAG_KEYS.contains(&key));
+        let show = |value: &str| match value {
+            "true" if is_flag => "yes".into(),
+            "false" if is_flag => "no".into(),
+            methods if key == Some(DetailKey::Methods) => name_methods(methods),
+            value => value.to_owned(),
         };
         let mut attributes = config.users.attributes.iter();
-        let attribute =
-            attributes.find(|it| detail.key.strip_prefix("attributes.") == Some(&it.name));
-        let label = match (&*detail.key, attribute) {
-            ("groups", _) => return Self::of_groups(detail),
+        let attribute = attributes.find(|it| detail.attribute() == Some(&it.name));
+        let label = match (key, attribute) {
+            (Some(DetailKey::Groups), _) => return Self::of_groups(detail),
             (_, Some(attribute)) => attribute.label.clone(),
-            ("methods", _) => "With".into(),
-            ("mfa_required", _) => "Second step".into(),
-            ("expires_at", _) => "Expires".into(),
-            ("account_expires_at", _) => "Account expires".into(),
-            ("…", _) => "Not recorded".into(),
-            (key, None) => key.replace('_', " "),
+            (Some(DetailKey::Methods), _) => "With".into(),
+            (Some(DetailKey::MfaRequired), _) => "Second step".into(),
+            (Some(DetailKey::ExpiresAt), _) => "Expires".into(),
+            (Some(DetailKey::AccountExpiresAt), _) => "Account expires".into(),
+            (Some(DetailKey::Omitted), _) => "Not recorded".into(),
+            (_, None) => detail.key.replace('_', " "),
         };
         Self {
             label,

@@ -4,6 +4,7 @@
 //! event is stored in the same transaction as its change (`recording`). Searches scan the table
 //! (`scan`), because indexes would make every start several times slower.
 
+mod detail;
 mod recording;
 mod scan;
 #[cfg(test)]
@@ -15,6 +16,7 @@ use rusqlite::types::ValueRef;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 
+pub use self::detail::{Detail, DetailKey};
 pub(super) use self::recording::{forget, record, record_all, record_queued, trim};
 pub use self::scan::{ActivityFilter, EventSummary, IDS_PER_READ, Lifetime};
 use super::codec;
@@ -42,14 +44,6 @@ pub struct ActivityEvent {
     /// How many equal refusals, or how many imported accounts, it stands for.
     pub count: u32,
     pub details: Vec<Detail>,
-}
-
-/// A value before and after a change. A fact that is no change has only `after`.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Detail {
-    pub key: String,
-    pub before: String,
-    pub after: String,
 }
 
 /// How an event came about. The log stores the number of each variant: add new ones at the end.
@@ -202,20 +196,6 @@ impl Action {
     /// Whether its event would say nothing without a value that has changed.
     fn needs_details(self) -> bool {
         matches!(self, Self::UserChanged | Self::AccountChanged)
-    }
-}
-
-impl Detail {
-    pub fn fact(key: &str, value: impl ToString) -> Self {
-        Self {
-            key: key.to_owned(),
-            before: String::new(),
-            after: value.to_string(),
-        }
-    }
-
-    pub fn bytes(&self) -> usize {
-        self.key.len() + self.before.len() + self.after.len()
     }
 }
 

@@ -10,7 +10,7 @@ use sojourn_base::clock::{Millis, format_rfc3339};
 use sojourn_base::limits::ACTIVITY_DETAILS_BYTES_MAX;
 
 use super::scan::{action_list, last_deletion, newest_id};
-use super::{Action, ActivityEvent, ActivityKind, Detail, Way};
+use super::{Action, ActivityEvent, ActivityKind, Detail, DetailKey, Way};
 use crate::state::codec::Framed;
 use crate::state::frame_rows::FrameRow as _;
 use crate::state::user_rows::find_user;
@@ -44,8 +44,10 @@ pub fn record(
         if token.kind() != TokenKind::Token {
             event
                 .details
-                .push(Detail::fact("kind", token.kind().name()));
-            event.details.push(Detail::fact("name", &token.name));
+                .push(Detail::fact(DetailKey::Kind, token.kind().name()));
+            event
+                .details
+                .push(Detail::fact(DetailKey::Name, &token.name));
         }
         event.user = token.user;
     }
@@ -146,7 +148,11 @@ impl ActivityEvent {
     pub fn limit_details(&mut self) {
         let mut bytes = 0;
         let mut kept = 0;
-        for detail in self.details.iter_mut().filter(|detail| detail.key != "…") {
+        for detail in self
+            .details
+            .iter_mut()
+            .filter(|it| !it.is(DetailKey::Omitted))
+        {
             for text in [&mut detail.key, &mut detail.before, &mut detail.after] {
                 shorten(text);
             }
@@ -156,7 +162,7 @@ impl ActivityEvent {
         if bytes > ACTIVITY_DETAILS_BYTES_MAX {
             let left_out = self.details.drain(kept..).count();
             self.details
-                .push(Detail::fact("…", format!("{left_out} more")));
+                .push(Detail::fact(DetailKey::Omitted, format!("{left_out} more")));
         }
     }
 }
@@ -184,30 +190,26 @@ fn compare(before: Option<&UserRow>, after: Option<&UserRow>) -> Vec<Detail> {
     let nobody = User::default();
     let [old, new] = [before, after].map(|row| row.map_or(&nobody, |row| &*row.user));
     let mut details = Vec::new();
-    let mut add = |key: &str, before: String, after: String| {
-        if before != after {
-            let key = key.to_owned();
-            details.push(Detail { key, before, after });
-        }
-    };
     for ((key, before), (_, after)) in values_of(old).into_iter().zip(values_of(new)) {
-        add(key, before, after);
+        details.push(Detail::change(key, before, after));
     }
-    add("groups", list_groups(old, new), list_groups(new, old));
+    let (old_groups, new_groups) = (list_groups(old, new), list_groups(new, old));
+    details.push(Detail::change(DetailKey::Groups, old_groups, new_groups));
     if let (Some(before), Some(after)) = (before, after)
         && before.password_hash != after.password_hash
     {
-        add("password", String::new(), "changed".into());
+        details.push(Detail::fact(DetailKey::Password, "changed"));
     }
     let names: BTreeSet<_> = old.attributes.keys().chain(new.attributes.keys()).collect();
     for name in names {
         let value = |user: &User| user.attributes.get(name).cloned().unwrap_or_default();
-        add(&format!("attributes.{name}"), value(old), value(new));
+        details.push(Detail::attribute_change(name, value(old), value(new)));
     }
+    details.retain(|detail| detail.before != detail.after);
     details
 }
 
-fn values_of(user: &User) -> Vec<(&'static str, String)> {
+fn values_of(user: &User) -> Vec<(DetailKey, String)> {
     // names every field, so that a new one cannot be forgotten
     let User {
         email,
@@ -228,20 +230,20 @@ fn values_of(user: &User) -> Vec<(&'static str, String)> {
         extension: _,
     } = user;
     vec![
-        ("email", email.clone()),
-        ("first_name", profile.first_name.clone()),
-        ("last_name", profile.last_name.clone()),
-        ("username", username.clone()),
-        ("admin", admin.to_string()),
-        ("approved", approved.to_string()),
-        ("verified", verified.to_string()),
-        ("disabled", disabled.to_string()),
-        ("role", role.map_or("", Role::name).to_owned()),
+        (DetailKey::Email, email.clone()),
+        (DetailKey::FirstName, profile.first_name.clone()),
+        (DetailKey::LastName, profile.last_name.clone()),
+        (DetailKey::Username, username.clone()),
+        (DetailKey::Admin, admin.to_string()),
+        (DetailKey::Approved, approved.to_string()),
+        (DetailKey::Verified, verified.to_string()),
+        (DetailKey::Disabled, disabled.to_string()),
+        (DetailKey::Role, role.map_or("", Role::name).to_owned()),
         (
-            "expires_at",
+            DetailKey::ExpiresAt,
             expires_at.map(format_rfc3339).unwrap_or_default(),
         ),
-        ("language", language.clone()),
+        (DetailKey::Language, language.clone()),
     ]
 }
 

@@ -11,7 +11,7 @@ use rusqlite::types::Value;
 use rusqlite::{Connection, OptionalExtension as _, Row, params, params_from_iter};
 use sojourn_base::clock::Millis;
 
-use super::{Action, ActivityEvent, Detail};
+use super::{Action, ActivityEvent, Detail, DetailKey};
 use crate::state::Users;
 use crate::state::frame_rows::FrameRow as _;
 use crate::state::row_crc::check_row;
@@ -311,7 +311,7 @@ pub(super) fn last_deletion(c: &Connection, user: &str) -> rusqlite::Result<Opti
 
 fn logins_in(event: &ActivityEvent) -> impl Iterator<Item = &Detail> {
     let details = event.details.iter();
-    details.filter(|it| matches!(&*it.key, "email" | "username"))
+    details.filter(|it| it.is(DetailKey::Email) || it.is(DetailKey::Username))
 }
 
 /// The numbers of these actions, for `IN (…)`.

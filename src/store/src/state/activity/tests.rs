@@ -66,7 +66,10 @@ fn refused_and_empty_changes_leave_no_event() {
     }
     let events = database.events();
     assert_eq!(events.len(), 1);
-    assert_eq!(events[0].details, [Detail::fact("groups", "staff")]);
+    assert_eq!(
+        events[0].details,
+        [Detail::fact(DetailKey::Groups, "staff")]
+    );
 }
 
 #[test]
@@ -82,12 +85,15 @@ fn long_group_lists_keep_their_difference() {
 #[test]
 fn details_are_cut_once_and_say_so() {
     let mut event = ActivityEvent::new(Action::SettingsChanged, Way::File);
-    event.details = vec![Detail::fact("key", "ü".repeat(1_000)); 10];
+    event.details = vec![Detail::fact(DetailKey::Uid, "ü".repeat(1_000)); 10];
     event.limit_details();
     let once = event.clone();
     event.limit_details();
     assert_eq!(event, once);
-    assert_eq!(event.details.last(), Some(&Detail::fact("…", "7 more")));
+    assert_eq!(
+        event.details.last(),
+        Some(&Detail::fact(DetailKey::Omitted, "7 more"))
+    );
 }
 
 #[test]
@@ -153,7 +159,7 @@ fn keeps_personal_data(database: &Database, at: Millis) -> bool {
         at,
         user: "ada".into(),
         address: "203.0.113.7".into(),
-        details: vec![Detail::fact("reason", "wrong password")],
+        details: vec![Detail::fact(DetailKey::Reason, "wrong password")],
         ..ActivityEvent::new(Action::Refused, Way::Own)
     };
     database.apply(UserChange::RecordQueued(vec![Framed(event)]));
