@@ -291,6 +291,24 @@ async fn member_list_names_the_admin_who_changed_it() {
 }
 
 #[tokio::test]
+async fn rejoining_by_list_is_nobodys_admin_change() {
+    let node = TestNode::start().await;
+    node.add_account(BOB).await;
+    node.done(&["settings", "set", "groups.finance.members", BOB])
+        .await;
+    let by_author = ["--action", "user.changed"];
+    wait_for_events(&node, &by_author, 1).await;
+    for count in 1..=2 {
+        node.done(&["user", "delete", BOB]).await;
+        node.add_account(BOB).await;
+        let rejoins = wait_for_events(&node, &["--action", "account.changed"], count).await;
+        assert_eq!(rejoins[count - 1]["way"], "system");
+        assert_eq!(node.account(BOB).await["groups"], json!(["finance"]));
+    }
+    assert_eq!(events(&node, &by_author).await.len(), 1);
+}
+
+#[tokio::test]
 async fn api_pages_both_ways_and_exports_text() {
     let node = TestNode::start().await;
     admin(&node).await;

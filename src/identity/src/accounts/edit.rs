@@ -48,11 +48,7 @@ impl Accounts {
     /// `NotFound`, `Invalid`; `Unavailable` until the cluster was upgraded.
     pub async fn edit_account(&self, login: &str, edit: UserEdit) -> Result<Arc<User>> {
         let id = self.users.require_account(login).await?.user.id.clone();
-        let kind = kind_of(&edit);
-        let change = self.prepare_edit(&id, edit).await?;
-        let op = Op::ChangeUser { change, end: None };
-        self.admins
-            .submit_change(Actor::Operator, op, &id, AccountChange::Edit, kind)
+        self.submit_edit(Actor::Operator, &id, edit, AccountChange::Edit)
             .await?;
         self.users.load(id).await
     }
@@ -69,12 +65,21 @@ impl Accounts {
     ) -> Result<()> {
         let actor = actor.into();
         actor.require(permission_for(&edit), self.log.now())?;
+        self.submit_edit(actor, id, edit, AccountChange::Edit).await
+    }
+
+    /// Submits an edit whose actor is known to have the permission. `what` decides its event.
+    pub(crate) async fn submit_edit(
+        &self,
+        actor: Actor<'_>,
+        id: &str,
+        edit: UserEdit,
+        what: AccountChange,
+    ) -> Result<()> {
         let kind = kind_of(&edit);
         let change = self.prepare_edit(id, edit).await?;
         let op = Op::ChangeUser { change, end: None };
-        self.admins
-            .submit_change(actor, op, id, AccountChange::Edit, kind)
-            .await
+        self.admins.submit_change(actor, op, id, what, kind).await
     }
 
     /// Changes attributes of the visitor.

@@ -32,6 +32,8 @@ pub enum AccountChange {
     SendRecoveryLink,
     /// Disabled, because its expiry date has come.
     Expire,
+    /// Joined a group whose list of members has had its email address for some time.
+    JoinByList,
 }
 
 /// What a user has allowed an AI agent.

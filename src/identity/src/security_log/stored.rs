@@ -96,6 +96,8 @@ impl Event<'_> {
             Self::SessionRevoked { user, handle } => own(Action::AccountSessionsRevoked, user).with(DetailKey::Session, handle),
             Self::SessionsRevoked { user, .. } => own(Action::AccountSessionsRevoked, user),
 
+            Self::AccountChanged(actor, user, change @ AccountChange::JoinByList) =>
+                by(actor, change.action()).about(user).with(DetailKey::Source, "member list"),
             Self::AccountChanged(actor, user, change) =>
                 by_owner_or_admin(actor, [Action::AccountChanged, change.action()]).about(user),
             Self::AccountsImported { actor, groups, invites } =>
@@ -155,6 +157,7 @@ impl AccountChange {
     fn action(self) -> Action {
         match self {
             Self::Add => Action::UserAdded,
+            Self::JoinByList => Action::AccountChanged,
             Self::Edit
             | Self::SetGroups
             | Self::SetEmail

@@ -5,12 +5,13 @@
 //! account has joined by it, because that account may have another address when it must leave.
 
 use sojourn_base::error::{Error, Result};
-use sojourn_store::state::User;
 use sojourn_store::state::codec::Framed;
+use sojourn_store::state::{User, format};
 
 use super::Settings;
 use super::groups::membership_edit;
-use crate::actor::Actor;
+use crate::actor::{Actor, Author};
+use crate::security_log::event::AccountChange;
 
 impl Settings {
     pub(super) async fn settle_pending_members(&self) -> Result<()> {
@@ -29,10 +30,8 @@ impl Settings {
             let has_other_address = || joined.iter().any(|(it, same)| it.0 == *group && same == id);
             let stays = !joins && (record.prior_members.contains(member) || has_other_address());
             if !stays && let Some(user) = if_found(self.users.load(id.clone()).await)? {
-                // nobody knows who changed a list before the cluster was upgraded
-                let author = record.member_authors.get(member);
-                let actor = author.map_or(Actor::System, |Framed(it)| Actor::Earlier(it));
-                self.set_membership(actor, &user, group, *joins).await?;
+                let author = record.member_authors.get(member).map(|Framed(it)| it);
+                self.set_membership(author, &user, group, *joins).await?;
             }
             settled.push((member, *joins));
         }
@@ -50,10 +49,7 @@ impl Settings {
                     }
                     if record.pending_members.get(member) == Some(joins) {
                         record.pending_members.remove(member);
-                        // the address of a member waits again if their account is deleted
-                        if !joins {
-                            record.member_authors.remove(member);
-                        }
+                        record.member_authors.remove(member);
                     }
                 }
                 Ok(())
@@ -116,9 +112,11 @@ impl Settings {
         written.await.map(drop)
     }
 
+    /// `author` has changed the list. There is none if the address joins again with a new account, or if the
+    /// list was changed before the cluster was upgraded.
     async fn set_membership(
         &self,
-        actor: Actor<'_>,
+        author: Option<&Author>,
         user: &User,
         group: &String,
         joins: bool,
@@ -127,9 +125,17 @@ impl Settings {
             return Ok(());
         }
         let edit = membership_edit(group, joins);
+        let (actor, change) = match author {
+            Some(author) => (Actor::Earlier(author), AccountChange::Edit),
+            // the owner of an address can repeat this at will, so it must not displace an admin's events
+            None if joins && self.log.format() >= format::MEMBER_AUTHORS => {
+                (Actor::System, AccountChange::JoinByList)
+            }
+            None => (Actor::System, AccountChange::Edit),
+        };
         match self
             .accounts
-            .edit_account_as_admin(actor, &user.id, edit)
+            .submit_edit(actor, &user.id, edit, change)
             .await
         {
             Err(error @ Error::Invalid { .. }) => {

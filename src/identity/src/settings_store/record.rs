@@ -47,8 +47,8 @@ pub struct SettingsRecord {
     /// Whether an app has had a password at the Redis port. The port then stays closed to clients without
     /// one, until an operator opens it.
     pub has_had_redis_app: bool,
-    /// By group and address: who has last added it to the list, or removed it. The audit log names them
-    /// when the account changes, which can be much later.
+    /// By group and address: who has last added it to the list, or removed it. It is kept until the account
+    /// has changed, which can be much later, so that the audit log can name them.
     pub member_authors: BTreeMap<(String, String), Framed<Author>>,
 }
 

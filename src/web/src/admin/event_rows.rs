@@ -188,6 +188,7 @@ fn choose_sentence(event: &ActivityView) -> (&'static str, String) {
         Action::AgentRevoked => agent("{actor} revoked the agent {it} of {user} at {app}"),
         Action::Refused if event.app.is_empty() => plain("{user} was refused"),
         Action::Refused => plain("{user} was refused at {app}"),
+        Action::AccountChanged if !event.detail(DetailKey::Source).is_empty() => plain("{user} joined a group that lists their email address"),
         Action::AccountChanged if event.way == Way::System => plain("An identity provider changed the account of {user}"),
         Action::AccountChanged => plain("{user} changed their account"),
         Action::AccountPasswordSet => plain("{user} chose a new password"),
