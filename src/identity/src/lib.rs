@@ -116,7 +116,7 @@ pub use account_import::{
 pub use account_view::{AccountOverview, AccountView};
 pub use accounts::expiry::parse_expiry;
 pub use accounts::history::{ChangeView, ChangedBy, HistoryView};
-pub use accounts::language::parse_language;
+pub use accounts::language_tag::parse_language;
 pub use accounts::links::{LinkPurpose, OneTimeLink, OneTimeLinkPurpose};
 pub use accounts::own_account::EmailChange;
 pub use accounts::own_password::PasswordChange;

@@ -15,7 +15,7 @@ use crate::cookie::Signer;
 use crate::http_client::HttpClient;
 use crate::permission::is_privileged;
 use crate::providers::list::ProviderList;
-use crate::settings_store::{StoredSettings, cookie_secret_key};
+use crate::settings_store::stored::{StoredSettings, cookie_secret_key};
 
 /// The settings in effect, and what is derived from them. A change replaces all of it at once.
 pub(crate) struct ActiveSettings {

@@ -38,7 +38,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::{Digest as _, Sha256};
 use sojourn_base::error::{Error, Result};
-use sojourn_base::listen::connection_limit::{client_network, network_of};
+use sojourn_base::listen::connection_limit::{client_network, site_network};
 use sojourn_base::{hex, limits, random};
 use sojourn_store::decide::{AttemptBudget, Op, Outcome, RefundAttempts};
 use sojourn_store::replicated_log::ReplicatedLog;
@@ -50,9 +50,6 @@ use crate::metrics::Refusal;
 use crate::security_log::SecurityLog;
 use crate::security_log::event::Event;
 use crate::user_store::UserStore;
-
-/// Prefix length of the IPv6 network of a company or a tunnel.
-pub const IPV6_SITE_PREFIX_LENGTH: u32 = 48;
 
 /// Purpose from which the log derives the key.
 const KEY_PURPOSE: &str = "sojourn device cookie";
@@ -528,7 +525,7 @@ fn address_keys(kind: &str, client: &Client) -> Vec<Key> {
     if customer.is_ipv6() {
         keys.push(Key::attempts(
             kind,
-            &format!("{}/48", network_of(customer, IPV6_SITE_PREFIX_LENGTH)),
+            &format!("{}/48", site_network(customer)),
         ));
     }
     keys

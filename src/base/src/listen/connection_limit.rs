@@ -89,6 +89,11 @@ pub fn client_network(address: IpAddr) -> IpAddr {
     network_of(address, 64)
 }
 
+/// The network of a company or a tunnel: the address itself for IPv4, the /48 for IPv6.
+pub fn site_network(address: IpAddr) -> IpAddr {
+    network_of(address, 48)
+}
+
 /// The network of an address with this IPv6 prefix length. An IPv4 address is its own network.
 pub fn network_of(address: IpAddr, ipv6_prefix_length: u32) -> IpAddr {
     match address.to_canonical() {

@@ -19,7 +19,7 @@ use sojourn_store::state::{
 
 use super::Accounts;
 use super::expiry::check_expiry_date;
-use super::language::normalize_language;
+use super::language_tag::normalize_language;
 use crate::actor::Actor;
 use crate::administration::operator::normalize_groups;
 use crate::permission::Permission;

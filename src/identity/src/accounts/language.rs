@@ -4,41 +4,17 @@
 //! language too, and otherwise the first sign-in guesses one (`user_store/language`). These two
 //! leave pages to the browser.
 
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::Result;
 use sojourn_base::locale::Locale;
 use sojourn_store::state::{LanguageEdit, UserEdit, format};
 
 use super::Accounts;
 use super::edit::edit_change;
+use super::language_tag::set_language;
 use crate::Visitor;
 use crate::actor::Actor;
 use crate::security_log::event::{AccountChange, Event};
 use crate::user_store::changes::check_user_outcome;
-
-/// The language that an operator or an admin has entered, by its tag or its name; `None` for an
-/// empty text.
-///
-/// # Errors
-/// `Invalid` if there is no such language.
-pub fn parse_language(text: &str) -> Result<Option<Locale>> {
-    match Locale::from_tag_or_name(text) {
-        None if !text.trim().is_empty() => Err(Error::Invalid {
-            field: "language",
-            message: format!("the language must be one of {}", Locale::TAGS.join(", ")).into(),
-        }),
-        locale => Ok(locale),
-    }
-}
-
-/// An operator's or an admin's edit with the tag in its stored spelling. They cannot choose for the
-/// user.
-pub(super) fn normalize_language(edit: &LanguageEdit) -> Result<LanguageEdit> {
-    parse_language(edit.tag()).map(set_language)
-}
-
-fn set_language(locale: Option<Locale>) -> LanguageEdit {
-    LanguageEdit::Set(locale.map_or("", Locale::tag).to_owned())
-}
 
 impl Accounts {
     /// Stores the visitor's choice of a language. Returns `false` until the cluster was upgraded.

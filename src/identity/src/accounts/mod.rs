@@ -3,7 +3,8 @@
 pub(crate) mod edit;
 pub(crate) mod expiry;
 pub(crate) mod history;
-pub(crate) mod language;
+mod language;
+pub(crate) mod language_tag;
 pub(crate) mod links;
 mod mailed_proof;
 pub(crate) mod own_account;

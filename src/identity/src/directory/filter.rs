@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::clock::{Millis, format_rfc3339, parse_deadline, start_of_day};
 use sojourn_base::config::split_groups;
 use sojourn_base::error::{Error, Result};
+use sojourn_store::state::Role;
 
 use super::person::Person;
 
@@ -149,7 +150,7 @@ impl PeopleView {
             Self::Away => is_enabled && Since::DaysAgo(90).is_after_last_visit(person, now),
             Self::Expiring => is_enabled && person.expires,
             Self::Disabled => person.is_disabled,
-            Self::Admins => person.role.is_some(),
+            Self::Admins => RoleFilter::Any.selects(person),
             Self::New => person.created_at > now - 7 * DAY_MS,
         }
     }
@@ -168,9 +169,12 @@ impl RoleFilter {
     }
 
     fn selects(self, person: &Person) -> bool {
-        person
-            .role
-            .is_some_and(|role| self == Self::Any || self == role)
+        match self {
+            Self::Any => person.is_admin || person.role.is_some(),
+            Self::Admin => person.is_admin,
+            Self::Support => person.role == Some(Role::Support),
+            Self::Auditor => person.role == Some(Role::Auditor),
+        }
     }
 }
 

@@ -3,7 +3,6 @@
 use sojourn_base::clock::Millis;
 use sojourn_store::state::{Factor, Role, UserSummary};
 
-use super::filter::RoleFilter;
 use super::folding::{Spellings, fold};
 use crate::permission::Permission;
 
@@ -18,8 +17,9 @@ pub(crate) struct Person {
     /// Present and former user names, separated by spaces.
     usernames: String,
     pub groups: Vec<String>,
-    /// Never `Any`.
-    pub role: Option<RoleFilter>,
+    pub is_admin: bool,
+    /// `None` for an admin.
+    pub role: Option<Role>,
     pub created_at: Millis,
     /// The start of the day, UTC.
     pub last_sign_in: Option<Millis>,
@@ -35,10 +35,7 @@ impl Person {
         let user = &summary.row.user;
         let name = user.profile.full_name();
         let groups = user.groups.join(" ");
-        let role = user.role.map(|role| match role {
-            Role::Support => RoleFilter::Support,
-            Role::Auditor => RoleFilter::Auditor,
-        });
+        let is_admin = Permission::Manage.is_held_by(user);
         let mut person = Self {
             email: user.email.clone(),
             sort_key: fold(if name.is_empty() { &user.email } else { &name }),
@@ -46,11 +43,8 @@ impl Person {
             name,
             usernames: String::new(),
             groups: user.groups.clone(),
-            role: if Permission::Manage.is_held_by(user) {
-                Some(RoleFilter::Admin)
-            } else {
-                role
-            },
+            is_admin,
+            role: user.role.filter(|_| !is_admin),
             created_at: user.created_at,
             last_sign_in: summary.last_sign_in,
             is_approved: user.approved,

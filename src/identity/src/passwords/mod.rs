@@ -36,13 +36,11 @@ use hash::{SALT_BYTES, dummy_hash, has_current_cost, is_strong_enough};
 pub use imported::ImportedHash;
 use parking_lot::{Condvar, Mutex};
 use sojourn_base::error::{Error, Result};
-use sojourn_base::listen::connection_limit::network_of;
+use sojourn_base::listen::connection_limit::site_network;
 use sojourn_base::text::text;
 use sojourn_base::{limits, random};
 use tokio::sync::oneshot;
 use unicode_normalization::UnicodeNormalization as _;
-
-use super::rate_limit::IPV6_SITE_PREFIX_LENGTH;
 
 /// How long an idle thread keeps its memory.
 const MEMORY_IDLE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -122,9 +120,7 @@ impl HashPool {
     }
 
     fn fairness_keys(&self, requester: Requester<'_>) -> FairnessKeys {
-        let network = requester
-            .address
-            .map(|address| network_of(address, IPV6_SITE_PREFIX_LENGTH));
+        let network = requester.address.map(site_network);
         let hashes = [
             self.hasher.hash_one(requester.email),
             self.hasher.hash_one(network),

@@ -9,12 +9,11 @@ use std::net::IpAddr;
 
 use sojourn_base::clock::Millis;
 use sojourn_base::limits::ACTIVITY_NEW_ACCOUNT_MS;
-use sojourn_base::listen::connection_limit::{client_network, network_of};
+use sojourn_base::listen::connection_limit::{client_network, site_network};
 use sojourn_store::state::User;
 use sojourn_store::state::activity::{ActivityEvent, ActivityKind};
 
 use crate::permission::is_privileged;
-use crate::rate_limit::IPV6_SITE_PREFIX_LENGTH;
 use crate::security_log::stored::is_anonymous;
 
 /// The source of an event, as hashes. Their key is random, so nobody can pose as another source.
@@ -35,7 +34,7 @@ impl Source {
         }
         if is_anonymous(event) {
             let address = event.address.parse::<IpAddr>().ok();
-            let site = address.map(|it| network_of(it, IPV6_SITE_PREFIX_LENGTH));
+            let site = address.map(site_network);
             let client = address.map(client_network);
             return Self::Anonymous(hasher.hash_one(site), hasher.hash_one(client));
         }
