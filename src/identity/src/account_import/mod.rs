@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_store::decide::Op;
-use sojourn_store::replicated_log::ReplicatedLog;
+use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog};
 use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{AccountStatus, NewUser, User, UserChange, format};
 
@@ -120,7 +120,18 @@ impl AccountImport {
     ///
     /// # Errors
     /// As there, and as for [`Actor::require`].
-    pub async fn import_accounts_as(
+    pub fn import_accounts_as<'a>(
+        &'a self,
+        actor: Actor<'a>,
+        rows: Vec<ImportRow>,
+        options: &'a ImportOptions,
+        earlier: &'a mut EarlierRows,
+    ) -> BoxFuture<'a, Result<AccountImportReport>> {
+        // boxed, so that it is compiled here and optimised, and not in each caller
+        Box::pin(self.import_rows(actor, rows, options, earlier))
+    }
+
+    async fn import_rows(
         &self,
         actor: Actor<'_>,
         rows: Vec<ImportRow>,

@@ -97,14 +97,7 @@ impl Administration {
             .require(Permission::ReadPeople, self.log.now())?;
         let now = self.log.to_date(self.log.now());
         let found = self.directory.read(move |people| {
-            let text = search.text.trim();
-            let words = SearchWords::new(text);
-            let matches = people.iter().filter(|(id, person)| {
-                search.filter.selects(person, now)
-                    && (search.after.is_empty() || person.email > search.after)
-                    && (words.are_in_folded(&person.words) || *id == text)
-            });
-            let matches: Vec<_> = matches.collect();
+            let matches = search.find_in(people, now);
             (
                 matches.len() as u64,
                 select_page(matches, search.order, skip, limit),
@@ -268,6 +261,19 @@ fn best_factor(factors: &[Factor]) -> Option<FactorType> {
     } else {
         FactorType::Totp
     })
+}
+
+impl PeopleSearch {
+    fn find_in<'a>(&self, people: &'a People, now: Millis) -> Vec<(&'a String, &'a Person)> {
+        let text = self.text.trim();
+        let words = SearchWords::new(text);
+        let matches = people.iter().filter(|(id, person)| {
+            self.filter.selects(person, now)
+                && (self.after.is_empty() || person.email > self.after)
+                && (words.are_in_folded(&person.words) || *id == text)
+        });
+        matches.collect()
+    }
 }
 
 impl PeopleOrder {
