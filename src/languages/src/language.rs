@@ -1,6 +1,7 @@
 //! Language: the built-in texts of one language, and how it writes the values within them.
 
 use std::borrow::Cow;
+use std::cell::Cell;
 use std::io::Read as _;
 use std::sync::OnceLock;
 
@@ -42,6 +43,11 @@ static PSEUDO_LANGUAGES: [Language; 2] = [
     Language::pseudo("en-XA", pseudo::lengthen),
     Language::pseudo("ar-XB", pseudo::write_right_to_left).right_to_left(),
 ];
+
+thread_local! {
+    /// The language in which this thread renders right now. `spoken` sets it.
+    pub(super) static SPOKEN: Cell<&'static Language> = Cell::new(Language::english());
+}
 
 /// Shorter numbers are written without a separator in every language. So are years.
 const GROUPED_DIGITS_MIN: usize = 5;
@@ -122,7 +128,7 @@ impl Language {
     }
 
     /// How this language writes a value within a text; `None` if it is written as it is.
-    pub(super) fn format_value(&self, value: &FluentValue<'_>) -> Option<String> {
+    fn format_value(&self, value: &FluentValue<'_>) -> Option<String> {
         match value {
             FluentValue::String(text) if self.is_right_to_left => direction::isolate(text),
             FluentValue::Number(number) => self.group_digits(&number.as_string()),
@@ -170,8 +176,13 @@ impl Language {
         // Fluent would also isolate the hour and the minute of a time, which would swap them
         bundle.set_use_isolating(false);
         bundle.set_transform(transform);
-        bundle.set_formatter(Some(|value, _| super::spoken::format_value(value)));
+        bundle.set_formatter(Some(|value, _| format_value(value)));
         bundle.add_resource_overriding(texts);
         bundle
     }
+}
+
+/// Fluent calls this for each value that it writes.
+pub(super) fn format_value(value: &FluentValue<'_>) -> Option<String> {
+    SPOKEN.get().format_value(value)
 }

@@ -13,10 +13,18 @@ use sojourn_base::locale::Locale;
 
 use super::language::{Bundle, Language};
 use super::outline::Outline;
-use super::spoken::Output;
 
 /// Fluent's parser calls itself for each opening brace and parenthesis.
 const BRACKETS_MAX: usize = 48;
+
+/// Where the words of a text go.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Output {
+    /// Into a page, as they are.
+    Html,
+    /// Into plain text, or to a template that escapes them.
+    Plain,
+}
 
 /// The replaced texts of one language.
 pub(super) struct Replacements {

@@ -1,28 +1,18 @@
 //! Spoken: the language in which this thread renders a page or an email right now.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::sync::Arc;
 
 use fluent_bundle::{FluentArgs, FluentValue};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::{Argument, NamedText};
 
-use super::language::{Bundle, Language};
-use super::replacement::Replacements;
+use super::language::{Bundle, Language, SPOKEN};
+use super::replacement::{Output, Replacements};
 
 thread_local! {
-    static LANGUAGE: Cell<&'static Language> = Cell::new(Language::english());
-    /// The operator's texts in that language.
+    /// The operator's texts in the language [`SPOKEN`].
     static REPLACEMENTS: RefCell<Option<Arc<Replacements>>> = const { RefCell::new(None) };
-}
-
-/// Where the words of a text go.
-#[derive(Debug, Clone, Copy)]
-pub(super) enum Output {
-    /// Into a page, as they are.
-    Html,
-    /// Into plain text, or to a template that escapes them.
-    Plain,
 }
 
 impl Language {
@@ -41,15 +31,12 @@ pub(super) fn speak<T>(
     struct Restore(&'static Language, Option<Arc<Replacements>>);
     impl Drop for Restore {
         fn drop(&mut self) {
-            LANGUAGE.set(self.0);
+            SPOKEN.set(self.0);
             REPLACEMENTS.set(self.1.take());
         }
     }
     super::install();
-    let _restore = Restore(
-        LANGUAGE.replace(language),
-        REPLACEMENTS.replace(replacements),
-    );
+    let _restore = Restore(SPOKEN.replace(language), REPLACEMENTS.replace(replacements));
     render()
 }
 
@@ -75,7 +62,7 @@ pub(super) fn format(id: &str, arguments: &FluentArgs<'_>, output: Output) -> Re
     });
     replaced
         .map(Ok)
-        .or_else(|| format_in(LANGUAGE.get().bundle(), id, arguments))
+        .or_else(|| format_in(SPOKEN.get().bundle(), id, arguments))
         .or_else(|| format_in(Language::english().bundle(), id, arguments))
         .unwrap_or_else(|| Err(Error::internal("unknown text", id)))
 }
@@ -92,9 +79,4 @@ fn format_in(bundle: &Bundle, id: &str, arguments: &FluentArgs<'_>) -> Option<Re
         None => Ok(words),
         Some(error) => Err(Error::internal(id, error)),
     })
-}
-
-/// Fluent calls this for each value that it writes.
-pub(super) fn format_value(value: &FluentValue<'_>) -> Option<String> {
-    LANGUAGE.get().format_value(value)
 }

@@ -13,7 +13,9 @@ use fluent_bundle::{FluentArgs, FluentValue};
 use minijinja::value::{Kwargs, Object, Value, ValueKind};
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, HtmlEscape, State};
 
-use super::spoken::{self, Output};
+use super::language;
+use super::replacement::Output;
+use super::spoken;
 
 /// The opening tag of a link.
 #[derive(Debug)]
@@ -30,7 +32,7 @@ pub fn add_to(environment: &mut Environment<'_>) {
 
 /// Keeps the direction of a value outside a text, as `t` does for its arguments.
 fn isolate(value: &str) -> String {
-    spoken::format_value(&value.into()).unwrap_or_else(|| value.to_owned())
+    language::format_value(&value.into()).unwrap_or_else(|| value.to_owned())
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "minijinja passes it so")]
