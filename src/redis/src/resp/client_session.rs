@@ -13,10 +13,10 @@ use std::sync::atomic::Ordering;
 use sojourn_base::limits;
 use sojourn_identity::apps::AppPasswordDigest;
 
+use super::client_tracking::ClientTracking;
 use super::clients::{ClientInfo, ClientStatus, CommandCounts};
 use super::commands::connection_commands::{self, Action, ConnectionCommand};
 use super::commands::subcommands;
-use super::commands::tracking::ClientTracking;
 use super::decode::{Oversized, RequestLimits};
 use super::encode::Proto;
 use super::server_view::ServerView;
@@ -269,7 +269,7 @@ impl ClientSession {
     fn next_batch(&self, calls: &VecDeque<Call>) -> (usize, Option<Disposition>) {
         let mut batch_len = 0;
         let len_max = match &self.tracking {
-            Some(tracking) if tracking.has_exception() => 1,
+            Some(tracking) if tracking.has_exception => 1,
             _ => limits::REDIS_BATCH_COMMANDS_MAX,
         };
         for call in calls.iter().take(len_max) {

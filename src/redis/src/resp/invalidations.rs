@@ -4,17 +4,15 @@
 //! A connection sends them between replies. If too many wait, one invalidation of all keys replaces
 //! them.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
 use sojourn_base::limits::REDIS_INVALIDATION_BYTES_MAX;
 
-use super::clients::ClientInfo;
 use super::encode::Proto;
 use crate::keyspace::Reply;
-use crate::keyspace::tracking::{Invalidation, InvalidationReceiver};
+use crate::keyspace::tracking::Invalidation;
 
 /// The channel in which RESP2 clients get invalidations.
 const CHANNEL: &str = "__redis__:invalidate";
@@ -45,16 +43,36 @@ pub struct Pending {
     broken_redirect: Option<u64>,
 }
 
-/// The way from a tracker to the connection that gets its invalidations.
-pub struct Route {
-    owner: Arc<ClientInfo>,
-    target: Arc<ClientInfo>,
-    /// The generation of the target's queue.
-    generation: u64,
-    is_broken: AtomicBool,
-}
-
 impl InvalidationQueue {
+    pub fn generation(&self) -> u64 {
+        self.state.lock().generation
+    }
+
+    /// Queues an invalidation. Returns false if the routes of this generation are broken.
+    pub fn add(&self, generation: u64, invalidation: Invalidation, wake: impl FnOnce()) -> bool {
+        let mut state = self.state.lock();
+        if state.generation != generation {
+            return false;
+        }
+        state.pending.add(invalidation);
+        self.mark_pending(wake);
+        true
+    }
+
+    /// Queues the message that the connection with this id takes no more invalidations.
+    pub fn report_broken_redirect(&self, target_id: u64, wake: impl FnOnce()) {
+        let mut state = self.state.lock();
+        state.pending.broken_redirect = Some(target_id);
+        self.mark_pending(wake);
+    }
+
+    /// Wakes the connection, unless something was waiting already. The caller holds the lock.
+    fn mark_pending(&self, wake: impl FnOnce()) {
+        if !self.has_pending.swap(true, Ordering::AcqRel) {
+            wake();
+        }
+    }
+
     /// Takes what waits, if anything does.
     pub fn take(&self) -> Option<Pending> {
         if !self.has_pending.load(Ordering::Acquire) {
@@ -109,49 +127,6 @@ impl Pending {
             }
             Proto::Resp2 => Vec::new(),
         }
-    }
-}
-
-impl Route {
-    pub fn new(owner: Arc<ClientInfo>, target: Arc<ClientInfo>) -> Self {
-        let generation = target.invalidations.state.lock().generation;
-        Self {
-            owner,
-            target,
-            generation,
-            is_broken: AtomicBool::new(false),
-        }
-    }
-
-    /// Whether an invalidation was lost, because the target has ended or changed its user.
-    pub fn is_broken(&self) -> bool {
-        self.is_broken.load(Ordering::Relaxed)
-    }
-}
-
-impl InvalidationReceiver for Route {
-    fn invalidate(&self, invalidation: Invalidation) {
-        let mut state = self.target.invalidations.state.lock();
-        if state.generation == self.generation {
-            state.pending.add(invalidation);
-            return wake(&self.target);
-        }
-        drop(state);
-        self.is_broken.store(true, Ordering::Relaxed);
-        let mut state = self.owner.invalidations.state.lock();
-        state.pending.broken_redirect = Some(self.target.id);
-        wake(&self.owner);
-    }
-}
-
-/// Makes a connection send what waits. The caller holds the lock of its queue.
-fn wake(client: &ClientInfo) {
-    if !client
-        .invalidations
-        .has_pending
-        .swap(true, Ordering::AcqRel)
-    {
-        client.wake_up();
     }
 }
 

@@ -34,6 +34,7 @@
 
 pub mod accept;
 mod client_session;
+mod client_tracking;
 mod clients;
 mod commands;
 mod connection;
@@ -41,6 +42,7 @@ mod cut_off;
 pub mod decode;
 mod encode;
 mod inline;
+mod invalidation_route;
 mod invalidations;
 mod last_commands;
 mod metrics;

@@ -10,7 +10,7 @@ pub(crate) mod info;
 pub(crate) mod pubsub;
 pub(crate) mod scripts;
 pub(crate) mod subcommands;
-pub(crate) mod tracking;
+mod tracking;
 pub(crate) mod transaction;
 
 use bytes::Bytes;

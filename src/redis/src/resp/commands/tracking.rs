@@ -10,64 +10,12 @@ use bytes::Bytes;
 use sojourn_base::error::Result;
 use sojourn_base::limits::{REDIS_TRACKED_PREFIX_BYTES_MAX, REDIS_TRACKED_PREFIXES_MAX};
 
-use crate::keyspace::tracking::{
-    Invalidation, InvalidationReceiver as _, TrackedClient, Tracker, TrackerSettings,
-};
+use crate::keyspace::tracking::{Invalidation, InvalidationReceiver as _, TrackerSettings};
 use crate::keyspace::{Call, Reply, TransactionResult, WatchedKey, errors, parse_int};
 use crate::resp::client_session::ClientSession;
-use crate::resp::clients::{ClientInfo, TrackingStatus};
-use crate::resp::invalidations::Route;
-
-/// The tracking of one connection.
-pub struct ClientTracking {
-    tracker: Tracker,
-    route: Arc<Route>,
-    options: Options,
-    /// Whether `CLIENT CACHING` has made an exception for the next command or transaction.
-    has_exception: bool,
-}
-
-/// The options of `CLIENT TRACKING`.
-#[derive(Default)]
-struct Options {
-    redirect: Option<Arc<ClientInfo>>,
-    prefixes: Vec<Bytes>,
-    is_broadcast: bool,
-    is_opt_in: bool,
-    is_opt_out: bool,
-    is_no_loop: bool,
-}
-
-impl ClientTracking {
-    /// The tracker, for the next command.
-    pub fn client(&self) -> TrackedClient<'_> {
-        TrackedClient {
-            tracker: &self.tracker,
-            tracks_reads: !self.options.is_broadcast
-                && self.options.is_opt_in == self.has_exception,
-        }
-    }
-
-    /// Whether the next command is tracked unlike those after it.
-    pub fn has_exception(&self) -> bool {
-        self.has_exception
-    }
-
-    /// What `CLIENT LIST` shows.
-    pub fn status(&self) -> TrackingStatus {
-        TrackingStatus {
-            redirect: self.redirect_id(),
-            is_broadcast: self.options.is_broadcast,
-            is_broken: self.route.is_broken(),
-        }
-    }
-
-    /// The id of the connection that gets the invalidations; 0 for the client's own.
-    fn redirect_id(&self) -> i64 {
-        let id = self.options.redirect.as_ref().map_or(0, |target| target.id);
-        i64::try_from(id).unwrap_or(i64::MAX)
-    }
-}
+use crate::resp::client_tracking::{ClientTracking, TrackingOptions};
+use crate::resp::clients::ClientInfo;
+use crate::resp::invalidation_route::Route;
 
 impl ClientSession {
     /// `CLIENT TRACKING ON|OFF [REDIRECT id] [PREFIX prefix …] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]`.
@@ -86,8 +34,8 @@ impl ClientSession {
         }
     }
 
-    fn parse_tracking_options(&self, args: &[Bytes]) -> Result<Options, Reply> {
-        let mut options = Options::default();
+    fn parse_tracking_options(&self, args: &[Bytes]) -> Result<TrackingOptions, Reply> {
+        let mut options = TrackingOptions::default();
         let mut args = args.iter();
         while let Some(name) = args.next() {
             match name.to_ascii_lowercase().as_slice() {
@@ -127,7 +75,7 @@ impl ClientSession {
             .ok_or_else(|| Reply::err("ERR The client ID you want redirect to does not exist"))
     }
 
-    fn start_tracking(&mut self, mut options: Options) -> Result<(), Reply> {
+    fn start_tracking(&mut self, mut options: TrackingOptions) -> Result<(), Reply> {
         let old = self.tracking.as_ref().map(|tracking| &tracking.options);
         check_modes(&options, old)?;
         options.prefixes = all_prefixes(&options, old.map_or(&[], |old| &old.prefixes))?;
@@ -285,7 +233,7 @@ impl ClientSession {
 }
 
 /// Checks that the modes fit together, and with those of the tracking that is on.
-fn check_modes(new: &Options, old: Option<&Options>) -> Result<(), Reply> {
+fn check_modes(new: &TrackingOptions, old: Option<&TrackingOptions>) -> Result<(), Reply> {
     let cannot_switch = |what: &str| {
         Reply::err(format!(
             "ERR You can't switch {what} before disabling tracking for this client, and then re-enabling it with a \
@@ -318,7 +266,7 @@ fn check_modes(new: &Options, old: Option<&Options>) -> Result<(), Reply> {
 
 /// The prefixes of a client after it has added those of `new`, in order. `BCAST` without a prefix
 /// adds the empty one.
-fn all_prefixes(new: &Options, existing: &[Bytes]) -> Result<Vec<Bytes>, Reply> {
+fn all_prefixes(new: &TrackingOptions, existing: &[Bytes]) -> Result<Vec<Bytes>, Reply> {
     let is_too_long = |prefix: &Bytes| prefix.len() > REDIS_TRACKED_PREFIX_BYTES_MAX;
     if new.prefixes.len() + existing.len() > REDIS_TRACKED_PREFIXES_MAX
         || new.prefixes.iter().any(is_too_long)
