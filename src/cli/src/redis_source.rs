@@ -4,38 +4,30 @@
 //! `HGETALL`, `LRANGE`, and `PSUBSCRIBE` for keyspace events, which arrive only if the server has
 //! them enabled. No `KEYS`, `DUMP` or `CONFIG`.
 
-use std::io;
 use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
-use std::time::Duration;
 
-use redis::{
-    Client, Connection, ConnectionInfo, IntoConnectionInfo as _, RedisError, RedisResult, Value,
-};
 use sojourn_base::config::hide_secrets;
 use sojourn_base::limits;
 use sojourn_control::protocol::{Base64Bytes, ImportedValue};
 
 use super::Failure;
+use super::redis_client::{Pipeline, RedisClient, RedisError, RedisReply};
+use super::redis_url::RedisUrl;
 
 /// The `COUNT` of each `SCAN`.
 const SCAN_COUNT: usize = 500;
 /// Most elements of a list that is copied: as many as one command may add.
 const LIST_ELEMENTS_MAX: usize = limits::REDIS_ARGS_MAX;
-/// How long the server may take to respond.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Length of the queue of changed keys. Further events are dropped; the next scan of all keys finds
 /// the changes.
 const EVENTS_MAX: usize = 100_000;
 
 /// A connection to a Redis server.
 pub(super) struct RedisSource {
-    client: Client,
-    connection: Connection,
-    /// Hidden in messages: some servers repeat the command that they refuse.
-    password: String,
+    url: RedisUrl,
+    client: RedisClient,
     /// Pattern of the keys to read.
     pattern: String,
-    db: i64,
 }
 
 /// The state of a key on the server.
@@ -64,47 +56,28 @@ impl RedisSource {
         prefix: &str,
         password: Option<&str>,
     ) -> Result<Self, Failure> {
-        let info = url
-            .into_connection_info()
-            .map_err(|e| connection_error(&e, url))?;
-        let settings = match password {
-            Some(password) => info.redis_settings().clone().set_password(password),
-            None => info.redis_settings().clone(),
-        };
-        let info: ConnectionInfo = info.set_redis_settings(settings);
-        let db = info.redis_settings().db();
-        let password = info
-            .redis_settings()
-            .password()
-            .unwrap_or_default()
-            .to_owned();
-        let failed = |e: RedisError| connection_error(&e, &password);
-        let client = Client::open(info).map_err(failed)?;
-        let connection = client
-            .get_connection_with_timeout(RESPONSE_TIMEOUT)
-            .map_err(failed)?;
-        connection
-            .set_read_timeout(Some(RESPONSE_TIMEOUT))
-            .map_err(failed)?;
+        let mut url = RedisUrl::parse(url).map_err(connection_error)?;
+        if let Some(password) = password {
+            url.password = Some(password.to_owned());
+        }
         Ok(Self {
-            client,
-            connection,
-            password,
+            client: connect(&url)?,
+            url,
             pattern: format!("{}*", escape_pattern(prefix)),
-            db,
         })
     }
 
     /// The number of the database that is read.
     pub(super) fn db(&self) -> i64 {
-        self.db
+        self.url.db
     }
 
     /// The number of all keys, including those without the prefix.
     pub(super) fn count_keys(&mut self) -> Result<u64, Failure> {
-        redis::cmd("DBSIZE")
-            .query(&mut self.connection)
-            .map_err(|e| command_error(&e))
+        match self.client.call(&[b"DBSIZE"]).map_err(command_error)? {
+            RedisReply::Int(count) if count >= 0 => Ok(count.unsigned_abs()),
+            _ => Err(command_error(RedisError::invalid_reply())),
+        }
     }
 
     /// The next batch of keys; `None` after the last. A scan can return a key more than once.
@@ -115,20 +88,24 @@ impl RedisSource {
         let Some(cursor) = scan.0 else {
             return Ok(None);
         };
-        let mut command = redis::cmd("SCAN");
-        command
-            .arg(cursor)
-            .arg("MATCH")
-            .arg(&self.pattern)
-            .arg("COUNT")
-            .arg(SCAN_COUNT);
-        let (next, mut keys): (u64, Vec<Vec<u8>>) = command
-            .query(&mut self.connection)
-            .map_err(|e| command_error(&e))?;
+        let (next, mut keys) = self.scan(cursor).map_err(command_error)?;
         scan.0 = (next != 0).then_some(next);
         keys.sort_unstable();
         keys.dedup();
         Ok(Some(keys))
+    }
+
+    /// The next cursor, and the keys before it.
+    fn scan(&mut self, cursor: u64) -> Result<(u64, Vec<Vec<u8>>), RedisError> {
+        let reply = self.client.call(&[
+            b"SCAN",
+            cursor.to_string().as_bytes(),
+            b"MATCH",
+            self.pattern.as_bytes(),
+            b"COUNT",
+            SCAN_COUNT.to_string().as_bytes(),
+        ])?;
+        parse_scan(&reply).ok_or_else(RedisError::invalid_reply)
     }
 
     /// Reads the values and expiry times of these keys.
@@ -140,41 +117,44 @@ impl RedisSource {
             Ok(read) => Ok(read),
             // a key changed its type after `TYPE`, which fails the whole pipeline: read the keys
             // one by one
-            Err(e) if e.code() == Some("WRONGTYPE") && keys.len() > 1 => keys
+            Err(e) if e.is_wrong_type() && keys.len() > 1 => keys
                 .iter()
                 .map(|key| Ok(self.read_keys(std::slice::from_ref(key))?.remove(0)))
                 .collect(),
-            Err(e) if e.code() == Some("WRONGTYPE") => {
+            Err(e) if e.is_wrong_type() => {
                 Ok(vec![SourceKey::Unsupported("its type keeps changing")])
             }
-            Err(e) => Err(command_error(&e)),
+            Err(e) => Err(command_error(e)),
         }
     }
 
-    fn read_pipelined(&mut self, keys: &[Vec<u8>]) -> RedisResult<Vec<SourceKey>> {
-        let mut pipe = redis::pipe();
-        keys.iter().for_each(|key| {
-            pipe.cmd("TYPE").arg(key);
-        });
-        let types: Vec<String> = pipe.query(&mut self.connection)?;
-        let mut pipe = redis::pipe();
+    fn read_types(&mut self, keys: &[Vec<u8>]) -> Result<Vec<String>, RedisError> {
+        let mut pipeline = Pipeline::default();
+        for key in keys {
+            pipeline.push(&[b"TYPE", key]);
+        }
+        let replies = self.client.run(&pipeline)?;
+        let types = replies.iter().map(parse_text);
+        types
+            .collect::<Option<_>>()
+            .ok_or_else(RedisError::invalid_reply)
+    }
+
+    fn read_pipelined(&mut self, keys: &[Vec<u8>]) -> Result<Vec<SourceKey>, RedisError> {
+        let types = self.read_types(keys)?;
+        // one element more than may be copied shows that a list is too long
+        let last_index = LIST_ELEMENTS_MAX.to_string();
+        let mut pipeline = Pipeline::default();
         for (key, key_type) in keys.iter().zip(&types) {
             match key_type.as_str() {
-                "string" => pipe.cmd("GET").arg(key).cmd("PTTL").arg(key),
-                "hash" => pipe.cmd("HGETALL").arg(key).cmd("PTTL").arg(key),
-                // one element more than may be copied shows that the list is too long
-                "list" => {
-                    pipe.cmd("LRANGE").arg(key).arg(0).arg(LIST_ELEMENTS_MAX);
-                    pipe.cmd("PTTL").arg(key)
-                }
-                _ => &mut pipe,
-            };
+                "string" => pipeline.push(&[b"GET", key]),
+                "hash" => pipeline.push(&[b"HGETALL", key]),
+                "list" => pipeline.push(&[b"LRANGE", key, b"0", last_index.as_bytes()]),
+                _ => continue,
+            }
+            pipeline.push(&[b"PTTL", key]);
         }
-        let replies: Vec<Value> = if pipe.is_empty() {
-            Vec::new()
-        } else {
-            pipe.query(&mut self.connection)?
-        };
+        let replies = self.client.run(&pipeline)?;
         let mut pairs = replies.chunks_exact(2);
         Ok(types
             .iter()
@@ -186,13 +166,12 @@ impl RedisSource {
     /// with its own connection reads them until the receiver is dropped.
     pub(super) fn subscribe_changes(&self) -> Result<Receiver<Vec<u8>>, Failure> {
         let (sender, receiver) = sync_channel(EVENTS_MAX);
-        let connection = self.client.get_connection_with_timeout(RESPONSE_TIMEOUT);
-        let mut connection = connection.map_err(|e| connection_error(&e, &self.password))?;
-        let channel = format!("__keyspace@{}__:", self.db);
+        let client = connect(&self.url)?;
+        let channel = format!("__keyspace@{}__:", self.url.db);
         let pattern = format!("{}{}", escape_pattern(&channel), self.pattern);
         let forward = move || {
             // after an error, the regular scans of all keys still find every change
-            let _ = forward_changes(&mut connection, &channel, &pattern, &sender);
+            let _ = forward_changes(client, &channel, &pattern, &sender);
         };
         std::thread::Builder::new()
             .name("events".into())
@@ -201,8 +180,36 @@ impl RedisSource {
     }
 }
 
+fn connect(url: &RedisUrl) -> Result<RedisClient, Failure> {
+    // some servers repeat the command that they refuse
+    let password = url.password.as_deref().unwrap_or_default();
+    RedisClient::connect(url)
+        .map_err(|e| connection_error(&hide_secrets(&e.to_string(), &[password])))
+}
+
+fn parse_scan(reply: &RedisReply) -> Option<(u64, Vec<Vec<u8>>)> {
+    let RedisReply::Array(parts) = reply else {
+        return None;
+    };
+    let [cursor, RedisReply::Array(keys)] = parts.as_slice() else {
+        return None;
+    };
+    let keys = keys.iter().map(|key| to_bytes(key).0).collect();
+    Some((parse_text(cursor)?.parse().ok()?, keys))
+}
+
+/// Servers that imitate Redis differ in the type that they give a short text or a number.
+fn parse_text(reply: &RedisReply) -> Option<String> {
+    match reply {
+        RedisReply::Status(text) => Some(text.clone()),
+        RedisReply::Bulk(bytes) => String::from_utf8(bytes.clone()).ok(),
+        RedisReply::Int(number) => Some(number.to_string()),
+        RedisReply::Error(_) | RedisReply::Array(_) | RedisReply::Null => None,
+    }
+}
+
 /// Takes the value and the time to live of one key from the replies.
-fn parse_key(key_type: &str, pairs: &mut std::slice::ChunksExact<'_, Value>) -> SourceKey {
+fn parse_key(key_type: &str, pairs: &mut std::slice::ChunksExact<'_, RedisReply>) -> SourceKey {
     match key_type {
         "none" => return SourceKey::Missing,
         "string" | "hash" | "list" => {}
@@ -212,22 +219,19 @@ fn parse_key(key_type: &str, pairs: &mut std::slice::ChunksExact<'_, Value>) -> 
         return SourceKey::Missing;
     };
     let ttl = match ttl {
-        Value::Int(-2) => return SourceKey::Missing,
-        Value::Int(ttl) if *ttl >= 0 => Some(*ttl),
+        RedisReply::Int(-2) => return SourceKey::Missing,
+        RedisReply::Int(ttl) if *ttl >= 0 => Some(*ttl),
         _ => None,
     };
     let value = match (key_type, value) {
-        ("string", Value::BulkString(text)) => ImportedValue::Text(Base64Bytes(text.clone())),
-        ("hash", Value::Array(items)) if !items.is_empty() => {
-            ImportedValue::Hash(parse_fields(items.iter()))
+        ("string", RedisReply::Bulk(text)) => ImportedValue::Text(Base64Bytes(text.clone())),
+        ("hash", RedisReply::Array(items)) if !items.is_empty() => {
+            ImportedValue::Hash(parse_fields(items))
         }
-        ("hash", Value::Map(pairs)) if !pairs.is_empty() => ImportedValue::Hash(parse_fields(
-            pairs.iter().flat_map(|(name, value)| [name, value]),
-        )),
-        ("list", Value::Array(items)) if items.len() > LIST_ELEMENTS_MAX => {
+        ("list", RedisReply::Array(items)) if items.len() > LIST_ELEMENTS_MAX => {
             return SourceKey::Unsupported("it is too large");
         }
-        ("list", Value::Array(items)) if !items.is_empty() => {
+        ("list", RedisReply::Array(items)) if !items.is_empty() => {
             ImportedValue::List(items.iter().map(to_bytes).collect())
         }
         _ => return SourceKey::Missing,
@@ -239,18 +243,17 @@ fn parse_key(key_type: &str, pairs: &mut std::slice::ChunksExact<'_, Value>) -> 
     }
 }
 
-fn to_bytes(value: &Value) -> Base64Bytes {
+fn to_bytes(value: &RedisReply) -> Base64Bytes {
     match value {
-        Value::BulkString(bytes) => Base64Bytes(bytes.clone()),
+        RedisReply::Bulk(bytes) => Base64Bytes(bytes.clone()),
         _ => Base64Bytes(Vec::new()),
     }
 }
 
-fn parse_fields<'a>(items: impl Iterator<Item = &'a Value>) -> Vec<(Base64Bytes, Base64Bytes)> {
-    let items: Vec<Base64Bytes> = items.map(to_bytes).collect();
+fn parse_fields(items: &[RedisReply]) -> Vec<(Base64Bytes, Base64Bytes)> {
     items
         .chunks_exact(2)
-        .map(|pair| (pair[0].clone(), pair[1].clone()))
+        .map(|pair| (to_bytes(&pair[0]), to_bytes(&pair[1])))
         .collect()
 }
 
@@ -268,19 +271,18 @@ pub(super) fn value_bytes(value: &ImportedValue) -> usize {
 }
 
 fn forward_changes(
-    connection: &mut Connection,
+    client: RedisClient,
     channel: &str,
     pattern: &str,
     sender: &SyncSender<Vec<u8>>,
-) -> RedisResult<()> {
-    let mut subscription = connection.as_pubsub();
-    subscription.psubscribe(pattern)?;
+) -> Result<(), RedisError> {
+    let mut subscription = client.subscribe(pattern)?;
     loop {
-        let message = subscription.get_message()?;
-        let Some(key) = message.get_channel_name().strip_prefix(channel) else {
+        let name = subscription.next_channel()?;
+        let Some(key) = name.strip_prefix(channel.as_bytes()) else {
             continue;
         };
-        if let Err(TrySendError::Disconnected(_)) = sender.try_send(key.as_bytes().to_vec()) {
+        if let Err(TrySendError::Disconnected(_)) = sender.try_send(key.to_vec()) {
             return Ok(());
         }
     }
@@ -295,28 +297,23 @@ fn escape_pattern(text: &str) -> String {
     text.chars().flat_map(escape).collect()
 }
 
-/// `secret` is the password, or an address that may contain one.
-fn connection_error(e: &RedisError, secret: &str) -> Failure {
+fn connection_error(cause: &str) -> Failure {
     let hint =
         "check the address: redis://[user:password@]host[:port][/db]; rediss:// is not supported";
-    Failure::because(
-        "cannot reach the Redis server",
-        hide_secrets(&e.to_string(), &[secret]),
-        hint,
-    )
+    Failure::because("cannot reach the Redis server", cause, hint)
 }
 
-fn command_error(e: &RedisError) -> Failure {
-    if let Some(kind) = e.is_io_error().then_some(io::ErrorKind::Other) {
-        let hint = "run the command again; it skips the keys that were copied";
-        return Failure::because(
-            "lost the connection to the Redis server",
-            format_args!("{e} ({kind})"),
-            hint,
-        );
+fn command_error(error: RedisError) -> Failure {
+    match error {
+        RedisError::Connection(cause) => {
+            let hint = "run the command again; it skips the keys that were copied";
+            Failure::because("lost the connection to the Redis server", cause, hint)
+        }
+        RedisError::Refused(cause) => {
+            let hint = "allow this user to run SCAN, TYPE, PTTL, GET, HGETALL and LRANGE";
+            Failure::because("the Redis server refused a command", cause, hint)
+        }
     }
-    let hint = "allow this user to run SCAN, TYPE, PTTL, GET, HGETALL and LRANGE";
-    Failure::because("the Redis server refused a command", e, hint)
 }
 
 #[cfg(test)]
