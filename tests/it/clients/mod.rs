@@ -1,8 +1,8 @@
 //! Clients: unmodified session stores of Node, Python, PHP, Ruby and Go use the Redis port.
 //!
-//! Each script in `tests/clients` acts as an app: it begins a session through one node, reads and
-//! changes it through another, checks its deadline, signs in and out. Each must also pass with a
-//! real redis-server, which proves that it expects nothing that Redis does not do.
+//! Each script in `tests/support/clients` acts as an app: it begins a session through one node,
+//! reads and changes it through another, checks its deadline, signs in and out. Each must also pass
+//! with a real redis-server, which proves that it expects nothing that Redis does not do.
 //!
 //! `wire` replays the commands of clients that cannot be installed here. `tools` covers redis-cli,
 //! redis-benchmark and the Rust client, `late` a save after the end of a session, `cookies` the
@@ -115,7 +115,7 @@ pub fn installed() -> PathBuf {
 }
 
 pub fn scripts() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/clients")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/clients")
 }
 
 /// A Redis server or cluster under test, its addresses and credentials.

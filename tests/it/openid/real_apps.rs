@@ -158,7 +158,7 @@ impl Drop for RunningApp {
     }
 }
 
-/// Copies a program of `tests/clients`, with the settings in the place of the line `SETTINGS`.
+/// Copies a program of `tests/support/clients`, and replaces its line `SETTINGS` with the settings.
 fn write_program(dir: &Path, program: &str, port: &str, settings: &str) {
     // if root starts Apache, its workers run as another user
     std::fs::set_permissions(dir, PermissionsExt::from_mode(0o755)).expect("set the mode");

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from mcp.server.mcpserver import Context
 
-server = runpy.run_path(str(Path(__file__).parents[2] / "cluster/examples/mcp_server.py"))["server"]
+server = runpy.run_path(str(Path(__file__).parents[3] / "cluster/examples/mcp_server.py"))["server"]
 released: defaultdict[str, asyncio.Event] = defaultdict(asyncio.Event)
 
 

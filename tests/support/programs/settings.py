@@ -6,7 +6,7 @@ from pathlib import Path
 
 from checks import expect
 
-MANUAL = Path(__file__).resolve().parents[2] / "docs/integrate/tested-apps.md"
+MANUAL = Path(__file__).resolve().parents[3] / "docs/integrate/tested-apps.md"
 
 
 def block(heading, language):
@@ -32,6 +32,6 @@ def substitute(text, replacements):
     """
     text = re.sub(r"(?m)^[ \t]*#.*\n", "", text)
     for old in replacements:
-        expect(old in text, f"the settings do not contain {old}; hint: adapt tests/real_programs to the example")
+        expect(old in text, f"the settings do not contain {old}; hint: adapt tests/support/programs to the example")
     longest_first = sorted(replacements, key=len, reverse=True)
     return re.sub("|".join(map(re.escape, longest_first)), lambda old: str(replacements[old[0]]), text)

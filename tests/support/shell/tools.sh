@@ -72,9 +72,9 @@ plan_ci_tools() {
     need python3 python3
     need_library python3-venv python3 -c 'import ensurepip, venv'
     if [ "$(cat "$target/clients/installed" 2> /dev/null)" != "$(clients_checksum)" ]; then
-        plan install_clients "into $target/clients: the packages of npm and PyPI that tests/clients names"
+        plan install_clients "into $target/clients: the packages of npm and PyPI that tests/support/clients names"
     fi
-    if ! cmp --silent tests/scripts/requirements.txt "$target/linters/installed"; then
+    if ! cmp --silent tests/support/shell/requirements.txt "$target/linters/installed"; then
         plan install_linters "into $target/linters: shellcheck and ruff, from PyPI"
     fi
 }
@@ -202,12 +202,12 @@ install_venv() {
 }
 
 install_linters() {
-    install_venv "$target/linters" tests/scripts/requirements.txt &&
-        cp tests/scripts/requirements.txt "$target/linters/installed"
+    install_venv "$target/linters" tests/support/shell/requirements.txt &&
+        cp tests/support/shell/requirements.txt "$target/linters/installed"
 }
 
 clients_checksum() {
-    cat tests/clients/{package.json,requirements*.txt,redigo.go} cluster/examples/profile.go | sha256sum
+    cat tests/support/clients/{package.json,requirements*.txt,redigo.go} cluster/examples/profile.go | sha256sum
 }
 
 install_clients() {
@@ -215,15 +215,15 @@ install_clients() {
     # the scripts use several versions of one package, which contradicts the peer dependencies
     local npm=(npm install --prefix "$folder" --legacy-peer-deps --no-audit --no-fund --loglevel=error)
     local go=(env GOCACHE="$folder/go-cache" GO111MODULE=off GOFLAGS='' GOPATH=/usr/share/gocode go build)
-    mkdir -p "$folder" && cp tests/clients/package.json "$folder/" && "${npm[@]}" || return 1
+    mkdir -p "$folder" && cp tests/support/clients/package.json "$folder/" && "${npm[@]}" || return 1
     # Debian's Node may be too old for these packages
     if [ "$(node --print 'process.features.require_module')" != true ]; then
         "${npm[@]}" --no-save node@20.20.2 || return 1
     fi
     for venv in '' -5 -4 -mcp; do
-        install_venv "$folder/venv$venv" "tests/clients/requirements$venv.txt" || return 1
+        install_venv "$folder/venv$venv" "tests/support/clients/requirements$venv.txt" || return 1
     done
-    "${go[@]}" -o "$folder/redigo" tests/clients/redigo.go &&
+    "${go[@]}" -o "$folder/redigo" tests/support/clients/redigo.go &&
         "${go[@]}" -o "$folder/profile" cluster/examples/profile.go &&
         clients_checksum > "$folder/installed"
 }
