@@ -5,7 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_control::protocol::{ExportedHash, ImportRow, Locale};
+use sojourn_base::locale::Locale;
+use sojourn_identity::ImportRow;
+use sojourn_identity::passwords::ExportedHash;
 use unicode_normalization::UnicodeNormalization;
 
 use super::column_names::{Field, Meaning, quote};

@@ -5,7 +5,7 @@
 
 use std::ops::ControlFlow;
 
-use sojourn_control::protocol::{ImportRow, RejectedRow};
+use sojourn_identity::{ImportRow, RejectedRow};
 
 use super::column_names::{Field, Naming};
 use super::plan::{Plan, field_names};

@@ -1,6 +1,7 @@
 //! Import: reads the files that operators have, and turns their accounts into import rows.
 //!
-//! It may use only `sojourn-control`, for the type of these rows. The node checks and stores them.
+//! It may use `sojourn-identity` and `sojourn-base`, for the type of these rows. The node checks and
+//! stores them.
 //!
 //! The reader of a format only yields records, which are values with names (`record`). `import`
 //! has it read the file twice. The first pass finds out what each column holds (`survey`), so that
@@ -39,7 +40,7 @@ use std::ops::ControlFlow;
 
 use import::Import;
 use record::Step;
-use sojourn_control::protocol::{ImportRow, RejectedRow};
+use sojourn_identity::{ImportRow, RejectedRow};
 use text::TextFile;
 
 /// The longest record, in bytes. A longer one usually means that a quote is missing.

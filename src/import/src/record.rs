@@ -5,7 +5,7 @@
 
 use std::io;
 
-use sojourn_control::protocol::ExportedHash;
+use sojourn_identity::passwords::ExportedHash;
 
 use super::FileError;
 

@@ -15,7 +15,8 @@ mod workbooks;
 use std::io::Cursor;
 use std::ops::ControlFlow;
 
-use sojourn_control::protocol::{ExportedHash, ImportRow};
+use sojourn_identity::ImportRow;
+use sojourn_identity::passwords::ExportedHash;
 
 use super::{FileError, FileRecord, ReadOptions, read_accounts};
 
