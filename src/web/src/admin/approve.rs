@@ -9,7 +9,7 @@ use sojourn_base::text::Text;
 use sojourn_identity::settings::ServiceView;
 use sojourn_identity::{AccountView, PeopleOrder, PeopleSearch, PeopleView};
 
-use super::bulk::find_bulk_notice;
+use super::bulk_result::find_bulk_notice;
 use super::group_choices::{GroupChoice, GroupChoices};
 use super::people_table::PersonRow;
 use crate::{HttpResponse, Owner, Page, WebContext};

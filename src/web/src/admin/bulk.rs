@@ -10,51 +10,16 @@ use sojourn_base::text::Text;
 use sojourn_identity::{BulkAction, PeopleOrder};
 
 use super::approve::APPROVE_PATH;
+use super::bulk_result::{Refusal, describe_result, find_action};
 use super::group_choices::{GroupChoice, GroupChoices, check_groups_exist};
 use super::groups::group_href;
 use super::people_query::PeopleQuery;
 use super::people_table::PersonRow;
 use super::settings_frame::with_query;
 use crate::layout::FormError;
-use crate::layout::console::{count_people, format_count};
 use crate::server::form::Form;
 use crate::server::response;
-use crate::{HttpResponse, Owner, Page, ProblemDetails, WebContext};
-
-const ACTIONS: [(&str, BulkAction); 7] = [
-    ("approve", BulkAction::Approve),
-    ("verify", BulkAction::ApproveAndVerify),
-    ("decline", BulkAction::Decline),
-    ("disable", BulkAction::Disable),
-    ("end-sessions", BulkAction::EndSessions),
-    ("join", BulkAction::Join),
-    ("leave", BulkAction::Leave),
-];
-
-fn find_action(name: &str) -> Option<BulkAction> {
-    let found = ACTIONS.iter().find(|(known, _)| *known == name);
-    found.map(|(_, action)| *action)
-}
-
-/// The notice for `?done=ACTION&count=NUMBER`.
-pub(super) fn find_bulk_notice(query: &Form) -> Option<Text> {
-    let count = query.raw("count").parse().ok()?;
-    describe_result(find_action(query.raw("done"))?, count)
-}
-
-fn describe_result(action: BulkAction, count: u64) -> Option<Text> {
-    let are = format_count(count, "person is", "people are");
-    let words = match action {
-        _ if count == 0 => return None,
-        BulkAction::Approve | BulkAction::ApproveAndVerify => format!("{are} approved."),
-        BulkAction::Decline => format!("{are} declined. You find them under Disabled."),
-        BulkAction::Disable => format!("{are} disabled, and signed out everywhere."),
-        BulkAction::EndSessions => format!("{are} signed out everywhere."),
-        BulkAction::Join => format!("{} joined.", count_people(count)),
-        BulkAction::Leave => format!("{are} taken out."),
-    };
-    Some(words.into())
-}
+use crate::{HttpResponse, Owner, Page, WebContext};
 
 /// Fields: `do`, the action; `id[]`; `all` for the ids in `shown[]`, or without these for all matches
 /// of `list`; `after`, where the next batch of matches begins; `group[]`; `email_verified`; `from`,
@@ -179,46 +144,6 @@ async fn change_people(
     administration
         .change_people(admin, &form.ids, form.action, form.groups.clone())
         .await
-}
-
-/// Someone who was not changed, and why.
-#[derive(Debug, Clone, Serialize)]
-pub(super) struct Refusal {
-    /// The email address, or the id if the account is gone.
-    pub who: String,
-    pub why: Text,
-}
-
-impl Refusal {
-    pub fn new(who: String, error: Error, admin: &Owner<'_>) -> Self {
-        let why = match error {
-            Error::NotFound("user") => "This account no longer exists.".into(),
-            error => ProblemDetails::from_error(error, &admin.request.path).detail,
-        };
-        Self { who, why }
-    }
-
-    pub async fn list(
-        context: &WebContext,
-        admin: &Owner<'_>,
-        refused: Vec<(String, Error)>,
-    ) -> Result<Vec<Self>> {
-        let ids = refused.iter().map(|(id, _)| id.clone()).collect();
-        let people = context
-            .identity
-            .administration
-            .show_people(admin, ids)
-            .await?;
-        let describe = |(id, error): (String, Error)| {
-            let person = people.iter().find(|it| it.account.id == id);
-            Self::new(
-                person.map_or(id, |it| it.account.email.clone()),
-                error,
-                admin,
-            )
-        };
-        Ok(refused.into_iter().map(describe).collect())
-    }
 }
 
 /// The question, below the result of the batch before.

@@ -5,7 +5,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::BULK_PEOPLE_MAX;
 use sojourn_identity::{BulkAction, ListedPerson, split_pasted_list};
 
-use super::bulk::Refusal;
+use super::bulk_result::Refusal;
 use super::group_choices::check_groups_exist;
 use crate::server::form::Form;
 use crate::{Owner, WebContext};

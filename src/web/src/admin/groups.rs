@@ -8,7 +8,7 @@ use sojourn_base::text::Text;
 use sojourn_identity::Actor;
 use sojourn_identity::settings::{GroupChange, GroupView, ServiceView, membership_edit};
 
-use super::bulk::find_bulk_notice;
+use super::bulk_result::find_bulk_notice;
 use super::consent::Asking;
 use super::group_choices::{GroupChoice, GroupChoices};
 use super::group_members::{PastedMembers, add_pasted};

@@ -13,7 +13,7 @@ use sojourn_identity::{
 
 use super::LinkBox;
 use super::action_names::{WITHDRAW, find_notice};
-use super::bulk::Refusal;
+use super::bulk_result::Refusal;
 use super::group_choices::{GroupChoice, GroupChoices, check_groups_exist};
 use super::people::{ViewTab, list_views};
 use super::people_query::PeopleQuery;

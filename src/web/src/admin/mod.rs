@@ -23,6 +23,7 @@ mod app;
 mod approve;
 mod apps;
 mod bulk;
+mod bulk_result;
 mod change_words;
 mod changes;
 mod chart;

@@ -10,7 +10,7 @@ use sojourn_identity::{
 };
 
 use super::action_names::find_notice;
-use super::bulk::find_bulk_notice;
+use super::bulk_result::find_bulk_notice;
 use super::people_query::PeopleQuery;
 use super::people_table::PeopleTable;
 use crate::{HttpResponse, Owner, Page, WebContext};

@@ -6,40 +6,18 @@
 
 use hyper::StatusCode;
 use hyper::header::{self, HeaderValue};
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use sojourn_base::config::Demand;
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::{Arrival, Event};
 
+use super::arrival_url::ARRIVAL_PATH;
 use super::original_request::OriginalRequest;
 use super::other_domains::{self, host_cookie_name};
-use super::proxy_headers::split_url;
 use super::{ProxyDialect, denied_page, guests, requested_sign_in_page};
 use crate::server::form::Form;
 use crate::server::response;
 use crate::signin::enter_link::enter_path;
-use crate::signin::redirect::origin_of;
 use crate::{HttpResponse, ProblemDetails, Request, WebContext};
-
-pub(super) const ARRIVAL_PATH: &str = "/.sojourn/enter";
-
-/// Encodes little, because proxies limit the length of a URL.
-const ENCODED_IN_QUERY: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.');
-
-/// The URL at which a browser redeems `ticket`, and then continues at `url`. That must be an
-/// absolute URL on the ticket's host.
-pub(crate) fn arrival_url(url: &str, ticket: &str) -> String {
-    let origin = origin_of(url);
-    let rest = &url[origin.len()..];
-    let slash = if rest.starts_with('/') { "" } else { "/" };
-    let to = utf8_percent_encode(rest, ENCODED_IN_QUERY);
-    format!("{origin}{ARRIVAL_PATH}?ticket={ticket}&to={slash}{to}")
-}
-
-/// Whether this URL is one at which tickets arrive.
-pub(super) fn is_arrival_url(url: &str) -> bool {
-    split_url(url).is_some_and(|url| url.uri.split(['?', '#']).next() == Some(ARRIVAL_PATH))
-}
 
 /// Answers a proxy that asks about [`ARRIVAL_PATH`]. Query of the original request: `ticket`, `to`.
 pub(super) async fn receive(

@@ -11,7 +11,7 @@ use sojourn_base::text::text;
 use sojourn_identity::access::{AccessDecision, AccessTarget};
 use sojourn_identity::keys::ValidKey;
 
-use super::arrival::arrival_url;
+use super::arrival_url::arrival_url;
 use super::original_request::OriginalRequest;
 use super::{ProxyDialect, keys};
 use crate::layout::time_format::DisplayTime;

@@ -11,7 +11,8 @@
 
 mod agents;
 mod allowed_users;
-pub(crate) mod arrival;
+mod arrival;
+mod arrival_url;
 mod conditions;
 pub mod denied_page;
 mod doctor_log;
@@ -227,7 +228,7 @@ async fn check_access(
     if original.is_doctor_probe() {
         context.doctor_log.record(request);
     }
-    if original.target.path() == Some(arrival::ARRIVAL_PATH) {
+    if original.target.path() == Some(arrival_url::ARRIVAL_PATH) {
         return Box::pin(arrival::receive(context, request, &original, dialect)).await;
     }
     let mut response = if agents::has_token(request) {

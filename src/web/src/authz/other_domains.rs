@@ -5,7 +5,7 @@
 //! 3. `arrival` exchanges the ticket for the host cookie, which only forward auth reads.
 //!
 //! The digest need not survive a sign-in: the browser returns to the service, and takes the steps
-//! again without seeing a page. `arrival` and this file import each other, as halves of one exchange.
+//! again without seeing a page.
 
 use sojourn_base::config::Demand;
 use sojourn_base::error::Result;
@@ -13,7 +13,7 @@ use sojourn_base::random;
 use sojourn_identity::access::AccessTarget;
 use sojourn_identity::{BindDigest, Cookies, Visitor};
 
-use super::arrival::{arrival_url, is_arrival_url};
+use super::arrival_url::{arrival_url, is_arrival_url};
 use super::denied_page;
 use super::original_request::OriginalRequest;
 use super::proxy_headers::split_url;

@@ -14,9 +14,7 @@ use sojourn_base::text::text;
 use sojourn_languages::Language;
 
 use crate::account::paths::CONFIRM_PATH;
-use crate::oauth::authorize::ANSWER_FIELDS;
-use crate::oauth::logout::CONFIRMED;
-use crate::oauth::request_url::{AUTHORIZE_PATH, encode_fields};
+use crate::oauth::request_url::{ANSWER_FIELDS, AUTHORIZE_PATH, CONFIRMED, encode_fields};
 use crate::server::form::Form;
 use crate::server::request::is_unsafe;
 use crate::server::response;

@@ -12,7 +12,7 @@ use sojourn_identity::{AuthorizationStep, ConsentAnswer, ConsentPrompt, DeniedAu
 
 use super::agent_pages::{AgentConsentPage, show_refusal};
 use super::departure::{post_to_origin, redirect_to_origin};
-use super::request_url::{AUTHORIZE_PATH, encode_fields};
+use super::request_url::{ANSWER_FIELDS, AUTHORIZE_PATH, encode_fields};
 use super::{MessageLink, MessagePage, redirect_with_fields};
 use crate::account::paths::CONFIRM_PATH;
 use crate::language::of_app;
@@ -22,10 +22,6 @@ use crate::signin::redirect::next_query;
 use crate::signin::waiting::WaitingPage;
 use crate::start::titles::title_of_app;
 use crate::{HttpResponse, Page, Request, Viewer, WebContext, WebSettings, app_try};
-
-/// Fields of the form for consent that are not part of the app's request: the prompt, and the
-/// button.
-pub(crate) const ANSWER_FIELDS: [&str; 2] = ["consent", "answer"];
 
 /// `GET /oauth/authorize`
 pub async fn authorize(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {

@@ -9,14 +9,12 @@ use sojourn_base::text::{Text, text};
 use sojourn_identity::{LogoutStep, WayBack};
 
 use super::departure::redirect_to_origin;
+use super::request_url::CONFIRMED;
 use super::{LOGOUT_PATH, MessageLink, MessagePage, redirect_with_fields};
 use crate::server::request::is_cross_site;
 use crate::server::response;
 use crate::signin::signout::SignOutPage;
 use crate::{HttpResponse, Viewer, WebContext};
-
-/// The field of our page that asks.
-pub(crate) const CONFIRMED: &str = "confirmed";
 
 /// `GET /oauth/logout`
 pub async fn log_out(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {

@@ -8,6 +8,13 @@ pub(crate) const RESTART_PATH: &str = "/oauth/restart";
 
 pub(crate) const AUTHORIZE_PATH: &str = "/oauth/authorize";
 
+/// Fields of the form for consent that are not part of the app's request: the prompt, and the
+/// button.
+pub(crate) const ANSWER_FIELDS: [&str; 2] = ["consent", "answer"];
+
+/// The field of the form that asks before a sign-out. It is not part of the app's request either.
+pub(crate) const CONFIRMED: &str = "confirmed";
+
 /// Characters of names and values that are encoded in a query: all but the unreserved ones (RFC
 /// 3986, section 2.3).
 pub(super) const QUERY: &AsciiSet = &NON_ALPHANUMERIC
