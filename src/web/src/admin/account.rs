@@ -11,7 +11,7 @@ use sojourn_identity::activity::ActivityQuery;
 use sojourn_identity::{FactorType, FactorView, LiveSession, OneTimeLink};
 
 use super::account_access::AccessRow;
-use super::action_names::find_notice;
+use super::action_names::{GONE, find_notice};
 use super::activity::{find_first_change, load_newest};
 use super::event_rows::EventRow;
 use super::group_choices::{GroupChoice, GroupChoices};
@@ -51,7 +51,7 @@ pub async fn show_account(context: &WebContext, admin: &Owner<'_>) -> Result<Htt
 
 pub(super) fn redirect_if_gone(shown: Result<HttpResponse>) -> Result<HttpResponse> {
     match shown {
-        Err(Error::NotFound("user")) => response::redirect(&format!("{PEOPLE_PATH}?did=gone")),
+        Err(Error::NotFound("user")) => response::redirect(&format!("{PEOPLE_PATH}?did={GONE}")),
         other => other,
     }
 }

@@ -1,66 +1,99 @@
 //! The names of an admin's actions in forms and URLs, and the notice that follows each.
 
+use sojourn_base::error::{Error, Result};
 use sojourn_base::text::Text;
 use sojourn_identity::{AdminAction, Role};
 
-/// The names of the actions.
-pub(super) const ACTIONS: [(&str, AdminAction); 11] = [
-    ("approve", AdminAction::Approve),
-    ("verify", AdminAction::ApproveAndVerify),
-    ("disable", AdminAction::Disable),
-    ("enable", AdminAction::Enable),
-    ("make-admin", AdminAction::MakeAdmin),
-    ("remove-admin", AdminAction::RemoveAdmin),
-    ("make-support", AdminAction::SetRole(Some(Role::Support))),
-    ("make-auditor", AdminAction::SetRole(Some(Role::Auditor))),
-    ("remove-role", AdminAction::SetRole(None)),
-    ("reset-factors", AdminAction::ResetFactors),
-    ("end-sessions", AdminAction::EndSessions),
-];
+/// What an admin does to one account.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Action {
+    Change(AdminAction),
+    /// Sends a link to set a new password by email, or shows it if there is no mail server.
+    Recover,
+    FormOnly(FormAction),
+}
 
-/// The action that mails a link to set a new password, or shows it without mail.
-pub(super) const RECOVER: &str = "recover";
+/// An action that the JSON API lacks: its form has further fields, or no account is left to return.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum FormAction {
+    Delete,
+    EndSession,
+    RevokeToken,
+    RevokeAgent,
+    SetGroups,
+    SetDetails,
+    SetEmail,
+    SetExpiry,
+}
 
-/// The actions that only forms have.
-pub(super) const DELETE: &str = "delete";
-
-pub(super) const END_SESSION: &str = "end-session";
-
-pub(super) const REVOKE_TOKEN: &str = "revoke-token";
-
-pub(super) const REVOKE_AGENT: &str = "revoke-agent";
-
-pub(super) const SET_GROUPS: &str = "groups";
-
-pub(super) const SET_DETAILS: &str = "details";
-
-pub(super) const SET_EMAIL: &str = "email";
-
-pub(super) const SET_EXPIRY: &str = "expiry";
+impl Action {
+    /// The action with this name.
+    ///
+    /// # Errors
+    /// `NotFound` for an unknown name.
+    pub(crate) fn parse(name: &str) -> Result<Self> {
+        Ok(match name {
+            "approve" => Self::Change(AdminAction::Approve),
+            "verify" => Self::Change(AdminAction::ApproveAndVerify),
+            "disable" => Self::Change(AdminAction::Disable),
+            "enable" => Self::Change(AdminAction::Enable),
+            "make-admin" => Self::Change(AdminAction::MakeAdmin),
+            "remove-admin" => Self::Change(AdminAction::RemoveAdmin),
+            "make-support" => Self::Change(AdminAction::SetRole(Some(Role::Support))),
+            "make-auditor" => Self::Change(AdminAction::SetRole(Some(Role::Auditor))),
+            "remove-role" => Self::Change(AdminAction::SetRole(None)),
+            "reset-factors" => Self::Change(AdminAction::ResetFactors),
+            "end-sessions" => Self::Change(AdminAction::EndSessions),
+            "recover" => Self::Recover,
+            "delete" => Self::FormOnly(FormAction::Delete),
+            "end-session" => Self::FormOnly(FormAction::EndSession),
+            "revoke-token" => Self::FormOnly(FormAction::RevokeToken),
+            "revoke-agent" => Self::FormOnly(FormAction::RevokeAgent),
+            "groups" => Self::FormOnly(FormAction::SetGroups),
+            "details" => Self::FormOnly(FormAction::SetDetails),
+            "email" => Self::FormOnly(FormAction::SetEmail),
+            "expiry" => Self::FormOnly(FormAction::SetExpiry),
+            _ => return Err(Error::NotFound("action")),
+        })
+    }
+}
 
 /// The notice after an invitation was withdrawn.
 pub(super) const WITHDRAW: &str = "withdraw";
 
+/// The notice about an account that was deleted meanwhile.
+pub(super) const GONE: &str = "gone";
+
 /// The notice that `?did=…` shows after an action. Other values show nothing.
 pub(super) fn find_notice(did: &str) -> Option<Text> {
     let words = match did {
-        RECOVER => "A link to set a new password is on its way by email.",
-        DELETE => describe_result(AdminAction::Delete),
-        END_SESSION => "The session is revoked.",
-        REVOKE_TOKEN => "It is revoked. Whoever used it has lost access.",
-        REVOKE_AGENT => "The agent no longer has access.",
-        SET_GROUPS => "The groups are saved.",
-        SET_DETAILS => "The details are saved.",
-        SET_EMAIL => "The email address is changed. This person signs in with it from now on.",
-        SET_EXPIRY => "The expiry date is saved.",
         WITHDRAW => "The invitation is withdrawn. Its link does not work any more.",
-        "gone" => "This account no longer exists.",
-        name => describe_result(find_action(name)?),
+        GONE => "This account no longer exists.",
+        name => match Action::parse(name).ok()? {
+            Action::Change(action) => describe_change(action),
+            Action::Recover => "A link to set a new password is on its way by email.",
+            Action::FormOnly(action) => describe_form_action(action),
+        },
     };
     Some(words.into())
 }
 
-fn describe_result(action: AdminAction) -> &'static str {
+fn describe_form_action(action: FormAction) -> &'static str {
+    match action {
+        FormAction::Delete => describe_change(AdminAction::Delete),
+        FormAction::EndSession => "The session is revoked.",
+        FormAction::RevokeToken => "It is revoked. Whoever used it has lost access.",
+        FormAction::RevokeAgent => "The agent no longer has access.",
+        FormAction::SetGroups => "The groups are saved.",
+        FormAction::SetDetails => "The details are saved.",
+        FormAction::SetEmail => {
+            "The email address is changed. This person signs in with it from now on."
+        }
+        FormAction::SetExpiry => "The expiry date is saved.",
+    }
+}
+
+fn describe_change(action: AdminAction) -> &'static str {
     match action {
         AdminAction::Approve => "The account is approved.",
         AdminAction::ApproveAndVerify => {
@@ -79,9 +112,4 @@ fn describe_result(action: AdminAction) -> &'static str {
         AdminAction::EndSessions => "All sessions of the account are revoked.",
         AdminAction::Delete => "The account is deleted.",
     }
-}
-
-pub(super) fn find_action(name: &str) -> Option<AdminAction> {
-    let found = ACTIONS.iter().find(|(known, _)| *known == name);
-    found.map(|(_, action)| *action)
 }

@@ -1,8 +1,5 @@
 //! Actions: what admins do to one account, by a form in `/admin` or by the JSON API, which share
 //! the names.
-//!
-//! The API lacks the actions whose forms have further fields, and the deletion, after which there
-//! is no account to return.
 
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::settings::membership_edit;
@@ -11,10 +8,7 @@ use sojourn_identity::{
 };
 
 use super::account::AccountPage;
-use super::action_names::{
-    DELETE, END_SESSION, RECOVER, REVOKE_AGENT, REVOKE_TOKEN, SET_DETAILS, SET_EMAIL, SET_EXPIRY,
-    SET_GROUPS, find_action,
-};
+use super::action_names::{Action, FormAction, GONE};
 use super::group_choices::{check_groups_exist, find_unknown_group};
 use super::people_query::PeopleQuery;
 use super::settings_frame::with_query;
@@ -25,46 +19,51 @@ use crate::server::form::Form;
 use crate::server::response;
 use crate::{HttpResponse, Owner, WebContext};
 
-/// Does what the name says to the account with this id. Returns a link that the admin must hand
-/// over.
+/// Applies an action to the account with this id. Returns a link that the admin must hand over.
 ///
 /// # Errors
-/// `NotFound` for an unknown name; those of [`sojourn_identity::Administration::change_account_as_admin`] and
+/// `NotFound` for an action that needs a form; those of [`sojourn_identity::Administration::change_account_as_admin`] and
 /// [`sojourn_identity::Administration::send_recovery_link`].
 pub(crate) async fn run_action(
     identity: &Identity,
     admin: Actor<'_>,
     id: &str,
-    name: &str,
+    action: Action,
 ) -> Result<Option<OneTimeLink>> {
-    if name == RECOVER {
-        return identity.administration.send_recovery_link(admin, id).await;
+    let administration = &identity.administration;
+    match action {
+        Action::Change(change) => administration
+            .change_account_as_admin(admin, id, change)
+            .await
+            .map(|()| None),
+        Action::Recover => administration.send_recovery_link(admin, id).await,
+        Action::FormOnly(_) => Err(Error::NotFound("action")),
     }
-    let action = find_action(name).ok_or(Error::NotFound("action"))?;
-    identity
-        .administration
-        .change_account_as_admin(admin, id, action)
-        .await
-        .map(|()| None)
 }
 
 /// Does what a form asks for. Returns a link that the admin must hand over.
 async fn run_form(
     context: &WebContext,
     admin: Actor<'_>,
-    name: &str,
+    action: Action,
     form: &Form,
 ) -> Result<Option<OneTimeLink>> {
     let identity = &context.identity;
     let id = form.text("id")?;
-    let result = match name {
-        DELETE => {
+    let action = match action {
+        Action::Change(_) | Action::Recover => {
+            return run_action(identity, admin, id, action).await;
+        }
+        Action::FormOnly(action) => action,
+    };
+    let result = match action {
+        FormAction::Delete => {
             identity
                 .administration
                 .change_account_as_admin(admin, id, AdminAction::Delete)
                 .await
         }
-        END_SESSION => match identity
+        FormAction::EndSession => match identity
             .administration
             .end_session_as_admin(admin, id, form.text("session")?)
             .await
@@ -73,7 +72,7 @@ async fn run_form(
             Err(Error::NotFound("session")) => Ok(()),
             result => result,
         },
-        REVOKE_TOKEN => match identity
+        FormAction::RevokeToken => match identity
             .administration
             .revoke_token(admin, id, form.text("token")?)
             .await
@@ -82,12 +81,12 @@ async fn run_form(
             Err(Error::NotFound("token")) => Ok(()),
             result => result,
         },
-        REVOKE_AGENT => {
+        FormAction::RevokeAgent => {
             let handle = form.text("agent")?;
             identity.agents.revoke_as_admin(admin, id, handle).await
         }
-        SET_GROUPS => change_groups(context, admin, form).await,
-        SET_EXPIRY => {
+        FormAction::SetGroups => change_groups(context, admin, form).await,
+        FormAction::SetExpiry => {
             let edit = UserEdit {
                 expiry: Some(parse_expiry(form.text("expires_at")?)?),
                 ..UserEdit::default()
@@ -97,21 +96,20 @@ async fn run_form(
                 .edit_account_as_admin(admin, id, edit)
                 .await
         }
-        SET_DETAILS => {
+        FormAction::SetDetails => {
             let edit = read_details(identity, form)?;
             identity
                 .accounts
                 .edit_account_as_admin(admin, id, edit)
                 .await
         }
-        SET_EMAIL => {
+        FormAction::SetEmail => {
             let is_verified = form.is_checked("email_verified");
             identity
                 .administration
                 .set_email_as_admin(admin, id, form.text("email")?, is_verified)
                 .await
         }
-        _ => return run_action(identity, admin, id, name).await,
     };
     result.map(|()| None)
 }
@@ -176,21 +174,29 @@ pub async fn submit(context: &WebContext, admin: &Owner<'_>) -> Result<HttpRespo
         let target = format!("{PEOPLE_PATH}?did={did}&{}", list.encode());
         response::redirect(target.trim_end_matches('&'))
     };
-    let action = admin.request.param("action");
-    let name = match action {
+    let form_name = admin.request.param("action");
+    let name = match form_name {
         "approve" if form.is_checked("email_verified") => "verify",
         "role" => form.text("role")?,
         name => name,
     };
     let typed_groups = read_typed_groups(&form)?;
     let has_new_group = find_unknown_group(context, &typed_groups).await?.is_some();
-    match run_form(context, admin.into(), name, &form).await {
+    let action = Action::parse(name)?;
+    let is_deletion = matches!(action, Action::FormOnly(FormAction::Delete));
+    let sets_groups = matches!(action, Action::FormOnly(FormAction::SetGroups));
+    let has_form_page = form_name == "role"
+        || matches!(
+            action,
+            Action::FormOnly(FormAction::SetDetails | FormAction::SetEmail | FormAction::SetExpiry)
+        );
+    match run_form(context, admin.into(), action, &form).await {
         Ok(Some(link)) => admin.show(
             &AccountPage::load(context, admin, &form)
                 .await?
                 .with_link(link),
         ),
-        Ok(None) if form.text("from")? == "account" && name != DELETE => {
+        Ok(None) if form.text("from")? == "account" && !is_deletion => {
             let mut target = format!("{}&did={name}", with_query(ACCOUNT_PATH, "id", id));
             if has_new_group {
                 target.push_str("&new-group");
@@ -201,8 +207,8 @@ pub async fn submit(context: &WebContext, admin: &Owner<'_>) -> Result<HttpRespo
             response::redirect(&target)
         }
         Ok(None) => redirect_to_list(name),
-        Err(Error::NotFound("user")) => redirect_to_list("gone"),
-        Err(error @ Error::Invalid { .. }) if name == SET_GROUPS => {
+        Err(Error::NotFound("user")) => redirect_to_list(GONE),
+        Err(error @ Error::Invalid { .. }) if sets_groups => {
             let mut refusal = RejectedForm::from_error(error, &[])?;
             refusal.error.message = refusal.error.message.into_sentence();
             let page = AccountPage::load(context, admin, &form).await?;
@@ -210,9 +216,7 @@ pub async fn submit(context: &WebContext, admin: &Owner<'_>) -> Result<HttpRespo
                 .refuse_with(refusal, async |error| Ok(page.with_error(error)))
                 .await
         }
-        Err(error @ (Error::Invalid { .. } | Error::Conflict(_)))
-            if [SET_DETAILS, SET_EMAIL, SET_EXPIRY, "role"].contains(&action) =>
-        {
+        Err(error @ (Error::Invalid { .. } | Error::Conflict(_))) if has_form_page => {
             account_form::show_refused(context, admin, &form, error).await
         }
         Err(error) => Err(error),

@@ -16,7 +16,7 @@ mod access_check;
 pub(crate) mod account;
 mod account_access;
 mod account_form;
-mod action_names;
+pub(crate) mod action_names;
 pub(crate) mod actions;
 mod activity;
 mod app;

@@ -20,6 +20,7 @@ use utoipa::ToSchema;
 use super::factors::FactorBody;
 use super::profile::profile_schema;
 use super::session::ListedBody;
+use crate::admin::action_names::Action;
 use crate::admin::actions::run_action;
 use crate::server::{authenticate, response};
 use crate::{HttpResponse, Request, WebContext};
@@ -129,7 +130,8 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
         .administration
         .find_account_id(admin, request.param("id"))
         .await?;
-    let link = run_action(identity, admin, &id, request.param("action")).await?;
+    let action = Action::parse(request.param("action"))?;
+    let link = run_action(identity, admin, &id, action).await?;
     let account = identity.administration.show_account(admin, &id).await?;
     response::json(
         StatusCode::OK,
