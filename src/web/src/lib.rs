@@ -74,6 +74,8 @@ mod rendered_user;
 pub mod server;
 pub(crate) mod signin;
 pub(crate) mod start;
+#[cfg(test)]
+pub mod test_browser;
 
 use std::sync::{Arc, Once};
 use std::time::Duration;
@@ -442,23 +444,6 @@ impl WebSettings {
             ..self
         }
     }
-
-    /// The default settings with another public address.
-    #[cfg(test)]
-    fn with_public_url(public_url: &str) -> Self {
-        let file = sojourn_base::config::SettingsFile::Optional("/nonexistent".into());
-        let flags = vec![(
-            sojourn_base::config::Setting::PublicUrl,
-            public_url.to_owned(),
-            "--public-url",
-        )];
-        let sources = sojourn_base::config::SettingsSources {
-            file,
-            environment: Vec::new(),
-            flags,
-        };
-        Self::new(&Config::load(&sources).expect("load the default settings"))
-    }
 }
 
 /// One second more than a node may lag, since cookies count whole seconds.
@@ -466,32 +451,6 @@ fn recent_write_lifetime_secs(staleness_max: Duration) -> i64 {
     i64::try_from(staleness_max.as_millis().div_ceil(1_000))
         .unwrap_or(i64::MAX)
         .saturating_add(1)
-}
-
-#[cfg(test)]
-impl WebContext {
-    /// A context whose identity service has no accounts and a failing log.
-    fn with_stub_identity(public_url: &str) -> Self {
-        Self::with_identity(Identity::with_failing_log(), public_url)
-    }
-
-    /// A context with this identity service, in a cluster without a status.
-    fn with_identity(identity: Identity, public_url: &str) -> Self {
-        use sojourn_control::protocol::ClusterReport;
-        use sojourn_store::replicated_log::BoxFuture;
-
-        struct NoCluster;
-        impl ClusterOverview for NoCluster {
-            fn describe(&self) -> BoxFuture<'_, ClusterReport> {
-                Box::pin(async { ClusterReport::default() })
-            }
-        }
-        Self::new(
-            Arc::new(identity),
-            Arc::new(NoCluster),
-            WebSettings::with_public_url(public_url),
-        )
-    }
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use sojourn_languages::english;
 
 use super::authz::denied_page;
 use super::layout::{RejectedForm, assets};
-use super::server::request::tests::{plain, with};
+use crate::test_browser::{plain, with};
 use crate::{Request, WebContext, WebSettings};
 use album::pages;
 
@@ -534,7 +534,7 @@ fn write_pages_for_review() {
     ] {
         let html = denied_page::render_denied_page(
             &WebSettings::with_public_url("http://localhost:3000"),
-            super::signin::tests::language(),
+            crate::test_browser::language(),
             &page,
         )
         .expect("render the page");

@@ -364,7 +364,7 @@ impl Page for ConfirmPage {
 mod tests {
     use super::*;
     use crate::account::paths::{PROFILE_PATH, TOKENS_PATH};
-    use crate::server::request::tests::plain;
+    use crate::test_browser::plain;
 
     fn step_of(path: &str, body: &'static str) -> NextStep {
         let request = Request {

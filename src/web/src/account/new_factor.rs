@@ -309,7 +309,7 @@ mod tests {
 
     use super::*;
     use crate::account::paths::APP_PATH;
-    use crate::signin::tests::{TestBrowser, context, location, read_after, text};
+    use crate::test_browser::{TestBrowser, context, location, read_after, text};
 
     #[tokio::test]
     async fn repeated_form_replaces_no_codes() {

@@ -4,7 +4,7 @@ use hyper::{Method, StatusCode};
 
 use super::confirm::ask_for_proof;
 use crate::WebContext;
-use crate::signin::tests::{ADA, PASSWORD, TestBrowser, context, location, read_after, text};
+use crate::test_browser::{ADA, PASSWORD, TestBrowser, context, location, read_after, text};
 
 const OFFER: &str = "/account/security/offer";
 const BACK: (&str, &str) = ("next", "/back");

@@ -177,7 +177,7 @@ fn is_cached_by_browser(headers: &HeaderMap, tag: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::server::request::tests::plain;
+    use crate::test_browser::plain;
 
     fn script(headers: HeaderMap, query: &str) -> HttpResponse {
         let request = Request {

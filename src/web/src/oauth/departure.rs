@@ -101,7 +101,7 @@ mod tests {
 
     use super::*;
     use crate::WebContext;
-    use crate::server::request::tests::{plain, with};
+    use crate::test_browser::{plain, with};
 
     const CALLBACK: &str = "https://wiki.example.com/cb?code=a&state=b";
 

@@ -8,8 +8,8 @@ use sojourn_identity::{AppRegistration, OperatorSignUp, Profile, SignUp};
 
 use super::client;
 use crate::server::form::Form;
-use crate::server::request::tests::{plain, with};
-use crate::signin::tests::{ADA, PASSWORD, TestBrowser, context, location, text};
+use crate::test_browser::{ADA, PASSWORD, TestBrowser, context, location, text};
+use crate::test_browser::{plain, with};
 use crate::{HttpResponse, Request, WebContext};
 
 const CALLBACK: &str = "https://wiki.example.com/callback";

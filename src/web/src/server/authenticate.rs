@@ -211,7 +211,7 @@ fn strip_bearer(value: &[u8]) -> Option<&[u8]> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::server::request::tests::{plain, with};
+    use crate::test_browser::{plain, with};
 
     #[test]
     fn credentials_are_read_only_from_basic_scheme() {

@@ -109,7 +109,7 @@ mod tests {
     use hyper::header;
 
     use super::*;
-    use crate::server::request::tests::{plain, with};
+    use crate::test_browser::{plain, with};
 
     #[test]
     fn responses_to_parallel_writes_remove_all_older_cookies() {

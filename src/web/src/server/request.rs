@@ -500,4 +500,4 @@ pub fn is_trusted_proxy(address: IpAddr, trusted: &[IpNet]) -> bool {
 }
 
 #[cfg(test)]
-pub(crate) mod tests;
+mod tests;

@@ -599,8 +599,8 @@ mod tests {
     use hyper::header;
 
     use super::*;
-    use crate::server::request::tests::plain;
     use crate::server::response;
+    use crate::test_browser::plain;
 
     const HANDLER: RouteHandler = |_, _| Box::pin(async { Ok(response::no_content()) });
 

@@ -341,4 +341,4 @@ impl Page for SignInPage {
 }
 
 #[cfg(test)]
-pub(crate) mod tests;
+mod tests;

@@ -140,8 +140,8 @@ mod tests {
 
     use super::*;
     use crate::WebSettings;
-    use crate::server::request::tests::{plain, with};
     use crate::signin::provider_cookies::{read_next_cookie, read_provider_cookie};
+    use crate::test_browser::{plain, with};
 
     #[test]
     fn next_page_survives_in_its_cookie() {

@@ -3,7 +3,7 @@
 use sojourn_identity::{AdminAction, OperatorSignUp, Profile, SignUp};
 
 use super::album::Album;
-use crate::signin::tests::{ADA, PASSWORD, TestBrowser, context, read_after};
+use crate::test_browser::{ADA, PASSWORD, TestBrowser, context, read_after};
 
 pub(super) async fn open_all(album: &mut Album, text: &str) {
     let context = context();

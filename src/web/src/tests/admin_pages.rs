@@ -12,7 +12,7 @@ use sojourn_identity::{
 };
 
 use super::album::{Album, path_of};
-use crate::signin::tests::{ADA, PASSWORD, TestBrowser, context, read_after};
+use crate::test_browser::{ADA, PASSWORD, TestBrowser, context, read_after};
 use crate::{ClusterOverview, WebContext};
 
 /// A cluster in which one node does not answer.

@@ -5,7 +5,7 @@ use sojourn_identity::AdminAction;
 
 use super::album::Album;
 use crate::oauth::request_url::encode_fields;
-use crate::signin::tests::{ADA, TestBrowser, context, location, read_after};
+use crate::test_browser::{ADA, TestBrowser, context, location, read_after};
 
 /// The pair of appendix B of RFC 7636.
 const VERIFIER: &str = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk";

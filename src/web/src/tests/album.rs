@@ -15,7 +15,7 @@ use super::{
     settings_pages,
 };
 use crate::layout::error_page;
-use crate::signin::tests::{ORIGIN, language, text};
+use crate::test_browser::{ORIGIN, language, text};
 use crate::{HttpResponse, ProblemDetails, WebContext, WebSettings};
 
 /// Pages, each with the name under which tests find it.

@@ -12,7 +12,7 @@ use sojourn_store::state::{ProviderAccount, UserChange};
 use super::album::Album;
 use crate::account::providers::LinkPage;
 use crate::oauth::departure::departure_page;
-use crate::signin::tests::{ORIGIN, TestBrowser, location};
+use crate::test_browser::{ORIGIN, TestBrowser, location};
 use crate::{WebContext, WebSettings};
 
 const SETTINGS: &str = "

@@ -4,7 +4,7 @@ use sojourn_base::config::{Config, SettingsFile, SettingsSources};
 use sojourn_identity::{EarlierRows, Identity, ImportOptions, ImportRow, Invite};
 
 use super::album::{Album, path_of};
-use crate::signin::tests::{ADA, ORIGIN, PASSWORD, TestBrowser};
+use crate::test_browser::{ADA, ORIGIN, PASSWORD, TestBrowser};
 use crate::{WebContext, WebSettings};
 
 fn context() -> WebContext {

@@ -4,7 +4,7 @@ use hyper::Method;
 
 use super::album::{Album, mailed_path, path_of};
 use crate::demo::DemoPage;
-use crate::signin::tests::{ADA, PASSWORD, TestBrowser, context};
+use crate::test_browser::{ADA, PASSWORD, TestBrowser, context};
 
 /// Where links from another service lead back to.
 const SERVICE: &str = "https%3A%2F%2Fwiki.example.com%2Fpage";

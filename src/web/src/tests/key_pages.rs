@@ -4,7 +4,7 @@ use sojourn_base::config::{AccessRule, Policy, RuleOptions, Target};
 use sojourn_identity::AdminAction;
 
 use super::album::Album;
-use crate::signin::tests::{ADA, ORIGIN, TestBrowser, context, read_after};
+use crate::test_browser::{ADA, ORIGIN, TestBrowser, context, read_after};
 use crate::{WebContext, WebSettings};
 
 const HOST: &str = "photos.example.com";

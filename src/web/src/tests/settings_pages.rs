@@ -6,7 +6,7 @@ use sojourn_base::config::{Logo, Policy, Setting, SettingValues, Target, ValueKe
 use sojourn_identity::Actor;
 
 use super::album::{Album, path_of};
-use crate::signin::tests::{PASSWORD, TestBrowser, context};
+use crate::test_browser::{PASSWORD, TestBrowser, context};
 use crate::{WebContext, WebSettings};
 
 const SECTIONS: [&str; 9] = [

@@ -1,34 +1,10 @@
-//! Tests of requests, and requests for the tests of other modules.
+//! Tests of requests.
 
 use hyper::header::HeaderValue;
 use serde::Deserialize;
 
 use super::*;
-
-/// A `GET /` from this machine.
-pub fn plain() -> Request {
-    Request {
-        method: Method::GET,
-        version: Version::HTTP_11,
-        path: "/".to_owned(),
-        query: String::new(),
-        headers: HeaderMap::new(),
-        body: Bytes::new(),
-        client_address: IpAddr::from([127, 0, 0, 1]),
-        peer_address: IpAddr::from([127, 0, 0, 1]),
-        is_https: false,
-        params: Vec::new(),
-        form_page: None,
-    }
-}
-
-/// Adds a header to a request.
-pub fn with(mut request: Request, name: HeaderName, value: &str) -> Request {
-    request
-        .headers
-        .append(name, HeaderValue::from_bytes(value.as_bytes()).unwrap());
-    request
-}
+use crate::test_browser::{plain, with};
 
 fn posted(media: &str, body: &'static str) -> Request {
     Request {
