@@ -36,8 +36,6 @@ const FOR_DEVELOPERS: &[&str] = &[
     "src/web/src/authz/keys.rs",
     "src/web/src/authz/original_request.rs",
     "src/web/src/authz/proxy_headers.rs",
-    // the admin console
-    "src/web/src/admin/",
     // the audit log
     "src/identity/src/activity/",
     "src/identity/src/security_log/stored.rs",

@@ -2,7 +2,7 @@
 //! show it.
 //!
 //! Its JSON is that of the control socket and of `--json`. The JSON API and the export of one's own
-//! data write times as text, and have other names for a few members: see `web::api::users` and
+//! data write times as text, and have other names for a few members: see `console::api::users` and
 //! `own_account`.
 
 use serde::{Deserialize, Serialize};

@@ -89,11 +89,10 @@ impl RunningNode {
             is_draining: self.is_draining.clone(),
             ..HttpListener::plain(start_listening("web.listen", socket)?)
         };
-        let context = WebContext::new(
-            self.identity.clone(),
-            Arc::new(cluster::StatusForPages(self.log.clone())),
-            sojourn_web::WebSettings::new(config),
-        );
+        let settings = sojourn_web::WebSettings::new(config);
+        let mut context = WebContext::new(self.identity.clone(), settings);
+        let cluster = Arc::new(cluster::StatusForPages(self.log.clone()));
+        sojourn_console::attach(&mut context, cluster);
         let doctor_log = context.doctor_log.clone();
         self.readiness_probes = context.readiness_probes.clone();
         let server = Arc::new(WebServer::new(context));

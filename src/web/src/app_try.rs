@@ -11,19 +11,14 @@ use sojourn_base::error::{Error, Result};
 use sojourn_identity::apps::{AppTry, TryOutcome};
 use sojourn_identity::{AuthorizationStep, Fields};
 
-use crate::layout::console::encode_query;
 use crate::server::form::Form;
 use crate::server::response;
-use crate::{HttpResponse, Owner, Request, Viewer, WebContext, WebSettings};
+use crate::{HttpResponse, Request, Viewer, WebContext, WebSettings};
 
 /// Precedes the try in the query of an app behind a proxy.
-pub(crate) const TRY_MARK: &str = "sojourn_try=";
-pub(crate) const RESULT_PATH: &str = "/admin/app/tried";
-
-/// The admin page of an app.
-pub(crate) fn app_href(name: &str) -> String {
-    format!("/admin/app?name={}", encode_query(name))
-}
+pub const TRY_MARK: &str = "sojourn_try=";
+/// The page of the admin console to which forward auth brings the result.
+pub const RESULT_PATH: &str = "/admin/app/tried";
 
 fn cookie_name(settings: &WebSettings) -> &'static str {
     if settings.is_https {
@@ -33,7 +28,12 @@ fn cookie_name(settings: &WebSettings) -> &'static str {
     }
 }
 
-fn keep(context: &WebContext, response: HttpResponse, app_try: &AppTry) -> Result<HttpResponse> {
+/// Stores the try in the cookie.
+pub fn keep(
+    context: &WebContext,
+    response: HttpResponse,
+    app_try: &AppTry,
+) -> Result<HttpResponse> {
     let settings = &context.settings;
     let token = context.identity.sealer.seal_try(app_try);
     response::set_step_cookie(
@@ -45,61 +45,11 @@ fn keep(context: &WebContext, response: HttpResponse, app_try: &AppTry) -> Resul
     )
 }
 
-fn read_cookie(context: &WebContext, viewer: &Viewer<'_>) -> Option<AppTry> {
+/// The try in the cookie, if it belongs to the viewer's session.
+pub fn read_cookie(context: &WebContext, viewer: &Viewer<'_>) -> Option<AppTry> {
     let token = viewer.request.cookie(cookie_name(&context.settings))?;
     let app_try = context.identity.sealer.unseal_try(token)?;
     app_try.belongs_to(viewer).then_some(app_try)
-}
-
-/// Begins a try, and sends the browser to the app's `url`.
-pub(crate) fn start(
-    context: &WebContext,
-    admin: &Owner<'_>,
-    app: &str,
-    url: &str,
-    is_behind_proxy: bool,
-) -> Result<HttpResponse> {
-    let app_try = AppTry {
-        app: app.to_owned(),
-        session: admin.require_signed_in()?.1.handle(),
-        started_at: context.identity.now(),
-        outcome: TryOutcome::Started,
-        detail: String::new(),
-    };
-    let mut url = url.to_owned();
-    if is_behind_proxy {
-        url.truncate(url.find('#').unwrap_or(url.len()));
-        let separator = if url.contains('?') { '&' } else { '?' };
-        url = format!(
-            "{url}{separator}{TRY_MARK}{}",
-            context.identity.sealer.seal_try(&app_try)
-        );
-    }
-    keep(context, response::redirect(&url)?, &app_try)
-}
-
-/// The last try of this session, if it was about this app.
-pub(crate) async fn find_last(
-    context: &WebContext,
-    admin: &Owner<'_>,
-    app: &str,
-) -> Result<Option<AppTry>> {
-    let Some(app_try) = read_cookie(context, admin).filter(|it| it.app == app) else {
-        return Ok(None);
-    };
-    // the app redeems its code without the browser, and only its grant shows that
-    let mut connected = context
-        .identity
-        .oauth
-        .list_connected_apps(admin)
-        .await?
-        .into_iter();
-    let is_signed_in =
-        connected.any(|it| it.id == app && it.is_current && it.connected_at >= app_try.started_at);
-    Ok(Some(match app_try.outcome {
-        TryOutcome::CodeSent if is_signed_in => app_try.with_outcome(TryOutcome::SignedIn, ""),
-        _ => app_try,
-    }))
 }
 
 /// The viewer's try after this step of an authorization; `None` if the step says nothing about it.
@@ -189,18 +139,4 @@ pub(crate) fn return_from_proxy(
     let mut response = response::empty(status);
     response.headers_mut().insert(header::LOCATION, location);
     Ok(response)
-}
-
-/// `GET /admin/app/tried`. Query: `result`.
-pub(crate) async fn receive_result(
-    context: &WebContext,
-    admin: &Owner<'_>,
-) -> Result<HttpResponse> {
-    let query = admin.request.parse_query()?;
-    let app_try = context.identity.sealer.unseal_try(query.raw("result"));
-    let app_try = app_try
-        .filter(|it| it.belongs_to(admin))
-        .ok_or(Error::NotFound("page"))?;
-    let page = format!("{}#try", app_href(&app_try.app));
-    keep(context, response::redirect(&page)?, &app_try)
 }

@@ -1,9 +1,9 @@
 //! Web: the HTTP server: pages for people, a JSON API for programs, and forward auth for reverse
 //! proxies.
 //!
-//! It may use `sojourn-http`, `sojourn-identity`, `sojourn-languages`, `sojourn-base`, and for the
-//! admin console `sojourn-control`, `sojourn-import` and `sojourn-mail`. It reaches the store only
-//! through `sojourn-identity`.
+//! It may use `sojourn-http`, `sojourn-identity`, `sojourn-languages` and `sojourn-base`. It reaches
+//! the store only through `sojourn-identity`. The admin console and the API for admins are in
+//! `sojourn-console`, which the node attaches to the [`WebContext`].
 //!
 //! The path of a request:
 //!
@@ -25,9 +25,9 @@
 //!
 //! The handlers, by client:
 //!
-//! - browsers: `start`, `signin`, `account`, `admin` and `demo`, rendered by `layout` from
+//! - browsers: `start`, `signin`, `account` and `demo`, rendered by `layout` from
 //!   `templates/` in the reader's `language`;
-//! - programs: `api`, which also serves its own OpenAPI document;
+//! - programs: `api`;
 //! - OIDC clients: `oauth`, the OpenID Connect endpoints;
 //! - reverse proxies: `authz`, the forward auth endpoints;
 //! - monitoring: `api/health`, and `server/metrics_listener`.
@@ -61,9 +61,8 @@
 //! - warp provides no limits, so connections, heads, bodies and handlers are bounded in `server`.
 
 pub(crate) mod account;
-pub(crate) mod admin;
 pub mod api;
-mod app_try;
+pub mod app_try;
 pub mod authz;
 pub(crate) mod demo;
 mod language;
@@ -74,16 +73,22 @@ mod rendered_user;
 pub mod server;
 pub(crate) mod signin;
 pub(crate) mod start;
-#[cfg(test)]
+#[cfg(any(test, feature = "test-helpers"))]
 pub mod test_browser;
+#[cfg(feature = "test-helpers")]
+pub mod test_pages;
 
 use std::sync::{Arc, Once};
 use std::time::Duration;
 
-pub use admin::cluster_overview::ClusterOverview;
+pub use account::apps::AgentRow;
+pub use account::paths::CONFIRM_PATH;
+pub use account::provider_row::ProviderRow;
+pub use account::tokens::TokenRow;
 pub use authz::DoctorLog;
 use authz::identity_headers::IdentityHeaders;
 use hyper::header::HeaderValue;
+use hyper::http::Extensions;
 use ipnet::IpNet;
 pub use layout::Page;
 use layout::branding::Branding;
@@ -95,6 +100,7 @@ pub use server::request::Request;
 pub use server::response::HttpResponse;
 pub use server::route::{BodyType, Route};
 pub use server::{WebServer, serve};
+pub use signin::redirect::next_query;
 use sojourn_base::config::{AttributeConfig, Config, DemoPolicy, SignupPolicy};
 use sojourn_base::error::Result;
 use sojourn_base::limits;
@@ -106,8 +112,11 @@ use start::{AppTile, Service};
 /// What every handler receives besides the request.
 pub struct WebContext {
     pub identity: Arc<Identity>,
-    pub cluster: Arc<dyn ClusterOverview>,
     pub settings: WebSettings,
+    /// The routes of `sojourn-console`. Its forms continue after a re-authentication, like ours.
+    pub console_routes: Vec<Route>,
+    /// What the handlers of these routes need, by its type.
+    pub extensions: Extensions,
     /// Probes of `sojourn doctor` that reached the access check.
     pub doctor_log: Arc<DoctorLog>,
     pub readiness_probes: Arc<ReadinessProbes>,
@@ -121,15 +130,12 @@ pub struct WebContext {
 const ATTACK_LOG_INTERVAL: Duration = Duration::from_secs(10);
 
 impl WebContext {
-    pub fn new(
-        identity: Arc<Identity>,
-        cluster: Arc<dyn ClusterOverview>,
-        settings: WebSettings,
-    ) -> Self {
+    pub fn new(identity: Arc<Identity>, settings: WebSettings) -> Self {
         Self {
             identity,
-            cluster,
             settings,
+            console_routes: Vec::new(),
+            extensions: Extensions::new(),
             doctor_log: Arc::default(),
             readiness_probes: Arc::default(),
             untrusted_proxy_warning: Once::new(),
@@ -141,10 +147,17 @@ impl WebContext {
     /// This context after a change of the settings.
     fn with_settings(&self, settings: WebSettings) -> Self {
         Self {
+            console_routes: self.console_routes.clone(),
+            extensions: self.extensions.clone(),
             doctor_log: self.doctor_log.clone(),
             readiness_probes: self.readiness_probes.clone(),
-            ..Self::new(self.identity.clone(), self.cluster.clone(), settings)
+            ..Self::new(self.identity.clone(), settings)
         }
+    }
+
+    /// Every route of the web listener.
+    fn routes(&self) -> Vec<Route> {
+        [routes(), self.console_routes.clone()].concat()
     }
 
     /// The visitor that the request's cookies identify. Creates no session.
@@ -197,7 +210,7 @@ fn leads_to_second_factor(path: &str) -> bool {
     path == "/account/security" || PATHS.iter().any(is_below)
 }
 
-/// Every route of the web listener.
+/// The routes of this crate.
 pub fn routes() -> Vec<Route> {
     let areas = [
         api::routes(),
@@ -208,20 +221,18 @@ pub fn routes() -> Vec<Route> {
         language::routes(),
         signin::routes(),
         account::routes(),
-        admin::routes(),
         start::routes(),
         demo::routes(),
     ];
     areas.into_iter().flatten().collect()
 }
 
-/// The templates of all pages: names and sources.
+/// The templates of this crate's pages: names and sources.
 fn templates() -> impl Iterator<Item = (&'static str, &'static str)> {
     let areas = [
         layout::TEMPLATES,
         signin::TEMPLATES,
         account::TEMPLATES,
-        admin::TEMPLATES,
         authz::TEMPLATES,
         oauth::TEMPLATES,
         start::TEMPLATES,

@@ -17,7 +17,7 @@ use sojourn_languages::Language;
 
 use crate::server::response;
 use crate::server::route::{RouteMatch, RouteTable};
-use crate::{ClusterOverview, HttpResponse, Request, WebContext, WebSettings};
+use crate::{HttpResponse, Request, WebContext, WebSettings};
 
 pub const ORIGIN: &str = "http://localhost:3000";
 pub const ADA: &str = "ada@example.com";
@@ -94,7 +94,7 @@ impl<'a> TestBrowser<'a> {
         target: &str,
         fields: &[(&str, &str)],
     ) -> HttpResponse {
-        let routes = RouteTable::new(crate::routes());
+        let routes = RouteTable::new(self.context.routes());
         let request = self.request(method, target, fields);
         let RouteMatch::Endpoint(endpoint, params) = routes.find(&request.method, &request.path)
         else {
@@ -295,21 +295,8 @@ impl WebContext {
         Self::with_identity(Identity::with_failing_log(), public_url)
     }
 
-    /// A context with this identity service, in a cluster without a status.
+    /// A context with this identity service.
     pub fn with_identity(identity: Identity, public_url: &str) -> Self {
-        use sojourn_control::protocol::ClusterReport;
-        use sojourn_store::replicated_log::BoxFuture;
-
-        struct NoCluster;
-        impl ClusterOverview for NoCluster {
-            fn describe(&self) -> BoxFuture<'_, ClusterReport> {
-                Box::pin(async { ClusterReport::default() })
-            }
-        }
-        Self::new(
-            Arc::new(identity),
-            Arc::new(NoCluster),
-            WebSettings::with_public_url(public_url),
-        )
+        Self::new(Arc::new(identity), WebSettings::with_public_url(public_url))
     }
 }

@@ -198,7 +198,7 @@ async fn snapshot(node: &TestNode) -> Vec<String> {
 /// The pages of the console, and the routes of the API that take a privileged scope.
 async fn admin_routes(node: &TestNode) -> Vec<Route> {
     let document = body(node.visitor().get("/api/v1/openapi.json").await).await;
-    let mut routes = sojourn_web::routes();
+    let mut routes = [sojourn_web::routes(), sojourn_console::routes()].concat();
     routes.retain(|route| {
         let method = route.method.as_str().to_lowercase();
         let security = document["paths"][route.path][method]["security"].to_string();

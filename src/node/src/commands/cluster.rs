@@ -76,7 +76,7 @@ pub async fn execute(log: &RaftLog, request: ClusterRequest) -> Result<ControlRe
 /// Gives the admin page the report of `sojourn status`.
 pub struct StatusForPages(pub Arc<RaftLog>);
 
-impl sojourn_web::ClusterOverview for StatusForPages {
+impl sojourn_console::ClusterOverview for StatusForPages {
     fn describe(&self) -> BoxFuture<'_, ClusterReport> {
         Box::pin(async move {
             let mut report = status::report(&self.0).await;

@@ -66,7 +66,7 @@ pub struct AppsPage {
 
 /// An AI agent, as its user and admins see it.
 #[derive(Debug, Clone, Serialize)]
-pub(crate) struct AgentRow {
+pub struct AgentRow {
     handle: String,
     name: Text,
     resource: String,

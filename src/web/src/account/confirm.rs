@@ -6,15 +6,15 @@
 //! After the proof, the original handler runs at once.
 //!
 //! Attackers must not choose what runs then. The path and the fields come only from a form of our
-//! own pages, never from a link. The path must be that of a form of `account` or `admin`. It is
-//! looked up in a table, and nothing is requested or redirected. `proof_purpose` names the step.
+//! own pages, never from a link. The path must be that of a form of `account` or of the admin
+//! console. It is looked up in a table, and nothing is requested or redirected. `proof_purpose`
+//! names the step.
 //!
 //! People who sign in only through a provider prove it there, if it tells when they signed in, or
 //! by a mailed link. If Sojourn can send no mail, any provider will do. Their form cannot continue,
 //! so they return to its page.
 
 use std::fmt::Write as _;
-use std::sync::LazyLock;
 
 use bytes::Bytes;
 use hyper::header::{self, HeaderMap, HeaderValue};
@@ -42,20 +42,21 @@ use crate::signin::passkey_answer::parse_passkey_answer;
 use crate::signin::redirect::{next_query, redirect_to_sign_in, requested_redirect};
 use crate::{
     BodyType, HttpResponse, Owner, Page, ProblemDetails, Request, Route, Viewer, WebContext,
-    WebSettings, admin,
+    WebSettings,
 };
 
 /// The field of the form that asks for a mailed link.
 const MAIL_FIELD: &str = "mail";
 
-/// The forms that may continue after a proof: all of `account` and `admin`.
-static FORMS: LazyLock<RouteTable> = LazyLock::new(|| {
-    let routes = super::routes().into_iter().chain(admin::routes());
+/// The forms that may continue after a proof: all of `account` and of the admin console.
+pub(crate) fn resumable_forms(context: &WebContext) -> RouteTable {
+    let console_routes = context.console_routes.iter().cloned();
+    let routes = super::routes().into_iter().chain(console_routes);
     let is_form =
         |route: &Route| route.kind == RouteKind::Page && route.body_type == BodyType::Form;
     let forms = routes.filter(|route| is_form(route) && !route.path.starts_with(CONFIRM_PATH));
     RouteTable::new(forms.collect())
-});
+}
 
 /// Asks for a proof after a handler returned `ProofRequired`. A form continues afterwards, a page
 /// is opened again.
@@ -221,7 +222,8 @@ impl NextStep {
     ) -> Result<HttpResponse> {
         let request = owner.request;
         let reader = Reader::of(request, &context.settings, owner);
-        let RouteMatch::Endpoint(endpoint, params) = FORMS.find(&Method::POST, &self.action) else {
+        let forms = resumable_forms(context);
+        let RouteMatch::Endpoint(endpoint, params) = forms.find(&Method::POST, &self.action) else {
             let problem =
                 ProblemDetails::new(StatusCode::BAD_REQUEST, text!("error-form-not-continued"));
             return Ok(problem.to_page(&context.settings, reader));
@@ -409,29 +411,5 @@ mod tests {
         );
         assert_eq!(page("/admin/users/disable", ""), "/admin");
         assert_eq!([page("/auth/google", ""), page("", "")], [SECURITY_PATH; 2]);
-    }
-
-    #[test]
-    fn only_account_and_admin_forms_continue() {
-        let continues =
-            |path: &str| matches!(FORMS.find(&Method::POST, path), RouteMatch::Endpoint(..));
-        for path in [
-            "/account/email",
-            "/account/tokens/x/end",
-            "/admin/users/disable",
-        ] {
-            assert!(continues(path), "{path}");
-        }
-        for path in [
-            "/",
-            "/login",
-            "/logout",
-            "/pour",
-            "/account/confirm",
-            "/account/confirm/x",
-            "/api/v1/tokens",
-        ] {
-            assert!(!continues(path), "{path}");
-        }
     }
 }

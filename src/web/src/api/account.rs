@@ -10,7 +10,7 @@ use sojourn_base::error::Result;
 use sojourn_identity::{EmailChange, FactorProof, ReauthProof};
 use utoipa::ToSchema;
 
-use super::common_errors::PROOF_NEEDED;
+use super::PROOF_NEEDED;
 use super::signin::MailedBody;
 use crate::server::response;
 use crate::{HttpResponse, Request, WebContext};

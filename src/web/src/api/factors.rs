@@ -12,7 +12,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_identity::{Browser, FactorType, FactorView};
 use utoipa::ToSchema;
 
-use super::common_errors::PROOF_NEEDED;
+use super::PROOF_NEEDED;
 use crate::server::response;
 use crate::{HttpResponse, Request, WebContext};
 

@@ -1,73 +1,38 @@
-//! API: the JSON API for services and scripts.
+//! API: the JSON API for services and scripts. The routes for admins are in `sojourn-console`.
 //!
-//! The OpenAPI document is generated from the handlers and the body structs below them, so it
-//! always matches the code. In bodies, times are RFC 3339 in UTC, and durations are seconds. Bodies
-//! name sessions by their handle: the session id leaves this process in `Set-Cookie` alone (ASVS
-//! 3.3.4).
+//! That crate also generates the OpenAPI document from the handlers and the body structs below them,
+//! so it always matches the code. In bodies, times are RFC 3339 in UTC, and durations are seconds.
+//! Bodies name sessions by their handle: the session id leaves this process in `Set-Cookie` alone
+//! (ASVS 3.3.4).
 
 pub mod account;
-pub mod activity;
-pub mod apps;
-mod common_errors;
 pub mod events;
 pub mod factors;
-pub mod groups;
 pub mod health;
-pub mod invitations;
-pub mod openapi;
 pub mod profile;
 pub mod provider_token;
 pub mod session;
-pub mod settings;
 pub mod signin;
 #[cfg(test)]
 mod tests;
 pub mod tokens;
-pub mod users;
 
 use hyper::Method;
 
 use super::server::route::{AuthSource, handler};
 use super::{BodyType, Route};
 
+/// What 403 means where a change requires the account cookie and a recent proof.
+const PROOF_NEEDED: &str =
+    "the account cookie is missing, or re-authentication is needed (code `proof_required`)";
+
 /// The routes of the API.
 pub fn routes() -> Vec<Route> {
-    use BodyType::{Empty, Form, Json, JsonOrForm, MergePatch, Upload};
+    use BodyType::{Empty, Form, Json, JsonOrForm, MergePatch};
     let get = |path, handler| Route::json(Method::GET, path, Empty, handler);
     let delete = |path, handler| Route::json(Method::DELETE, path, Empty, handler);
     let post = |path, body_type, handler| Route::json(Method::POST, path, body_type, handler);
-    let patch = |path, handler| Route::json(Method::PATCH, path, Json, handler);
-    let of_settings = [
-        get("/api/v1/settings", handler!(settings::show)),
-        patch("/api/v1/settings", handler!(settings::change)),
-        post(
-            "/api/v1/settings/logo",
-            Upload,
-            handler!(settings::upload_logo),
-        ),
-        get("/api/v1/settings/check", handler!(settings::check)),
-        get("/api/v1/settings/changes", handler!(settings::list_changes)),
-        post(
-            "/api/v1/settings/changes/{revision}/undo",
-            Empty,
-            handler!(settings::undo),
-        ),
-        get("/api/v1/groups", handler!(groups::list)),
-        // the name of a group can contain a slash
-        get("/api/v1/groups/{name}", handler!(groups::show)).with_free_params(),
-        patch("/api/v1/groups/{name}", handler!(groups::describe)).with_free_params(),
-        delete("/api/v1/groups/{name}", handler!(groups::remove)).with_free_params(),
-        get("/api/v1/apps", handler!(apps::list)),
-        get("/api/v1/apps/{name}", handler!(apps::show)),
-        patch("/api/v1/apps/{name}", handler!(apps::change)),
-        delete("/api/v1/apps/{name}", handler!(apps::remove)),
-        post(
-            "/api/v1/apps/{name}/{action}",
-            Empty,
-            handler!(apps::rotate),
-        ),
-    ];
-    let mut routes = vec![
+    vec![
         get("/profile", handler!(profile::profile)),
         get("/api/v1/profile", handler!(profile::profile_v1)),
         get("/api/v1/session", handler!(session::show)),
@@ -117,36 +82,8 @@ pub fn routes() -> Vec<Route> {
             Empty,
             handler!(factors::create_recovery_codes),
         ),
-        get("/api/v1/users", handler!(users::list)),
-        // imported ids and addresses can contain a slash
-        get("/api/v1/users/{id}", handler!(users::show)).with_free_params(),
-        Route::json(
-            Method::PATCH,
-            "/api/v1/users/{id}",
-            Json,
-            handler!(users::edit),
-        )
-        .with_auth_source(AuthSource::Header)
-        .with_free_params(),
-        post(
-            "/api/v1/users/{id}/{action}",
-            Empty,
-            handler!(users::change),
-        )
-        .with_auth_source(AuthSource::Header)
-        .with_free_params(),
-        get("/api/v1/invitations", handler!(invitations::list)),
-        post("/api/v1/invitations", Json, handler!(invitations::invite))
-            .with_auth_source(AuthSource::Header),
-        delete("/api/v1/invitations/{id}", handler!(invitations::withdraw))
-            .with_auth_source(AuthSource::Header)
-            .with_free_params(),
-        get("/api/v1/activity", handler!(activity::list)),
         get("/api/v1/events", handler!(events::stream)),
-        get("/api/v1/openapi.json", handler!(openapi::document)),
         get("/healthz", handler!(health::healthz)),
         get("/readyz", handler!(health::readyz)),
-    ];
-    routes.extend(of_settings.map(|route| route.with_auth_source(AuthSource::Header)));
-    routes
+    ]
 }

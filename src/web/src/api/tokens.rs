@@ -13,7 +13,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_identity::{AccessTokenRequest, IntrospectionResult, IssuedToken, TokenDetails};
 use utoipa::ToSchema;
 
-use super::common_errors::PROOF_NEEDED;
+use super::PROOF_NEEDED;
 use super::profile::AccountStatusBody;
 use crate::server::{authenticate, response};
 use crate::{HttpResponse, Request, WebContext};

@@ -25,11 +25,7 @@ const UNVERSIONED_MAX_AGE_SECS: u32 = 60;
 pub static STYLESHEET: &str = include_str!("../../../../templates/layout/style.css");
 pub static FAVICON: &str = include_str!("../../../../templates/layout/favicon.svg");
 pub static SCRIPT: &str = include_str!("../../../../templates/layout/app.js");
-pub static CONSOLE_STYLESHEET: &str = include_str!("../../../../templates/admin/admin.css");
 
-static CONSOLE_ASSET: LazyLock<Asset> =
-    LazyLock::new(|| Asset::new("text/css; charset=utf-8", CONSOLE_STYLESHEET));
-static CONSOLE_HREF: LazyLock<String> = LazyLock::new(|| CONSOLE_ASSET.href("/admin.css"));
 static SCRIPT_ASSET: LazyLock<Asset> =
     LazyLock::new(|| Asset::new("text/javascript; charset=utf-8", SCRIPT));
 static SCRIPT_HREF: LazyLock<String> = LazyLock::new(|| SCRIPT_ASSET.href("/app.js"));
@@ -44,19 +40,6 @@ const LOGO_POLICY: HeaderValue = HeaderValue::from_static(
 /// The address of the script, with the version of its content.
 pub fn script_href() -> &'static str {
     &SCRIPT_HREF
-}
-
-/// The URL of the console's style sheet, with the version of its content.
-pub fn console_stylesheet_href() -> &'static str {
-    &CONSOLE_HREF
-}
-
-/// `GET /admin.css`
-pub async fn serve_console_stylesheet(
-    _context: &WebContext,
-    request: &Request,
-) -> Result<HttpResponse> {
-    CONSOLE_ASSET.serve(request)
 }
 
 /// `GET /style.css`

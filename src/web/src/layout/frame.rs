@@ -15,7 +15,7 @@ use crate::language::switch::LanguageSwitch;
 
 /// What the base template reads as `frame`.
 #[derive(Debug, Clone, Serialize)]
-pub(super) struct PageFrame {
+pub struct PageFrame {
     brand: Arc<PageBrand>,
     /// The tag of the reader's language.
     lang: &'static str,
@@ -46,6 +46,11 @@ struct PageUser {
 }
 
 impl PageFrame {
+    /// The frame of a page that exists only in English, and so has no language switch.
+    pub fn in_english(settings: &WebSettings, user: &User) -> Self {
+        Self::new(settings, Some(user), Language::english(), None)
+    }
+
     /// The frame for this user, or for a guest.
     pub(super) fn new(
         settings: &WebSettings,

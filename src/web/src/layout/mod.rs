@@ -5,20 +5,19 @@
 //! `page`. The template also has the title. `frame` adds what surrounds all pages, and `viewer`
 //! answers requests with them. `parts.html` lists the macros for forms, messages and lists.
 //! Neither templates nor handlers contain words: they name texts, see [`sojourn_languages`]. Only
-//! the admin console is written in English, and has a frame of its own: see `console`.
+//! the admin console is written in English, and has a frame of its own in `sojourn-console`.
 //!
 //! Every page works without scripts. One small script of our own improves them, and finds its work
 //! by attributes. Pages contain no inline scripts and styles, so that the content security policy
 //! can forbid both.
 
-pub(crate) mod assets;
-pub(crate) mod attribute_fields;
+pub mod assets;
+pub mod attribute_fields;
 pub mod branding;
-pub(crate) mod console;
-pub(crate) mod device;
+pub mod device;
 pub mod error_page;
 mod frame;
-pub(crate) mod time_format;
+pub mod time_format;
 pub mod viewer;
 
 use std::sync::LazyLock;
@@ -38,14 +37,12 @@ pub use super::language::switch::ReturnTo;
 use super::server::response;
 use super::server::route::pages;
 use super::{HttpResponse, Request, Route, WebSettings};
-use console::ConsoleFrame;
-use frame::PageFrame;
+pub use frame::PageFrame;
 
 /// The routes of the files that pages load.
 pub(super) fn routes() -> Vec<Route> {
     pages! {
         GET "/style.css" => assets::serve_stylesheet();
-        GET "/admin.css" => assets::serve_console_stylesheet();
         GET "/app.js" => assets::serve_script();
         GET "/favicon.svg" => assets::serve_favicon();
         GET "/assets/logo" => assets::serve_logo();
@@ -55,6 +52,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 /// The names and sources of templates in one folder of `templates`.
+#[macro_export]
 macro_rules! templates_in {
     [$folder:literal: $($name:literal),+ $(,)?] => {
         &[$((
@@ -92,9 +90,9 @@ impl FormError {
 
 /// A rejected form: the error on the page, and the status and headers of the response.
 #[derive(Debug)]
-pub(crate) struct RejectedForm {
+pub struct RejectedForm {
     pub(crate) status: StatusCode,
-    pub(crate) error: FormError,
+    pub error: FormError,
     pub(crate) retry_after_secs: Option<u64>,
 }
 
@@ -103,7 +101,7 @@ impl RejectedForm {
     ///
     /// # Errors
     /// Returns errors that the person's input did not cause. They have a page of their own.
-    pub(crate) fn from_error(error: Error, fields: &[&str]) -> Result<Self> {
+    pub fn from_error(error: Error, fields: &[&str]) -> Result<Self> {
         let (status, form_error) = match error {
             Error::InvalidCredentials => (
                 StatusCode::UNAUTHORIZED,
@@ -172,7 +170,7 @@ impl RejectedForm {
     }
 
     /// The page with the form and its error.
-    pub(crate) fn to_response(&self, page: String) -> HttpResponse {
+    pub fn to_response(&self, page: String) -> HttpResponse {
         let mut response = response::html(self.status, page);
         if let Some(secs) = self.retry_after_secs {
             response
@@ -183,11 +181,11 @@ impl RejectedForm {
     }
 }
 
-pub(crate) static TEMPLATE_ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
+/// The templates of this crate, with their filters and functions.
+pub static TEMPLATE_ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
     let mut environment = Environment::new();
     environment.set_undefined_behavior(UndefinedBehavior::Strict);
     environment.add_filter("json", to_json);
-    console::add_filters(&mut environment);
     template_functions::add_to(&mut environment);
     for (name, source) in super::templates() {
         environment
@@ -265,36 +263,27 @@ pub(crate) fn render_page<P: Page>(
     let frame = PageFrame::new(settings, user, language, switch);
     let html = settings
         .languages
-        .speak(language, || render_in_frame(page, &frame, None))?;
+        .speak(language, || render_in_frame(page, &frame))?;
     Ok(language.finish_html(html))
 }
 
-/// Renders a page of the admin console. The texts that it shares with other pages are English, too.
-fn render_console_page<P: Page>(
-    page: &P,
-    settings: &WebSettings,
-    user: Option<&User>,
-    console: &ConsoleFrame,
-) -> Result<String> {
-    let english = Language::english();
-    let frame = PageFrame::new(settings, user, english, None);
-    english.speak(|| render_in_frame(page, &frame, Some(console)))
-}
-
-fn render_in_frame<P: Page>(
-    page: &P,
-    frame: &PageFrame,
-    console: Option<&ConsoleFrame>,
-) -> Result<String> {
-    let template = TEMPLATE_ENVIRONMENT
-        .get_template(P::TEMPLATE)
-        .map_err(|e| Error::internal("cannot find a page template", e))?;
+/// The page in the template that it names, inside its frame.
+fn render_in_frame<P: Page>(page: &P, frame: &PageFrame) -> Result<String> {
     let view = context! {
         frame => Value::from(Serde(frame)),
-        console => Value::from(Serde(console)),
-        can => Value::from(Serde(console.map(|console| console.can))),
         page => Value::from(Serde(page)),
     };
+    render_template(&TEMPLATE_ENVIRONMENT, P::TEMPLATE, view)
+}
+
+/// Renders the template with this name.
+///
+/// # Errors
+/// `Internal` if there is no such template, or it uses a value that `view` does not have.
+pub fn render_template(templates: &Environment<'_>, name: &str, view: Value) -> Result<String> {
+    let template = templates
+        .get_template(name)
+        .map_err(|e| Error::internal("cannot find a page template", e))?;
     template
         .render(view)
         .map_err(|e| Error::internal("cannot render a page", e))

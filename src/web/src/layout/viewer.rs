@@ -1,19 +1,17 @@
 //! Viewer: whom a page is for, and the answers that they get.
 //!
-//! Each handler of a page receives its viewer. The table of routes says who that is: `anyone`, the
-//! `owner` of an account, or someone with a permission such as `read_all`, after the methods of
-//! [`WebContext`] below. An error that these methods return is the answer: `NotSignedIn` leads
-//! people to the sign-in page and back.
+//! Each handler of a page receives its viewer. The table of routes says who that is: `anyone` or the
+//! `owner` of an account, after the methods of [`WebContext`] below. An error that these methods
+//! return is the answer: `NotSignedIn` leads people to the sign-in page and back.
 
 use std::ops::Deref;
 use std::sync::Arc;
 
 use hyper::StatusCode;
 use sojourn_base::error::{Error, Result};
-use sojourn_identity::{Actor, Browser, Client, Permission, User, Visitor};
+use sojourn_identity::{Actor, Browser, Client, User, Visitor};
 
-use super::console::ConsoleFrame;
-use super::{FormError, Page, Reader, RejectedForm, render_console_page, render_page};
+use super::{FormError, Page, Reader, RejectedForm, render_page};
 use crate::server::response;
 use crate::{HttpResponse, Request, WebContext, WebSettings};
 
@@ -23,7 +21,6 @@ pub struct Viewer<'a> {
     pub visitor: Visitor,
     pub client: Client,
     pub settings: &'a WebSettings,
-    console: Option<ConsoleFrame>,
 }
 
 /// A viewer who is signed in and holds the account cookie, which apps never get.
@@ -59,13 +56,12 @@ impl WebContext {
     ///
     /// # Errors
     /// Those of [`WebContext::identify_visitor`].
-    pub(crate) async fn anyone<'a>(&'a self, request: &'a Request) -> Result<Viewer<'a>> {
+    pub async fn anyone<'a>(&'a self, request: &'a Request) -> Result<Viewer<'a>> {
         Ok(Viewer {
             request,
             visitor: self.identify_visitor(request).await?,
             client: request.client(&self.settings),
             settings: &self.settings,
-            console: None,
         })
     }
 
@@ -73,41 +69,8 @@ impl WebContext {
     ///
     /// # Errors
     /// `NotSignedIn`; those of [`WebContext::identify_visitor`].
-    pub(crate) async fn owner<'a>(&'a self, request: &'a Request) -> Result<Owner<'a>> {
+    pub async fn owner<'a>(&'a self, request: &'a Request) -> Result<Owner<'a>> {
         self.find_owner(request).await?.ok_or(Error::NotSignedIn)
-    }
-
-    pub(crate) async fn read_people<'a>(&'a self, request: &'a Request) -> Result<Owner<'a>> {
-        self.open_console(request, Permission::ReadPeople).await
-    }
-
-    pub(crate) async fn read_all<'a>(&'a self, request: &'a Request) -> Result<Owner<'a>> {
-        self.open_console(request, Permission::ReadAll).await
-    }
-
-    pub(crate) async fn help<'a>(&'a self, request: &'a Request) -> Result<Owner<'a>> {
-        self.open_console(request, Permission::Help).await
-    }
-
-    pub(crate) async fn manage<'a>(&'a self, request: &'a Request) -> Result<Owner<'a>> {
-        self.open_console(request, Permission::Manage).await
-    }
-
-    /// The owner of an account that has this permission, with the frame of the admin console.
-    ///
-    /// # Errors
-    /// As for [`WebContext::owner`]; `Forbidden` for others.
-    async fn open_console<'a>(
-        &'a self,
-        request: &'a Request,
-        permission: Permission,
-    ) -> Result<Owner<'a>> {
-        let mut owner = self.owner(request).await?;
-        permission.check(&owner.user)?;
-        let administration = &self.identity.administration;
-        let waiting = administration.count_people(&owner).await?.waiting;
-        owner.viewer.console = Some(ConsoleFrame::new(&owner.user, waiting));
-        Ok(owner)
     }
 
     /// The owner of an account, or `None` if the request comes from anyone else.
@@ -193,9 +156,6 @@ impl Viewer<'_> {
 
     fn render(&self, page: &impl Page) -> Result<String> {
         let user = self.user.as_deref();
-        if let Some(console) = &self.console {
-            return render_console_page(page, self.settings, user, console);
-        }
         let reader = Reader::of(self.request, self.settings, &self.visitor);
         render_page(page, self.settings, user, reader)
     }

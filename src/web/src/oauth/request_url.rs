@@ -33,7 +33,7 @@ pub(crate) fn parse_query_of(path: &str, page: &str) -> Option<Form> {
     Form::parse(query.as_bytes()).ok()
 }
 
-pub(crate) fn encode_fields(fields: &[(String, String)]) -> String {
+pub fn encode_fields(fields: &[(String, String)]) -> String {
     let encode_pair = |(name, value): &(String, String)| {
         format!(
             "{}={}",

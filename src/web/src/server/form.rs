@@ -111,7 +111,7 @@ impl Form {
     }
 
     /// All fields, as sent.
-    pub(crate) fn into_fields(self) -> Vec<(String, String)> {
+    pub fn into_fields(self) -> Vec<(String, String)> {
         self.0
     }
 }

@@ -9,9 +9,9 @@
 //! A client that wrote on one node reads its write on the next (`read_your_writes`). Until the node
 //! can serve, `starting` answers on the same port.
 
-pub(crate) mod authenticate;
+pub mod authenticate;
 pub(crate) mod body;
-pub(crate) mod form;
+pub mod form;
 pub(crate) mod json;
 pub mod metrics;
 pub mod metrics_listener;
@@ -78,7 +78,8 @@ const PROXY_WARNING_INTERVAL: Duration = Duration::from_secs(3_600);
 impl WebServer {
     /// A server with all routes: pages, JSON API, access checks, health.
     pub fn new(context: WebContext) -> Self {
-        Self::with_routes(context, RouteTable::new(super::routes()))
+        let routes = RouteTable::new(context.routes());
+        Self::with_routes(context, routes)
     }
 
     fn with_routes(context: WebContext, routes: RouteTable) -> Self {
@@ -571,7 +572,10 @@ impl ConnectionContext {
 async fn may_upload(context: &WebContext, request: &Request) -> bool {
     let token = authenticate::verify_token(context, request, Scopes::SETTINGS).await;
     matches!(token, Ok(Some(owner)) if Permission::Manage.is_held_by(&owner))
-        || context.manage(request).await.is_ok()
+        || context
+            .owner(request)
+            .await
+            .is_ok_and(|owner| Permission::Manage.is_held_by(&owner.user))
 }
 
 /// Refuses a page while there is still room to say why: hyper answers a longer head with a bare 431.

@@ -191,7 +191,7 @@ pub fn json(status: StatusCode, value: &impl Serialize) -> Result<HttpResponse> 
 }
 
 /// A response with JSON that is already encoded.
-pub(crate) fn encoded_json(status: StatusCode, body: Bytes) -> HttpResponse {
+pub fn encoded_json(status: StatusCode, body: Bytes) -> HttpResponse {
     with_body(status, JSON, body)
 }
 

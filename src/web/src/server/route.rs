@@ -36,6 +36,7 @@ pub type RouteHandler = for<'a> fn(&'a WebContext, &'a Request) -> HandlerFuture
 /// `handler!(serve_script)` passes it the context and the request. `handler!(show_profile, owner)`
 /// passes the context and the viewer, whom the method of this name finds: see
 /// [`viewer`](crate::layout::viewer).
+#[macro_export]
 macro_rules! handler {
     ($handler:path) => {
         |context, request| Box::pin($handler(context, request))
@@ -58,11 +59,12 @@ pub(crate) use handler;
 /// POST "/account/email" => change_email(owner) from "/account";
 /// ```
 ///
-/// Behind the handler stands who it is for, if it asks: `anyone`, `owner`, or a permission:
-/// `read_people`, `read_all`, `help` or `manage`. `from` names
+/// The parentheses say who the page is for, if its handler asks: `anyone`, `owner`, or in the admin
+/// console a permission such as `read_all`. `from` names
 /// the page that has the form. People who must sign in first return to it, or else to the page
 /// itself. `keeping` lists what they have entered in the form and find there again. It must be
 /// harmless, because anyone can make a link to a form that is filled in.
+#[macro_export]
 macro_rules! pages {
     ($($method:ident $path:expr => $($handler:ident)::+ ($($viewer:ident)?) $(keeping $kept:tt)? $(from $page:expr)?;)*) => {
         vec![$(
@@ -72,7 +74,7 @@ macro_rules! pages {
                 ..$crate::Route::page(
                     hyper::Method::$method,
                     $path,
-                    $crate::server::route::handler!($($handler)::+ $(, $viewer)?),
+                    $crate::handler!($($handler)::+ $(, $viewer)?),
                 )
             },
         )*]

@@ -1,0 +1,114 @@
+//! Admin: whom a page of the console is for, and the answers that they get.
+//!
+//! A route names the permission that it needs: `read_people`, `read_all`, `help` or `manage`. These
+//! checks demand no re-authentication: the services do, when they check the permission again.
+
+use std::ops::Deref;
+
+use hyper::StatusCode;
+use sojourn_base::error::{Error, Result};
+use sojourn_identity::{Actor, Permission};
+use sojourn_web::layout::{FormError, RejectedForm};
+use sojourn_web::server::response;
+use sojourn_web::{HttpResponse, Owner, Page, Request, WebContext};
+
+use crate::layout::ConsoleFrame;
+
+/// The owner of an account that has the permission of a route: an admin, support or an auditor.
+///
+/// Its methods replace those of [`sojourn_web::Viewer`], which knows neither the frame nor the
+/// templates of the console.
+pub(crate) struct Admin<'a> {
+    owner: Owner<'a>,
+    frame: ConsoleFrame,
+}
+
+impl<'a> Deref for Admin<'a> {
+    type Target = Owner<'a>;
+
+    fn deref(&self) -> &Owner<'a> {
+        &self.owner
+    }
+}
+
+impl<'a> From<&'a Admin<'_>> for Actor<'a> {
+    fn from(admin: &'a Admin<'_>) -> Self {
+        Actor::Admin(&admin.visitor, None)
+    }
+}
+
+/// The permissions that a route can name in [`sojourn_web::pages!`].
+pub(crate) trait FindAdmin {
+    async fn read_people<'a>(&'a self, request: &'a Request) -> Result<Admin<'a>>;
+    async fn read_all<'a>(&'a self, request: &'a Request) -> Result<Admin<'a>>;
+    async fn help<'a>(&'a self, request: &'a Request) -> Result<Admin<'a>>;
+    async fn manage<'a>(&'a self, request: &'a Request) -> Result<Admin<'a>>;
+}
+
+impl FindAdmin for WebContext {
+    async fn read_people<'a>(&'a self, request: &'a Request) -> Result<Admin<'a>> {
+        Admin::find(self, request, Permission::ReadPeople).await
+    }
+
+    async fn read_all<'a>(&'a self, request: &'a Request) -> Result<Admin<'a>> {
+        Admin::find(self, request, Permission::ReadAll).await
+    }
+
+    async fn help<'a>(&'a self, request: &'a Request) -> Result<Admin<'a>> {
+        Admin::find(self, request, Permission::Help).await
+    }
+
+    async fn manage<'a>(&'a self, request: &'a Request) -> Result<Admin<'a>> {
+        Admin::find(self, request, Permission::Manage).await
+    }
+}
+
+impl<'a> Admin<'a> {
+    /// The sender of the request, who must have this permission.
+    ///
+    /// # Errors
+    /// Those of [`WebContext::owner`]; `Forbidden` without the permission.
+    async fn find(
+        context: &'a WebContext,
+        request: &'a Request,
+        permission: Permission,
+    ) -> Result<Self> {
+        let owner = context.owner(request).await?;
+        permission.check(&owner.user)?;
+        let administration = &context.identity.administration;
+        let waiting = administration.count_people(&owner).await?.waiting;
+        let frame = ConsoleFrame::new(&owner.user, waiting);
+        Ok(Self { owner, frame })
+    }
+
+    /// Shows a page.
+    pub fn show(&self, page: &impl Page) -> Result<HttpResponse> {
+        self.show_as(StatusCode::OK, page)
+    }
+
+    /// Shows a page with another status.
+    pub fn show_as(&self, status: StatusCode, page: &impl Page) -> Result<HttpResponse> {
+        Ok(response::html(status, self.frame.render(page, self)?))
+    }
+
+    /// Answers a refused form, as [`sojourn_web::Viewer::refuse`] does.
+    pub async fn refuse<P: Page>(
+        &self,
+        error: Error,
+        fields: &[&str],
+        load: impl AsyncFnOnce(Option<FormError>) -> Result<P>,
+    ) -> Result<HttpResponse> {
+        self.refuse_with(RejectedForm::from_error(error, fields)?, load)
+            .await
+    }
+
+    /// Like [`Admin::refuse`], for errors that need words of their own.
+    pub async fn refuse_with<P: Page>(
+        &self,
+        refusal: RejectedForm,
+        load: impl AsyncFnOnce(Option<FormError>) -> Result<P>,
+    ) -> Result<HttpResponse> {
+        let page = load(Some(refusal.error.clone())).await?;
+        Ok(refusal.to_response(self.frame.render(&page, self)?))
+    }
+}

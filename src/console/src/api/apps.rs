@@ -1,0 +1,139 @@
+//! Apps: programs of admins list, add, change and remove apps, and replace their secrets.
+
+use std::collections::BTreeMap;
+
+use hyper::StatusCode;
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+use sojourn_base::config::Collection;
+use sojourn_base::error::{Error, Result};
+use sojourn_identity::settings::{AppChange, AppView, ChangedApp, SecretRotation};
+use sojourn_web::server::response;
+use sojourn_web::{HttpResponse, Request, WebContext};
+use utoipa::ToSchema;
+
+use super::settings::{actor, authenticate, read_values};
+
+/// Lists all apps: OIDC clients, Redis clients and services behind a reverse proxy.
+#[utoipa::path(get, path = "/api/v1/apps", tag = "settings", operation_id = "listApps", security(("token" = ["settings"])),
+    responses(
+        (status = 200, description = "all apps, by name", body = AppListBody),
+    ))]
+pub async fn list(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    authenticate(context, request).await?;
+    let apps = context.identity.settings.show_apps().await?;
+    response::json(StatusCode::OK, &AppListBody { apps })
+}
+
+/// Shows an app and who can access it.
+#[utoipa::path(get, path = "/api/v1/apps/{name}", tag = "settings", operation_id = "getApp", security(("token" = ["settings"])),
+    params(("name" = String, Path, description = "the name of the app")),
+    responses(
+        (status = 200, description = "the app", body = AppView),
+        (status = 404, description = "there is no such app"),
+    ))]
+pub async fn show(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    authenticate(context, request).await?;
+    let app = context
+        .identity
+        .settings
+        .show_app(request.param("name"))
+        .await?;
+    response::json(StatusCode::OK, &app)
+}
+
+/// Adds or changes an app. If it needs a secret and has none, the response contains a new one.
+#[utoipa::path(patch, path = "/api/v1/apps/{name}", tag = "settings", operation_id = "changeApp", security(("token" = ["settings"])),
+    params(("name" = String, Path, description = "the name of the app")),
+    request_body = AppEditBody,
+    responses(
+        (status = 200, description = "the app as it is now", body = ChangedApp),
+        (status = 409, description = "a value has changed since `revision`, or the nodes still use their local configuration"),
+        (status = 422, description = "a value breaks a rule, or the change would let others into this or another app"),
+    ))]
+pub async fn change(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let admin = authenticate(context, request).await?;
+    let body: AppEditBody = request.parse_body()?;
+    let name = request.param("name");
+    let change = AppChange {
+        values: read_values("settings", body.settings, |it| {
+            Collection::Apps.find_member(name, it)
+        })?,
+        name: name.to_owned(),
+        is_new: None,
+        groups: body.groups,
+        revision: body.revision,
+    };
+    let changed = context
+        .identity
+        .settings
+        .change_app(actor(&admin), change)
+        .await?;
+    response::json(StatusCode::OK, &changed)
+}
+
+/// Removes an app. The access rules for its hosts stay.
+#[utoipa::path(delete, path = "/api/v1/apps/{name}", tag = "settings", operation_id = "removeApp", security(("token" = ["settings"])),
+    params(("name" = String, Path, description = "the name of the app")),
+    responses(
+        (status = 204, description = "it is gone"),
+        (status = 404, description = "there is no such app"),
+        (status = 409, description = "the nodes still use their local configuration"),
+    ))]
+pub async fn remove(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let admin = authenticate(context, request).await?;
+    context
+        .identity
+        .settings
+        .delete_app(actor(&admin), request.param("name"))
+        .await?;
+    Ok(response::no_content())
+}
+
+/// Replaces the secret of an app.
+///
+/// `rotate` creates a new one. It replaces a password of the Redis port at once; an earlier client secret
+/// stays valid until `finish-rotation`.
+#[utoipa::path(post, path = "/api/v1/apps/{name}/{action}", tag = "settings", operation_id = "rotateAppSecret", security(("token" = ["settings"])),
+    params(
+        ("name" = String, Path, description = "the name of the app"),
+        ("action" = String, Path, description = "one of the names above"),
+    ),
+    responses(
+        (status = 200, description = "the app as it is now", body = ChangedApp),
+        (status = 404, description = "there is no such app or action"),
+        (status = 409, description = "the app has no secret, or is not at this step"),
+    ))]
+pub async fn rotate(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let admin = authenticate(context, request).await?;
+    let step = match request.param("action") {
+        "rotate" => SecretRotation::Begin,
+        "finish-rotation" => SecretRotation::Finish,
+        _ => return Err(Error::NotFound("action")),
+    };
+    let name = request.param("name");
+    let changed = context
+        .identity
+        .settings
+        .rotate_app_secret(actor(&admin), name, step);
+    response::json(StatusCode::OK, &changed.await?)
+}
+
+/// Changes to an app. What the body does not name stays.
+#[derive(Default, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct AppEditBody {
+    /// Members of its table, as in the settings file. `null` returns one to its default.
+    #[schema(example = json!({"title": "Wiki", "url": "https://wiki.example.com"}))]
+    pub settings: BTreeMap<String, Json>,
+    /// Who may enter; empty: every approved user. This writes the access rule for each of its hosts, or
+    /// for an OIDC client that a host does not identify, its own.
+    pub groups: Option<Vec<String>>,
+    /// A value that has changed since this revision of the settings is not overwritten.
+    pub revision: Option<u64>,
+}
+
+#[derive(Serialize, ToSchema)]
+pub struct AppListBody {
+    pub apps: Vec<AppView>,
+}

@@ -1,0 +1,313 @@
+//! Users: programs of admins list accounts, see how their users sign in, and change them.
+//!
+//! These routes need a token with the scope `admin`, and ignore cookies. They offer most actions of
+//! `/admin`, under the same names. The token of support or of an auditor can do what its owner can.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use hyper::StatusCode;
+use serde::{Deserialize, Serialize};
+use sojourn_base::clock::format_rfc3339;
+use sojourn_base::error::{Error, Result};
+use sojourn_base::limits;
+use sojourn_identity::{
+    AccountOverview, AccountView, Actor, Attributes, LanguageEdit, OneTimeLink, PeopleFilter,
+    Profile, Role, Scopes, User, UserEdit, parse_expiry,
+};
+use sojourn_web::api::factors::FactorBody;
+use sojourn_web::api::profile::profile_schema;
+use sojourn_web::api::session::ListedBody;
+use sojourn_web::server::{authenticate, response};
+use sojourn_web::{HttpResponse, Request, WebContext};
+use utoipa::ToSchema;
+
+use crate::pages::action_names::Action;
+use crate::pages::actions::run_action;
+
+/// The admin whose token the request has. This node catches up first, because no cookie tells that
+/// the program has just changed something on another one.
+pub(super) async fn authenticate_admin(
+    context: &WebContext,
+    request: &Request,
+) -> Result<Arc<User>> {
+    let admin = authenticate::verify_token(context, request, Scopes::ADMIN)
+        .await?
+        .ok_or(Error::NotSignedIn)?;
+    context.identity.replica.catch_up().await?;
+    Ok(admin)
+}
+
+/// Lists accounts by email address, with pagination.
+#[utoipa::path(get, path = "/api/v1/users", tag = "admin", operation_id = "listUsers", security(("token" = ["admin"])),
+    params(
+        ("q" = Option<String>, Query, description = "a part of the address or user name to search for"),
+        ("view" = Option<String>, Query, description = "only one kind of account: `waiting`, `no-factor`, `cannot-sign-in`, `away`, `expiring`, `disabled`, `admins` or `new`"),
+        ("role" = Option<String>, Query, description = "only people with this role: `admin`, `support`, `auditor` or `any`"),
+        ("group" = Option<String>, Query, description = "only members of any of these groups, separated by commas"),
+        ("no_sign_in_since" = Option<String>, Query, description = "only people who have not signed in since a date such as `2026-01-31`, or for days such as `90d`"),
+        ("after" = Option<String>, Query, description = "`next` of the page before"),
+    ),
+    responses(
+        (status = 200, description = "a page of accounts", body = UserPageBody),
+        (status = 400, description = "a filter is malformed"),
+    ))]
+pub async fn list(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let admin = authenticate_admin(context, request).await?;
+    let queries = request.parse_query()?;
+    let part = queries.text("q")?;
+    let filter = PeopleFilter::from_parameters(|name| queries.text(name))?;
+    let after = queries.text("after")?;
+    let admin = Actor::Token(&admin);
+    let found = context
+        .identity
+        .administration
+        .search_accounts(admin, filter, part, after, limits::API_PAGE_ACCOUNTS)
+        .await?;
+    let users = found.users.iter().map(ManagedUserBody::of).collect();
+    response::json(
+        StatusCode::OK,
+        &UserPageBody {
+            users,
+            next: found.next_after.as_deref(),
+        },
+    )
+}
+
+/// Shows an account, how its user signs in, and where.
+#[utoipa::path(get, path = "/api/v1/users/{id}", tag = "admin", operation_id = "getUser", security(("token" = ["admin"])),
+    params(("id" = String, Path, description = "the id, the email address or the user name")),
+    responses(
+        (status = 200, description = "the account", body = UserDetailsBody),
+        (status = 404, description = "there is no such account"),
+        (status = 409, description = "this is the id of one account and the address of another"),
+    ))]
+pub async fn show(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let admin = authenticate_admin(context, request).await?;
+    let admin = Actor::Token(&admin);
+    let id = context
+        .identity
+        .administration
+        .find_account_id(admin, request.param("id"))
+        .await?;
+    let account = context
+        .identity
+        .administration
+        .show_account(admin, &id)
+        .await?;
+    response::json(StatusCode::OK, &UserDetailsBody::of(&account, None))
+}
+
+/// Changes an account.
+///
+/// `approve` lets the user open services behind a proxy, and `verify` also confirms the email
+/// address. `disable` revokes all sessions and tokens; `enable` allows sign-in again, and removes
+/// the expiry date. `make-admin`, `make-support` and `make-auditor` replace the user's role.
+/// `remove-role` removes any role, and `remove-admin` only that of an admin. A user who loses a
+/// role is signed out, and the
+/// invitations and password links that they issued are revoked. `end-sessions` signs the user out
+/// everywhere, and `reset-factors` also removes passkeys, apps and codes. `recover` emails a link
+/// to set a new password; if no mail server is configured, the response contains the link.
+///
+/// Support can use `approve`, `disable`, `end-sessions`, `reset-factors` and `recover`, for accounts
+/// without a role, and never gets a link.
+#[utoipa::path(post, path = "/api/v1/users/{id}/{action}", tag = "admin", operation_id = "changeUser", security(("token" = ["admin"])),
+    params(
+        ("id" = String, Path, description = "the id, the email address or the user name"),
+        ("action" = String, Path, description = "one of the names above"),
+    ),
+    responses(
+        (status = 200, description = "the account as it is now", body = UserDetailsBody),
+        (status = 404, description = "there is no such account or action"),
+        (status = 409, description = "admins cannot take away their own access; or the account is disabled"),
+        (status = 429, description = "too many emails to this address"),
+    ))]
+pub async fn change(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let admin = authenticate_admin(context, request).await?;
+    let identity = &context.identity;
+    let admin = Actor::Token(&admin);
+    let id = identity
+        .administration
+        .find_account_id(admin, request.param("id"))
+        .await?;
+    let action = Action::parse(request.param("action"))?;
+    let link = run_action(identity, admin, &id, action).await?;
+    let account = identity.administration.show_account(admin, &id).await?;
+    response::json(
+        StatusCode::OK,
+        &UserDetailsBody::of(&account, link.as_ref()),
+    )
+}
+
+/// Changes the names, the user name, the attributes, single groups or the expiry date of an
+/// account. What the body does not name stays. Support can change only the first and last name.
+#[utoipa::path(patch, path = "/api/v1/users/{id}", tag = "admin", operation_id = "editUser", security(("token" = ["admin"])),
+    params(("id" = String, Path, description = "the id, the email address or the user name")),
+    request_body = UserEditBody,
+    responses(
+        (status = 200, description = "the account as it is now", body = UserDetailsBody),
+        (status = 404, description = "there is no such account"),
+        (status = 409, description = "this is the id of one account and the address of another"),
+        (status = 422, description = "a field is invalid, or the user name is taken"),
+    ))]
+pub async fn edit(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let admin = authenticate_admin(context, request).await?;
+    let identity = &context.identity;
+    let admin = Actor::Token(&admin);
+    let id = identity
+        .administration
+        .find_account_id(admin, request.param("id"))
+        .await?;
+    let body: UserEditBody = request.parse_body()?;
+    identity
+        .accounts
+        .edit_account_as_admin(admin, &id, body.try_into()?)
+        .await?;
+    let account = identity.administration.show_account(admin, &id).await?;
+    response::json(StatusCode::OK, &UserDetailsBody::of(&account, None))
+}
+
+/// Changes to an account. An empty text removes a value.
+#[derive(Default, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct UserEditBody {
+    pub first_name: Option<String>,
+    pub last_name: Option<String>,
+    pub username: Option<String>,
+    pub attributes: BTreeMap<String, String>,
+    pub add_groups: Vec<String>,
+    pub remove_groups: Vec<String>,
+    /// When the account is disabled: an RFC 3339 time, or a date, which means the end of that day in
+    /// UTC.
+    #[schema(example = "2030-01-31")]
+    pub expires_at: Option<String>,
+    /// The language of the account's emails.
+    #[schema(example = "de")]
+    pub language: Option<String>,
+}
+
+impl TryFrom<UserEditBody> for UserEdit {
+    type Error = Error;
+
+    fn try_from(body: UserEditBody) -> Result<Self> {
+        Ok(Self {
+            first_name: body.first_name,
+            last_name: body.last_name,
+            username: body.username,
+            attributes: body.attributes,
+            add_groups: body.add_groups,
+            remove_groups: body.remove_groups,
+            expiry: body.expires_at.as_deref().map(parse_expiry).transpose()?,
+            language: body.language.map(LanguageEdit::Set),
+        })
+    }
+}
+
+/// An account as admins see it.
+#[derive(Serialize, ToSchema)]
+pub struct ManagedUserBody<'a> {
+    pub id: &'a str,
+    pub email: &'a str,
+    /// Whether the user or an admin has confirmed that the address belongs to the account.
+    pub email_verified: bool,
+    /// The user name, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub username: Option<&'a str>,
+    #[serde(flatten)]
+    #[schema(schema_with = profile_schema)]
+    pub profile: &'a Profile,
+    pub groups: &'a [String],
+    /// The attributes that the user has, if any.
+    #[serde(skip_serializing_if = "Attributes::is_empty")]
+    #[schema(value_type = BTreeMap<String, String>, required = false)]
+    pub attributes: &'a Attributes,
+    pub admin: bool,
+    /// `support` or `auditor`, if the user has such a role.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role: Option<&'static str>,
+    /// When the account is disabled, if it expires.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub expires_at: Option<String>,
+    /// The language of the account's emails, if it is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub language: Option<&'a str>,
+    /// Whether the user may open services behind a proxy.
+    pub approved: bool,
+    /// Whether the user cannot sign in.
+    pub disabled: bool,
+    #[schema(format = DateTime)]
+    pub created_at: String,
+}
+
+impl<'a> ManagedUserBody<'a> {
+    pub fn of(account: &'a AccountView) -> Self {
+        Self {
+            id: &account.id,
+            email: &account.email,
+            email_verified: account.verified,
+            profile: &account.profile,
+            groups: &account.groups,
+            username: Some(&*account.username).filter(|name| !name.is_empty()),
+            attributes: &account.attributes,
+            admin: account.admin,
+            role: account.role.map(Role::name),
+            expires_at: account.expires_at.map(format_rfc3339),
+            language: Some(&*account.language).filter(|tag| !tag.is_empty()),
+            approved: account.approved,
+            disabled: account.disabled,
+            created_at: format_rfc3339(account.created_at),
+        }
+    }
+}
+
+/// A page of accounts, sorted by address.
+#[derive(Serialize, ToSchema)]
+pub struct UserPageBody<'a> {
+    pub users: Vec<ManagedUserBody<'a>>,
+    /// The parameter `after` for the next page, if there is one.
+    #[schema(required = true)]
+    pub next: Option<&'a str>,
+}
+
+/// An account with the ways to sign in and the live sessions.
+#[derive(Serialize, ToSchema)]
+pub struct UserDetailsBody<'a> {
+    #[serde(flatten)]
+    pub user: ManagedUserBody<'a>,
+    pub has_password: bool,
+    pub factors: Vec<FactorBody<'a>>,
+    pub sessions: Vec<ListedBody<'a>>,
+    /// A new link to set the password. It appears only in this response.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub link: Option<HandoverLinkBody<'a>>,
+}
+
+impl<'a> UserDetailsBody<'a> {
+    pub fn of(overview: &'a AccountOverview, link: Option<&'a OneTimeLink>) -> Self {
+        Self {
+            user: ManagedUserBody::of(&overview.account),
+            has_password: !overview.account.password_scheme.is_empty(),
+            factors: overview.factors.iter().map(FactorBody::of).collect(),
+            sessions: overview.sessions.iter().map(ListedBody::of).collect(),
+            link: link.map(HandoverLinkBody::of),
+        }
+    }
+}
+
+/// A one-time link for the user. Anyone who has it can use it.
+#[derive(Serialize, ToSchema)]
+pub struct HandoverLinkBody<'a> {
+    pub url: &'a str,
+    #[schema(format = DateTime)]
+    pub expires_at: String,
+}
+
+impl<'a> HandoverLinkBody<'a> {
+    pub fn of(link: &'a OneTimeLink) -> Self {
+        Self {
+            url: &link.url,
+            expires_at: format_rfc3339(link.expires_at),
+        }
+    }
+}

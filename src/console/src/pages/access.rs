@@ -1,0 +1,336 @@
+//! Access: the pages that list, add, change and remove access rules. `access_check` answers the question
+//! above the list.
+
+use serde::Serialize;
+use sojourn_base::config::{
+    AccessRule, Config, Policy, SettingValues, Site, Target, Value, ValueKey, split_groups,
+};
+use sojourn_base::error::{Error, Result};
+use sojourn_identity::Actor;
+use sojourn_identity::settings::{Census, RuleView, SettingsChange, SettingsEdit, invalid_setting};
+use sojourn_web::layout::FormError;
+use sojourn_web::server::form::Form;
+use sojourn_web::{HttpResponse, Page, WebContext};
+
+use super::access_check::{ACCESS_PATH, Question, Reply};
+use super::change_words::name_target;
+use super::consent::Asking;
+use super::options_form::OptionsForm;
+use super::setting_words::app_title;
+use super::settings_frame::{RuleRow, SettingsFrame, read_revision, redirect_after, refuse};
+use super::who_may_open::{Chosen, GroupChoice, Who, check_names};
+use crate::admin::Admin;
+
+/// Rules that are shown at once. A search finds the others.
+const RULES_SHOWN_MAX: usize = 200;
+
+/// `GET /admin/access`. Query: `q`, a part of a host, a path or a group; and the fields of [`Question`].
+pub async fn show_rules(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let identity = &context.identity;
+    let frame = SettingsFrame::load(context, admin)?;
+    let query = admin.request.parse_query()?;
+    let part = query.text("q")?.trim().to_owned();
+    identity.replica.catch_up().await?;
+    let config = identity.config.snapshot();
+    let census = identity.settings.take_census().await?;
+    let question = Question::read(&query)?;
+    let reply = question.answer(context, admin, &census).await?;
+    let deciding = match &reply {
+        Some(Reply::Answer(answer)) => answer
+            .check
+            .rules
+            .iter()
+            .filter_map(|it| Target::parse(&it.door).ok())
+            .collect(),
+        Some(Reply::Unclear { .. } | Reply::Candidates { .. }) | None => Vec::new(),
+    };
+    let sought = part.to_lowercase();
+    let has_part = |text: &str| text.to_lowercase().contains(&sought);
+    let is_found = |rule: &&AccessRule| {
+        sought.is_empty()
+            || has_part(&name_target(&rule.target, &config))
+            || rule.policy.groups().any(has_part)
+    };
+    let mut found: Vec<&AccessRule> = config.access.iter().filter(is_found).collect();
+    // the rules for the host of the question come first
+    found.sort_by_key(|rule| {
+        (
+            !deciding.iter().any(|it| it.site == rule.target.site),
+            &rule.target,
+        )
+    });
+    let shown = found.iter().take(RULES_SHOWN_MAX);
+    let titles = config
+        .apps
+        .iter()
+        .map(|app| app_title(&config, &app.name).to_owned());
+    admin.show(&RulesPage {
+        frame,
+        question,
+        reply,
+        has_networks: config.access.iter().any(|rule| {
+            let mut permits = rule.policy.permits.iter();
+            permits.any(|permit| permit.networks().is_some())
+        }),
+        apps: titles.take(RULES_SHOWN_MAX).collect(),
+        part,
+        total: config.access.len(),
+        found: found.len(),
+        rules: shown
+            .map(|rule| CountedRule::new(rule, &config, &census, &deciding))
+            .collect(),
+    })
+}
+
+/// `GET /admin/access/rule`. Query: `door`; without it, the form adds a rule, perhaps for a `place`.
+pub async fn show_rule(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let frame = SettingsFrame::load(context, admin)?;
+    let query = admin.request.parse_query()?;
+    let form = match query.text("door")? {
+        "" => RuleForm {
+            place: query.text("place")?.to_owned(),
+            ..RuleForm::default()
+        },
+        door => RuleForm::of(
+            &find_rule(context, door)
+                .await?
+                .ok_or(Error::NotFound("rule"))?,
+        ),
+    };
+    admin.show(&RulePage::load(context, admin, frame, form, None).await?)
+}
+
+/// `POST /admin/access/rule`. Fields: those of [`RuleForm`], and `revision`.
+pub async fn save_rule(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let sent = admin.request.parse_form()?;
+    let form = RuleForm::read(&sent)?;
+    let asking = Asking::new(admin, None)?;
+    let saved = form
+        .save(context, asking.actor(), read_revision(&sent))
+        .await;
+    if let Some(question) = asking.question(context, ACCESS_PATH).await? {
+        return Ok(question);
+    }
+    match saved {
+        Ok(change) => redirect_after(&change, ACCESS_PATH),
+        Err(error) => {
+            let frame = SettingsFrame::load(context, admin)?;
+            let load =
+                async |form_error| RulePage::load(context, admin, frame, form, form_error).await;
+            refuse(
+                admin,
+                error,
+                &[
+                    "place",
+                    "methods",
+                    "groups",
+                    "send_groups",
+                    "max_age",
+                    "networks",
+                    "public_networks",
+                ],
+                load,
+            )
+            .await
+        }
+    }
+}
+
+/// `POST /admin/access/remove`. Field: `door`.
+pub async fn remove_rule(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let target = Target::parse(admin.request.parse_form()?.text("door")?);
+    let key = ValueKey::Rule(target.map_err(|_| Error::NotFound("rule"))?);
+    let edit = SettingValues::single(key, Value::UNSET).into();
+    let asking = Asking::new(admin, None)?;
+    let change = context
+        .identity
+        .settings
+        .change_settings(asking.actor(), edit)
+        .await;
+    if let Some(question) = asking.question(context, ACCESS_PATH).await? {
+        return Ok(question);
+    }
+    redirect_after(&change?, ACCESS_PATH)
+}
+
+async fn find_rule(context: &WebContext, door: &str) -> Result<Option<AccessRule>> {
+    context.identity.replica.catch_up().await?;
+    let config = context.identity.config.snapshot();
+    let mut rules = config.access.iter();
+    Ok(rules.find(|rule| rule.target.to_string() == door).cloned())
+}
+
+/// A rule as it was entered.
+#[derive(Debug, Clone, Default, Serialize)]
+struct RuleForm {
+    /// The door of the rule that it replaces; empty for a new one.
+    door: String,
+    /// Host and path.
+    place: String,
+    methods: String,
+    #[serde(skip)]
+    chosen: Chosen,
+    /// Whether the service learns only of `send_groups`.
+    limits_groups: bool,
+    send_groups: String,
+    options: OptionsForm,
+}
+
+impl RuleForm {
+    fn of(AccessRule { target, policy }: &AccessRule) -> Self {
+        Self {
+            door: target.to_string(),
+            place: format!("{}{}", target.site, target.path),
+            methods: target.methods.join(", "),
+            chosen: if policy.is_public() {
+                Chosen::without_groups(Who::Public)
+            } else {
+                Chosen::of(policy.groups().map(str::to_owned).collect())
+            },
+            limits_groups: policy.send_groups.is_some(),
+            send_groups: policy.send_groups.as_deref().unwrap_or_default().join(", "),
+            options: OptionsForm::of(policy),
+        }
+    }
+
+    fn read(form: &Form) -> Result<Self> {
+        let text = |name| form.text(name).map(|text| text.trim().to_owned());
+        Ok(Self {
+            door: form.text("door")?.to_owned(),
+            place: text("place")?,
+            methods: text("methods")?,
+            chosen: Chosen::read(form)?,
+            limits_groups: form.is_checked("limits_groups"),
+            send_groups: text("send_groups")?,
+            options: OptionsForm::read(form)?,
+        })
+    }
+
+    fn to_target(&self) -> Result<Target> {
+        let parse =
+            |field, text: &str| Target::parse(text).map_err(|it| invalid_setting(field, it));
+        let place = parse("place", &self.place)?;
+        let methods = self.methods.to_uppercase().replace(' ', ",");
+        parse("methods", &format!("{methods} {place}"))
+    }
+
+    /// The rule without its target, as a file would have it.
+    fn to_table(&self) -> Result<serde_json::Value> {
+        let limits_groups = self.limits_groups || !self.send_groups.is_empty();
+        let policy = Policy {
+            send_groups: Some(check_names("send_groups", split_groups(&self.send_groups))?)
+                .filter(|_| limits_groups),
+            ..Policy::for_groups(self.chosen.to_groups()?)
+        };
+        let mut table = policy.to_json();
+        table["public"] = (self.chosen.who == Who::Public).into();
+        for (name, value) in self.options.to_members()? {
+            table[name] = value;
+        }
+        Ok(table)
+    }
+
+    async fn save(
+        &self,
+        context: &WebContext,
+        actor: Actor<'_>,
+        revision: Option<u64>,
+    ) -> Result<SettingsChange> {
+        let target = self.to_target()?;
+        let mut values = SettingValues::default();
+        if target.to_string() != self.door {
+            if find_rule(context, &target.to_string()).await?.is_some() {
+                let message = "There is a rule for this already. Change that one instead.".into();
+                return Err(Error::Invalid {
+                    field: "place",
+                    message,
+                });
+            }
+            if let Ok(replaced) = Target::parse(&self.door) {
+                values.insert(ValueKey::Rule(replaced), Value::UNSET);
+            }
+        }
+        let entered = values.enter(ValueKey::Rule(target), self.to_table()?);
+        entered.map_err(|it| invalid_setting("", it))?;
+        let edit = SettingsEdit {
+            revision,
+            ..values.into()
+        };
+        context.identity.settings.change_settings(actor, edit).await
+    }
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct RulesPage {
+    frame: SettingsFrame,
+    question: Question,
+    reply: Option<Reply>,
+    /// Whether any answer depends on the IP address.
+    has_networks: bool,
+    /// The titles that the question suggests.
+    apps: Vec<String>,
+    part: String,
+    total: usize,
+    found: usize,
+    rules: Vec<CountedRule>,
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct CountedRule {
+    #[serde(flatten)]
+    rule: RuleRow,
+    name: String,
+    /// Its host, or the name of its app.
+    site: String,
+    people: u64,
+    /// Whether it decides the question.
+    decides: bool,
+}
+
+impl CountedRule {
+    fn new(rule: &AccessRule, config: &Config, census: &Census, deciding: &[Target]) -> Self {
+        let view = RuleView::of(rule);
+        Self {
+            name: name_target(&rule.target, config),
+            site: match &rule.target.site {
+                Site::App(site) | Site::Host(site) | Site::Subdomains(site) => site.clone(),
+            },
+            people: census.count_in(&view.groups),
+            decides: deciding.contains(&rule.target),
+            rule: RuleRow::of(view),
+        }
+    }
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct RulePage {
+    frame: SettingsFrame,
+    form: RuleForm,
+    choice: GroupChoice,
+    form_error: Option<FormError>,
+}
+
+impl RulePage {
+    async fn load(
+        context: &WebContext,
+        admin: &Admin<'_>,
+        frame: SettingsFrame,
+        form: RuleForm,
+        form_error: Option<FormError>,
+    ) -> Result<Self> {
+        Ok(Self {
+            frame,
+            choice: GroupChoice::load(context, admin, form.chosen.clone()).await?,
+            form,
+            form_error,
+        })
+    }
+}
+
+impl Page for RulesPage {
+    const TEMPLATE: &'static str = "access.html";
+}
+
+impl Page for RulePage {
+    const TEMPLATE: &'static str = "access-rule.html";
+}

@@ -1,0 +1,320 @@
+//! App: the page of one app, in three tabs. A new secret is shown once, in the response to its form.
+
+use hyper::StatusCode;
+use serde::Serialize;
+use sojourn_base::config::{Collection, HIDDEN_VALUE, Member, web_origin};
+use sojourn_base::error::{Error, Result};
+use sojourn_identity::Actor;
+use sojourn_identity::settings::{AppChange, AppView, ChangedApp, SecretRotation};
+use sojourn_web::layout::FormError;
+use sojourn_web::server::form::Form;
+use sojourn_web::{HttpResponse, Page, WebContext, WebSettings};
+
+use super::app_try::{self, app_href};
+use super::connection_help::ConnectionHelp;
+use super::consent::Asking;
+use super::logo_form::LogoField;
+use super::settings_frame::{
+    RuleRow, SettingsFrame, actor, read_revision, redirect_after, refuse, with_query,
+};
+use super::value_fields::ValueFields;
+use super::who_may_open::{Chosen, GroupChoice, Who};
+use crate::admin::Admin;
+
+pub(super) const APPS_PATH: &str = "/admin/apps";
+
+/// How an app is connected.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum AppKind {
+    Proxy,
+    Openid,
+    Redis,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum AppTab {
+    Connect,
+    Profile,
+    Connection,
+}
+
+impl AppKind {
+    pub fn of(has: impl Fn(Member) -> bool) -> Self {
+        if has(Member::AppCallbacks) {
+            Self::Openid
+        } else if has(Member::AppPrefixes) {
+            Self::Redis
+        } else {
+            Self::Proxy
+        }
+    }
+
+    pub fn parse(text: &str) -> Option<Self> {
+        match text {
+            "proxy" => Some(Self::Proxy),
+            "openid" => Some(Self::Openid),
+            "redis" => Some(Self::Redis),
+            _ => None,
+        }
+    }
+}
+
+impl AppTab {
+    /// The tab with this name, or with the form for this action.
+    fn of(name: &str) -> Self {
+        match name {
+            "profile" => Self::Profile,
+            "connection" | "rotate" | "finish-rotation" => Self::Connection,
+            _ => Self::Connect,
+        }
+    }
+
+    pub fn href(self, app: &str) -> String {
+        match self {
+            Self::Connect => app_href(app),
+            Self::Profile => with_query(&app_href(app), "tab", "profile"),
+            Self::Connection => with_query(&app_href(app), "tab", "connection"),
+        }
+    }
+
+    fn has(self, member: Member) -> bool {
+        let is_profile = matches!(member, Member::AppTitle | Member::AppDescription);
+        match self {
+            Self::Connect => false,
+            Self::Profile => is_profile,
+            Self::Connection => !is_profile,
+        }
+    }
+}
+
+/// `GET /admin/app`. Query: `name`, `tab`.
+pub async fn show_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let query = admin.request.parse_query()?;
+    let tab = AppTab::of(query.text("tab")?);
+    let page = AppPage::load(context, admin, query.text("name")?, tab, None).await?;
+    if tab == AppTab::Profile && page.frame.can_edit {
+        // now, and not after a file was chosen
+        admin.require_recent_proof(context.identity.now())?;
+    }
+    admin.show(&page)
+}
+
+/// `GET /admin/app/try`. Query: `name`. Leads to the app, and notes how far the sign-in gets.
+pub async fn try_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let query = admin.request.parse_query()?;
+    let app = context
+        .identity
+        .settings
+        .show_app(query.text("name")?)
+        .await?;
+    let summary = AppSummary::new(&app, &context.settings);
+    let url = summary.url.ok_or(Error::NotFound("page"))?;
+    app_try::start(
+        context,
+        admin,
+        &app.name,
+        &url,
+        summary.kind == AppKind::Proxy,
+    )
+}
+
+/// `POST /admin/app/{action}`. Fields: `name`; for `profile` and `connection` members of its table, for
+/// `access` those of [`Chosen`]. `rotate`, `finish-rotation` and `remove` need no others.
+pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let form = admin.request.parse_form()?;
+    let action = admin.request.param("action");
+    let name = form.text("name")?;
+    let settings = &context.identity.settings;
+    if action == "remove" {
+        return redirect_after(&settings.delete_app(actor(admin), name).await?, APPS_PATH);
+    }
+    let tab = AppTab::of(action);
+    let app = settings.show_app(name).await?;
+    let asking = Asking::new(admin, None)?;
+    let changed = change(context, asking.actor(), &app, action, &form).await;
+    if let Some(question) = asking.question(context, &tab.href(name)).await? {
+        return Ok(question);
+    }
+    let error = match changed {
+        Ok(changed) if changed.secret.is_some() => {
+            return show_changed(context, admin, changed).await;
+        }
+        Ok(changed) => return redirect_after(&changed.change, &tab.href(name)),
+        Err(error) => error,
+    };
+    let mut page = AppPage::load(context, admin, name, tab, None).await?;
+    page.fields.refill(&form)?;
+    let mut fields = page.fields.names();
+    if page.choice.is_some() {
+        page.choice = Some(GroupChoice::load(context, admin, Chosen::read(&form)?).await?);
+        fields.push("groups");
+    }
+    let load = async |form_error| Ok(AppPage { form_error, ..page });
+    refuse(admin, error, &fields, load).await
+}
+
+async fn change(
+    context: &WebContext,
+    actor: Actor<'_>,
+    app: &AppView,
+    action: &str,
+    form: &Form,
+) -> Result<ChangedApp> {
+    let settings = &context.identity.settings;
+    let rotate = |step| settings.rotate_app_secret(actor, &app.name, step);
+    let mut change = AppChange {
+        name: app.name.clone(),
+        is_new: Some(false),
+        revision: read_revision(form),
+        ..AppChange::default()
+    };
+    match action {
+        "rotate" => return rotate(SecretRotation::Begin).await,
+        "finish-rotation" => return rotate(SecretRotation::Finish).await,
+        "profile" | "connection" => change.values = list_fields(app, |_| true).read(form)?,
+        "access" => change.groups = Some(Chosen::read(form)?.to_groups()?),
+        _ => return Err(Error::NotFound("action")),
+    }
+    settings.change_app(actor, change).await
+}
+
+/// Shows the secret, if the app has got one.
+pub(super) async fn show_changed(
+    context: &WebContext,
+    admin: &Admin<'_>,
+    changed: ChangedApp,
+) -> Result<HttpResponse> {
+    let name = &changed.app.name;
+    let Some(secret) = &changed.secret else {
+        return redirect_after(&changed.change, &app_href(name));
+    };
+    let page = AppPage::load(context, admin, name, AppTab::Connect, Some(secret)).await?;
+    admin.show_as(StatusCode::CREATED, &page)
+}
+
+fn list_fields(app: &AppView, is_wanted: impl Fn(Member) -> bool) -> ValueFields {
+    let table = Collection::Apps.of(&app.name);
+    let keys = table
+        .members()
+        .filter(|key| key.member().is_some_and(&is_wanted));
+    ValueFields::new(keys, |key| {
+        app.settings.get(key.field()).cloned().unwrap_or_default()
+    })
+}
+
+/// An app in a list, or at the top of its page.
+#[derive(Debug, Clone, Serialize)]
+pub(super) struct AppSummary {
+    name: String,
+    href: String,
+    pub title: String,
+    /// Its URL, or else the site of its first callback.
+    url: Option<String>,
+    host: String,
+    logo: Option<String>,
+    kind: AppKind,
+    /// Whether access rules apply to it.
+    has_entry: bool,
+    /// As in [`AppView`].
+    pub groups: Option<Vec<String>>,
+}
+
+impl AppSummary {
+    pub fn new(app: &AppView, settings: &WebSettings) -> Self {
+        let tile = settings.apps.iter().find(|tile| tile.name == app.name);
+        let text = |member| Some(app.text(member)).filter(|text| !text.is_empty());
+        let callbacks = app.settings.get(Member::AppCallbacks.name());
+        let is_native = app
+            .settings
+            .get(Member::AppNative.name())
+            .is_some_and(|it| *it == true);
+        let site = callbacks
+            .and_then(|it| web_origin(it[0].as_str()?))
+            .filter(|_| !is_native);
+        Self {
+            name: app.name.clone(),
+            href: app_href(&app.name),
+            title: text(Member::AppTitle).unwrap_or(&app.name).to_owned(),
+            url: text(Member::AppUrl).or(site).map(str::to_owned),
+            host: app.hosts.first().cloned().unwrap_or_default(),
+            logo: tile.and_then(|tile| Some(tile.logo.as_ref()?.app_logo_href())),
+            kind: AppKind::of(|member| app.has_any(member)),
+            has_entry: app.has_entry(),
+            groups: app.groups.clone(),
+        }
+    }
+
+    pub fn matches(&self, part: &str) -> bool {
+        let part = part.to_lowercase();
+        let names = [&self.name, &self.title, &self.host].into_iter();
+        let mut known = names.chain(self.groups.iter().flatten());
+        known.any(|text| text.to_lowercase().contains(&part))
+    }
+}
+
+/// It may contain a secret, so it has no `Debug`.
+#[derive(Clone, Serialize)]
+pub(super) struct AppPage {
+    frame: SettingsFrame,
+    app: AppSummary,
+    tab: AppTab,
+    /// Only on the first tab.
+    help: Option<ConnectionHelp>,
+    /// Only on the first tab, and if access rules apply.
+    choice: Option<GroupChoice>,
+    /// The rules for its hosts, other than those that the choice stands for.
+    other_rules: Vec<RuleRow>,
+    pub fields: ValueFields,
+    pub logos: Vec<LogoField>,
+    has_secret: bool,
+    is_rotating: bool,
+    pub form_error: Option<FormError>,
+}
+
+impl AppPage {
+    pub async fn load(
+        context: &WebContext,
+        admin: &Admin<'_>,
+        name: &str,
+        tab: AppTab,
+        new_secret: Option<&str>,
+    ) -> Result<Self> {
+        let frame = SettingsFrame::load(context, admin)?;
+        let app = context.identity.settings.show_app(name).await?;
+        let summary = AppSummary::new(&app, &context.settings);
+        let (mut help, mut choice) = (None, None);
+        if tab == AppTab::Connect {
+            help = Some(ConnectionHelp::load(context, admin, &app, new_secret).await?);
+        }
+        if tab == AppTab::Connect && app.has_entry() {
+            let undecided = || Chosen::without_groups(Who::Undecided);
+            let chosen = app.groups.clone().map_or_else(undecided, Chosen::of);
+            choice = Some(GroupChoice::load(context, admin, chosen).await?);
+        }
+        let rules = app.rules.iter();
+        let other_rules =
+            rules.filter(|rule| app.groups.is_none() || !app.decided_by.contains(&rule.door));
+        Ok(Self {
+            frame,
+            tab,
+            help,
+            choice,
+            other_rules: other_rules.cloned().map(RuleRow::of).collect(),
+            fields: list_fields(&app, |member| tab.has(member)),
+            logos: vec![LogoField::new(
+                Member::AppLogo.of(name),
+                summary.logo.clone(),
+            )],
+            has_secret: app.text(Member::AppSecret) == HIDDEN_VALUE,
+            is_rotating: app.rotating,
+            form_error: None,
+            app: summary,
+        })
+    }
+}
+
+impl Page for AppPage {
+    const TEMPLATE: &'static str = "app-page.html";
+}

@@ -1,0 +1,208 @@
+//! Apps: the list of apps, and the page that adds one. `app` has the page of a single app.
+
+use serde::Serialize;
+use sojourn_base::config::Member;
+use sojourn_base::error::{Error, Result};
+use sojourn_base::limits;
+use sojourn_identity::Actor;
+use sojourn_identity::settings::{AppChange, ChangedApp};
+use sojourn_web::layout::FormError;
+use sojourn_web::server::form::Form;
+use sojourn_web::{HttpResponse, Page, WebContext};
+
+use super::app::{APPS_PATH, AppKind, AppSummary, show_changed};
+use super::consent::Asking;
+use super::settings_frame::{SettingsFrame, refuse};
+use super::value_fields::ValueFields;
+use super::who_may_open::{Chosen, GroupChoice};
+use crate::admin::Admin;
+
+pub(super) const NEW_APP_PATH: &str = "/admin/apps/new";
+
+/// `GET /admin/apps`. Query: `q`, a part of a name, a host or a group.
+pub async fn show_apps(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let frame = SettingsFrame::load(context, admin)?;
+    let part = admin.request.parse_query()?.text("q")?.trim().to_owned();
+    let settings = &context.identity.settings;
+    let all = settings.show_apps().await?;
+    let census = settings.take_census().await?;
+    let apps = all
+        .iter()
+        .map(|app| AppSummary::new(app, &context.settings));
+    let mut apps: Vec<AppSummary> = apps.filter(|app| app.matches(&part)).collect();
+    apps.sort_by_cached_key(|app| app.title.to_lowercase());
+    let row = |app: AppSummary| AppRow {
+        people: app.groups.as_deref().map(|groups| census.count_in(groups)),
+        app,
+    };
+    admin.show(&AppsPage {
+        frame,
+        part,
+        total: all.len(),
+        apps: apps.into_iter().map(row).collect(),
+    })
+}
+
+/// `GET /admin/apps/new`. Query: `kind`, which is `proxy`, `openid` or `redis`.
+pub async fn show_new_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let kind = AppKind::parse(admin.request.parse_query()?.text("kind")?);
+    let kind = kind.unwrap_or(AppKind::Proxy);
+    admin.show(&NewAppPage::load(context, admin, kind, "", Chosen::default()).await?)
+}
+
+/// `POST /admin/apps/new`. Fields: members of the app's table, those of [`Chosen`], its `kind`, and its
+/// `name`, which otherwise follows from the title.
+pub async fn add_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let form = admin.request.parse_form()?;
+    let name = match form.text("name")?.trim() {
+        "" => derive_name(form.text("title")?),
+        name => name.to_owned(),
+    };
+    let asking = Asking::new(admin, Some(&name))?;
+    let added = add(context, asking.actor(), &name, &form).await;
+    if let Some(question) = asking.question(context, APPS_PATH).await? {
+        return Ok(question);
+    }
+    let error = match added {
+        Ok(added) => return show_changed(context, admin, added).await,
+        Err(error) => error,
+    };
+    let kind = read_kind(&form)?;
+    let mut page = NewAppPage::load(context, admin, kind, &name, Chosen::read(&form)?).await?;
+    page.fields.refill(&form)?;
+    form.text("name")?.clone_into(&mut page.name);
+    let fields = [page.fields.names(), vec!["name", "groups"]].concat();
+    let load = async |form_error| Ok(NewAppPage { form_error, ..page });
+    refuse(admin, error, &fields, load).await
+}
+
+/// Without the field `kind`, the other fields say it.
+fn read_kind(form: &Form) -> Result<AppKind> {
+    let implied = AppKind::of(|member| !form.raw(member.name()).trim().is_empty());
+    Ok(AppKind::parse(form.text("kind")?).unwrap_or(implied))
+}
+
+/// "Team Wiki" becomes `team-wiki`.
+fn derive_name(title: &str) -> String {
+    let words = title.split(|c: char| !c.is_ascii_alphanumeric());
+    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+    let mut name = words.join("-").to_ascii_lowercase();
+    name.truncate(limits::APP_NAME_BYTES_MAX);
+    name
+}
+
+fn new_fields(name: &str) -> ValueFields {
+    let members = [
+        Member::AppTitle,
+        Member::AppDescription,
+        Member::AppUrl,
+        Member::AppCallbacks,
+        Member::AppPrefixes,
+    ];
+    ValueFields::new(members.iter().map(|member| member.of(name)), |key| {
+        key.show(None)
+    })
+}
+
+async fn add(
+    context: &WebContext,
+    actor: Actor<'_>,
+    name: &str,
+    form: &Form,
+) -> Result<ChangedApp> {
+    let (needed, message) = match read_kind(form)? {
+        AppKind::Proxy => (
+            Member::AppUrl,
+            "Enter the URL at which people open the app.",
+        ),
+        AppKind::Openid => (
+            Member::AppCallbacks,
+            "Enter the URL to which people return after signing in.",
+        ),
+        AppKind::Redis => (Member::AppPrefixes, "Enter the prefix of the app’s keys."),
+    };
+    let missing = if name.is_empty() {
+        Some((
+            "title",
+            "Enter a name with Latin letters or digits, or else an id below.",
+        ))
+    } else {
+        form.raw(needed.name())
+            .trim()
+            .is_empty()
+            .then(|| (needed.name(), message))
+    };
+    if let Some((field, message)) = missing {
+        let message = message.into();
+        return Err(Error::Invalid { field, message });
+    }
+    // the page hides the fields of the other kinds, but the browser sends them
+    let is_hidden = |member: Member| {
+        matches!(member, Member::AppCallbacks | Member::AppPrefixes)
+            && member != needed
+            && form.has_field("kind")
+    };
+    let values = new_fields(name).read(form)?;
+    let change = AppChange {
+        name: name.to_owned(),
+        is_new: Some(true),
+        values: values.select(|key| !key.member().is_some_and(is_hidden)),
+        // choosing no group must not open a host that a rule has closed
+        groups: Some(Chosen::read(form)?.to_groups()?).filter(|it| !it.is_empty()),
+        revision: None,
+    };
+    context.identity.settings.change_app(actor, change).await
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct AppsPage {
+    frame: SettingsFrame,
+    part: String,
+    total: usize,
+    apps: Vec<AppRow>,
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct AppRow {
+    #[serde(flatten)]
+    app: AppSummary,
+    /// How many people may open it, if its groups say that.
+    people: Option<u64>,
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct NewAppPage {
+    frame: SettingsFrame,
+    kind: AppKind,
+    name: String,
+    fields: ValueFields,
+    choice: GroupChoice,
+    form_error: Option<FormError>,
+}
+
+impl NewAppPage {
+    async fn load(
+        context: &WebContext,
+        admin: &Admin<'_>,
+        kind: AppKind,
+        name: &str,
+        chosen: Chosen,
+    ) -> Result<Self> {
+        Ok(Self {
+            frame: SettingsFrame::load(context, admin)?,
+            kind,
+            name: String::new(),
+            fields: new_fields(name),
+            choice: GroupChoice::load(context, admin, chosen).await?,
+            form_error: None,
+        })
+    }
+}
+
+impl Page for AppsPage {
+    const TEMPLATE: &'static str = "app-list.html";
+}
+
+impl Page for NewAppPage {
+    const TEMPLATE: &'static str = "app-new.html";
+}

@@ -1,0 +1,256 @@
+//! Connection help: what to paste where so that an app is connected, and whether it has worked.
+
+use std::net::{Ipv4Addr, SocketAddr};
+
+use serde::Serialize;
+use sojourn_base::config::{Config, ListenAddress};
+use sojourn_base::error::Result;
+use sojourn_control::recipes::{
+    ClientLibrary, ClientSettings, EXAMPLE_SERVICE, Proxy, Recipe, RedisClient,
+};
+use sojourn_identity::apps::{OauthDetails, TryOutcome};
+use sojourn_identity::settings::AppView;
+use sojourn_identity::{AppDetails, User};
+use sojourn_web::layout::time_format::DisplayTime;
+use sojourn_web::{WebContext, WebSettings};
+
+use super::app_try;
+use crate::admin::Admin;
+
+/// Stands in recipes for a secret that was shown earlier.
+const SECRET_PLACEHOLDER: &str = "THE_SECRET";
+
+/// It may contain a secret, so it has no `Debug`.
+#[derive(Clone, Default, Serialize)]
+pub(super) struct ConnectionHelp {
+    /// Labels and values to copy.
+    credentials: Vec<(&'static str, String)>,
+    has_new_secret: bool,
+    recipes: Vec<RecipeTab>,
+    /// What the app learns about the viewer.
+    learns: Vec<(&'static str, String)>,
+    groups: Vec<String>,
+    last_try: Option<TryResult>,
+    /// OpenID Connect.
+    callbacks: Vec<String>,
+    /// Proxy: the networks that this node trusts, and whether browsers send the cookie to the app.
+    trusted_proxies: Vec<String>,
+    gets_cookie: bool,
+    /// Whether other hosts can get a cookie of their own.
+    has_tickets: bool,
+    example_service: &'static str,
+    /// Redis port.
+    is_port_off: bool,
+    used_bytes: u64,
+}
+
+#[derive(Clone, Serialize)]
+struct RecipeTab {
+    label: &'static str,
+    /// Where it goes.
+    caption: &'static str,
+    parts: Recipe,
+}
+
+#[derive(Clone, Serialize)]
+struct TryResult {
+    at: DisplayTime,
+    outcome: TryOutcome,
+    detail: String,
+}
+
+impl RecipeTab {
+    fn new((label, caption): (&'static str, &'static str), parts: Recipe) -> Self {
+        Self {
+            label,
+            caption,
+            parts,
+        }
+    }
+}
+
+impl ConnectionHelp {
+    pub async fn load(
+        context: &WebContext,
+        admin: &Admin<'_>,
+        app: &AppView,
+        new_secret: Option<&str>,
+    ) -> Result<Self> {
+        let identity = &context.identity;
+        let config = identity.config.snapshot();
+        let host = app.hosts.first().map_or("", String::as_str);
+        let mut connected = identity.apps.list_apps().await?.into_iter();
+        let details = connected.find(|it| it.name == app.name);
+        let client = details.as_ref().and_then(|it| it.oauth.as_ref());
+        let help = match (&details, client.filter(|it| !it.callbacks.is_empty())) {
+            (_, Some(client)) => {
+                Self::of_client(&config, &app.name, client, new_secret, &admin.user)
+            }
+            (Some(details), None) => Self::of_redis_app(&config, details, new_secret),
+            (None, None) => Self::of_proxy(&config, &context.settings, host, &admin.user),
+        };
+        let last_try = app_try::find_last(context, admin, &app.name).await?;
+        let chosen_groups = identity.access.choose_groups(host, &admin.user);
+        Ok(Self {
+            has_new_secret: new_secret.is_some(),
+            has_tickets: identity.tickets.are_available(),
+            groups: chosen_groups.unwrap_or_else(|| admin.user.groups.clone()),
+            last_try: last_try.map(|it| TryResult {
+                at: DisplayTime::date_and_time(it.started_at),
+                outcome: it.outcome,
+                detail: it.detail,
+            }),
+            ..help
+        })
+    }
+
+    fn of_client(
+        config: &Config,
+        name: &str,
+        oauth: &OauthDetails,
+        secret: Option<&str>,
+        user: &User,
+    ) -> Self {
+        let issuer = config.public_url.to_string();
+        let settings = ClientSettings {
+            issuer: &issuer,
+            client_id: name,
+            client_secret: secret.unwrap_or(SECRET_PLACEHOLDER),
+            oauth,
+        };
+        let mut libraries = ClientLibrary::suitable(oauth);
+        if libraries.contains(&ClientLibrary::Grafana) {
+            libraries.push(ClientLibrary::GrafanaEnv);
+        }
+        let is_known_program = libraries.contains(&ClientLibrary::Grafana)
+            || libraries.contains(&ClientLibrary::Spring);
+        let tab = |library| RecipeTab::new(describe_library(library), settings.recipe(library));
+        let mut recipes: Vec<RecipeTab> = libraries.into_iter().map(tab).collect();
+        let endpoints = RecipeTab::new(("URLs", "For any app"), settings.endpoints());
+        recipes.insert(if is_known_program { recipes.len() } else { 0 }, endpoints);
+        let mut credentials = vec![("Issuer", issuer.clone()), ("Client id", name.to_owned())];
+        credentials.extend(secret.map(|secret| ("Client secret", secret.to_owned())));
+        let has_username = oauth.gets_usernames && !user.username.is_empty();
+        let username = if has_username {
+            &user.username
+        } else {
+            verified_email(user)
+        };
+        Self {
+            credentials,
+            recipes,
+            learns: describe_user(user, ("user name", username)),
+            callbacks: oauth.callbacks.clone(),
+            ..Self::default()
+        }
+    }
+
+    fn of_proxy(config: &Config, settings: &WebSettings, host: &str, user: &User) -> Self {
+        let node = match config.web.listen {
+            // the port was chosen at the start
+            listen if listen.port() == 0 => {
+                reachable(SocketAddr::new(listen.ip(), config.public_url.port()))
+            }
+            listen => reachable(listen),
+        };
+        let proxies = [
+            (
+                Proxy::Nginx,
+                ("nginx", "Within the http block of nginx.conf"),
+            ),
+            (Proxy::Caddy, ("Caddy", "Caddyfile")),
+            (Proxy::Traefik, ("Traefik", "Dynamic configuration")),
+        ];
+        let tab = |(proxy, words): (Proxy, _)| RecipeTab::new(words, proxy.recipe(host, &node));
+        Self {
+            recipes: proxies
+                .into_iter()
+                .filter(|_| !host.is_empty())
+                .map(tab)
+                .collect(),
+            learns: describe_user(user, ("user", settings.identity_headers.remote_user(user))),
+            trusted_proxies: settings
+                .trusted_proxies
+                .iter()
+                .map(ToString::to_string)
+                .collect(),
+            gets_cookie: settings.shares_session_cookie(host),
+            example_service: EXAMPLE_SERVICE,
+            ..Self::default()
+        }
+    }
+
+    fn of_redis_app(config: &Config, app: &AppDetails, password: Option<&str>) -> Self {
+        let redis = &config.redis;
+        let scheme = if redis.tls.is_some() {
+            "rediss"
+        } else {
+            "redis"
+        };
+        let (scheme, address) = match (&redis.advertise, &redis.listen) {
+            (_, Some(ListenAddress::Unix(path))) => ("unix", path.display().to_string()),
+            (Some(address), _) => (scheme, address.clone()),
+            (None, Some(ListenAddress::Tcp(address))) => (scheme, reachable(*address)),
+            (None, Some(ListenAddress::Localhost(port))) => (scheme, format!("localhost:{port}")),
+            (None, None) => (scheme, "127.0.0.1:6379".to_owned()),
+        };
+        let url = format!(
+            "{scheme}://{}:{}@{address}",
+            app.name,
+            password.unwrap_or(SECRET_PLACEHOLDER)
+        );
+        let mut credentials = vec![("Address", address), ("User", app.name.clone())];
+        credentials.extend(password.map(|password| ("Password", password.to_owned())));
+        let clients = [
+            (RedisClient::Shell, ("URL", "For any Redis client")),
+            (RedisClient::Express, ("Express", "With connect-redis")),
+        ];
+        let tab = |(client, words): (RedisClient, _)| {
+            RecipeTab::new(words, client.recipe(&url, &app.prefix))
+        };
+        Self {
+            credentials,
+            recipes: clients.map(tab).into(),
+            is_port_off: redis.listen.is_none(),
+            used_bytes: app.used_bytes,
+            ..Self::default()
+        }
+    }
+}
+
+/// The label of a tab, and the caption of its recipe.
+fn describe_library(library: ClientLibrary) -> (&'static str, &'static str) {
+    match library {
+        ClientLibrary::PassportOpenidconnect => ("Passport", "Node, with passport-openidconnect"),
+        ClientLibrary::OpenidClient => ("openid-client", "Node, with openid-client and Passport"),
+        ClientLibrary::ExpressOpenidConnect => ("Express", "Node, with express-openid-connect"),
+        ClientLibrary::Authlib => ("Python", "Flask, Django or Starlette, with Authlib"),
+        ClientLibrary::Apache => ("Apache", "With mod_auth_openidc"),
+        ClientLibrary::Spring => ("Spring", "application.yml"),
+        ClientLibrary::Grafana => ("File", "grafana.ini"),
+        ClientLibrary::GrafanaEnv => ("Variables", "grafana.env"),
+        ClientLibrary::OidcClientTs => ("JavaScript", "In the browser, with oidc-client-ts"),
+        ClientLibrary::Shell => ("Shell", "Environment variables"),
+    }
+}
+
+fn describe_user(user: &User, (label, login): (&'static str, &str)) -> Vec<(&'static str, String)> {
+    vec![
+        ("name", user.profile.full_name()),
+        ("email", verified_email(user).to_owned()),
+        (label, login.to_owned()),
+    ]
+}
+
+/// Apps get no other email address.
+fn verified_email(user: &User) -> &str {
+    if user.verified { &user.email } else { "" }
+}
+
+/// The address at which a program on the same machine reaches a listener.
+fn reachable(mut listen: SocketAddr) -> String {
+    if listen.ip().is_unspecified() {
+        listen.set_ip(Ipv4Addr::LOCALHOST.into());
+    }
+    listen.to_string()
+}

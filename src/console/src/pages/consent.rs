@@ -1,0 +1,146 @@
+//! Consent: before a change lets more people in, a page shows where and how many, and asks.
+//!
+//! The answer sends the same form again, with a digest of what was shown. If the change would open
+//! anything else by then, the page asks again.
+
+use serde::Serialize;
+use sojourn_base::error::Result;
+use sojourn_identity::settings::{AccessChange, AudienceView};
+use sojourn_identity::{Actor, Consent};
+use sojourn_web::{HttpResponse, Page, WebContext};
+
+use super::setting_words::{app_title, join_words};
+use crate::admin::Admin;
+
+const FIELD: &str = "consent";
+/// Places that are shown one by one.
+const PLACES_SHOWN_MAX: usize = 20;
+
+/// An admin who has sent a form, and what they have accepted with it.
+pub(super) struct Asking<'a> {
+    admin: &'a Admin<'a>,
+    consent: Consent,
+}
+
+impl<'a> Asking<'a> {
+    /// `new_app` is the name of the app that the form adds.
+    pub fn new(admin: &'a Admin<'a>, new_app: Option<&str>) -> Result<Self> {
+        let consent = Consent::new(admin.request.parse_form()?.text(FIELD)?, new_app);
+        Ok(Self { admin, consent })
+    }
+
+    pub fn actor(&self) -> Actor<'_> {
+        Actor::Admin(&self.admin.visitor, Some(&self.consent))
+    }
+
+    /// The page that asks, if the change was held back for that. `back` is where "Cancel" leads.
+    pub async fn question(&self, context: &WebContext, back: &str) -> Result<Option<HttpResponse>> {
+        let Some(gains) = self.consent.missing() else {
+            return Ok(None);
+        };
+        let fields = self.admin.request.parse_form()?.into_fields();
+        let page = ConsentPage::load(context, self.admin, gains, fields, back).await?;
+        self.admin.show(&page).map(Some)
+    }
+}
+
+#[derive(Debug, Clone, Serialize)]
+pub(super) struct ConsentPage {
+    /// For an undo: what it takes back, in sentences.
+    pub undone: Vec<String>,
+    places: Vec<PlaceRow>,
+    /// How many places are not shown.
+    more: usize,
+    opens: bool,
+    /// Today's approved people who gain access anywhere, and who lose it.
+    gains: u64,
+    losses: u64,
+    action: String,
+    fields: Vec<(String, String)>,
+    back: String,
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct PlaceRow {
+    name: String,
+    before: String,
+    after: String,
+    opens: bool,
+    becomes_public: bool,
+    /// Whether it opens and its options change. The counts of people do not show that.
+    changes_options: bool,
+    gains: u64,
+    losses: u64,
+}
+
+impl ConsentPage {
+    /// Asks before `fields` are posted to the path of this request. `changes` come from the gate.
+    pub async fn load(
+        context: &WebContext,
+        admin: &Admin<'_>,
+        changes: &[AccessChange],
+        mut fields: Vec<(String, String)>,
+        back: &str,
+    ) -> Result<Self> {
+        let config = context.identity.config.snapshot();
+        let census = context.identity.settings.take_census().await?;
+        let opened: Vec<AccessChange> = changes.iter().filter(|it| it.opens).cloned().collect();
+        fields.retain(|(name, _)| name != FIELD);
+        fields.push((FIELD.to_owned(), Consent::digest(&opened)));
+        let row = |change: &AccessChange| PlaceRow {
+            name: match (change.app(), change.agent_callback()) {
+                (Some(name), _) => app_title(&config, name).to_owned(),
+                (None, Some(callback)) => format!("AI agents at {callback}"),
+                (None, None) => change.target.clone(),
+            },
+            before: describe_at(change, &change.before),
+            after: describe_at(change, &change.after),
+            opens: change.opens,
+            becomes_public: change.opens && change.after.public,
+            changes_options: change.opens && change.before.options != change.after.options,
+            gains: census.count_gains(std::slice::from_ref(change)),
+            losses: census.count_losses(std::slice::from_ref(change)),
+        };
+        Ok(Self {
+            undone: Vec::new(),
+            places: changes.iter().take(PLACES_SHOWN_MAX).map(row).collect(),
+            more: changes.len().saturating_sub(PLACES_SHOWN_MAX),
+            opens: !opened.is_empty(),
+            gains: census.count_gains(changes),
+            losses: census.count_losses(changes),
+            action: admin.request.path.clone(),
+            fields,
+            back: back.to_owned(),
+        })
+    }
+}
+
+fn describe_at(change: &AccessChange, audience: &AudienceView) -> String {
+    match change.agent_callback() {
+        Some(_) if audience.options.agents => "May ask people for access".to_owned(),
+        Some(_) => "Refused".to_owned(),
+        None => describe(audience),
+    }
+}
+
+fn describe(audience: &AudienceView) -> String {
+    let lists: Vec<String> = audience
+        .groups
+        .iter()
+        .map(|it| join_words(it, "or"))
+        .collect();
+    let options = audience.options.suffix();
+    if audience.public {
+        "Anyone, without a sign-in".to_owned()
+    } else if audience.is_nobody() {
+        "Nobody".to_owned()
+    } else if lists.is_empty() {
+        format!("Everyone approved{options}")
+    } else {
+        format!("Members of {}{options}", lists.join(" who are also in "))
+    }
+}
+
+impl Page for ConsentPage {
+    const TEMPLATE: &'static str = "access-consent.html";
+}

@@ -1,0 +1,157 @@
+//! Overview: the console's first page. It says what needs an admin, and then shows figures, a chart
+//! and the latest changes. On a new site, the checklist of `setup` takes their place.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use sojourn_base::clock::Millis;
+use sojourn_base::config::Config;
+use sojourn_base::error::Result;
+use sojourn_base::text::Text;
+use sojourn_identity::activity::{ActivityQuery, Calendar, Totals};
+use sojourn_identity::{Actor, PeopleCounts, Permission};
+use sojourn_web::server::response;
+use sojourn_web::{HttpResponse, Page, WebContext};
+
+use super::PEOPLE_PATH;
+use super::action_names::find_notice;
+use super::activity::{link_to_period, load_newest};
+use super::chart::{Chart, hour_of};
+use super::event_rows::{EventRow, name_app, name_day};
+use super::settings_frame::SettingsFrame;
+use super::setup::Setup;
+use super::system::SystemReport;
+use crate::admin::Admin;
+
+/// Lines in each of the two lists.
+const LIST_LINES: u32 = 5;
+
+/// `GET /admin`. Query: `days`, the period of the chart. With `q` or `after` it shows the list of
+/// people, and it leads there those who may only read people.
+pub async fn show_overview(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let query = admin.request.parse_query()?;
+    let may_read_all = Permission::ReadAll.is_held_by(&admin.user);
+    if query.has_field("q") || query.has_field("after") {
+        return super::people::show_people(context, admin).await;
+    }
+    if !may_read_all {
+        let target = format!("{PEOPLE_PATH}?{}", admin.request.query);
+        return response::redirect(target.trim_end_matches('?'));
+    }
+    let identity = &context.identity;
+    let everything = ActivityQuery::default();
+    let (people, totals, system) = tokio::try_join!(
+        identity.administration.count_people(admin),
+        identity.activity.add_up(Actor::from(admin), &everything),
+        SystemReport::load(context, admin),
+    )?;
+    let changes = ActivityQuery {
+        action: "changes".into(),
+        before: Some(totals.newest_change + 1),
+        limit: Some(LIST_LINES),
+        ..everything
+    };
+    let calendar = identity.activity.calendar();
+    let days = query
+        .text("days")?
+        .parse()
+        .ok()
+        .filter(|days| [7, 30].contains(days));
+    admin.show(&OverviewPage {
+        frame: SettingsFrame::load(context, admin)?,
+        notice: find_notice(query.text("did")?),
+        today: name_day(&calendar, calendar.now),
+        waiting_since: people.waiting_since.map(|at| name_day(&calendar, at)),
+        setup: Setup::load(context, admin, &people, &totals).await?,
+        figures: Figures::new(&totals, &identity.config.snapshot(), &calendar, days),
+        changes: load_newest(context, admin, changes).await?,
+        people,
+        system,
+    })
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct OverviewPage {
+    frame: SettingsFrame,
+    notice: Option<Text>,
+    today: String,
+    people: PeopleCounts,
+    waiting_since: Option<String>,
+    system: SystemReport,
+    setup: Option<Setup>,
+    figures: Figures,
+    changes: Vec<EventRow>,
+}
+
+impl Page for OverviewPage {
+    const TEMPLATE: &'static str = "overview.html";
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct Figures {
+    people_today: usize,
+    passed_today: u64,
+    today_href: String,
+    /// In the last 24 hours.
+    refused: u64,
+    refused_today: u64,
+    refused_href: String,
+    /// Of the chart; `None` for 24 hours.
+    days: Option<i32>,
+    chart: Chart,
+    /// The most visited ones first.
+    apps: Vec<AppVisits>,
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct AppVisits {
+    title: String,
+    href: String,
+    people: u64,
+}
+
+impl Figures {
+    fn new(totals: &Totals, config: &Config, calendar: &Calendar, days: Option<i32>) -> Self {
+        const DAY_MS: Millis = 86_400_000;
+        let today = calendar.day(0);
+        let end = hour_of(calendar, calendar.now).end;
+        let last_day = end - DAY_MS..end;
+        let charted = days.map_or(last_day.clone(), |days| {
+            calendar.day(1 - days).start..today.end
+        });
+        let filter = |app: &str, action: &str| ActivityQuery {
+            app: app.to_owned(),
+            action: action.to_owned(),
+            ..ActivityQuery::default()
+        };
+        let mut busiest = Vec::from_iter(&totals.visits_today);
+        busiest.sort_by_key(|(app, people)| (Reverse(**people), *app));
+        // an app behind a proxy may also use OIDC, and then has two names
+        let mut apps = BTreeMap::new();
+        for (app, people) in busiest.into_iter().take(2 * LIST_LINES as usize) {
+            let title = name_app(config, app);
+            apps.entry(title).or_insert_with(|| AppVisits {
+                title: title.to_owned(),
+                href: link_to_period(&filter(app, "entered"), &today),
+                people: *people,
+            });
+        }
+        let mut apps = Vec::from_iter(apps.into_values());
+        apps.sort_by_key(|app| Reverse(app.people));
+        apps.truncate(LIST_LINES as usize);
+        Self {
+            people_today: totals.people_since(today.start),
+            passed_today: totals.tally(today.clone()).passed,
+            today_href: link_to_period(&filter("", "signed_in,entered"), &today),
+            refused: totals.tally(last_day.clone()).refused,
+            refused_today: totals.tally(today).refused,
+            refused_href: link_to_period(&filter("", "refusals"), &last_day),
+            days,
+            chart: Chart::new(totals, calendar, charted, 116, |period| {
+                link_to_period(&filter("", ""), period)
+            }),
+            apps,
+        }
+    }
+}

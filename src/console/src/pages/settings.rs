@@ -1,0 +1,210 @@
+//! Settings: the pages for the settings of all nodes, one for each section, provider and attribute.
+//!
+//! Email has a form of its own, in `mail_settings`.
+
+use serde::Serialize;
+use sojourn_base::config::{Collection, SettingValues, Value, ValueKey};
+use sojourn_base::error::{Error, Result};
+use sojourn_identity::Actor;
+use sojourn_identity::settings::{SettingsEdit, SettingsView};
+use sojourn_web::layout::FormError;
+use sojourn_web::server::form::Form;
+use sojourn_web::{HttpResponse, Page, WebContext};
+
+use super::consent::Asking;
+use super::logo_form::LogoField;
+use super::mail_settings;
+use super::problem_words::reword_problem;
+use super::section::{Section, Tab};
+use super::setting_words::noun_of;
+use super::settings_frame::{
+    SettingsFrame, actor, prove_and_repeat, read_revision, redirect_after, refuse, with_query,
+};
+use super::value_fields::ValueFields;
+use crate::admin::Admin;
+
+fn read_section(admin: &Admin<'_>) -> Result<Section> {
+    match admin.request.param("section") {
+        "" => Ok(Section::Address),
+        id => Section::find(id).ok_or(Error::NotFound("page")),
+    }
+}
+
+/// `GET /admin/settings` and `/admin/settings/{section}`. Query: `name` of a provider or an attribute;
+/// without it, the page lists them, and its form adds one.
+pub async fn show_section(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let section = read_section(admin)?;
+    if section == Section::Email {
+        return mail_settings::show(context, admin).await;
+    }
+    let query = admin.request.parse_query()?;
+    let page = SectionPage::load(context, admin, section, query.text("name")?).await?;
+    if page.frame.can_edit && (page.fields.asks_for_secret() || !page.logos.is_empty()) {
+        // now, and not after a secret was typed or a file was chosen
+        admin.require_recent_proof(context.identity.now())?;
+    }
+    admin.show(&page)
+}
+
+/// `POST /admin/settings/{section}`. Fields: one for each value, `revision`, and for a table its `name`,
+/// or `new_name`.
+pub async fn save_section(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let form = admin.request.parse_form()?;
+    let section = read_section(admin)?;
+    if section == Section::Email {
+        return mail_settings::submit(context, admin, &form).await;
+    }
+    let mut page = SectionPage::load(context, admin, section, form.text("name")?).await?;
+    let asking = Asking::new(admin, None)?;
+    let saved = page.save(context, asking.actor(), section, &form).await;
+    if let Some(question) = asking.question(context, &page.href).await? {
+        return Ok(question);
+    }
+    match saved {
+        Err(Error::ProofRequired) if page.fields.asks_for_secret() => prove_and_repeat(&page.href),
+        Err(error) => {
+            let fields = [page.fields.names(), vec!["new_name"]].concat();
+            page.fields.refill(&form)?;
+            form.text("new_name")?.clone_into(&mut page.new_name);
+            let load = async |form_error| Ok(SectionPage { form_error, ..page });
+            refuse(admin, error, &fields, load).await
+        }
+        saved => saved,
+    }
+}
+
+/// `POST /admin/settings/{section}/remove`. Field: `name` of a provider or an attribute.
+pub async fn remove_table(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let section = read_section(admin)?;
+    let collection = section.collection().ok_or(Error::NotFound("page"))?;
+    let table = collection.of(admin.request.parse_form()?.text("name")?);
+    let values = SettingValues::single(table, Value::UNSET);
+    let settings = &context.identity.settings;
+    let change = settings
+        .change_settings(actor(admin), values.into())
+        .await?;
+    redirect_after(&change, &section.href())
+}
+
+#[derive(Debug, Clone, Serialize)]
+pub(super) struct SectionPage {
+    frame: SettingsFrame,
+    tabs: Vec<Tab>,
+    section: &'static str,
+    href: String,
+    title: &'static str,
+    lead: &'static str,
+    /// What is allowed but unsafe in this section.
+    warnings: Vec<String>,
+    /// What one of its tables is called, if it has tables.
+    noun: Option<&'static str>,
+    /// The names of its tables.
+    tables: Vec<String>,
+    /// The table that the page changes; otherwise empty.
+    name: String,
+    adds_table: bool,
+    new_name: String,
+    /// What a provider must know of this site.
+    callback: Option<String>,
+    pub fields: ValueFields,
+    pub logos: Vec<LogoField>,
+    /// Whether a change here must be confirmed.
+    can_lock_out: bool,
+    pub form_error: Option<FormError>,
+}
+
+impl SectionPage {
+    pub(super) async fn load(
+        context: &WebContext,
+        admin: &Admin<'_>,
+        section: Section,
+        name: &str,
+    ) -> Result<Self> {
+        let mut frame = SettingsFrame::load(context, admin)?;
+        let settings = context.identity.settings.show_settings().await?;
+        let collection = section.collection();
+        let tables = list_tables(&settings, collection);
+        if !name.is_empty() && !tables.iter().any(|table| table == name) {
+            return Err(Error::NotFound("page"));
+        }
+        let keys = section.keys(name);
+        frame.can_edit &= !keys.iter().any(|key| key.setting().is_for_operators());
+        let prefix = format!("{}.", section.id());
+        let warnings = settings
+            .warnings
+            .iter()
+            .filter(|it| it.starts_with(&prefix));
+        let public_url = &context.settings.public_url;
+        let in_callback = if name.is_empty() { "NAME" } else { name };
+        Ok(Self {
+            frame,
+            tabs: section.tabs(&context.identity.config.snapshot()),
+            section: section.id(),
+            href: match name {
+                "" => section.href(),
+                name => with_query(&section.href(), "name", name),
+            },
+            title: section.title(),
+            lead: section.lead(),
+            warnings: warnings.map(|it| reword_problem(it)).collect(),
+            noun: collection.map(noun_of),
+            tables,
+            name: name.to_owned(),
+            adds_table: collection.is_some() && name.is_empty(),
+            new_name: String::new(),
+            callback: (section == Section::Providers)
+                .then(|| format!("{public_url}/auth/{in_callback}/callback")),
+            logos: if section == Section::Branding {
+                LogoField::of_branding(&context.settings).into()
+            } else {
+                Vec::new()
+            },
+            can_lock_out: keys.iter().any(ValueKey::can_lock_out),
+            fields: ValueFields::new(keys.into_iter(), |key| settings.value_of(key)),
+            form_error: None,
+        })
+    }
+
+    async fn save(
+        &self,
+        context: &WebContext,
+        actor: Actor<'_>,
+        section: Section,
+        form: &Form,
+    ) -> Result<HttpResponse> {
+        let values = match section.collection().filter(|_| self.adds_table) {
+            Some(collection) => self.read_new_table(collection, form)?,
+            None => self.fields.read(form)?,
+        };
+        let edit = SettingsEdit {
+            revision: read_revision(form),
+            ..values.into()
+        };
+        let settings = &context.identity.settings;
+        let change = settings.change_settings(actor, edit).await?;
+        redirect_after(&change, &self.href)
+    }
+
+    fn read_new_table(&self, collection: Collection, form: &Form) -> Result<SettingValues> {
+        let name = form.text("new_name")?.trim();
+        if name.is_empty() || self.tables.iter().any(|table| table == name) {
+            return Err(Error::Invalid {
+                field: "new_name",
+                message: "Enter a name that is not in use yet.".into(),
+            });
+        }
+        let table = collection.of(name);
+        let mut values = ValueFields::new(table.members(), |key| key.show(None)).read(form)?;
+        values.insert(table, Value::table());
+        Ok(values)
+    }
+}
+
+fn list_tables(settings: &SettingsView, collection: Option<Collection>) -> Vec<String> {
+    let names = collection.into_iter().flat_map(|it| settings.names_in(it));
+    names.map(str::to_owned).collect()
+}
+
+impl Page for SectionPage {
+    const TEMPLATE: &'static str = "settings.html";
+}

@@ -1,0 +1,204 @@
+//! What admins see of groups, apps, access rules and settings.
+
+use sojourn_base::config::{Logo, Policy, Setting, SettingValues, Target, ValueKey};
+use sojourn_identity::Actor;
+use sojourn_web::test_browser::{PASSWORD, TestBrowser, context};
+use sojourn_web::{WebContext, WebSettings};
+
+use super::album::{Album, path_of, with_console};
+
+const SECTIONS: [&str; 9] = [
+    "branding",
+    "users",
+    "sessions",
+    "mail",
+    "web",
+    "redis",
+    "cluster",
+    "providers",
+    "attributes",
+];
+
+pub(super) async fn open_all(album: &mut Album, text: &str) {
+    let context = with_console(context());
+    let identity = &context.identity;
+    let link = identity.accounts.create_first_admin_link().await;
+    let link = link.expect("create a link").expect("there is no admin");
+    let mut admin = TestBrowser::new(&context);
+    let sign_up = [
+        ("email", "root@example.com"),
+        ("password", PASSWORD),
+        ("first_name", text),
+    ];
+    admin.post(&path_of(&link.url), &sign_up).await;
+    album.keep(
+        "admin-settings-in-files",
+        &admin.get("/admin/settings").await,
+    );
+    identity
+        .settings
+        .found_settings()
+        .await
+        .expect("give the cluster settings");
+    identity.settings.follow_settings();
+    for page in ["groups", "apps", "access", "changes"] {
+        album.keep(
+            &format!("admin-{page}-none"),
+            &admin.get(&format!("/admin/{page}")).await,
+        );
+    }
+    let short: String = text.chars().take(40).collect();
+    fill(&mut admin, album, &context, &short).await;
+
+    let mut settings = WebSettings::new(&identity.config.snapshot());
+    settings.public_url.clone_from(&context.settings.public_url);
+    let context = with_console(WebContext::new(identity.clone(), settings));
+    let mut admin = admin.moved_to(&context);
+    let mut pages = vec![
+        ("admin-groups", "/admin/groups"),
+        ("admin-group", "/admin/group?name=staff&did=join"),
+        ("admin-apps", "/admin/apps"),
+        ("admin-app", "/admin/app?name=wiki&did=save"),
+        ("admin-app-profile", "/admin/app?name=wiki&tab=profile"),
+        ("admin-app-redis", "/admin/app?name=shop&tab=connection"),
+        ("admin-access-yes", "/admin/access?person=root@&url=wiki"),
+        ("admin-access-no", "/admin/access?url=wiki.example.com/a"),
+        (
+            "admin-access-unclear",
+            "/admin/access?person=x%3Cy&url=wiki",
+        ),
+        ("admin-undo", "/admin/changes/undo?change=3"),
+        ("admin-system", "/admin/system"),
+        ("admin-app-new", "/admin/apps/new"),
+        ("admin-access", "/admin/access"),
+        ("admin-access-found", "/admin/access?q=nothing"),
+        ("admin-rule", "/admin/access/rule?door=wiki.example.com"),
+        ("admin-settings", "/admin/settings"),
+        ("admin-provider", "/admin/settings/providers?name=corp"),
+        ("admin-changes", "/admin/changes"),
+        ("start-with-apps", "/"),
+    ];
+    let sections = SECTIONS.map(|it| {
+        (
+            format!("admin-settings-{it}"),
+            format!("/admin/settings/{it}"),
+        )
+    });
+    pages.extend(sections.iter().map(|(name, path)| (&**name, &**path)));
+    for (name, path) in pages {
+        album.keep(name, &admin.get(path).await);
+    }
+    let long = format!("{text}{}", "x".repeat(300));
+    for (name, path, fields) in [
+        (
+            "admin-group-wrong",
+            "/admin/groups/join",
+            [("name", "staff"), ("person", text)],
+        ),
+        (
+            "admin-app-wrong",
+            "/admin/app/connection",
+            [("name", "wiki"), ("callbacks", &long)],
+        ),
+        (
+            "admin-rule-wrong",
+            "/admin/access/rule",
+            [("groups", "staff"), ("place", "a b/c")],
+        ),
+        (
+            "admin-settings-wrong",
+            "/admin/settings/sessions",
+            [("revision", ""), ("sessions.idle", text)],
+        ),
+        (
+            "admin-mail-wrong",
+            "/admin/settings/mail",
+            [("host", text), ("sender_name", text)],
+        ),
+        (
+            "admin-logo-wrong",
+            "/admin/logo?key=branding.logo",
+            [("file", text), ("a", "b")],
+        ),
+    ] {
+        album.keep(name, &admin.post(path, &fields).await);
+    }
+    let opening = [("name", "wiki"), ("groups", "")];
+    album.keep(
+        "admin-consent",
+        &admin.post("/admin/app/access", &opening).await,
+    );
+    let public = [
+        ("door", "wiki.example.com"),
+        ("place", "wiki.example.com"),
+        ("public", "yes"),
+    ];
+    album.keep(
+        "admin-consent-public",
+        &admin.post("/admin/access/rule", &public).await,
+    );
+
+    let lock = SettingValues::single(ValueKey::Setting(Setting::Locked), true);
+    let locked = identity
+        .settings
+        .change_settings(Actor::Operator, lock.into())
+        .await;
+    locked.expect("lock the settings");
+    album.keep("admin-app-locked", &admin.get("/admin/app?name=wiki").await);
+    album.keep(
+        "admin-group-locked",
+        &admin.get("/admin/group?name=staff").await,
+    );
+}
+
+/// Adds groups, apps, rules, logos, and a provider that is on trial.
+async fn fill(admin: &mut TestBrowser<'_>, album: &mut Album, context: &WebContext, text: &str) {
+    let wiki = [
+        ("name", "wiki"),
+        ("title", text),
+        ("description", text),
+        ("url", "https://wiki.example.com"),
+        ("groups", "staff, guests"),
+    ];
+    let provider = [
+        ("new_name", "corp"),
+        ("issuer", "https://corp.example.com"),
+        ("client_id", text),
+        ("client_secret", "a secret"),
+    ];
+    for (path, fields) in [
+        (
+            "/admin/groups/add",
+            &[("name", "staff"), ("description", text)][..],
+        ),
+        (
+            "/admin/groups/join",
+            &[("name", "staff"), ("person", "root@example.com")],
+        ),
+        ("/admin/apps/new", &wiki),
+        ("/admin/settings/providers", &provider),
+    ] {
+        let response = admin.post(path, fields).await;
+        assert!(response.status().is_redirection(), "{path}: {response:?}");
+    }
+    let shop = [("title", "Shop"), ("prefixes", "shop:")];
+    album.keep(
+        "admin-app-secret",
+        &admin.post("/admin/apps/new", &shop).await,
+    );
+    let logo = Logo::from_content(sojourn_web::layout::assets::FAVICON.into())
+        .expect("use the icon as a logo");
+    let mut values = SettingValues::default();
+    for key in ["apps.wiki.logo", "branding.logo_dark", "branding.logo"] {
+        values.insert_logo(key.parse().expect("parse the key"), logo.clone());
+    }
+    let health = Target::parse("wiki.example.com/health").expect("parse the target");
+    values.insert_rule(health, Policy::public());
+    values.insert("web.demo".parse().expect("parse the key"), false);
+    let changed = context
+        .identity
+        .settings
+        .change_settings(Actor::Operator, values.into())
+        .await;
+    changed.expect("add the logos");
+}
