@@ -62,16 +62,16 @@ const OWNED: &[(&str, &[&str])] = &[
             "http/",
             "web/",
             "store/src/raft/transport",
-            "identity/src/http_client",
+            "identity/src/local/http_client",
         ],
     ),
     ("openraft", &["store/src/raft"]),
     ("redb", &["store/src/raft"]),
     ("moka", &["store/src/state"]),
     ("rusqlite", &["store/src/state"]),
-    ("argon2", &["identity/src/passwords"]),
+    ("argon2", &["identity/src/users/passwords"]),
     // it only creates keys: its signatures take a time that depends on the key
-    ("rsa", &["identity/src/oauth/signing_keys"]),
+    ("rsa", &["identity/src/authorization/oauth/signing_keys"]),
     ("bincode", &["store/src/state/codec"]),
     ("mlua", &["store/src/decide/redis/scripts"]),
     ("toml", &["base/src/config/settings_file"]),
@@ -361,7 +361,7 @@ fn security_log_messages_are_documented() {
         .lines()
         .filter_map(|line| line.strip_prefix("| `")?.split('`').next());
     let documented: BTreeSet<&str> = rows.collect();
-    let source = read_page("src/identity/src/security_log/lines.rs");
+    let source = read_page("src/identity/src/audit/security_log/lines.rs");
     // messages are the only strings of several words
     let strings = source.lines().filter_map(|line| line.rsplit('"').nth(1));
     let logged: BTreeSet<&str> = strings
@@ -556,7 +556,7 @@ fn find_outside(owners: &[&str], text: &str) -> Vec<String> {
 
 #[test]
 fn only_events_write_the_security_log() {
-    let owners = ["identity/src/security_log/lines"];
+    let owners = ["identity/src/audit/security_log/lines"];
     assert_none(&find_outside(&owners, "sojourn::security"));
 }
 
@@ -586,7 +586,7 @@ fn only_commands_act_as_the_operator() {
             }
             // these only compare it, or translate a request that is a command
             let is_match = line.contains("=>") || line.contains("matches!(");
-            let is_table = source.name == "identity/src/security_log/stored";
+            let is_table = source.name == "identity/src/audit/security_log/stored";
             if line.contains("Actor::Operator") && !is_match && !is_table {
                 match header.strip_prefix("pub async fn ") {
                     Some(rest) => entry_points.extend(rest.split('(').next().map(str::to_owned)),

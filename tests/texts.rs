@@ -24,10 +24,10 @@ const FOR_DEVELOPERS: &[&str] = &[
     "src/web/src/server/request.rs",
     "src/identity/src/sessions/edit.rs",
     "src/identity/src/sessions/events.rs",
-    "src/identity/src/apps/credentials.rs",
-    "src/identity/src/providers/kept_tokens.rs",
+    "src/identity/src/authorization/apps/credentials.rs",
+    "src/identity/src/authentication/providers/kept_tokens.rs",
     // errors of OAuth, and of a proxy's configuration
-    "src/identity/src/oauth/",
+    "src/identity/src/authorization/oauth/",
     "src/web/src/oauth/well_known.rs",
     "src/web/src/authz/agents.rs",
     "src/web/src/authz/arrival.rs",
@@ -37,13 +37,13 @@ const FOR_DEVELOPERS: &[&str] = &[
     "src/web/src/authz/original_request.rs",
     "src/web/src/authz/proxy_headers.rs",
     // the audit log
-    "src/identity/src/activity/",
-    "src/identity/src/security_log/stored.rs",
+    "src/identity/src/audit/activity/",
+    "src/identity/src/audit/security_log/stored.rs",
     // imports
-    "src/identity/src/account_import/",
-    "src/identity/src/passwords/exported/",
-    "src/identity/src/passwords/bounds.rs",
-    "src/identity/src/passwords/hash.rs",
+    "src/identity/src/account_changes/account_import/",
+    "src/identity/src/users/passwords/exported/",
+    "src/identity/src/users/passwords/bounds.rs",
+    "src/identity/src/users/passwords/hash.rs",
     // names of browsers and systems
     "src/web/src/layout/device.rs",
     "src/identity/src/sessions/user_agent.rs",

@@ -48,151 +48,126 @@
 //!   not reveal who has an account. The cost is a hash for each unknown address.
 
 pub mod access;
-mod access_control;
-mod access_tokens;
-pub mod account_import;
-mod account_view;
-pub mod accounts;
-pub mod activity;
+mod account_changes;
 mod actor;
-pub mod administration;
-mod admins;
-pub mod apps;
-mod calendar;
-mod checked_proof;
-pub mod cookie;
-mod directory;
-mod email_address;
-pub mod factors;
-mod gate;
-mod http_client;
-mod invitation_epoch;
-mod invitations;
-pub mod keys;
-mod live_config;
-mod mail_link_purpose;
-mod mail_links;
-mod metrics;
-mod oauth;
-mod outbox;
-pub mod passwords;
+mod audit;
+mod authentication;
+mod authorization;
+mod email;
+mod local;
 mod permission;
-mod person_name;
-mod providers;
-mod rate_limit;
-mod recorder;
-mod replica;
-pub mod restore;
-pub(crate) mod sealed;
-mod security_log;
-mod session_renewal;
 mod sessions;
 pub mod settings;
 mod settings_store;
-mod signed_identity;
-mod signin;
 #[cfg(any(test, feature = "test-helpers"))]
 pub mod test_log;
 #[cfg(test)]
 mod test_server;
-mod tickets;
-mod user_store;
-mod username;
-mod uuid_v7;
+mod users;
 mod visitor;
 mod wiring;
 
 use std::net::IpAddr;
 
-pub use access_control::AccessControl;
-pub use access_tokens::{
-    AccessTokenRequest, AccessTokens, GuestLinkDetails, IssuedToken, OwnedToken, TokenDetails,
-    permitted_scopes,
-};
-pub use account_import::{
+pub use account_changes::account_import;
+pub use account_changes::account_import::{
     AccountImport, AccountImportReport, EarlierRows, ImportOptions, ImportRow, ImportedAccount,
     Invite, RejectedRow, RowResult,
 };
-pub use account_view::{AccountOverview, AccountView};
-pub use accounts::expiry::parse_expiry;
-pub use accounts::history::{ChangeView, ChangedBy, HistoryView};
-pub use accounts::language_tag::parse_language;
-pub use accounts::links::{LinkPurpose, OneTimeLink, OneTimeLinkPurpose};
-pub use accounts::own_account::EmailChange;
-pub use accounts::own_password::PasswordChange;
-pub use accounts::verification::MailLink;
-pub use accounts::{Accounts, SignUp};
-pub use activity::Activity;
-pub use actor::Actor;
-pub use administration::action::AdminAction;
-pub use administration::bulk::BulkAction;
-pub use administration::operator::{MailDelivery, OperatorSignUp};
-pub use administration::search::{
+pub use account_changes::account_view::{AccountOverview, AccountView};
+pub use account_changes::accounts;
+pub use account_changes::accounts::expiry::parse_expiry;
+pub use account_changes::accounts::history::{ChangeView, ChangedBy, HistoryView};
+pub use account_changes::accounts::language_tag::parse_language;
+pub use account_changes::accounts::links::{LinkPurpose, OneTimeLink, OneTimeLinkPurpose};
+pub use account_changes::accounts::own_account::EmailChange;
+pub use account_changes::accounts::own_password::PasswordChange;
+pub use account_changes::accounts::verification::MailLink;
+pub use account_changes::accounts::{Accounts, SignUp};
+pub use account_changes::administration;
+pub use account_changes::administration::action::AdminAction;
+pub use account_changes::administration::bulk::BulkAction;
+pub use account_changes::administration::operator::{MailDelivery, OperatorSignUp};
+pub use account_changes::administration::search::{
     FoundPeople, PeopleCounts, PeopleOrder, PeopleSearch, PersonView,
 };
-pub use administration::{AccountSearchResult, Administration};
-pub use admins::Admins;
-pub use apps::token_format::{PREFIX as TOKEN_PREFIX, prefix_of as token_prefix_of};
-pub use apps::{AppDetails, AppRegistration, Apps};
-pub use directory::filter::{PeopleFilter, PeopleView, RoleFilter, Since};
-pub use directory::folding::SearchWords;
-pub use directory::pasted::{ListedPerson, split_pasted_list};
-pub use factors::{
+pub use account_changes::administration::{AccountSearchResult, Administration};
+pub use account_changes::invitations::open::OpenInvitation;
+pub use account_changes::invitations::{Invitation, InvitationTerms, Invitations};
+pub use account_changes::restore;
+pub use actor::Actor;
+pub use audit::activity;
+pub use audit::activity::Activity;
+pub use audit::recorder::Recorder;
+pub use audit::security_log::SecurityLog;
+pub use audit::security_log::event::{AccountChange, AgentGrant, Event};
+pub use authentication::factors;
+pub use authentication::factors::{
     AddedFactor, ConfirmationWays, FactorProof, FactorType, FactorView, Factors, PasskeyChallenge,
     PasskeyOccasion, SecondStep, TotpSetup,
 };
-pub use invitations::open::OpenInvitation;
-pub use invitations::{Invitation, InvitationTerms, Invitations};
-pub use live_config::LiveConfig;
-pub use mail_link_purpose::MailLinkPurpose;
-pub use mail_links::{MailLinks, OldMailLink};
-pub use metrics::describe_sign_ins;
-pub use oauth::introspection::{AppTokenInfo, IntrospectionResult};
-pub use oauth::signing_keys::SigningKeyStore;
-pub use oauth::{
+pub use authentication::providers::kept_tokens::ProviderTokens;
+pub use authentication::providers::{
+    ProviderAccountView, ProviderButton, ProviderCallback, ProviderLink, ProviderOutcome,
+    ProviderRedirect, ProviderToken, Providers,
+};
+pub use authentication::session_renewal::SessionRenewal;
+pub use authentication::signin::second_factor::PendingSignIn;
+pub use authentication::signin::step_up::ReauthProof;
+pub use authentication::signin::{PasswordSignIn, SignIn, SignInStep};
+pub use authorization::access_tokens::{
+    AccessTokenRequest, AccessTokens, GuestLinkDetails, IssuedToken, OwnedToken, TokenDetails,
+    permitted_scopes,
+};
+pub use authorization::apps;
+pub use authorization::apps::token_format::{PREFIX as TOKEN_PREFIX, prefix_of as token_prefix_of};
+pub use authorization::apps::{AppDetails, AppRegistration, Apps};
+pub use authorization::keys;
+pub use authorization::oauth::introspection::{AppTokenInfo, IntrospectionResult};
+pub use authorization::oauth::signing_keys::SigningKeyStore;
+pub use authorization::oauth::{
     AGENT_TOKEN_PREFIX, AgentPrompt, AgentRefusal, AgentRegistration, AgentResource, Agents,
     AllowedAgent, AuthorizationStep, ClientRequest, ConnectedApp, ConsentAnswer, ConsentPrompt,
     DeniedAuthorization, Fields, FormAnswer, LogoutStep, OAuth, OauthError, TokenResponse,
     ValidAgent, WayBack,
 };
-pub use outbox::{
+pub use authorization::signed_identity::SignedIdentities;
+pub use email::mail_link_purpose::MailLinkPurpose;
+pub use email::mail_links::{MailLinks, OldMailLink};
+pub use email::outbox::{
     AskedMail, CodeRefusal, FailedMail, MailAsker, MailFailure, MailFailureCause, MailKind,
     MailServerToken, MailTicket, MailedFactor, Outbox, OutboxSummary, RenderableMail,
 };
+pub use local::access_control::AccessControl;
+pub use local::cookie;
+pub use local::live_config::LiveConfig;
+pub use local::metrics::describe_sign_ins;
+pub use local::replica::Replica;
+pub use local::sealed::Sealer;
 pub use permission::{Permission, is_privileged};
-pub use providers::kept_tokens::ProviderTokens;
-pub use providers::{
-    ProviderAccountView, ProviderButton, ProviderCallback, ProviderLink, ProviderOutcome,
-    ProviderRedirect, ProviderToken, Providers,
-};
-pub use rate_limit::{DeviceCookie, RateLimits};
-pub use recorder::Recorder;
-pub use replica::Replica;
-pub use sealed::Sealer;
-pub use security_log::SecurityLog;
-pub use security_log::event::{AccountChange, AgentGrant, Event};
-pub use session_renewal::SessionRenewal;
 pub use sessions::edit::RawMembers;
 pub use sessions::events::{
     Delivery, EventId, EventStream, SessionEventBuffer, StoredSessionEvent,
 };
 pub use sessions::list::{LiveSession, SessionList};
+pub use sessions::tickets::{Arrival, BindDigest, Tickets};
 pub use sessions::user_agent::split_device_label;
 pub use sessions::{SessionGrant, Sessions};
 pub use settings::Settings;
 pub use settings_store::{ChangeWay, Consent, SettingsStore};
-pub use signed_identity::SignedIdentities;
-pub use signin::second_factor::PendingSignIn;
-pub use signin::step_up::ReauthProof;
-pub use signin::{PasswordSignIn, SignIn, SignInStep};
 use sojourn_base::locale::Locale;
 pub use sojourn_store::replicated_log::Consistency;
 pub use sojourn_store::state::{
     Attributes, AuthMethod, ChangeKind, Expiry, LanguageEdit, Profile, Proof, Role, Scopes,
     SessionEvent, TokenKind, User, UserEdit, UserOutcome,
 };
-pub use tickets::{Arrival, BindDigest, Tickets};
-pub use user_store::UserStore;
+pub use users::admins::Admins;
+pub use users::directory::filter::{PeopleFilter, PeopleView, RoleFilter, Since};
+pub use users::directory::folding::SearchWords;
+pub use users::directory::pasted::{ListedPerson, split_pasted_list};
+pub use users::passwords;
+pub use users::rate_limit::{DeviceCookie, RateLimits};
+pub use users::user_store::UserStore;
 pub use visitor::{Cookies, Session, Visitor};
 pub use wiring::{Identity, IdentitySettings};
 

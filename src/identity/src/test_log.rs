@@ -18,10 +18,10 @@ use sojourn_store::state::{
 };
 use tokio::sync::Notify;
 
-use super::{
+use crate::local::live_config::ActiveSettings;
+use crate::{
     Client, DeviceCookie, EarlierRows, Identity, IdentitySettings, ImportOptions, ImportRow,
 };
-use crate::live_config::ActiveSettings;
 
 /// Signs the session cookies.
 pub const COOKIE_SECRET: &[u8] = b"a secret for tests alone, 32 byte";
@@ -355,7 +355,7 @@ impl Identity {
 
     /// New services over the same state, which hash passwords in this pool.
     #[cfg(test)]
-    pub(crate) fn with_hash_pool(self, pool: crate::passwords::HashPool) -> Self {
+    pub(crate) fn with_hash_pool(self, pool: crate::users::passwords::HashPool) -> Self {
         let config = Config::clone(&self.config.load());
         let state = self.replica.state.clone();
         Self::wire(state, self.log, config, pool, Arc::default()).expect("prepare TLS")
@@ -399,7 +399,7 @@ pub fn client() -> Client {
 async fn uncounted_attempt_verifies_no_password() {
     let (identity, log) = Identity::with_in_memory_log();
     *log.intercept.lock() = Box::new(|_| Some(Ok(Outcome::Full)));
-    let form = super::PasswordSignIn {
+    let form = crate::PasswordSignIn {
         email: "ada@example.com".into(),
         password: "a password".into(),
         remember: false,
@@ -407,7 +407,7 @@ async fn uncounted_attempt_verifies_no_password() {
     assert!(matches!(
         identity
             .sign_in
-            .with_password(form, &super::Visitor::default(), &client())
+            .with_password(form, &crate::Visitor::default(), &client())
             .await,
         Err(Error::Full)
     ));

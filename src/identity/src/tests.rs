@@ -22,11 +22,11 @@ use sojourn_store::decide::{EndUserSessions, Op};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{NewUser, UserChange};
 
-use super::factors::AddedFactor;
-use super::factors::test_device::TestDevice;
-use super::passwords::{HashPool, Requester};
-use super::test_log::{InMemoryLog, client};
 use super::*;
+use crate::authentication::factors::AddedFactor;
+use crate::authentication::factors::test_device::TestDevice;
+use crate::test_log::{InMemoryLog, client};
+use crate::users::passwords::{HashPool, Requester};
 
 const ADA: &str = "ada@example.com";
 const PASSWORD: &str = "correct horse battery";

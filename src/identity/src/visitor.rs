@@ -16,7 +16,7 @@ use sojourn_base::text::text;
 pub use sojourn_store::decide::RESERVED_MEMBERS;
 use sojourn_store::state::{AuthMethods, Entry, Key, SessionMetaRef};
 
-use super::User;
+use crate::User;
 
 /// A request's cookies that concern us: values as sent, still encoded, in the order sent.
 #[derive(Default, Clone)]
@@ -223,8 +223,8 @@ pub fn digest_account_cookie(account_cookie: &str) -> [u8; 16] {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{DeviceCookie, SessionGrant};
     use super::*;
+    use crate::{DeviceCookie, SessionGrant};
 
     #[test]
     fn debug_output_reveals_no_secrets() {

@@ -21,6 +21,7 @@
 
 pub(crate) mod audience;
 pub(crate) mod clients;
+pub(crate) mod impact;
 mod options_view;
 mod path_variants;
 mod permits;
@@ -47,7 +48,7 @@ use sojourn_base::limits;
 pub use subject::{Credential, Subject};
 use unicode_normalization::UnicodeNormalization as _;
 
-use super::User;
+use crate::User;
 
 /// A request to a service behind a proxy.
 #[derive(Debug, Clone, PartialEq, Eq)]

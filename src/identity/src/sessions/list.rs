@@ -11,7 +11,7 @@ use sojourn_store::state::{Entry, Generation, Key, Users};
 
 use super::Sessions;
 use crate::actor::Actor;
-use crate::security_log::event::{AccountChange, Event};
+use crate::audit::security_log::event::{AccountChange, Event};
 use crate::visitor::session_handle;
 use crate::{Session, User};
 

@@ -18,8 +18,8 @@ use sojourn_store::state::{AppRecord, AuthMethod, Entry, Generation, Key, User, 
 use subtle::ConstantTimeEq as _;
 
 use super::Sessions;
-use crate::cookie;
-use crate::cookie::VerifiedCookie;
+use crate::local::cookie;
+use crate::local::cookie::VerifiedCookie;
 use crate::permission::is_privileged;
 use crate::visitor::{Cookies, Session, Visitor, digest_account_cookie};
 

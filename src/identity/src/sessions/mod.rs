@@ -16,6 +16,7 @@ pub(crate) mod events;
 pub(crate) mod list;
 mod lookup;
 mod passport;
+pub(crate) mod tickets;
 pub(crate) mod touch_queue;
 pub(crate) mod user_agent;
 
@@ -33,16 +34,16 @@ use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{AuthMethods, Key, Proof, SignedIn, State, format};
 
-use super::checked_proof::{CheckedProof, gone_error, require_proof};
-use super::visitor::{RESERVED_MEMBERS, digest_account_cookie};
-use super::{AuthMethod, Browser, DeviceCookie, Session, User, Visitor, rate_limit};
-use crate::live_config::LiveConfig;
-use crate::rate_limit::RateLimits;
-use crate::recorder::Recorder;
-use crate::security_log::event::Event;
+use crate::audit::recorder::Recorder;
+use crate::audit::security_log::event::Event;
+use crate::authentication::checked_proof::{CheckedProof, gone_error, require_proof};
+use crate::local::live_config::LiveConfig;
 use crate::sessions::events::SessionEventBuffer;
 use crate::sessions::touch_queue::TouchQueue;
-use crate::user_store::UserStore;
+use crate::users::rate_limit::RateLimits;
+use crate::users::user_store::UserStore;
+use crate::visitor::{RESERVED_MEMBERS, digest_account_cookie};
+use crate::{AuthMethod, Browser, DeviceCookie, Session, User, Visitor, users::rate_limit};
 
 /// A taken session id is drawn again. More collisions would mean that the random generator is
 /// broken.

@@ -13,7 +13,7 @@ use sojourn_base::error::Result;
 use sojourn_store::state::{Effect, Entries, Key, Notification, NotificationReceiver, Record};
 
 use super::Settings;
-use crate::live_config::ActiveSettings;
+use crate::local::live_config::ActiveSettings;
 use crate::settings_store::{has_redis_app, settings_key};
 
 struct Activator {

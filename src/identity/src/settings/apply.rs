@@ -15,8 +15,8 @@ use super::last_start::{LastStart, digest_all};
 use super::merge::{Cluster, find_replaced_rules, update_copies};
 use super::views::SettingsChange;
 use crate::access::AccessRules;
+use crate::access::impact::{find_groups, insert_keeping_restrictions, rule_on_app};
 use crate::actor::Actor;
-use crate::gate::{find_groups, insert_keeping_restrictions, rule_on_app};
 use crate::settings_store::is_in_app_record;
 
 /// A settings file that an operator has chosen.

@@ -18,10 +18,10 @@ use utoipa::ToSchema;
 use super::views::{RuleView, SettingsChange};
 use super::{Settings, check_is_unchanged};
 use crate::access::AccessRules;
+use crate::access::impact::{find_groups, rule_on_app};
+use crate::account_changes::administration::operator::normalize_groups;
 use crate::actor::Actor;
-use crate::administration::operator::normalize_groups;
-use crate::apps::digest_password;
-use crate::gate::{find_groups, rule_on_app};
+use crate::authorization::apps::digest_password;
 
 /// An app, and who may enter it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -9,7 +9,7 @@ use sojourn_base::error::Result;
 
 use super::Settings;
 use crate::access::AudienceView;
-use crate::gate::AccessChange;
+use crate::access::impact::AccessChange;
 
 /// The users who are approved and not disabled, by their groups.
 #[derive(Debug)]

@@ -12,7 +12,7 @@ use sojourn_store::state::format;
 
 use super::{Settings, invalid_setting};
 use crate::actor::Actor;
-use crate::apps::check_app_connection;
+use crate::authorization::apps::check_app_connection;
 use crate::settings_store::{Draft, StoredSettings, is_in_app_record, since_format};
 
 impl Settings {

@@ -17,10 +17,10 @@ use super::apps::find_named_app;
 use super::explain_conditions::{Circumstances, list_condition_steps};
 use super::views::RuleView;
 use crate::User;
+use crate::access::impact::rule_on_app;
 use crate::access::{
     AccessDecision, AccessRules, AccessTarget, Credential, Ruling, Subject, split_web_uri,
 };
-use crate::gate::rule_on_app;
 
 /// What a browser encodes in a path, besides all that is not ASCII.
 const ENCODED: &AsciiSet = &CONTROLS.add(b' ');

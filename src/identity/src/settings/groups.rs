@@ -18,8 +18,8 @@ use utoipa::ToSchema;
 use super::apps::{find_named_app, not_a_host_error};
 use super::views::{RuleView, SettingsChange};
 use super::{Settings, invalid_setting};
+use crate::access::impact::{insert_keeping_restrictions, stated_policy};
 use crate::actor::Actor;
-use crate::gate::{insert_keeping_restrictions, stated_policy};
 use crate::{AccountSearchResult, PeopleFilter, UserEdit};
 
 /// A group, and what it may open.

@@ -11,7 +11,7 @@ use sojourn_store::state::{User, format};
 use super::Settings;
 use super::groups::membership_edit;
 use crate::actor::{Actor, Author};
-use crate::security_log::event::AccountChange;
+use crate::audit::security_log::event::AccountChange;
 
 impl Settings {
     pub(super) async fn settle_pending_members(&self) -> Result<()> {

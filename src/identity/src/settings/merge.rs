@@ -23,7 +23,7 @@ use sojourn_base::config::{
 
 use super::last_start::{LastStart, digest, digest_all, digest_implied_rules};
 use crate::access::Audience;
-use crate::gate::{copy_restriction, stated_policy};
+use crate::access::impact::{copy_restriction, stated_policy};
 use crate::settings_store::SettingsRecord;
 
 /// The settings of the cluster, as a file is compared with them.

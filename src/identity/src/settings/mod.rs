@@ -64,21 +64,21 @@ use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::State;
 pub use views::{RuleView, SettingView, SettingsChange, SettingsView, TrialView, ValueChange};
 
-pub use super::access::{AudienceView, OptionsView};
-use super::gate;
-pub use super::gate::{AccessChange, invalid_setting};
-use super::settings_store::{Draft, StoredSettings, has_redis_app, settings_key};
-use crate::accounts::Accounts;
+use crate::access::impact;
+pub use crate::access::impact::{AccessChange, invalid_setting};
+pub use crate::access::{AudienceView, OptionsView};
+use crate::account_changes::accounts::Accounts;
+use crate::account_changes::administration::Administration;
+use crate::account_changes::invitations::Invitations;
 use crate::actor::Actor;
-use crate::administration::Administration;
-use crate::http_client::HttpClient;
-use crate::invitations::Invitations;
-use crate::live_config::LiveConfig;
-use crate::oauth::signing_keys::SigningKeyStore;
+use crate::authorization::oauth::signing_keys::SigningKeyStore;
+use crate::local::http_client::HttpClient;
+use crate::local::live_config::LiveConfig;
 use crate::permission::Permission;
 use crate::settings_store::SettingsStore;
 use crate::settings_store::record::ChangeWay;
-use crate::user_store::UserStore;
+use crate::settings_store::{Draft, StoredSettings, has_redis_app, settings_key};
+use crate::users::user_store::UserStore;
 
 /// Values to change.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -110,7 +110,7 @@ pub fn are_in_cluster(state: &State) -> bool {
 /// `Invalid` if the `groups` of one app would open another one.
 pub fn check_own_access(config: &Config) -> Result<()> {
     let mut values = config.own_values().values;
-    gate::pass(&SettingValues::default(), &mut values, true).map(drop)
+    impact::pass(&SettingValues::default(), &mut values, true).map(drop)
 }
 
 type SettingsListener = Box<dyn Fn(&Config) + Send + Sync>;

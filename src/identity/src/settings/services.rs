@@ -5,8 +5,8 @@ use sojourn_base::config::{AccessRule, Site};
 use sojourn_base::error::Result;
 
 use super::Settings;
+use crate::access::impact::rule_on_app;
 use crate::access::{AccessRules, AccessTarget, Audience, AudienceView};
-use crate::gate::rule_on_app;
 
 /// An app, or the target of a rule that decides for no app.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

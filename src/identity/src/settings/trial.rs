@@ -14,7 +14,7 @@ use sojourn_store::state::codec::Framed;
 
 use super::Settings;
 use crate::actor::Actor;
-use crate::security_log::event::Event;
+use crate::audit::security_log::event::Event;
 use crate::settings_store::{ChangeWay, Draft, StoredSettings, Trial};
 
 impl Settings {

@@ -14,8 +14,8 @@ use utoipa::ToSchema;
 
 use super::Settings;
 use crate::access::OptionsView;
-use crate::activity::name_account;
-use crate::gate::AccessChange;
+use crate::access::impact::AccessChange;
+use crate::audit::activity::name_account;
 use crate::settings_store::{
     ChangeWay, Draft, SettingsRecord, SettingsRevision, StoredSettings, StoredValue,
     is_in_app_record,

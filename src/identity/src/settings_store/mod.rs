@@ -31,9 +31,9 @@ pub(crate) use stored::{Draft, StoredSettings, cookie_secret_key, settings_key};
 use tokio::sync::Semaphore;
 pub(super) use write::{has_redis_app, since_format};
 
-use crate::admins::Admins;
-use crate::gate;
-use crate::recorder::Recorder;
+use crate::access::impact;
+use crate::audit::recorder::Recorder;
+use crate::users::admins::Admins;
 
 fn logo_key(id: &str) -> Key {
     Key::setting(&format!("logo:{id}"))
@@ -63,11 +63,11 @@ impl SettingsStore {
     /// Completes a draft with the rules that it needs, unless that was done.
     ///
     /// # Errors
-    /// Those of [`gate::pass`].
+    /// Those of [`impact::pass`].
     pub(crate) fn pass_gate(&self, before: &StoredSettings, draft: &mut Draft) -> Result<()> {
         if draft.access.is_none() {
             let has_app_rules = self.log.format() >= format::APP_RULES;
-            draft.access = Some(gate::pass(
+            draft.access = Some(impact::pass(
                 &before.values,
                 &mut draft.values,
                 has_app_rules,

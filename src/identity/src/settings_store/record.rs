@@ -17,7 +17,7 @@ use utoipa::ToSchema;
 
 use crate::access::stored_rule::StoredRule;
 use crate::actor::{Actor, Author};
-use crate::sealed::{decrypt, encrypt};
+use crate::local::sealed::{decrypt, encrypt};
 
 /// How many removed values keep the revision of their removal.
 const REMOVALS_MAX: usize = 10_000;

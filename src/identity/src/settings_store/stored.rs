@@ -9,7 +9,7 @@ use sojourn_base::text::text;
 use sojourn_store::state::{AppRecord, Key};
 
 use super::record::{SettingsRecord, StoredValue};
-use crate::gate::AccessReport;
+use crate::access::impact::AccessReport;
 
 pub(crate) fn settings_key() -> Key {
     Key::setting("settings")

@@ -20,8 +20,8 @@ use super::{
 };
 use crate::access::stored_rule;
 use crate::actor::Actor;
+use crate::audit::security_log::event::Event;
 use crate::permission::{Permission, not_admin_error};
-use crate::security_log::event::Event;
 
 /// How often a change is prepared while those of other nodes come first.
 const TRIES_MAX: usize = 32;

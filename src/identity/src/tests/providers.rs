@@ -14,7 +14,7 @@ use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{AppRecord, AuthMethods, OauthClient};
 
 use super::*;
-use crate::providers::test_provider::TestProvider;
+use crate::authentication::providers::test_provider::TestProvider;
 use crate::test_server::TestServer;
 
 /// A service with one account, and one provider.

@@ -5,7 +5,7 @@ use sojourn_base::error::Error;
 use sojourn_store::state::AuthMethods;
 
 use super::*;
-use crate::factors::FactorProof;
+use crate::authentication::factors::FactorProof;
 
 /// A user with a passkey and recovery codes.
 struct Ada {

@@ -16,7 +16,7 @@ use sojourn_base::error::{Error, Result};
 use super::seeded;
 use crate::access::{AccessDecision, AccessTarget, Credential, Subject};
 use crate::actor::Actor;
-use crate::apps::OauthChange;
+use crate::authorization::apps::OauthChange;
 use crate::settings::*;
 use crate::{Identity, IdentitySettings, User};
 

@@ -3,7 +3,7 @@
 use sojourn_base::error::Error;
 
 use super::*;
-use crate::factors::test_device::show_code;
+use crate::authentication::factors::test_device::show_code;
 
 /// Connects an account at the provider with that of the visitor.
 async fn connect(site: &Site, claims: Value, visitor: &Visitor) {

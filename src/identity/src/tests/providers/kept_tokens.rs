@@ -131,7 +131,7 @@ async fn restore_keeps_tokens_only_with_sessions() {
     for keeps_sessions in [false, true] {
         let site = site(|config| config.keep_tokens = true).await;
         site.visit(claims("7", "bob@example.com")).await;
-        let options = crate::restore::RestoreOptions {
+        let options = crate::account_changes::restore::RestoreOptions {
             keeps_sessions,
             ..Default::default()
         };

@@ -1,0 +1,206 @@
+//! Gate: checks how a settings change affects access. Every change goes through it, whatever its
+//! source.
+//!
+//! [`pass`] is a pure function of the settings before and after. It tells three kinds of change apart:
+//!
+//! | the change | result |
+//! |---|---|
+//! | writes or removes a rule | allowed as it is |
+//! | gives an app `groups` | becomes rules (`shorthand`). Refused if that changes who may enter another app |
+//! | moves an app | its rules follow (`shorthand`). Refused if anybody new could enter it, or if another app is affected |
+//!
+//! `shorthand` only proposes rules. What they do is checked afterwards, with the code that decides real
+//! requests: `apps` compares who may enter each app, and `report` who may open each host and path. So a
+//! rule that is proposed wrongly causes a refusal, not an open service. `agents` adds the callbacks of AI
+//! agents to the report.
+
+mod agents;
+mod apps;
+mod comparison;
+mod conditions;
+mod report;
+mod shorthand;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+
+pub use apps::{find_groups, rule_on_app};
+pub use comparison::AccessChange;
+pub use conditions::copy_restriction;
+use shorthand::Expansion;
+pub use shorthand::{insert_keeping_restrictions, stated_policy};
+use sojourn_base::config::{
+    AppConfig, Collection, Member, SettingValues, SettingsProblem, Site, Target, Value, ValueKey,
+    find_contradictions,
+};
+use sojourn_base::error::{Error, Result};
+use sojourn_base::text::text;
+
+use crate::access::AccessRules;
+
+/// What a change does to access.
+#[derive(Debug, Clone, Default)]
+pub struct AccessReport {
+    pub changes: Vec<AccessChange>,
+    /// Where the change has less effect than its author may think.
+    pub warnings: Vec<String>,
+}
+
+/// The rules and the apps at one moment.
+struct Snapshot<'a> {
+    values: &'a SettingValues,
+    rules: AccessRules,
+    /// Sorted by name.
+    apps: &'a [AppConfig],
+}
+
+impl<'a> Snapshot<'a> {
+    fn new(values: &'a SettingValues, apps: &'a [AppConfig]) -> Self {
+        let rules = AccessRules::new(&values.to_rules());
+        Self {
+            values,
+            rules,
+            apps,
+        }
+    }
+
+    fn app(&self, name: &str) -> Option<&'a AppConfig> {
+        let at = self
+            .apps
+            .binary_search_by(|app| app.name.as_str().cmp(name));
+        self.apps.get(at.ok()?)
+    }
+}
+
+/// A problem of a value, for the form field or the member that has this name.
+pub fn invalid_setting(field: &'static str, problem: SettingsProblem) -> Error {
+    let SettingsProblem { message, hint } = problem;
+    let message = format!("{message}\nhint: {hint}").into();
+    Error::Invalid { field, message }
+}
+
+/// Completes `after` with the rules that it needs, and reports who gains and who loses access.
+/// `has_app_rules` is whether the cluster can store the rule of an OIDC client.
+///
+/// # Errors
+/// `Invalid` if the change would let people into an app for which it names none.
+pub fn pass(
+    before: &SettingValues,
+    after: &mut SettingValues,
+    has_app_rules: bool,
+) -> Result<AccessReport> {
+    let mut report = pass_rules(before, after, has_app_rules)?;
+    report
+        .changes
+        .extend(agents::compare_callbacks(before, after));
+    report.changes.sort_by_key(|change| !change.opens);
+    Ok(report)
+}
+
+fn pass_rules(
+    before: &SettingValues,
+    after: &mut SettingValues,
+    has_app_rules: bool,
+) -> Result<AccessReport> {
+    let keys = before.differences(after);
+    if !keys.iter().any(affects_access) {
+        return Ok(AccessReport::default());
+    }
+    let (earlier_apps, apps) = (before.to_apps(), take_apps(after)?);
+    let before = Snapshot::new(before, &earlier_apps);
+    let written: BTreeSet<&Target> = list_rules(&keys)
+        .filter(|it| after.policy_at(it).is_some())
+        .collect();
+    drop_rules_without_client(after, &apps, &written)?;
+    let literal = after.clone();
+    let mut expansion = Expansion::new(&before, &apps, &written, after, has_app_rules);
+    expansion.expand()?;
+    let added = literal.differences(after);
+    check_is_consistent(after, &added)?;
+
+    let after = Snapshot::new(after, &apps);
+    let literal = (!added.is_empty()).then(|| Snapshot::new(&literal, &apps));
+    for app in &apps {
+        match (before.app(&app.name), &literal) {
+            (Some(earlier), _) if apps::has_moved(earlier, app) => {
+                apps::check_move((earlier, &before), (app, &after), &written)?;
+            }
+            (earlier, Some(literal)) if app.wanted.is_none() => {
+                apps::check_bystander(app, literal, &after, earlier.is_none())?;
+            }
+            _ => {}
+        }
+    }
+    let changed = list_rules(&keys).chain(list_rules(&added)).collect();
+    Ok(report::compare(&before, &after, &changed))
+}
+
+fn affects_access(key: &ValueKey) -> bool {
+    let of_app = matches!(
+        key.member(),
+        Some(Member::AppUrl | Member::AppCallbacks | Member::AppGroups)
+    );
+    of_app || matches!(key, ValueKey::Rule(_))
+}
+
+fn list_rules(keys: &[ValueKey]) -> impl Iterator<Item = &Target> {
+    keys.iter().filter_map(|key| match key {
+        ValueKey::Rule(target) => Some(target),
+        ValueKey::Setting(_) | ValueKey::Table(..) | ValueKey::Member(..) => None,
+    })
+}
+
+/// Reads the apps, and takes their `groups` out of the values.
+fn take_apps(values: &mut SettingValues) -> Result<Vec<AppConfig>> {
+    let apps = values.to_apps();
+    for app in apps.iter().filter(|app| app.wanted.is_some()) {
+        // an invalid list would be read as an empty one, which means everybody
+        if let Err(problem) = values.read_app(&app.name) {
+            let mut members = Collection::Apps.members();
+            let named = members.find(|it| {
+                problem
+                    .message
+                    .starts_with(&format!("{} ", it.of(&app.name)))
+            });
+            return Err(invalid_setting(named.map_or("", Member::name), problem));
+        }
+        values.set(&Member::AppGroups.of(&app.name), Value::UNSET);
+    }
+    Ok(apps)
+}
+
+/// The rule of a client goes with it. For any other app, it would look closed and protect nothing.
+fn drop_rules_without_client(
+    values: &mut SettingValues,
+    apps: &[AppConfig],
+    written: &BTreeSet<&Target>,
+) -> Result<()> {
+    let clients = apps.iter().filter(|app| app.is_client());
+    let clients: BTreeSet<&String> = clients.map(|app| &app.name).collect();
+    let is_orphan =
+        |target: &&Target| matches!(&target.site, Site::App(name) if !clients.contains(name));
+    let orphans: Vec<Target> = values
+        .rules()
+        .map(|it| it.0)
+        .filter(is_orphan)
+        .cloned()
+        .collect();
+    for target in orphans {
+        if written.contains(&target) {
+            return Err(Error::Invalid {
+                field: "place",
+                message: text!("refusal-rule-no-client", target = target.to_string()),
+            });
+        }
+        values.set(&ValueKey::Rule(target), Value::UNSET);
+    }
+    Ok(())
+}
+
+fn check_is_consistent(values: &SettingValues, added: &[ValueKey]) -> Result<()> {
+    let sites: BTreeSet<&Site> = list_rules(added).map(|target| &target.site).collect();
+    let rules = values.rules_of(sites.into_iter().cloned());
+    let problem = find_contradictions(&rules).into_iter().next();
+    problem.map_or(Ok(()), |problem| Err(invalid_setting("", problem)))
+}

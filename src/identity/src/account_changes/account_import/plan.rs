@@ -1,0 +1,552 @@
+//! Plan: compares the rows of an import with the accounts, and decides what to do for each.
+//!
+//! A dry run and a real import make the same plans. SQLite checks again what must be unique, when
+//! the log applies them.
+
+use std::collections::HashSet;
+use std::hash::{BuildHasher as _, RandomState};
+use std::io;
+
+use sojourn_base::clock::format_rfc3339;
+use sojourn_base::limits;
+use sojourn_store::state::{Expiry, User, UserEdit, UserRow, Users};
+
+use super::check::CheckedRow;
+use super::{ImportOptions, RejectedRow};
+use crate::account_changes::invitations::welcome::can_sign_in;
+use crate::permission::{Permission, is_privileged};
+use crate::users::passwords::{ImportedHash, scheme_name};
+use crate::users::user_store::changes::too_many_groups_error;
+use crate::users::username::derive_usernames;
+
+/// The addresses, ids and user names in the earlier rows of a file. It keeps only hashes, so that a
+/// million rows need some megabytes.
+#[derive(Default)]
+pub struct EarlierRows {
+    hasher: RandomState,
+    hashes: HashSet<u64>,
+}
+
+/// What must be unique in a file.
+#[derive(Clone, Copy, Hash)]
+enum Unique<'a> {
+    Email(&'a str),
+    Id(&'a str),
+    /// An id in lower case, which no other row may have as its user name.
+    IdAsName(&'a str),
+    Username(&'a str),
+}
+
+impl EarlierRows {
+    fn contains(&self, value: Unique<'_>) -> bool {
+        self.hashes.contains(&self.hasher.hash_one(value))
+    }
+
+    fn insert(&mut self, value: Unique<'_>) {
+        self.hashes.insert(self.hasher.hash_one(value));
+    }
+}
+
+#[derive(PartialEq, Eq)]
+pub(super) enum Step {
+    Add,
+    Change {
+        edit: UserEdit,
+        disables: bool,
+        verifies: bool,
+    },
+    Keep,
+}
+
+/// What to do for one row.
+pub(super) struct Plan {
+    pub line: u64,
+    pub step: Step,
+    /// The user afterwards.
+    pub user: User,
+    pub is_id_generated: bool,
+    /// A password for an account that has none. It becomes `password_hash`, which takes time.
+    pub new_hash: Option<ImportedHash>,
+    pub password_hash: String,
+    /// The scheme of the user's password afterwards.
+    pub password_scheme: &'static str,
+    /// Whether the user has no way to sign in afterwards.
+    pub is_locked_out: bool,
+    pub changes: Vec<String>,
+    pub left_alone: Vec<String>,
+}
+
+impl Plan {
+    /// A plan that leaves an account as it is.
+    fn keep(line: u64, stored: &UserRow) -> Self {
+        Self {
+            line,
+            step: Step::Keep,
+            user: User::clone(&stored.user),
+            is_id_generated: false,
+            new_hash: None,
+            password_hash: String::new(),
+            password_scheme: scheme_name(&stored.password_hash),
+            is_locked_out: false,
+            changes: Vec::new(),
+            left_alone: Vec::new(),
+        }
+    }
+
+    fn leaving(mut self, what: impl Into<String>) -> Self {
+        self.left_alone.push(what.into());
+        self
+    }
+
+    /// Whether older programs could not store it, or not verify its password.
+    pub fn needs_new_format(&self) -> bool {
+        let user = &self.user;
+        let has_new_fields = user.disabled
+            || !user.username.is_empty()
+            || !user.groups.is_empty()
+            || !user.attributes.is_empty();
+        let has_new_hash = self
+            .new_hash
+            .as_ref()
+            .is_some_and(ImportedHash::needs_new_format);
+        match self.step {
+            Step::Add => has_new_fields || has_new_hash,
+            Step::Change { .. } => true,
+            Step::Keep => false,
+        }
+    }
+}
+
+/// Why a row has no plan.
+enum Refusal {
+    /// It breaks this rule.
+    Row(String),
+    Database(io::Error),
+}
+
+impl From<io::Error> for Refusal {
+    fn from(error: io::Error) -> Self {
+        Self::Database(error)
+    }
+}
+
+fn refuse<T>(why: impl Into<String>) -> Result<T, Refusal> {
+    Err(Refusal::Row(why.into()))
+}
+
+pub(super) struct Planner {
+    pub options: ImportOptions,
+    pub earlier: EarlierRows,
+    /// Whether the cluster's format can express changes of accounts.
+    pub can_edit: bool,
+    /// Whether it can express expiry dates.
+    pub can_expire: bool,
+    /// Whether it can express languages.
+    pub can_store_language: bool,
+}
+
+impl Planner {
+    /// The plans for rows with their lines, and the rows that are refused.
+    pub fn plan_all(
+        &mut self,
+        users: &Users,
+        rows: Vec<(u64, Result<CheckedRow, String>)>,
+    ) -> io::Result<(Vec<Plan>, Vec<RejectedRow>)> {
+        let mut plans = Vec::new();
+        let mut refused = Vec::new();
+        for (line, row) in rows {
+            match row
+                .map_err(Refusal::Row)
+                .and_then(|row| self.plan(users, row))
+            {
+                Ok(plan) => plans.push(plan),
+                Err(Refusal::Row(why)) => refused.push(RejectedRow { line, why }),
+                Err(Refusal::Database(error)) => return Err(error),
+            }
+        }
+        Ok((plans, refused))
+    }
+
+    fn plan(&mut self, users: &Users, mut row: CheckedRow) -> Result<Plan, Refusal> {
+        row.edit
+            .add_groups
+            .extend_from_slice(&self.options.add_groups);
+        if self.options.adds_no_accounts {
+            return self.plan_for_existing(users, row);
+        }
+        self.check_repetition(&row)?;
+        let by_id = if row.is_id_generated {
+            None
+        } else {
+            users.peek(&row.id)?
+        };
+        let username_error = row.username_error.take();
+        let lost_expiry = row.edit.expiry.take_if(|_| !self.can_expire);
+        let lost_language = row.edit.language.take_if(|_| !self.can_store_language);
+        let mut plan = match (by_id, users.by_email(&row.email)?) {
+            (Some(stored), holder) if stored.user.email != row.email => {
+                let is_enabled =
+                    !stored.user.disabled || holder.is_some_and(|it| !it.user.disabled);
+                if row.disabled == Some(true) && is_enabled {
+                    return refuse(format!(
+                        "no account is disabled, because the row's id belongs to {}; hint: if it is the same person, \
+                         run `sojourn user disable`; otherwise leave out the column with ids by --ignore",
+                        stored.user.email
+                    ));
+                }
+                Plan::keep(row.line, &stored).leaving(format!(
+                    "has the id of this row, so {} was left out; --ignore leaves out a column with ids",
+                    row.email
+                ))
+            }
+            (_, Some(stored)) => self.plan_change(users, row, &stored)?,
+            (_, None) => self.plan_addition(users, row)?,
+        };
+        if lost_expiry.is_some() {
+            plan = plan.leaving("gets an expiry date only after `sojourn cluster upgrade`");
+        }
+        if lost_language.is_some() {
+            plan = plan.leaving("gets a language only after `sojourn cluster upgrade`");
+        }
+        if let Some(why) = username_error {
+            plan = plan.leaving(format!("does not get the user name of the row: {why}"));
+        }
+        if !plan.user.username.is_empty() {
+            self.earlier.insert(Unique::Username(&plan.user.username));
+        }
+        Ok(plan)
+    }
+
+    fn check_repetition(&mut self, row: &CheckedRow) -> Result<(), Refusal> {
+        if self.earlier.contains(Unique::Email(&row.email)) {
+            return refuse("an earlier row has the same address");
+        }
+        if !row.is_id_generated {
+            if self.earlier.contains(Unique::Id(&row.id)) {
+                return refuse("an earlier row has the same id");
+            }
+            self.earlier.insert(Unique::Id(&row.id));
+            self.earlier
+                .insert(Unique::IdAsName(&row.id.to_ascii_lowercase()));
+        }
+        self.earlier.insert(Unique::Email(&row.email));
+        Ok(())
+    }
+
+    fn plan_for_existing(&self, users: &Users, mut row: CheckedRow) -> Result<Plan, Refusal> {
+        let username = row.edit.username.take().unwrap_or_default();
+        let stored = if row.email.is_empty() {
+            users.by_username(&username)?
+        } else {
+            users.by_email(&row.email)?
+        };
+        match stored {
+            Some(stored) => self.plan_change(users, row, &stored),
+            None => refuse("there is no such account; hint: `sojourn user import` adds accounts"),
+        }
+    }
+
+    fn plan_addition(&self, users: &Users, mut row: CheckedRow) -> Result<Plan, Refusal> {
+        let as_name = row.id.to_ascii_lowercase();
+        if !row.is_id_generated
+            && (users.is_id_a_username(&row.id)?
+                || self.earlier.contains(Unique::Username(&as_name)))
+        {
+            return refuse(
+                "`id` is the user name of another account; hint: leave out the column with ids by --ignore",
+            );
+        }
+        let user = User {
+            id: row.id,
+            email: row.email,
+            created_at: row.created_at,
+            approved: true,
+            verified: row.verified,
+            disabled: row.disabled == Some(true),
+            ..User::default()
+        };
+        let mut left_alone = Vec::new();
+        row.edit.username =
+            self.choose_username(users, &user, row.edit.username, &mut left_alone)?;
+        Ok(Plan {
+            line: row.line,
+            step: Step::Add,
+            user: apply_edit(&row.edit, user)?,
+            is_id_generated: row.is_id_generated,
+            password_hash: String::new(),
+            password_scheme: row.hash.as_ref().map_or("", ImportedHash::scheme_name),
+            is_locked_out: row.hash.is_none(),
+            new_hash: row.hash,
+            changes: Vec::new(),
+            left_alone,
+        })
+    }
+
+    /// The new user name of a user; `None` if it stays as it is.
+    fn choose_username(
+        &self,
+        users: &Users,
+        user: &User,
+        wanted: Option<String>,
+        left_alone: &mut Vec<String>,
+    ) -> Result<Option<String>, Refusal> {
+        if let Some(name) = &wanted {
+            if *name == user.username {
+                return Ok(None);
+            }
+            if self.is_free(users, name, user)? {
+                return Ok(wanted);
+            }
+            if !self.options.derives_usernames {
+                return refuse(describe_taken_name(users, name)?);
+            }
+            left_alone.push(format!("does not get the user name {name}, which is taken"));
+        }
+        if !self.options.derives_usernames || !user.username.is_empty() {
+            return Ok(None);
+        }
+        for name in derive_usernames(&user.email) {
+            if self.is_free(users, &name, user)? {
+                return Ok(Some(name));
+            }
+        }
+        left_alone.push("gets no user name, because all for this address are taken".into());
+        Ok(None)
+    }
+
+    fn is_free(&self, users: &Users, name: &str, user: &User) -> io::Result<bool> {
+        let is_in_file = self.earlier.contains(Unique::Username(name))
+            || !name.eq_ignore_ascii_case(&user.id)
+                && self.earlier.contains(Unique::IdAsName(name));
+        Ok(!is_in_file && users.is_username_free_for(name, &user.id)?)
+    }
+
+    fn plan_change(
+        &self,
+        users: &Users,
+        row: CheckedRow,
+        stored: &UserRow,
+    ) -> Result<Plan, Refusal> {
+        let before = &*stored.user;
+        let mut plan = Plan::keep(row.line, stored);
+        let has_same_id = row.id == before.id;
+        let disables = row.disabled == Some(true) && !before.disabled;
+        if before.verified && !row.verified && !has_same_id {
+            let removals = self.find_removals(&row, before, &mut Vec::new());
+            if disables || !removals.remove_groups.is_empty() {
+                return refuse(
+                    "the account is neither changed nor disabled, because the row's address is not verified and may be \
+                     a stranger's; hint: if it is the same person, add --email-verified, or run `sojourn user disable` \
+                     or `sojourn user groups`",
+                );
+            }
+            return Ok(plan.leaving(
+                "is neither changed nor disabled, because the row's address is not verified and may be a stranger's; \
+                 if it is the same person, add --email-verified",
+            ));
+        }
+        let mut edit = self.find_removals(&row, before, &mut plan.left_alone);
+        if row.disabled == Some(false) && before.disabled {
+            plan = plan.leaving("stays disabled; `sojourn user enable` enables it");
+        }
+        // a row without an address names the account by its user name
+        let is_same_person = before.verified || has_same_id || row.email.is_empty();
+        let verifies = has_same_id && row.verified && !before.verified;
+        if is_same_person {
+            if !has_same_id && !row.is_id_generated {
+                plan = plan.leaving("keeps its id");
+            }
+            let can_sign_in = can_sign_in(users, stored)?;
+            let mut hash = row.hash;
+            // many programs never verify addresses, and their files cannot say so
+            if is_privileged(before) && !has_same_id && !can_sign_in && hash.take().is_some() {
+                plan = plan.leaving(
+                    "is an admin or has another role, and gets no password from a file; --invite lets them choose one",
+                );
+            }
+            plan = plan_password(plan, hash, stored, can_sign_in);
+            add_differences(&mut edit, &row.edit, before);
+            if Permission::Manage.is_held_by(before) && edit.expiry.take().is_some() {
+                plan = plan.leaving("is an admin, and gets no expiry date");
+            }
+            edit.username =
+                self.choose_username(users, before, row.edit.username, &mut plan.left_alone)?;
+        } else {
+            plan = plan.leaving(
+                "gets nothing, because its address is not verified and may be a stranger's; `sojourn user approve EMAIL \
+                 --email-verified` verifies it",
+            );
+        }
+        plan.changes = describe_edit(&edit);
+        plan.changes
+            .extend(plan.new_hash.is_some().then(|| "gets a password".into()));
+        plan.changes
+            .extend(verifies.then(|| "address is verified".into()));
+        plan.changes.extend(disables.then(|| "is disabled".into()));
+        if plan.changes.is_empty() {
+            return Ok(plan);
+        }
+        // as before the upgrade began, an import skips accounts that exist
+        if !self.can_edit && !self.options.adds_no_accounts {
+            if disables {
+                return refuse(
+                    "an import disables accounts only after `sojourn cluster upgrade`; hint: run `sojourn user disable`",
+                );
+            }
+            return Ok(Plan::keep(row.line, stored)
+                .leaving("changes only after `sojourn cluster upgrade`"));
+        }
+        plan.user = apply_edit(&edit, plan.user)?;
+        plan.user.disabled |= disables;
+        plan.user.verified |= verifies;
+        plan.step = Step::Change {
+            edit,
+            disables,
+            verifies,
+        };
+        Ok(plan)
+    }
+
+    /// The edit that removes what the operator wants removed. Says what else the row lacks.
+    fn find_removals(
+        &self,
+        row: &CheckedRow,
+        user: &User,
+        left_alone: &mut Vec<String>,
+    ) -> UserEdit {
+        let mut edit = UserEdit::default();
+        for group in &user.groups {
+            // a provider gives those with a colon
+            let is_missing =
+                row.knows_groups && !row.edit.add_groups.contains(group) && !group.contains(':');
+            if self.options.remove_groups.contains(group) || is_missing && self.options.replaces {
+                edit.remove_groups.push(group.clone());
+            } else if is_missing {
+                left_alone.push(format!("stays in {group}, unless you add --replace"));
+            }
+        }
+        for name in user.attributes.keys() {
+            if row
+                .edit
+                .attributes
+                .get(name)
+                .is_none_or(|text| !text.is_empty())
+            {
+                continue;
+            }
+            if self.options.replaces {
+                edit.attributes.insert(name.clone(), String::new());
+            } else {
+                left_alone.push(format!("keeps its {name}, unless you add --replace"));
+            }
+        }
+        edit
+    }
+}
+
+/// Why a row cannot have this user name. If its owner was deleted, names the id that gets it back.
+fn describe_taken_name(users: &Users, name: &str) -> io::Result<String> {
+    const WHY: &str = "the user name is or was another person's";
+    const HINT: &str = "change it, or let --derive-usernames choose one";
+    Ok(match users.username_owner(name)? {
+        Some(id) if users.peek(&id)?.is_none() => format!(
+            "{WHY}: it is reserved for the deleted account with the id {id}; hint: if this is the same person, delete \
+             their new account if there is one, and import them with {id} in a column `id`; otherwise {HINT}"
+        ),
+        _ => format!("{WHY}; hint: {HINT}"),
+    })
+}
+
+/// Gives the password of the row to an account that has no way to sign in.
+fn plan_password(
+    plan: Plan,
+    hash: Option<ImportedHash>,
+    stored: &UserRow,
+    can_sign_in: bool,
+) -> Plan {
+    match hash {
+        None => Plan {
+            is_locked_out: !can_sign_in,
+            ..plan
+        },
+        Some(hash) if !can_sign_in => Plan {
+            password_scheme: hash.scheme_name(),
+            new_hash: Some(hash),
+            ..plan
+        },
+        Some(hash) if hash.is_stored_as(&stored.password_hash) => plan,
+        Some(_) => plan.leaving("keeps its password"),
+    }
+}
+
+/// Adds to `edit` the names, attributes and groups of `wanted` that the user lacks.
+fn add_differences(edit: &mut UserEdit, wanted: &UserEdit, user: &User) {
+    edit.first_name = wanted
+        .first_name
+        .clone()
+        .filter(|name| *name != user.profile.first_name);
+    edit.last_name = wanted
+        .last_name
+        .clone()
+        .filter(|name| *name != user.profile.last_name);
+    edit.expiry = wanted
+        .expiry
+        .filter(|expiry| expiry.date() != user.expires_at);
+    edit.language = wanted
+        .language
+        .clone()
+        .filter(|language| !user.has_chosen_language && language.tag() != user.language);
+    for (name, text) in &wanted.attributes {
+        if !text.is_empty() && user.attributes.get(name) != Some(text) {
+            edit.attributes.insert(name.clone(), text.clone());
+        }
+    }
+    for group in &wanted.add_groups {
+        if !user.groups.contains(group) && !edit.add_groups.contains(group) {
+            edit.add_groups.push(group.clone());
+        }
+    }
+}
+
+fn apply_edit(edit: &UserEdit, user: User) -> Result<User, Refusal> {
+    let user = edit.apply(user);
+    if user.groups.len() > limits::GROUPS_MAX {
+        return refuse(too_many_groups_error().to_string());
+    }
+    Ok(user)
+}
+
+fn describe_edit(edit: &UserEdit) -> Vec<String> {
+    let UserEdit {
+        first_name,
+        last_name,
+        username,
+        attributes,
+        add_groups,
+        remove_groups,
+        expiry,
+        language,
+    } = edit;
+    let mut changes = Vec::new();
+    changes.extend(
+        first_name
+            .iter()
+            .map(|name| format!("first name is {name}")),
+    );
+    changes.extend(last_name.iter().map(|name| format!("last name is {name}")));
+    changes.extend(username.iter().map(|name| format!("user name is {name}")));
+    changes.extend(attributes.iter().map(|(name, text)| match text.as_str() {
+        "" => format!("loses its {name}"),
+        text => format!("{name} is {text}"),
+    }));
+    changes.extend(add_groups.iter().map(|group| format!("joins {group}")));
+    changes.extend(remove_groups.iter().map(|group| format!("leaves {group}")));
+    changes.extend(
+        language
+            .iter()
+            .map(|it| format!("language is {}", it.tag())),
+    );
+    let date = expiry.and_then(Expiry::date).map(format_rfc3339);
+    changes.extend(date.map(|date| format!("expires on {date:.10}")));
+    changes
+}

@@ -1,0 +1,199 @@
+//! Welcome: the invitation for a person whose account was imported.
+//!
+//! Its link sets the first password, as that of a recovery does. It is valid for a week instead of
+//! an hour, so it works only while the account has no other way to sign in. Like every invitation,
+//! it is revoked when the admin who made it loses the role.
+
+use std::io;
+use std::sync::Arc;
+
+use sojourn_base::clock::Millis;
+use sojourn_base::error::{Error, Result};
+use sojourn_base::limits;
+use sojourn_store::decide::{AttemptBudget, RefundAttempts};
+use sojourn_store::state::codec::Framed;
+use sojourn_store::state::{Generation, Key, UserRow, Users};
+use tokio::time::{Duration, Instant, sleep};
+
+use super::Invitations;
+use crate::User;
+use crate::account_changes::accounts::links::{OneTimeLink, OneTimeLinkPurpose};
+use crate::actor::Actor;
+use crate::audit::security_log::event::Event;
+use crate::email::mail_link_purpose::MailLinkPurpose;
+use crate::email::mail_links::LinkContent;
+use crate::email::outbox::MailKind;
+
+const LIFETIME_MS: i64 = limits::INVITATION_LIFETIME.as_millis() as i64;
+/// How often an import looks whether mails have left.
+const OUTBOX_CHECK_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Whether the user has a password, a factor or an account at a provider.
+pub(crate) fn can_sign_in(users: &Users, row: &UserRow) -> io::Result<bool> {
+    Ok(!row.password_hash.is_empty()
+        || !users.factors_of(&row.user.id)?.is_empty()
+        || !users.provider_accounts_of(&row.user.id)?.is_empty())
+}
+
+/// Whether a welcome link would let the user with this id in.
+pub(super) fn is_waiting_for_welcome(users: &Users, id: &str) -> io::Result<bool> {
+    match users.by_id(id)? {
+        Some(row) => Ok(!row.user.disabled && !can_sign_in(users, &row)?),
+        None => Ok(false),
+    }
+}
+
+/// Whether any enabled account has no way to sign in. Reads all accounts if none does.
+pub(super) fn is_anyone_waiting_for_welcome(users: &Users) -> io::Result<bool> {
+    const PAGE_ROWS: u32 = 1_000;
+    let mut after = String::new();
+    loop {
+        let rows = users.list(&after, PAGE_ROWS)?;
+        for row in &rows {
+            if !row.user.disabled && !can_sign_in(users, row)? {
+                return Ok(true);
+            }
+        }
+        match rows.last() {
+            Some(last) => after.clone_from(&last.user.email),
+            None => return Ok(false),
+        }
+    }
+}
+
+/// The entry that exists for a week after an invitation was mailed to the user with this id.
+fn mailed_key(user: &str) -> Key {
+    Key::attempts("welcome", user)
+}
+
+/// Forgets who was mailed a welcome link, in a restored state. Returns the ids of those who had not
+/// used it.
+pub(super) fn forget_mailed_welcomes(
+    generation: &Generation,
+    now: Millis,
+) -> io::Result<Vec<String>> {
+    let prefix = mailed_key("");
+    let mut waiting = Vec::new();
+    for entry in generation.entries.iter_entries() {
+        let Some(user) = entry.key().strip_prefix(prefix.as_bytes()) else {
+            continue;
+        };
+        let user = String::from_utf8_lossy(user).into_owned();
+        if entry.is_live(now) && is_waiting_for_welcome(&generation.users, &user)? {
+            generation.entries.remove(&mailed_key(&user));
+            waiting.push(user);
+        }
+    }
+    Ok(waiting)
+}
+
+impl Invitations {
+    /// The user with this id, if a welcome link still works for them.
+    pub(crate) async fn find_welcomed_user(&self, id: String) -> Result<Option<Arc<UserRow>>> {
+        self.users
+            .query(move |users| match users.by_id(&id)? {
+                Some(row) if !can_sign_in(users, &row)? => Ok(Some(row)),
+                _ => Ok(None),
+            })
+            .await
+    }
+
+    /// A link that the operator hands over.
+    pub(crate) fn make_welcome_link(&self, actor: Actor<'_>, user: &User) -> OneTimeLink {
+        let now = self.log.now();
+        let content = LinkContent {
+            email: user.email.clone(),
+            user: user.id.clone(),
+            epoch: self.state.epoch(&user.id, now),
+            inviter: Framed(self.inviter_role(actor)),
+            ..LinkContent::default()
+        };
+        let purpose = MailLinkPurpose::Welcome;
+        OneTimeLink {
+            url: self
+                .mail_links
+                .seal_mail_link(purpose, purpose.lifetime(), &content),
+            expires_at: self.log.to_date(now + LIFETIME_MS),
+            purpose: OneTimeLinkPurpose::Invitation,
+        }
+    }
+
+    /// Whether an invitation that was mailed to the user is still valid.
+    pub(crate) fn is_welcome_mailed(&self, user: &User) -> bool {
+        self.was_mailed_this_week(user) && !self.has_revoked_invitation(&user.email)
+    }
+
+    fn was_mailed_this_week(&self, user: &User) -> bool {
+        self.state
+            .live_entry(&mailed_key(&user.id), self.log.now())
+            .is_some()
+    }
+
+    /// Queues the invitation: a link, or the news that the user's password works here.
+    ///
+    /// # Errors
+    /// `NotSignedIn` if the actor has lost their session or role; `Full`, `Unavailable`,
+    /// `OutcomeUnknown`.
+    pub(crate) async fn mail_welcome(
+        &self,
+        actor: Actor<'_>,
+        user: &User,
+        has_password: bool,
+        event: Option<Event<'_>>,
+    ) -> Result<()> {
+        if self.was_mailed_this_week(user) {
+            let refund = RefundAttempts {
+                reset: vec![mailed_key(&user.id)],
+                decrement: Vec::new(),
+            };
+            self.rate_limits.refund_attempts(refund).await;
+        }
+        let once = AttemptBudget {
+            key: mailed_key(&user.id),
+            free_attempts: 1,
+            backoff_ms: LIFETIME_MS,
+            backoff_max_ms: LIFETIME_MS,
+            forget_after_ms: LIFETIME_MS,
+        };
+        let kind = if has_password {
+            MailKind::Moved
+        } else {
+            MailKind::Welcome
+        };
+        let inviter = self.inviter_role(actor);
+        let queued = self
+            .outbox
+            .queue_welcome(actor, inviter, once, kind, user, event);
+        match queued.await {
+            // another import has just queued it
+            Err(Error::RateLimited { .. }) => Ok(()),
+            queued => queued,
+        }
+    }
+
+    /// Waits until few mails wait, so that an import of any size leaves room for other mails.
+    ///
+    /// # Errors
+    /// `Conflict` if no mails leave.
+    pub(crate) async fn wait_for_outbox(&self) -> Result<()> {
+        let mut fewest = usize::MAX;
+        let mut progressed_at = Instant::now();
+        loop {
+            let waiting = self.state.generation().entries.mail_count();
+            if waiting < limits::IMPORT_MAILS_WAITING_MAX {
+                return Ok(());
+            }
+            if waiting < fewest {
+                fewest = waiting;
+                progressed_at = Instant::now();
+            }
+            if progressed_at.elapsed() > limits::IMPORT_MAILS_TIMEOUT {
+                return Err(Error::Conflict(format!(
+                    "{waiting} mails wait, and none leaves\nhint: /admin shows the answer of the mail server; correct \
+                     mail.smtp"
+                ).into()));
+            }
+            sleep(OUTBOX_CHECK_INTERVAL).await;
+        }
+    }
+}

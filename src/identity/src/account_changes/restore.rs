@@ -1,0 +1,166 @@
+//! Restore: decides what of a backup stays valid, and reports everything that does not.
+//!
+//! By default, everything that signs somebody in to Sojourn is revoked: it may have been revoked
+//! after the backup, and the file contains the session ids. Keys of the Redis port stay, also those
+//! whose value names a user, because only their app knows whether they are sessions or orders.
+//!
+//! It changes a state that no log feeds yet. Whatever it removes must appear in [`RestoreReport`].
+
+use std::collections::BTreeMap;
+use std::io;
+
+use sojourn_base::clock::Millis;
+use sojourn_store::state::key::split_database;
+use sojourn_store::state::{AuthMethod, Entry, Key, SessionMetaRef, State, TokenKind};
+
+pub use crate::account_changes::invitations::open::RestoredInvitations;
+use crate::account_changes::invitations::open::restore_invitations;
+use crate::email::outbox::remove_waiting_invitations;
+use crate::local::sealed::replace_token_salt;
+
+/// The longest prefix that the report names. A longer one may be a session id.
+const SHOWN_PREFIX_BYTES_MAX: usize = 48;
+
+/// What the operator wants of a restore.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct RestoreOptions {
+    /// Whether sessions and tokens stay valid.
+    pub keeps_sessions: bool,
+    /// Keys of the Redis port that begin with one of these are deleted, in all databases.
+    pub dropped_prefixes: Vec<String>,
+}
+
+/// What a backup contained, at the time of its newest change.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct RestoreReport {
+    /// Cluster time of the newest change.
+    pub saved_at: Millis,
+    pub accounts: u64,
+    pub user_sessions: u64,
+    /// Sessions in which nobody is signed in.
+    pub visitor_sessions: u64,
+    /// The owner's email address and the name of each personal access token and key.
+    pub tokens: Vec<(String, String)>,
+    /// They admit nobody after a restore.
+    pub guest_links: usize,
+    pub invitations: RestoredInvitations,
+    /// Whether emailed links and access tokens are revoked even if the cluster gets its old secret.
+    pub has_new_salt: bool,
+    /// The number of keys of the Redis port for each prefix; `""` for those without one.
+    pub kept_keys: BTreeMap<String, u64>,
+    pub dropped_keys: BTreeMap<String, u64>,
+}
+
+impl RestoreOptions {
+    /// Removes from the state of a backup what must not come back. Blocks.
+    ///
+    /// # Errors
+    /// If the users' database fails.
+    pub fn apply_to(&self, state: &State) -> io::Result<RestoreReport> {
+        let generation = state.generation();
+        let saved_at = state.stamp();
+        let tokens = generation.users.list_tokens("", u32::MAX, saved_at)?;
+        let (guest_links, tokens): (Vec<_>, Vec<_>) = tokens
+            .into_iter()
+            .partition(|(_, token)| token.kind() == TokenKind::GuestLink);
+        // the backup does not know which uses were taken after it
+        for (_, link) in &guest_links {
+            generation.entries.remove(&Key::used(&link.digest));
+        }
+        let tokens = tokens.into_iter().map(|(email, token)| (email, token.name));
+        // a prefix that matches nothing is reported, because it may be a typo
+        let named = self.dropped_prefixes.iter().filter(|it| !it.is_empty());
+        let mut report = RestoreReport {
+            saved_at,
+            accounts: generation.users.count()?,
+            tokens: tokens.collect(),
+            guest_links: guest_links.len(),
+            dropped_keys: named.map(|prefix| (prefix.clone(), 0)).collect(),
+            ..RestoreReport::default()
+        };
+        for entry in generation.entries.iter_entries() {
+            if !self.count_and_keep(&entry, state, &mut report) {
+                generation.entries.remove(&Key::new(entry.key()));
+            }
+        }
+        // links work once, and the backup does not know which were used after it
+        report.invitations = restore_invitations(state)?;
+        remove_waiting_invitations(state);
+        generation.users.remove_links()?;
+        report.has_new_salt = replace_token_salt(state);
+        if !self.keeps_sessions {
+            generation.users.remove_tokens()?;
+            let grants = generation.entries.grants().into_iter();
+            // the others are invitations and return URLs, which sign nobody in
+            for (id, _) in grants.filter(|(id, _)| !id.contains(' ')) {
+                generation.entries.remove(&Key::grant(&id));
+            }
+        }
+        Ok(report)
+    }
+
+    /// Counts a session or a key of the Redis port in the report. Returns whether the entry stays.
+    fn count_and_keep(&self, entry: &Entry, state: &State, report: &mut RestoreReport) -> bool {
+        let Some((_, name)) = split_database(entry.key()).filter(|_| !entry.is_tombstone()) else {
+            return true;
+        };
+        let now = report.saved_at;
+        let meta = entry.session_meta_ref();
+        let holder = meta.and_then(|meta| meta.user().zip(meta.epoch()));
+        let is_valid = entry.is_live(now)
+            && holder
+                .as_ref()
+                .is_none_or(|(user, epoch)| state.epoch(user, now) == *epoch);
+        if meta.is_some_and(|meta| is_own_session(&meta)) {
+            match holder {
+                Some(_) => report.user_sessions += u64::from(is_valid),
+                None => report.visitor_sessions += u64::from(is_valid),
+            }
+            return self.keeps_sessions;
+        }
+        let mut prefixes = self.dropped_prefixes.iter();
+        let dropped = prefixes.find(|prefix| name.starts_with(prefix.as_bytes()));
+        if is_valid {
+            let (counts, prefix) = match dropped {
+                Some(prefix) if !prefix.is_empty() => (&mut report.dropped_keys, prefix.clone()),
+                Some(_) => (&mut report.dropped_keys, shown_prefix(name)),
+                None => (&mut report.kept_keys, shown_prefix(name)),
+            };
+            *counts.entry(prefix).or_default() += 1;
+        }
+        dropped.is_none()
+    }
+}
+
+/// Whether Sojourn created the session, or accepts it as a sign-in.
+fn is_own_session(meta: &SessionMetaRef<'_>) -> bool {
+    !meta.is_created_by_app() || meta.auth_method() != AuthMethod::UntrustedApp
+}
+
+/// The beginning of a key, up to its first colon; empty if it has none. Django's keys begin with
+/// `:1:`, so a leading colon is skipped.
+fn shown_prefix(name: &[u8]) -> String {
+    let start = &name[..name.len().min(SHOWN_PREFIX_BYTES_MAX)];
+    let colon = start.iter().skip(1).position(|byte| *byte == b':');
+    let length = colon.map_or(0, |at| at + 2);
+    String::from_utf8_lossy(&name[..length]).into_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn shown_prefix_contains_no_session_id() {
+        let long = format!("{}:cart", "x".repeat(64));
+        for (name, prefix) in [
+            ("spring:session:sessions:5e0c", "spring:"),
+            (":1:django.contrib.sessions.cache5e0c", ":1:"),
+            ("5e0c91d2", ""),
+            (long.as_str(), ""),
+            ("", ""),
+        ] {
+            assert_eq!(shown_prefix(name.as_bytes()), prefix);
+        }
+    }
+}

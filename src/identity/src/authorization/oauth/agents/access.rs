@@ -1,0 +1,111 @@
+//! Access: whether an agent's grant is valid, for forward auth and for the token endpoint.
+//!
+//! Forward auth asks with each request, so that path copies little and builds no rules.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use sojourn_base::error::Result;
+use sojourn_store::state::{Key, codec};
+
+use super::{AgentResource, Agents};
+use crate::User;
+use crate::access::{AccessTarget, Credential};
+use crate::audit::security_log::event::{AgentGrant, Event};
+use crate::authorization::keys::find_obstacle;
+use crate::authorization::oauth::grant::Grant;
+use crate::authorization::oauth::token_format::{AccessToken, AccessTokenKind};
+
+/// An agent with a valid token. The access rules still decide about each request.
+pub struct ValidAgent {
+    pub user: Arc<User>,
+    pub credential: Credential,
+    pub client_id: String,
+    handle: String,
+    name: String,
+    resource: AgentResource,
+}
+
+impl ValidAgent {
+    /// Whether the user has allowed it for this request, however the service reads its path.
+    pub fn covers(&self, target: &AccessTarget<'_>) -> bool {
+        self.resource.covers(target)
+    }
+}
+
+impl Grant {
+    fn agent_credential(&self) -> Credential {
+        let has_two_factors = self.proof.has_two_factors();
+        Credential::Agent { has_two_factors }
+    }
+}
+
+impl Agents {
+    /// The agent with this access token; `None` if the token is forged, revoked or expired.
+    ///
+    /// # Errors
+    /// `Unavailable` if this node cannot confirm that its data is current.
+    pub async fn find_agent(&self, token: &str) -> Result<Option<ValidAgent>> {
+        let Some(token) = AccessToken::read(&self.sealer, AccessTokenKind::Agent, token).await?
+        else {
+            return Ok(None);
+        };
+        let key = Key::grant(&token.grant);
+        self.log
+            .read_fresh_or_stale(|| self.lookup_agent(&key))
+            .await
+    }
+
+    async fn lookup_agent(&self, key: &Key) -> Result<Option<ValidAgent>> {
+        let entry = self.state.live_entry(key, self.log.now());
+        let grant = entry.and_then(|entry| codec::decode::<Grant>(entry.value()).ok());
+        let Some(grant) = grant.filter(|grant| self.is_valid(grant)) else {
+            return Ok(None);
+        };
+        let user = grant
+            .find_user(&self.users, &self.config, grant.proof)
+            .await?;
+        Ok(user.map(|user| ValidAgent {
+            user,
+            credential: grant.agent_credential(),
+            handle: grant.handle(),
+            client_id: grant.app,
+            name: grant.agent_name,
+            resource: AgentResource(grant.resource),
+        }))
+    }
+
+    /// Whether this is an agent's grant that is not revoked.
+    pub(super) fn is_valid(&self, grant: &Grant) -> bool {
+        let callbacks = &self.config.load().agents.callbacks;
+        grant.is_of_agent()
+            && grant.is_valid_offline(&self.state.current().entries)
+            && callbacks.allows(&grant.redirect_uri)
+    }
+
+    /// Whether an agent may get tokens. `networks` apply when it uses them.
+    pub(in crate::authorization::oauth) fn may_get_tokens(
+        &self,
+        grant: &Grant,
+        user: &User,
+    ) -> bool {
+        let resource = AgentResource(grant.resource.clone());
+        let rules = &self.config.load().access_rules;
+        let is_open = |request: AccessTarget<'_>| {
+            find_obstacle(rules, &request, user, grant.agent_credential()).is_none()
+        };
+        self.is_valid(grant) && self.find_request(&resource).is_some_and(is_open)
+    }
+
+    /// Records that an agent has used the service at `host`, once a day.
+    pub fn note_use(&self, agent: &ValidAgent, host: &str, address: IpAddr) {
+        let grant = AgentGrant {
+            user: &agent.user.id,
+            handle: &agent.handle,
+            name: &agent.name,
+            host,
+        };
+        let event = Event::AgentUsed(grant, address);
+        self.recorder.note_first_use(&agent.handle, host, event);
+    }
+}

@@ -1,0 +1,123 @@
+//! Resource: the URL of the one service for which a user allows an agent (RFC 8707).
+//!
+//! A token opens the resource's host at its path and below. Like access rules, it ignores the
+//! scheme and the port.
+
+use sojourn_base::config::web_origin;
+use sojourn_base::limits;
+
+use crate::access::{AccessTarget, split_web_uri};
+use crate::authorization::keys::Coverage;
+use crate::authorization::oauth::{Fields, OauthError, find_field, refuse};
+
+/// A URL with its host in lower case, and without a query and a final slash.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AgentResource(pub(super) String);
+
+impl AgentResource {
+    /// `None` if the URL is malformed, or if services could read its path in several ways.
+    pub fn parse(url: &str) -> Option<Self> {
+        let url = url.split_once('?').map_or(url, |(start, _)| start);
+        let is_plain = |byte: u8| byte.is_ascii_graphic() && !b"\"#<>\\".contains(&byte);
+        if url.len() > limits::openid::AGENT_URL_BYTES_MAX || !url.bytes().all(is_plain) {
+            return None;
+        }
+        let target = AccessTarget::of_url(url).ok()?;
+        let (origin, path) = url.split_at(web_origin(url)?.len());
+        let path = path.strip_suffix('/').unwrap_or(path);
+        let resource = Self(format!("{}{path}", origin.to_ascii_lowercase()));
+        resource.coverage()?.covers(&target).then_some(resource)
+    }
+
+    pub fn url(&self) -> &str {
+        &self.0
+    }
+
+    /// As access rules name it.
+    pub fn host(&self) -> String {
+        let request = self.request("GET");
+        request.map_or_else(String::new, |it| it.host().to_owned())
+    }
+
+    /// A request for the resource itself.
+    pub(super) fn request(&self, method: &'static str) -> Option<AccessTarget<'_>> {
+        let (host, path) = split_web_uri(&self.0)?;
+        AccessTarget::parse(host, path, Some(method)).ok()
+    }
+
+    /// Whether a request is for this resource, however the service reads its path.
+    pub(super) fn covers(&self, target: &AccessTarget<'_>) -> bool {
+        // nearly all requests are for the resource itself, which `parse` has tested
+        let is_itself = self
+            .request("GET")
+            .is_some_and(|own| own.host() == target.host() && own.path() == target.path());
+        is_itself || self.coverage().is_some_and(|it| it.covers(target))
+    }
+
+    fn coverage(&self) -> Option<Coverage> {
+        let own = self.request("GET")?;
+        Some(Coverage::of_path(own.host(), own.path()?))
+    }
+}
+
+/// Checks that a request for tokens names no other resource than `allowed`, which is empty for an
+/// operator's app.
+///
+/// # Errors
+/// `invalid_target`.
+pub(in crate::authorization::oauth) fn check_same_resource(
+    allowed: &str,
+    fields: &Fields,
+) -> Result<(), OauthError> {
+    let sent = find_field(fields, "resource");
+    let is_same = || AgentResource::parse(sent).is_some_and(|it| it.0 == allowed);
+    if allowed.is_empty() || sent.is_empty() || is_same() {
+        return Ok(());
+    }
+    let why = "The resource is not the one of the authorization request.";
+    Err(refuse("invalid_target", why))
+}
+
+/// What the audit log calls the service of a code or a grant: the app, or the host of an agent's
+/// resource.
+pub(in crate::authorization::oauth) fn name_service(app: &str, resource: &str) -> String {
+    AgentResource::parse(resource).map_or_else(|| app.to_owned(), |it| it.host())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn spellings_of_a_resource_are_equal() {
+        for url in ["https://A.example/Mcp/", "https://a.example/Mcp?x=/"] {
+            let resource = AgentResource::parse(url).expect("parse the resource");
+            assert_eq!(resource.url(), "https://a.example/Mcp");
+        }
+        for root in ["http://a.example:81", "http://a.example:81/"] {
+            let resource = AgentResource::parse(root).expect("parse the resource");
+            assert_eq!(resource.url(), "http://a.example:81");
+        }
+    }
+
+    #[test]
+    fn ambiguous_resources_are_refused() {
+        let long = format!("https://a.example/{}", "a".repeat(255));
+        for url in [
+            "",
+            "a.example/mcp",
+            "https://",
+            "https://*.example/mcp",
+            "https://ada@a.example/mcp",
+            "https://a.example/mcp#x",
+            "https://a.example/mcp//",
+            "https://a.example/a/../mcp",
+            "https://a.example/a%2Fmcp",
+            "https://a.example/\"",
+            "https://a.example/ä",
+            &long,
+        ] {
+            assert_eq!(AgentResource::parse(url), None, "{url}");
+        }
+    }
+}

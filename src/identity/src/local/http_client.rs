@@ -1,0 +1,418 @@
+//! HTTP client: requests to other servers, such as providers, and apps that receive logout tokens.
+//!
+//! It trusts the public certificate authorities and those of `outbound.ca_file`. Time, size and
+//! number of requests are limited. Redirects are not followed, so that no answer can send a request
+//! to another server.
+//!
+//! Callers decide which URLs are allowed. These come from the settings, from operators, or from the
+//! discovery document of a configured issuer. A URL from a visitor goes only to
+//! [`HttpClient::get_public`], which cannot reach internal services.
+
+mod public_address;
+
+use std::path::Path;
+use std::pin::pin;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use futures_util::future::{Either, select};
+use http_body_util::{BodyExt as _, Full, Limited};
+use hyper::client::conn::http1::handshake;
+use hyper::header::{ACCEPT, AUTHORIZATION, CONNECTION, CONTENT_TYPE, HOST, USER_AGENT};
+use hyper::{Method, Request, Uri, http};
+use hyper_util::rt::TokioIo;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::de::DeserializeOwned;
+use sojourn_base::config::read_certificates;
+use sojourn_base::error::{Error, Result};
+use sojourn_base::limits;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpStream, lookup_host};
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::crypto::ring;
+use tokio_rustls::rustls::pki_types::ServerName;
+use tokio_rustls::rustls::{ClientConfig, RootCertStore, version};
+
+/// All characters that have a meaning in queries and forms.
+const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
+    .remove(b'-')
+    .remove(b'.')
+    .remove(b'_')
+    .remove(b'~');
+
+/// Sends requests to other servers. Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct HttpClient {
+    tls: TlsConnector,
+    slots: Arc<Semaphore>,
+    /// Visitors choose these servers, so they must not take the slots of providers and apps.
+    public_slots: Arc<Semaphore>,
+}
+
+/// Where a request may go.
+#[derive(Clone, Copy)]
+enum Reach {
+    Anywhere,
+    Public { allows_loopback: bool },
+}
+
+/// The answer to a request.
+pub(crate) struct HttpAnswer {
+    pub status: u16,
+    pub body: Bytes,
+}
+
+impl HttpAnswer {
+    /// The JSON document of a successful answer.
+    ///
+    /// # Errors
+    /// Why there is none.
+    pub fn parse<T: DeserializeOwned>(&self) -> Result<T, String> {
+        if self.status != 200 {
+            return Err(format!("the server answers with status {}", self.status));
+        }
+        serde_json::from_slice(&self.body).map_err(|e| format!("the answer cannot be read: {e}"))
+    }
+}
+
+impl HttpClient {
+    /// # Errors
+    /// `Internal` if TLS cannot be prepared.
+    pub fn new(ca_file: Option<&Path>) -> Result<Self> {
+        let mut authorities = RootCertStore {
+            roots: webpki_roots::TLS_SERVER_ROOTS.to_vec(),
+        };
+        // `config` warns of a file that cannot be used
+        let own = ca_file.and_then(|path| read_certificates(path).ok());
+        authorities.add_parsable_certificates(own.into_iter().flatten());
+        let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+            .with_protocol_versions(&[&version::TLS13, &version::TLS12])
+            .map_err(|e| Error::internal("cannot set up TLS for outgoing requests", e))?
+            .with_root_certificates(authorities)
+            .with_no_client_auth();
+        let slots = Arc::new(Semaphore::new(limits::openid::OUTGOING_REQUESTS_MAX));
+        Ok(Self {
+            tls: TlsConnector::from(Arc::new(config)),
+            slots,
+            public_slots: Arc::new(Semaphore::new(limits::openid::AGENT_DOCUMENT_FETCHES_MAX)),
+        })
+    }
+
+    /// Sends a `GET` request. `authorization` is the value of this header.
+    ///
+    /// # Errors
+    /// Why there is no answer.
+    pub async fn get(&self, url: &str, authorization: Option<&str>) -> Result<HttpAnswer, String> {
+        self.send(Method::GET, url, authorization, String::new())
+            .await
+    }
+
+    /// Sends a `GET` request to a URL that a visitor has chosen, if its host has only public IP
+    /// addresses.
+    ///
+    /// # Errors
+    /// Why there is no answer of at most `bytes_max`. Do not show it to the visitor.
+    pub async fn get_public(
+        &self,
+        url: &str,
+        bytes_max: usize,
+        allows_loopback: bool,
+    ) -> Result<HttpAnswer, String> {
+        let uri = parse_url(url)?;
+        let request =
+            build_request(Method::GET, &uri, None, String::new()).map_err(|e| e.to_string())?;
+        let reach = Reach::Public { allows_loopback };
+        in_time(
+            &self.public_slots,
+            self.exchange(&uri, request, reach, bytes_max),
+        )
+        .await
+    }
+
+    /// Sends a form.
+    ///
+    /// # Errors
+    /// Why there is no answer. The server may have received the form.
+    pub async fn post_form(
+        &self,
+        url: &str,
+        fields: &[(&str, &str)],
+        authorization: Option<&str>,
+    ) -> Result<HttpAnswer, String> {
+        self.send(Method::POST, url, authorization, encode_fields(fields))
+            .await
+    }
+
+    async fn send(
+        &self,
+        method: Method,
+        url: &str,
+        authorization: Option<&str>,
+        form: String,
+    ) -> Result<HttpAnswer, String> {
+        let uri = parse_url(url)?;
+        let request =
+            build_request(method, &uri, authorization, form).map_err(|e| e.to_string())?;
+        let bytes_max = limits::openid::OUTGOING_ANSWER_BYTES_MAX;
+        in_time(
+            &self.slots,
+            self.exchange(&uri, request, Reach::Anywhere, bytes_max),
+        )
+        .await
+    }
+
+    async fn exchange(
+        &self,
+        uri: &Uri,
+        request: Request<Full<Bytes>>,
+        reach: Reach,
+        bytes_max: usize,
+    ) -> Result<HttpAnswer, String> {
+        let is_https = match uri.scheme_str() {
+            Some("https") => true,
+            Some("http") => false,
+            _ => return Err("the URL begins with neither https:// nor http://".into()),
+        };
+        let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
+        let port = uri.port_u16().unwrap_or(if is_https { 443 } else { 80 });
+        let stream = match reach {
+            Reach::Anywhere => TcpStream::connect((host, port)).await,
+            Reach::Public { allows_loopback } => {
+                let lookup = lookup_host((host, port));
+                let addresses = public_address::resolve_public(lookup, allows_loopback).await?;
+                TcpStream::connect(addresses.as_slice()).await
+            }
+        };
+        let stream = stream.map_err(|e| format!("cannot connect to {host}: {e}"))?;
+        if !is_https {
+            return send_over(stream, request, bytes_max).await;
+        }
+        let name = ServerName::try_from(host.to_owned()).map_err(|e| e.to_string())?;
+        let stream = self
+            .tls
+            .connect(name, stream)
+            .await
+            .map_err(|e| format!("cannot connect to {host}: {e}"))?;
+        send_over(stream, request, bytes_max).await
+    }
+}
+
+fn parse_url(url: &str) -> Result<Uri, String> {
+    url.parse().map_err(|e| format!("the URL is invalid: {e}"))
+}
+
+/// Waits for one of the slots and then for the answer, within one time limit.
+async fn in_time(
+    slots: &Semaphore,
+    exchange: impl Future<Output = Result<HttpAnswer, String>>,
+) -> Result<HttpAnswer, String> {
+    let answer = async {
+        // never closed
+        let _slot = slots.acquire().await;
+        exchange.await
+    };
+    timeout(limits::openid::OUTGOING_REQUEST_TIMEOUT, answer)
+        .await
+        .unwrap_or_else(|_| Err("the server does not answer in time".into()))
+}
+
+/// Encodes fields for a query or a form.
+pub(crate) fn encode_fields(fields: &[(&str, &str)]) -> String {
+    let fields = fields
+        .iter()
+        .map(|(name, value)| format!("{}={}", encode_text(name), encode_text(value)));
+    fields.collect::<Vec<_>>().join("&")
+}
+
+/// Encodes a text for a query or a form.
+pub(crate) fn encode_text(text: &str) -> String {
+    utf8_percent_encode(text, ENCODED).to_string()
+}
+
+fn build_request(
+    method: Method,
+    uri: &Uri,
+    authorization: Option<&str>,
+    form: String,
+) -> http::Result<Request<Full<Bytes>>> {
+    let has_form = method == Method::POST;
+    let host = uri.authority().map_or("", |authority| authority.as_str());
+    let target = uri.path_and_query().map_or("/", |target| target.as_str());
+    let mut request = Request::builder()
+        .method(method)
+        .uri(target)
+        .header(HOST, host)
+        .header(ACCEPT, "application/json")
+        // GitHub refuses requests without it
+        .header(USER_AGENT, "sojourn")
+        .header(CONNECTION, "close");
+    if has_form {
+        request = request.header(CONTENT_TYPE, "application/x-www-form-urlencoded");
+    }
+    if let Some(authorization) = authorization {
+        request = request.header(AUTHORIZATION, authorization);
+    }
+    request.body(Full::new(Bytes::from(form)))
+}
+
+async fn send_over<S>(
+    stream: S,
+    request: Request<Full<Bytes>>,
+    bytes_max: usize,
+) -> Result<HttpAnswer, String>
+where
+    S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+{
+    let (mut sender, connection) = handshake(TokioIo::new(stream))
+        .await
+        .map_err(|e| e.to_string())?;
+    let receive = pin!(async move {
+        let response = sender
+            .send_request(request)
+            .await
+            .map_err(|e| e.to_string())?;
+        let status = response.status().as_u16();
+        let body = Limited::new(response.into_body(), bytes_max)
+            .collect()
+            .await;
+        let body = body
+            .map_err(|e| format!("the answer cannot be read: {e}"))?
+            .to_bytes();
+        Ok::<_, String>(HttpAnswer { status, body })
+    });
+    // the connection moves the data, and may end before the answer was read
+    match select(receive, pin!(connection)).await {
+        Either::Left((answer, _)) => answer,
+        Either::Right((_, receive)) => receive.await,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::net::TcpListener;
+
+    use super::*;
+    use crate::test_server::TestServer;
+
+    #[tokio::test]
+    async fn form_reaches_the_server() {
+        let server = TestServer::start(|request| (200, format!("\"{}\"", request.target))).await;
+        let client = HttpClient::new(None).expect("prepare the client");
+        let url = format!("{}/token?a=b", server.url);
+        let fields = [("code", "a b&c=ä"), ("client", "x-1.y_z~")];
+        let answer = client
+            .post_form(&url, &fields, Some("Basic eDp5"))
+            .await
+            .expect("send a form");
+        assert_eq!(answer.parse::<String>().as_deref(), Ok("/token?a=b"));
+        let request = server.take_requests().pop().expect("receive the form");
+        assert_eq!(request.body, "code=a%20b%26c%3D%C3%A4&client=x-1.y_z~");
+        let host = format!("host: {}\r\n", server.url.trim_start_matches("http://"));
+        for header in [
+            "authorization: Basic eDp5\r\n",
+            "user-agent: sojourn\r\n",
+            &host,
+        ] {
+            assert!(request.head.contains(header), "{header}: {}", request.head);
+        }
+    }
+
+    #[tokio::test]
+    async fn redirects_and_large_answers_are_refused() {
+        let server = TestServer::start(|request| match request.target.as_str() {
+            "/large" => (
+                200,
+                "x".repeat(limits::openid::OUTGOING_ANSWER_BYTES_MAX + 1),
+            ),
+            _ => (302, String::new()),
+        })
+        .await;
+        let client = HttpClient::new(None).expect("prepare the client");
+        let redirect = client
+            .get(&server.url, None)
+            .await
+            .expect("get the redirect");
+        assert!(redirect.status == 302 && redirect.parse::<String>().is_err());
+        assert!(
+            client
+                .get(&format!("{}/large", server.url), None)
+                .await
+                .is_err()
+        );
+        assert_eq!(server.take_requests().len(), 2);
+        for unreachable in [
+            "http://127.0.0.1:1",
+            "https://127.0.0.1:1/x",
+            "nonsense",
+            "http://",
+        ] {
+            assert!(
+                client.get(unreachable, None).await.is_err(),
+                "{unreachable}"
+            );
+        }
+    }
+
+    #[tokio::test]
+    async fn public_request_does_not_reach_loopback() {
+        let server = TestServer::start(|_| (200, "1".into())).await;
+        let client = HttpClient::new(None).expect("prepare the client");
+        assert!(client.get_public(&server.url, 10, false).await.is_err());
+        assert!(server.take_requests().is_empty());
+        assert!(client.get_public(&server.url, 10, true).await.is_ok());
+    }
+
+    #[tokio::test]
+    async fn public_requests_leave_the_slots_of_providers() {
+        // the system accepts the connections, but no program answers
+        let silent = TcpListener::bind("127.0.0.1:0")
+            .await
+            .expect("listen on a free port");
+        let url = format!("http://{}", silent.local_addr().expect("read the address"));
+        let client = HttpClient::new(None).expect("prepare the client");
+        let count = 2 * limits::openid::OUTGOING_REQUESTS_MAX;
+        let fetches = (0..count).map(|_| client.get_public(&url, 10, true));
+        let mut fetches = pin!(futures_util::future::join_all(fetches));
+        while client.public_slots.available_permits() > 0 {
+            assert!(futures_util::poll!(&mut fetches).is_pending());
+            tokio::task::yield_now().await;
+        }
+        assert_eq!(
+            client.slots.available_permits(),
+            limits::openid::OUTGOING_REQUESTS_MAX
+        );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn request_to_silent_server_times_out() {
+        // the system accepts the connection, but no program reads the request
+        let listener = TcpListener::bind("127.0.0.1:0")
+            .await
+            .expect("listen on a free port");
+        let url = format!(
+            "http://{}",
+            listener.local_addr().expect("read the address")
+        );
+        let client = HttpClient::new(None).expect("prepare the client");
+        let answer = timeout(
+            2 * limits::openid::OUTGOING_REQUEST_TIMEOUT,
+            client.get(&url, None),
+        )
+        .await;
+        let error = answer.expect("wait for the timeout of the client").err();
+        assert_eq!(error.as_deref(), Some("the server does not answer in time"));
+    }
+
+    #[tokio::test]
+    async fn server_without_known_certificate_is_refused() {
+        let server = TestServer::start(|_| (200, "1".into())).await;
+        let client = HttpClient::new(Some(Path::new("/nonexistent"))).expect("prepare the client");
+        let refused = client
+            .get(&server.url.replace("http:", "https:"), None)
+            .await
+            .err();
+        assert!(refused.is_some_and(|why| why.starts_with("cannot connect to 127.0.0.1")));
+    }
+}

@@ -1,0 +1,101 @@
+//! Live configuration: the settings in effect on this node, which `settings` replaces after a change.
+
+use std::ops::Deref;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+use arc_swap::{ArcSwap, Guard};
+use sojourn_base::config::{Config, MfaPolicy, SettingsProblem};
+use sojourn_base::random;
+use sojourn_store::replicated_log::ReplicatedLog;
+use sojourn_store::state::{Key, State, User, format};
+
+use crate::access::AccessRules;
+use crate::authentication::providers::list::ProviderList;
+use crate::local::cookie::Signer;
+use crate::local::http_client::HttpClient;
+use crate::permission::is_privileged;
+use crate::settings_store::stored::{StoredSettings, cookie_secret_key};
+
+/// The settings in effect, and what is derived from them. A change replaces all of it at once.
+pub(crate) struct ActiveSettings {
+    pub config: Arc<Config>,
+    pub signer: Signer,
+    pub access_rules: AccessRules,
+    pub providers: ProviderList,
+    /// `None` while this node uses its local configuration.
+    pub source: Option<Arc<StoredSettings>>,
+    /// What is wrong with them on this machine.
+    pub problems: Vec<SettingsProblem>,
+}
+
+impl ActiveSettings {
+    /// Providers that are the same in `earlier` keep what they know of their servers.
+    pub fn new(config: Config, earlier: Option<&Self>, state: &State, http: &HttpClient) -> Self {
+        let configured = config.sessions.secrets.iter();
+        let mut secrets: Vec<Vec<u8>> = configured.map(|it| it.expose().into()).collect();
+        if secrets.is_empty() {
+            // a node waits for this entry before it serves, and the first settings bring it
+            let generated = state.current().entries.get(&cookie_secret_key());
+            let generated = generated.map(|entry| entry.value().to_vec());
+            secrets.push(generated.unwrap_or_else(|| random::bytes::<32>().into()));
+        }
+        let known_providers = earlier.map(|earlier| &earlier.providers);
+        Self {
+            signer: Signer::new(&secrets),
+            access_rules: AccessRules::new(&config.access),
+            providers: ProviderList::new(&config.providers, known_providers, http),
+            config: Arc::new(config),
+            source: None,
+            problems: Vec::new(),
+        }
+    }
+}
+
+impl Deref for ActiveSettings {
+    type Target = Config;
+
+    fn deref(&self) -> &Config {
+        &self.config
+    }
+}
+
+/// The settings in effect on this node.
+pub struct LiveConfig {
+    pub(crate) log: Arc<dyn ReplicatedLog>,
+    pub(crate) active: ArcSwap<ActiveSettings>,
+    /// As in the stored settings; see [`crate::Apps::has_had_apps`].
+    pub(crate) has_had_redis_app: AtomicBool,
+}
+
+impl LiveConfig {
+    /// The settings at this moment. Load them once for values that belong together.
+    pub(crate) fn load(&self) -> Guard<Arc<ActiveSettings>> {
+        self.active.load()
+    }
+
+    /// The settings in effect on this node.
+    pub fn snapshot(&self) -> Arc<Config> {
+        self.load().config.clone()
+    }
+
+    pub(crate) fn session_key(&self, sid: &str) -> Key {
+        Key::session(&self.load().sessions.prefix, sid)
+    }
+
+    /// Whether the policy `users.mfa` demands a second factor of this user.
+    pub(crate) fn demands_second_factor(&self, user: &User) -> bool {
+        let is_demanded = match self.load().users.mfa {
+            MfaPolicy::Optional => false,
+            MfaPolicy::Admins => is_privileged(user),
+            MfaPolicy::Required => true,
+        };
+        // during an upgrade, users cannot add a factor yet
+        is_demanded && self.log.format() >= format::ACCOUNTS
+    }
+
+    /// Whether no user needs a second factor.
+    pub(crate) fn demands_no_factors(&self) -> bool {
+        self.load().users.mfa == MfaPolicy::Optional
+    }
+}

@@ -1,0 +1,12 @@
+//! Stored accounts: finds them, checks their values and passwords, and limits attempts at them.
+//!
+//! What people and admins do with an account is in `account_changes`.
+
+pub(crate) mod admins;
+pub(crate) mod directory;
+pub(crate) mod email_address;
+pub mod passwords;
+pub(crate) mod person_name;
+pub(crate) mod rate_limit;
+pub(crate) mod user_store;
+pub(crate) mod username;
