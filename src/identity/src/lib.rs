@@ -8,20 +8,24 @@
 //! Each service is a struct whose fields are all that it may use. [`Identity`] builds them from the
 //! bottom up, so a service can hold only those that come before it in this table.
 //!
-//! | layer | services |
+//! | folder | services |
 //! |---|---|
-//! | this node | [`LiveConfig`], [`Recorder`], [`SecurityLog`], [`Replica`], [`AccessControl`], [`Sealer`] |
-//! | stored accounts | [`UserStore`], [`RateLimits`], [`Admins`], [`Activity`] |
-//! | sessions | [`Tickets`], [`Sessions`] |
-//! | email | [`MailLinks`], [`Outbox`] |
-//! | apps | [`SettingsStore`], [`Apps`], [`AccessTokens`], [`keys::Keys`], [`SigningKeyStore`], [`SignedIdentities`], [`OAuth`] |
-//! | authentication | [`ProviderTokens`], [`SessionRenewal`], [`Factors`], [`SignIn`], [`Providers`] |
-//! | account changes | [`Invitations`], [`Accounts`], [`Administration`], [`AccountImport`] |
-//! | settings | [`Settings`] |
+//! | `local` | [`LiveConfig`], [`Replica`], [`AccessControl`], [`Sealer`] |
+//! | `audit` | [`Recorder`], [`SecurityLog`] |
+//! | `users` | [`UserStore`], [`RateLimits`], [`Admins`] |
+//! | `sessions` | [`Tickets`], [`Sessions`] |
+//! | `email` | [`MailLinks`], [`Outbox`] |
+//! | `settings_store` | [`SettingsStore`] |
+//! | `authorization` | [`Apps`], [`AccessTokens`], [`keys::Keys`], [`SigningKeyStore`], [`SignedIdentities`], [`OAuth`] |
+//! | `authentication` | [`ProviderTokens`], [`SessionRenewal`], [`Factors`], [`SignIn`], [`Providers`] |
+//! | `account_changes` | [`Invitations`], [`Accounts`], [`Administration`], [`AccountImport`] |
+//! | `settings` | [`Settings`] |
 //!
-//! Decisions are pure functions beside them: [`access`] for a request, `gate` for a change of the
-//! settings, [`restore`] for a backup. Four types are shared by all: [`Actor`], [`Permission`],
-//! [`Event`] and [`access::AccessRequest`].
+//! [`Activity`] is in `audit`, but comes after `users`, because it looks up the people in events.
+//!
+//! Decisions are pure functions beside the services: [`access`] for a request, `access::impact` for a
+//! change of the settings, [`restore`] for a backup. Four types are shared by all: [`Actor`],
+//! [`Permission`], [`Event`] and [`access::AccessRequest`].
 //!
 //! # Decisions and their cost
 //!

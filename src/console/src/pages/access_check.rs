@@ -374,7 +374,7 @@ fn list_joins(check: &AccessCheck, user: &User, config: &Config) -> Vec<Join> {
     groups.into_iter().take(NAMED_MAX).map(join).collect()
 }
 
-/// Tries the user's smallest group at the gate. `None` if the gate refuses, or if several rules decide.
+/// Tries the user's smallest group in a dry run. `None` if that is refused, or if several rules decide.
 async fn find_allow(
     context: &WebContext,
     admin: &Admin<'_>,

@@ -74,7 +74,7 @@ struct PlaceRow {
 }
 
 impl ConsentPage {
-    /// Asks before `fields` are posted to the path of this request. `changes` come from the gate.
+    /// Asks before `fields` are posted to the path of this request. `changes` are their impact on access.
     pub async fn load(
         context: &WebContext,
         admin: &Admin<'_>,

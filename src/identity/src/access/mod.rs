@@ -18,6 +18,7 @@
 //! The rules that match a request are its `ruling`. It decides for one user, and gives the `audience`: all
 //! who pass. `clients` finds the ruling for a sign-in to an OIDC client, and `site_rules` keeps the rules
 //! of one host. `permits` applies one rule's conditions to a `subject`. `stored_rule` is how the cluster keeps a rule.
+//! `impact` finds who gains and who loses access by a change of the settings.
 
 pub(crate) mod audience;
 pub(crate) mod clients;

@@ -9,7 +9,7 @@
 //!
 //! `edit` changes a session's value, `passport` that member, `list` shows and revokes the sessions
 //! of a user, `events` tells services when they begin and end, and `touch_queue` extends those that
-//! are used.
+//! are used. `tickets` carry a session to hosts that do not receive its cookie.
 
 pub(crate) mod edit;
 pub(crate) mod events;

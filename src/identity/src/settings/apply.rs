@@ -178,7 +178,7 @@ fn plan_removals(
         }
     }
     let stays = |key: &ValueKey| match key {
-        // the gate removes the rule of a client together with it
+        // `impact` removes the rule of a client together with it
         ValueKey::Rule(target) if matches!(target.site, Site::App(_)) => true,
         ValueKey::Rule(target) => target.is_whole_site() && closed_hosts.contains(&target.site),
         ValueKey::Table(Collection::Apps, name) => has_own_secret(name),
@@ -203,7 +203,7 @@ fn plan_removals(
 }
 
 /// The copies of its wildcard restrictions that a file would give the hosts of its apps in a new cluster.
-/// The gate makes them only for hosts that have no rule yet.
+/// `access::impact` makes them only for hosts that have no rule yet.
 fn copy_restrictions(file: &SettingValues, cluster: &SettingValues) -> SettingValues {
     let apps = file.to_apps();
     let rules = apps.iter().flat_map(|app| app.implied_rules());

@@ -1,7 +1,7 @@
 //! Apps: everything that people can open, by whichever way it is connected.
 //!
 //! An app is a table in the settings. Who may enter is not in that table: it is in access rules,
-//! which the `gate` writes for the `groups` of a change.
+//! which `access::impact` writes for the `groups` of a change.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -28,7 +28,7 @@ impl Settings {
             return Err(Error::Conflict(text!("refusal-settings-locked")));
         }
         draft.values.apply(entered);
-        self.settings_store.pass_gate(before, draft)?;
+        self.settings_store.assess_impact(before, draft)?;
         let repaired = before.unreadable.iter().filter(|key| entered.contains(key));
         draft.rewritten.extend(repaired.cloned());
         drop_needless_secrets(before, draft, entered);

@@ -5,7 +5,7 @@
 //! 1. A page, a command or the JSON API sends values; `groups` and `apps` express their changes as
 //!    values, too. At startup, a node submits the edits in its configuration file (`offer`,
 //!    `merge`), and an operator can `apply` a whole file.
-//! 2. The `gate` adds the rules that the change needs, and finds who gains and who loses access.
+//! 2. `access::impact` adds the rules that the change needs, and finds who gains and who loses access.
 //! 3. `check` looks at the settings as they would be, as a whole.
 //! 4. `settings_store` writes them, unless another change came first. Then steps 2 and 3 run again.
 //! 5. Each node activates them while it applies the log entry (`activation`).
@@ -110,7 +110,7 @@ pub fn are_in_cluster(state: &State) -> bool {
 /// `Invalid` if the `groups` of one app would open another one.
 pub fn check_own_access(config: &Config) -> Result<()> {
     let mut values = config.own_values().values;
-    impact::pass(&SettingValues::default(), &mut values, true).map(drop)
+    impact::assess(&SettingValues::default(), &mut values, true).map(drop)
 }
 
 type SettingsListener = Box<dyn Fn(&Config) + Send + Sync>;

@@ -4,8 +4,8 @@
 //! the settings that it replaces. What follows from it is written in the same step (`write`): the
 //! records of apps (`app_records`), logos, and the memory limit that the leader enforces.
 //!
-//! No draft is written before it has passed the `gate`; `settings` has all other checks. Secrets are
-//! encrypted with the data key, each by itself, so that a lost key loses no access rule.
+//! No draft is written before `access::impact` has assessed it; `settings` has all other checks.
+//! Secrets are encrypted with the data key, each by itself, so that a lost key loses no access rule.
 
 mod activity;
 mod app_records;
@@ -63,11 +63,11 @@ impl SettingsStore {
     /// Completes a draft with the rules that it needs, unless that was done.
     ///
     /// # Errors
-    /// Those of [`impact::pass`].
-    pub(crate) fn pass_gate(&self, before: &StoredSettings, draft: &mut Draft) -> Result<()> {
+    /// Those of [`impact::assess`].
+    pub(crate) fn assess_impact(&self, before: &StoredSettings, draft: &mut Draft) -> Result<()> {
         if draft.access.is_none() {
             let has_app_rules = self.log.format() >= format::APP_RULES;
-            draft.access = Some(impact::pass(
+            draft.access = Some(impact::assess(
                 &before.values,
                 &mut draft.values,
                 has_app_rules,

@@ -41,7 +41,7 @@ pub(crate) struct Draft {
     pub rewritten: BTreeSet<ValueKey>,
     /// Records of apps that are written as they are, instead of being derived from the values.
     pub app_records: BTreeMap<String, AppRecord>,
-    /// `None` until it has passed the gate.
+    /// `None` until its impact on access was assessed.
     pub access: Option<AccessReport>,
 }
 

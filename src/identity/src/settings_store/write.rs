@@ -31,7 +31,7 @@ impl SettingsStore {
     /// times. Returns its result and the change, which has the current revision even if it is empty.
     ///
     /// # Errors
-    /// Those of `edit`, of the gate, of `Admin::user_for_change` and of the log; `Invalid` if the settings get too
+    /// Those of `edit`, of `assess_impact`, of `Admin::user_for_change` and of the log; `Invalid` if the settings get too
     /// large.
     pub(crate) async fn write_settings<T>(
         &self,
@@ -57,7 +57,7 @@ impl SettingsStore {
             }
             let mut draft = before.draft();
             let result = edit(&before, &mut draft)?;
-            self.pass_gate(&before, &mut draft)?;
+            self.assess_impact(&before, &mut draft)?;
             let access = draft.access.take().unwrap_or_default().changes;
             if let Actor::Admin(_, consent) = actor {
                 consent.unwrap_or(&Consent::default()).check(&access)?;

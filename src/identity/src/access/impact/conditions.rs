@@ -55,7 +55,7 @@ pub(super) fn options_to_keep(target: &Target, values: &SettingValues) -> RuleOp
 /// These options, with the conditions of the others besides their own.
 ///
 /// No rule can say "from nowhere". If the networks have no address in common, the first ones stay, and the
-/// gate reports whoever gains by that.
+/// assessment reports whoever gains by that.
 pub(super) fn with_conditions_of(options: RuleOptions, others: &RuleOptions) -> RuleOptions {
     let common = common_networks(&options.networks, &others.networks);
     let networks = match common {

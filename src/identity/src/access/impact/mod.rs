@@ -1,7 +1,7 @@
-//! Gate: checks how a settings change affects access. Every change goes through it, whatever its
+//! Impact: checks how a settings change affects access. Every change goes through it, whatever its
 //! source.
 //!
-//! [`pass`] is a pure function of the settings before and after. It tells three kinds of change apart:
+//! [`assess`] is a pure function of the settings before and after. It tells three kinds of change apart:
 //!
 //! | the change | result |
 //! |---|---|
@@ -85,12 +85,12 @@ pub fn invalid_setting(field: &'static str, problem: SettingsProblem) -> Error {
 ///
 /// # Errors
 /// `Invalid` if the change would let people into an app for which it names none.
-pub fn pass(
+pub fn assess(
     before: &SettingValues,
     after: &mut SettingValues,
     has_app_rules: bool,
 ) -> Result<AccessReport> {
-    let mut report = pass_rules(before, after, has_app_rules)?;
+    let mut report = assess_rules(before, after, has_app_rules)?;
     report
         .changes
         .extend(agents::compare_callbacks(before, after));
@@ -98,7 +98,7 @@ pub fn pass(
     Ok(report)
 }
 
-fn pass_rules(
+fn assess_rules(
     before: &SettingValues,
     after: &mut SettingValues,
     has_app_rules: bool,

@@ -39,7 +39,7 @@ impl World {
     fn change(&mut self, change: &SettingValues) {
         let before = self.values.clone();
         self.values.apply(change);
-        crate::access::impact::pass(&before, &mut self.values, true).expect("pass the gate");
+        crate::access::impact::assess(&before, &mut self.values, true).expect("assess the change");
         self.record.revision += 1;
         for key in before.differences(&self.values) {
             self.record
