@@ -33,6 +33,7 @@ use crate::permission::Permission;
 use crate::users::email_address::normalize_email;
 use crate::users::user_store::UserStore;
 use crate::users::user_store::changes::check_user_outcome;
+use crate::users::username::normalize_username;
 
 /// Events in one page, unless the query asks for fewer.
 pub const PAGE_EVENTS_MAX: u32 = 1_000;
@@ -133,13 +134,7 @@ impl Activity {
                 ids.push(lifetime.user);
             }
         }
-        // a later account with this email address hides one whose deletion has left the log
-        if let Ok(email) = normalize_email(name.trim()) {
-            let owners = self
-                .users
-                .query(move |users| users.find_former_owners(&email));
-            ids.extend(owners.await?);
-        }
+        ids.extend(self.find_unnamed_owners(name.trim()).await?);
         ids.sort_unstable();
         ids.dedup();
         if ids.is_empty() {
@@ -153,6 +148,24 @@ impl Activity {
             check_user_outcome(self.users.submit_user_change(op, event).await?)?;
         }
         Ok(())
+    }
+
+    /// The deleted accounts that have had this email address or user name, and whose deletion has left the
+    /// log. While it is there, it says under which names an account is known.
+    async fn find_unnamed_owners(&self, name: &str) -> Result<Vec<String>> {
+        let Ok(login) = normalize_email(name).or_else(|_| normalize_username(name)) else {
+            return Ok(Vec::new());
+        };
+        let owners = self.users.query(move |users| {
+            let mut owners = Vec::new();
+            for id in users.find_former_owners(&login)? {
+                if users.find_last_deletion(&id)?.is_none() {
+                    owners.push(id);
+                }
+            }
+            Ok(owners)
+        });
+        owners.await
     }
 
     /// The losses that may have hit events which match the filter.

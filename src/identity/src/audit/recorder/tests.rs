@@ -3,6 +3,7 @@
 use proptest::prelude::*;
 use proptest::sample::Index;
 use proptest::test_runner::RngSeed;
+use sojourn_base::error::Error;
 use sojourn_base::limits::{ACTIVITY_NEW_ACCOUNT_MS, ACTIVITY_QUEUE_MAX};
 use sojourn_store::state::NewUser;
 use sojourn_store::state::activity::{ActivityKind, Detail, DetailKey};
@@ -378,6 +379,20 @@ async fn person_is_forgotten_although_a_later_account_has_their_email_address() 
     let forgotten = site.identity.activity.forget(Actor::Operator, EMAIL);
     forgotten.await.expect("forget the earlier account");
     assert_eq!(site.search(QUIET).await.events[0].details, []);
+}
+
+#[tokio::test]
+async fn forgetting_spares_a_person_who_was_deleted_under_another_email_address() {
+    const EMAIL: &str = "approved1@example.com";
+    let site = Site::new(0).await;
+    let mut added = Who::Operator.event(Action::UserAdded, 0);
+    added.details.push(Detail::fact(DetailKey::Email, EMAIL));
+    site.queue(added, QUIET);
+    site.write().await;
+    site.delete_account("approved0").await;
+    let refused = site.identity.activity.forget(Actor::Operator, EMAIL).await;
+    assert!(matches!(refused, Err(Error::Conflict(_))), "{refused:?}");
+    assert_eq!(site.search(QUIET).await.events[0].details.len(), 1);
 }
 
 #[tokio::test]
