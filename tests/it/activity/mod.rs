@@ -294,8 +294,8 @@ async fn member_list_names_the_admin_who_changed_it() {
 async fn rejoining_by_list_is_nobodys_admin_change() {
     let node = TestNode::start().await;
     node.add_account(BOB).await;
-    node.done(&["settings", "set", "groups.finance.members", BOB])
-        .await;
+    let list = format!("groups.finance.members={BOB}");
+    node.done(&["settings", "set", &list]).await;
     let by_author = ["--action", "user.changed"];
     wait_for_events(&node, &by_author, 1).await;
     for count in 1..=2 {

@@ -5,8 +5,8 @@
 //! account has joined by it, because that account may have another address when it must leave.
 
 use sojourn_base::error::{Error, Result};
+use sojourn_store::state::User;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{User, format};
 
 use super::Settings;
 use super::groups::membership_edit;
@@ -128,9 +128,7 @@ impl Settings {
         let (actor, change) = match author {
             Some(author) => (Actor::Earlier(author), AccountChange::Edit),
             // the owner of an address can repeat this at will, so it must not displace an admin's events
-            None if joins && self.log.format() >= format::MEMBER_AUTHORS => {
-                (Actor::System, AccountChange::JoinByList)
-            }
+            None if joins => (Actor::System, AccountChange::JoinByList),
             None => (Actor::System, AccountChange::Edit),
         };
         match self
