@@ -9,6 +9,7 @@ mod pages;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 
+use crate::accounts::devices::Passkey;
 use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestNode, body, eventually};
 use crate::settings::may_enter;
 
@@ -36,7 +37,7 @@ async fn events(node: &TestNode, flags: &[&str]) -> Vec<Value> {
     serde_json::from_str(&node.done(&args).await).expect("parse the events")
 }
 
-async fn wait_for_events(node: &TestNode, flags: &[&str], count: usize) -> Vec<Value> {
+pub async fn wait_for_events(node: &TestNode, flags: &[&str], count: usize) -> Vec<Value> {
     let what = format!("{flags:?} finds {count} events");
     eventually(&what, async || events(node, flags).await.len() == count).await;
     events(node, flags).await
@@ -269,6 +270,21 @@ async fn waiting_refusals_respect_an_erasure() {
         refusals.iter().all(|it| it["address"] == ""),
         "{refusals:?}"
     );
+}
+
+#[tokio::test]
+async fn refused_passkey_is_charged_to_its_sender() {
+    let node = TestNode::start().await;
+    let (passkey, _) = Passkey::add(&mut node.person(BOB).await).await;
+    let mut visitor = node.visitor();
+    let [first, _] = passkey.answer_sign_in_page(&mut visitor).await;
+    let [_, second] = passkey.answer_sign_in_page(&mut visitor).await;
+    // the answer is for another challenge
+    let fields = [(first.0, &*first.1), (second.0, &*second.1)];
+    visitor.form("/login/passkey", &fields).await;
+    for refusal in wait_for_events(&node, &["--action", "refused"], 2).await {
+        assert_eq!(refusal["address"], "127.0.0.1", "{refusal}");
+    }
 }
 
 #[tokio::test]

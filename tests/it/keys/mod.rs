@@ -11,6 +11,7 @@ use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde_json::Value;
 
 use crate::accounts::devices::AuthenticatorApp;
+use crate::activity::wait_for_events;
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
 use crate::wire::RespClient;
 
@@ -210,6 +211,19 @@ async fn key_opens_only_its_targets() {
         let request = request.bearer_auth(&key).header("destination", destination);
         assert_eq!(send(request).await.status(), expected, "{destination}");
     }
+}
+
+/// In a full audit log, that keeps the holder of a key from displacing other refusals of its maker.
+#[tokio::test]
+async fn refusal_of_a_key_names_the_key() {
+    let node = node().await;
+    let key = add_key(&node, "photos.example.com/dav").await;
+    assert_eq!(status_with(&node, &key, "photos.example.com/").await, 403);
+    let refusals = wait_for_events(&node, &["--action", "refused"], 1).await;
+    let details = refusals[0]["details"].as_array().expect("read the details");
+    let token = details.iter().find(|it| it["key"] == "token");
+    let token = token.expect("find the key");
+    assert_eq!(token["after"], first_id(&node, "key").await);
 }
 
 #[tokio::test]

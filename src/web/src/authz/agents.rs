@@ -84,6 +84,7 @@ pub(super) async fn answer(
                 host,
                 verdict,
                 address: request.client_address,
+                token: Some(&agent.handle),
             };
             identity.security_log.report_limited(event, "proxy");
             let detail = "The access rules refuse this user, or their agents.";

@@ -108,6 +108,7 @@ fn refuse_key(
         host: original.target.host(),
         verdict,
         address: request.client_address,
+        token: Some(key.id()),
     };
     context.identity.security_log.report_limited(event, "proxy");
     let detail =

@@ -326,6 +326,7 @@ async fn answer_caller(
                 host: original.target.host(),
                 verdict,
                 address: request.client_address,
+                token: None,
             };
             context.identity.security_log.report_limited(event, "proxy");
             Ok(deny_access(context, request, original, verdict, user))

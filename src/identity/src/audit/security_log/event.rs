@@ -213,6 +213,7 @@ pub enum Event<'a> {
     PasskeyRefused {
         user: UserId<'a>,
         reason: &'a str,
+        address: IpAddr,
     },
     UnknownPasskeyRefused(IpAddr),
     PasskeyCounterStalled {
@@ -260,6 +261,8 @@ pub enum Event<'a> {
         host: &'a str,
         verdict: AccessDecision,
         address: IpAddr,
+        /// The id of the key or the agent that asked for the user.
+        token: Option<&'a str>,
     },
     AmbiguousRequestRefused(&'a Text, IpAddr),
     RequestForbidden {

@@ -113,7 +113,7 @@ impl Event<'_> {
             Self::FactorRefused(user, address) => warn!(user, %address, "a factor was refused"),
             Self::ReauthenticationRefused(user, address) => warn!(user, %address, "a new proof was refused"),
             Self::PasswordChangeRefused(user, address) => warn!(user, %address, "a change of password was refused"),
-            Self::PasskeyRefused { user, reason } => warn!(user, reason, left_out, "a passkey was refused"),
+            Self::PasskeyRefused { user, reason, address } => warn!(user, reason, %address, left_out, "a passkey was refused"),
             Self::UnknownPasskeyRefused(address) => warn!(%address, left_out, "an unknown passkey was refused"),
             Self::PasskeyCounterStalled { user, factor } => warn!(user, factor, "the counter of a passkey did not increase"),
             Self::MailedCodeRefused(purpose, address) => info!(?purpose, %address, left_out, "a mailed code was wrong"),
@@ -132,7 +132,7 @@ impl Event<'_> {
             Self::RateLimited { address, what, wait_ms } => warn!(%address, what, wait_ms, left_out, "too many tries"),
             Self::RedisThrottled(address) => warn!(%address, left_out, "too many wrong passwords at the Redis port"),
             Self::AppDenied { user, app, access, .. } => info!(user, app, ?access, left_out, "a user was denied an app"),
-            Self::ForwardAuthDenied { user, host, verdict, address } =>
+            Self::ForwardAuthDenied { user, host, verdict, address, .. } =>
                 info!(user, host, ?verdict, %address, left_out, "the proxy check refused a request"),
             Self::AmbiguousRequestRefused(why, address) =>
                 warn!(%why, %address, left_out, "an ambiguous request to a service was refused"),

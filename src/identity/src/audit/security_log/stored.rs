@@ -121,7 +121,7 @@ impl Event<'_> {
             Self::FactorRefused(user, address) => refused(user, WRONG_FACTOR).from(address),
             Self::ReauthenticationRefused(user, address) | Self::PasswordChangeRefused(user, address) =>
                 refused(user, "wrong password").from(address),
-            Self::PasskeyRefused { user, .. } => refused(user, INVALID_PASSKEY),
+            Self::PasskeyRefused { user, address, .. } => refused(user, INVALID_PASSKEY).from(address),
             Self::TokenLacksSecondFactor { user, token } =>
                 refused(user, "the owner of the token has no second factor").with(DetailKey::Token, token),
             Self::AuthorizationCodeReused { user, app } =>
@@ -131,9 +131,9 @@ impl Event<'_> {
                 let entry = refused(user, name_app_refusal(access)).at_app(app, Way::Oidc);
                 match address { Some(address) => entry.from(address), None => entry }
             }
-            Self::ForwardAuthDenied { user, host, verdict, address } =>
-                refused(user?, name_refusal(verdict))
-                    .at_app(host, Way::Proxy).from(address),
+            Self::ForwardAuthDenied { user, host, verdict, address, token } =>
+                refused(user?, name_refusal(verdict)).at_app(host, Way::Proxy).from(address)
+                    .with(DetailKey::Token, token.unwrap_or_default()),
             Self::RequestForbidden { user, method, route, address } =>
                 refused(user?, "no permission").from(address).with(DetailKey::Request, format!("{method} {route}")),
 

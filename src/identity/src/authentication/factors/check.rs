@@ -3,6 +3,8 @@
 //! Nothing is written here. The caller's `Op` contains the conditions and the change of the result,
 //! so that the proof and what it permits are one step: two nodes cannot accept the same code.
 
+use std::net::IpAddr;
+
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 use sojourn_base::clock::start_of_day;
@@ -59,10 +61,12 @@ impl Factors {
         user: &User,
         epoch: u64,
         proof: FactorProof<'_>,
+        address: IpAddr,
     ) -> Result<CheckedProof> {
         let mut factors = self.users.factors_of(&user.id).await?;
         factors.retain(|factor| factor.confirmed);
-        self.check_among(&factors, user, epoch, proof).await
+        self.check_among(&factors, user, epoch, proof, address)
+            .await
     }
 
     /// Verifies a passkey that signs in alone. If it is not confirmed, it replaces only the
@@ -77,10 +81,13 @@ impl Factors {
         epoch: u64,
         state: &str,
         response: &Value,
+        address: IpAddr,
     ) -> Result<CheckedProof> {
         let factors = self.users.factors_of(&user.id).await?;
         let proof = FactorProof::Passkey { state, response };
-        let checked = self.check_among(&factors, user, epoch, proof).await?;
+        let checked = self
+            .check_among(&factors, user, epoch, proof, address)
+            .await?;
         let id = read_credential_id(response).ok();
         let passkey = factors
             .iter()
@@ -91,7 +98,7 @@ impl Factors {
         }
         // one that is not optional is from an older version, where it could outlive its password
         if !passkey.is_optional || self.second_step(user, &factors).is_demanded() {
-            self.log_refused_passkey(user, "the passkey is not confirmed");
+            self.log_refused_passkey(user, "the passkey is not confirmed", address);
             return Err(Error::Forbidden(text!("refusal-passkey-unconfirmed")));
         }
         Ok(CheckedProof {
@@ -106,13 +113,14 @@ impl Factors {
         user: &User,
         epoch: u64,
         proof: FactorProof<'_>,
+        address: IpAddr,
     ) -> Result<CheckedProof> {
         let used = match proof {
             FactorProof::Code(code) => self.check_code(factors, &normalize_code(code)).await?,
             FactorProof::Passkey { state, response } => {
                 let checked = self.check_passkey(user, factors, state, response);
                 checked
-                    .inspect_err(|reason| self.log_refused_passkey(user, reason))
+                    .inspect_err(|reason| self.log_refused_passkey(user, reason, address))
                     .ok()
             }
         };

@@ -7,6 +7,8 @@
 //! - A passkey that answers a challenge.
 //! - The app and the recovery codes to which a code belongs, with the passkey that came with them.
 
+use std::net::IpAddr;
+
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_store::state::{Factor, FactorKind, UserChange, format};
@@ -73,14 +75,17 @@ impl Factors {
             .await?
             .into_iter()
             .partition(|factor| !factor.confirmed);
+        let address = browser.client.address;
         let shown = match proof {
             FactorProof::Code(code) if code.trim().is_empty() => {
                 waiting.iter().find(|it| self.has_added(session, it))
             }
-            proof => self.find_shown_factor(user, &waiting, proof).await?,
+            proof => {
+                self.find_shown_factor(user, &waiting, proof, address)
+                    .await?
+            }
         };
         let Some(shown) = shown else {
-            let address = browser.client.address;
             let event = Event::FactorRefused(&user.id, address);
             self.security_log.report(event);
             return Err(mismatch_error(proof));
@@ -113,12 +118,13 @@ impl Factors {
         user: &User,
         waiting: &'a [Factor],
         proof: FactorProof<'_>,
+        address: IpAddr,
     ) -> Result<Option<&'a Factor>> {
         let used = match proof {
             FactorProof::Code(code) => self.check_code(waiting, &normalize_code(code)).await?,
             FactorProof::Passkey { state, response } => self
                 .check_passkey(user, waiting, state, response)
-                .inspect_err(|reason| self.log_refused_passkey(user, reason))
+                .inspect_err(|reason| self.log_refused_passkey(user, reason, address))
                 .ok(),
         };
         Ok(used.and_then(|used| waiting.iter().find(|factor| factor.id == used.id)))

@@ -4,6 +4,7 @@
 //! or the challenge in a sealed token meanwhile.
 
 use std::fmt;
+use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -261,7 +262,10 @@ impl Factors {
             PasskeyOccasion::Replacement { lost } => ("", "", lost),
         };
         let name = person_name::normalize("name", name)?;
-        let kind = self.check_new_passkey(&owner, state, response).await?;
+        let address = browser.client.address;
+        let kind = self
+            .check_new_passkey(&owner, state, response, address)
+            .await?;
         let unused = self
             .unseal_challenge(state, &owner.user.id)?
             .unused(self.log.now());
@@ -298,6 +302,7 @@ impl Factors {
         owner: &FactorOwner<'_>,
         state: &str,
         response: &Value,
+        address: IpAddr,
     ) -> Result<FactorKind> {
         let challenge = self.unseal_challenge(state, &owner.user.id)?;
         let site = self.passkey_site();
@@ -313,7 +318,7 @@ impl Factors {
                 },
             counter,
         } = checked.map_err(|reason| {
-            self.log_refused_passkey(owner.user, reason);
+            self.log_refused_passkey(owner.user, reason, address);
             let message = text!("refusal-passkey-unusable", reason = reason);
             Error::Invalid {
                 field: "response",
@@ -538,11 +543,12 @@ impl Factors {
     }
 
     /// Logs why a passkey was refused. The reason also shows operators that `public_url` is wrong.
-    pub(super) fn log_refused_passkey(&self, user: &User, reason: &str) {
+    pub(super) fn log_refused_passkey(&self, user: &User, reason: &str, address: IpAddr) {
         Refusal::Passkey.count();
         let event = Event::PasskeyRefused {
             user: &user.id,
             reason,
+            address,
         };
         self.security_log.report_limited(event, "refused passkey");
     }

@@ -49,7 +49,7 @@ impl SignIn {
             .ok_or(Error::InvalidCredentials)?;
         let checked = self
             .factors
-            .check_sole_passkey(&row.user, epoch, state, response)
+            .check_sole_passkey(&row.user, epoch, state, response, client.address)
             .await
             .inspect_err(|error| self.log_refused_factor(error, &row.user, client));
         let proof = self

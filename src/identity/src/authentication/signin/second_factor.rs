@@ -207,7 +207,7 @@ impl SignIn {
         };
         let result = self
             .factors
-            .check_factor(&row.user, epoch, proof)
+            .check_factor(&row.user, epoch, proof, client.address)
             .await
             .inspect_err(|error| self.log_refused_factor(error, &row.user, client));
         Ok((

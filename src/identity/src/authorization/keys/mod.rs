@@ -73,6 +73,10 @@ pub struct ValidKey {
 }
 
 impl ValidKey {
+    pub fn id(&self) -> &str {
+        &self.token.id
+    }
+
     pub fn host(&self) -> &str {
         self.coverage.host()
     }

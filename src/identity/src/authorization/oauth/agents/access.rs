@@ -21,7 +21,7 @@ pub struct ValidAgent {
     pub user: Arc<User>,
     pub credential: Credential,
     pub client_id: String,
-    handle: String,
+    pub handle: String,
     name: String,
     resource: AgentResource,
 }
