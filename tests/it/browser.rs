@@ -4,6 +4,7 @@ pub mod chromium;
 pub mod factor_ways;
 mod mail_ways;
 mod step_up;
+mod webdriver;
 
 use std::collections::HashSet;
 

@@ -7,20 +7,16 @@
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, ChildStdout, Command, Stdio};
-use std::str::FromStr;
 use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
 
-use fantoccini::elements::Element;
-use fantoccini::error::CmdError;
-use fantoccini::wd::WebDriverCompatibleCommand;
-use fantoccini::{Client, ClientBuilder, Locator};
-use hyper_util::client::legacy::connect::HttpConnector;
-use reqwest::{Method, Url};
-use serde_json::{Map, Value, json};
+use reqwest::Url;
+use serde::Deserialize;
+use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::sync::{Mutex, MutexGuard};
 
+use super::webdriver::{DriverResult, Resource, Session};
 use crate::harness::TestNode;
 use crate::program::PATIENCE;
 
@@ -115,18 +111,14 @@ impl Chromium {
         if scripts == JavaScript::Off {
             options["prefs"] = json!({"profile.managed_default_content_settings.javascript": 2});
         }
-        let capabilities = Map::from_iter([
-            ("goog:chromeOptions".to_owned(), options),
-            ("goog:loggingPrefs".to_owned(), json!({"browser": "ALL"})),
-        ]);
-        let mut builder = ClientBuilder::new(HttpConnector::new());
-        let client = builder
-            .capabilities(capabilities)
-            .connect(&format!("http://{}", self.address))
-            .await;
-        let client = client.unwrap_or_else(|e| panic!("chromium did not start: {e}\n{HINT}"));
+        let capabilities = json!({
+            "goog:chromeOptions": options,
+            "goog:loggingPrefs": {"browser": "ALL"},
+        });
+        let session = Session::start(self.address, capabilities).await;
+        let session = session.unwrap_or_else(|e| panic!("chromium did not start: {e}\n{HINT}"));
         BrowserWindow {
-            client,
+            session,
             url: url.to_owned(),
         }
     }
@@ -174,35 +166,45 @@ fn read_port(output: ChildStdout) -> u16 {
 
 /// A browser window.
 pub struct BrowserWindow {
-    client: Client,
+    session: Session,
     url: String,
 }
 
 impl BrowserWindow {
     /// Opens a path of the node.
     pub async fn open(&self, path: &str) {
-        self.client
-            .goto(&format!("{}{path}", self.url))
-            .await
-            .expect("open the address");
+        self.open_url(&format!("{}{path}", self.url)).await;
     }
 
     /// Opens an address of another site.
     pub async fn open_url(&self, url: &str) {
-        self.client.goto(url).await.expect("open the address");
+        let url = self
+            .current_url()
+            .await
+            .join(url)
+            .expect("parse the address");
+        let opened = self.page().post("url", json!({"url": url.as_str()})).await;
+        opened.expect("open the address");
     }
 
     /// Opens this HTML as a page.
     pub async fn open_page(&self, html: &str) {
-        self.client
-            .goto(&format!("data:text/html,{html}"))
-            .await
-            .expect("open the page");
+        self.open_url(&format!("data:text/html,{html}")).await;
+    }
+
+    fn page(&self) -> &Resource {
+        self.session.page()
+    }
+
+    async fn current_url(&self) -> Url {
+        let url = self.page().get_text("url").await.expect("read the address");
+        let url = if url.is_empty() { "about:blank" } else { &url };
+        url.parse().expect("parse the address")
     }
 
     /// Path and query of the current page, which must be the node's.
     pub async fn path(&self) -> String {
-        let url = self.client.current_url().await.expect("read the address");
+        let url = self.current_url().await;
         assert!(
             url.as_str().starts_with(&self.url),
             "{url} is not on the node"
@@ -217,37 +219,33 @@ impl BrowserWindow {
     }
 
     pub async fn title(&self) -> String {
-        self.client.title().await.expect("read the title")
+        self.page().get_text("title").await.expect("read the title")
     }
 
     /// The visible text of the first element that matches the selector.
     pub async fn text(&self, css: &str) -> String {
-        self.find(css).await.text().await.expect("read the text")
+        let element = self.find(css).await;
+        element.get_text("text").await.expect("read the text")
     }
 
     /// How many elements match the selector.
     pub async fn count(&self, css: &str) -> usize {
-        self.client
-            .find_all(Locator::Css(css))
-            .await
-            .expect("find the elements")
-            .len()
+        self.page().count(css).await.expect("find the elements")
     }
 
     /// The value of a field.
     pub async fn value(&self, css: &str) -> String {
-        self.find(css)
-            .await
-            .prop("value")
-            .await
-            .expect("read the field")
-            .unwrap_or_default()
+        let value = self.find(css).await.get_text("property/value").await;
+        value.expect("read the field")
     }
 
     /// Empties a field and types into it.
     pub async fn fill(&self, css: &str, text: &str) {
         let field = self.find(css).await;
-        field.clear().await.expect("clear the field");
+        field
+            .post("clear", json!({}))
+            .await
+            .expect("clear the field");
         field.send_keys(text).await.expect("type into the field");
     }
 
@@ -265,7 +263,7 @@ impl BrowserWindow {
     pub async fn press(&self, css: &str) {
         let button = self.find(css).await;
         let closed_menu = "ancestor::details[@class='person' and not(@open)]/summary";
-        if let Ok(menu) = button.find(Locator::XPath(closed_menu)).await {
+        if let Ok(menu) = button.find_by_xpath(closed_menu).await {
             menu.click().await.expect("open the menu");
         }
         self.wait_for_next_page(css, async || button.click().await)
@@ -275,8 +273,8 @@ impl BrowserWindow {
     /// Types into the focused element, and waits for the next page.
     pub async fn type_keys(&self, keys: &str) {
         let field = self
-            .client
-            .active_element()
+            .page()
+            .focused_element()
             .await
             .expect("find the focused element");
         self.wait_for_next_page("keys", async || field.send_keys(keys).await)
@@ -285,15 +283,11 @@ impl BrowserWindow {
 
     /// Goes back one page.
     pub async fn back(&self) {
-        self.wait_for_next_page("back", async || self.client.back().await)
+        self.wait_for_next_page("back", async || self.page().post("back", json!({})).await)
             .await;
     }
 
-    async fn wait_for_next_page(
-        &self,
-        what: &str,
-        action: impl AsyncFnOnce() -> Result<(), CmdError>,
-    ) {
+    async fn wait_for_next_page(&self, what: &str, action: impl AsyncFnOnce() -> DriverResult) {
         let before = self.root().await.expect("find the root element");
         action().await.unwrap_or_else(|e| panic!("{what}: {e}"));
         self.poll(what, async || {
@@ -302,14 +296,14 @@ impl BrowserWindow {
         .await;
     }
 
-    /// The id of the root element. It changes with every page.
+    /// The URL of the root element at the driver. It changes with every page.
     async fn root(&self) -> Option<String> {
-        let root = self.client.find(Locator::Css("html")).await.ok()?;
-        Some(root.element_id().to_string())
+        let root = self.page().find("html").await.ok()?;
+        Some(root.url().to_owned())
     }
 
-    async fn find(&self, css: &str) -> Element {
-        self.poll(css, async || self.client.find(Locator::Css(css)).await.ok())
+    async fn find(&self, css: &str) -> Resource {
+        self.poll(css, async || self.page().find(css).await.ok())
             .await
     }
 
@@ -322,7 +316,7 @@ impl BrowserWindow {
             if Instant::now() > end {
                 panic!(
                     "timed out waiting for {what}: {}",
-                    self.client.source().await.unwrap_or_default()
+                    self.page().get_text("source").await.unwrap_or_default()
                 );
             }
             tokio::time::sleep(Duration::from_millis(20)).await;
@@ -331,15 +325,14 @@ impl BrowserWindow {
 
     /// Names and values of the node's cookies.
     pub async fn cookies(&self) -> Vec<(String, String)> {
-        let cookies = self
-            .client
-            .get_all_cookies()
-            .await
-            .expect("read the cookies");
-        cookies
-            .iter()
-            .map(|cookie| (cookie.name().to_owned(), cookie.value().to_owned()))
-            .collect()
+        #[derive(Deserialize)]
+        struct Cookie {
+            name: String,
+            value: String,
+        }
+        let cookies = self.page().get("cookie").await.expect("read the cookies");
+        let cookies: Vec<Cookie> = serde_json::from_value(cookies).expect("parse the cookies");
+        cookies.into_iter().map(|it| (it.name, it.value)).collect()
     }
 
     /// Sets the size of the window in CSS pixels.
@@ -360,10 +353,8 @@ impl BrowserWindow {
 
     /// Runs a script of the test, which the page's policy does not restrict; returns its result.
     pub async fn run(&self, script: &str) -> Value {
-        self.client
-            .execute(script, Vec::new())
-            .await
-            .expect("run the script")
+        let body = json!({"script": script, "args": []});
+        self.issue("execute/sync", body).await
     }
 
     /// The console messages since the last call, except those about pages with a 4xx status.
@@ -379,9 +370,9 @@ impl BrowserWindow {
             .collect()
     }
 
-    async fn issue(&self, path: &'static str, body: Value) -> Value {
-        self.client
-            .issue_cmd(WebDriverRequest { path, body })
+    async fn issue(&self, path: &str, body: Value) -> Value {
+        self.page()
+            .post(path, body)
             .await
             .unwrap_or_else(|e| panic!("{path}: {e}"))
     }
@@ -390,7 +381,7 @@ impl BrowserWindow {
     pub async fn close(self) {
         let complaints = self.complaints().await;
         assert!(complaints.is_empty(), "{complaints:#?}");
-        self.client.close().await.expect("close the window");
+        self.session.close().await.expect("close the window");
     }
 }
 
@@ -400,25 +391,4 @@ fn is_refusal(entry: &Value) -> bool {
     let assets = ["/style.css", "/demo.css", "/app.js", "/favicon", "/assets/"];
     let asset = assets.iter().any(|asset| message.contains(asset));
     entry["source"] == "network" && message.contains("responded with a status of 4") && !asset
-}
-
-/// A command of chromedriver that is not part of WebDriver.
-#[derive(Debug)]
-struct WebDriverRequest {
-    path: &'static str,
-    body: Value,
-}
-
-impl WebDriverCompatibleCommand for WebDriverRequest {
-    fn endpoint(&self, base: &Url, session: Option<&str>) -> Result<Url, <Url as FromStr>::Err> {
-        base.join(&format!(
-            "session/{}/{}",
-            session.unwrap_or_default(),
-            self.path
-        ))
-    }
-
-    fn method_and_body(&self, _: &Url) -> (Method, Option<String>) {
-        (Method::POST, Some(self.body.to_string()))
-    }
 }
