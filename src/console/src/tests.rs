@@ -478,8 +478,8 @@ fn write_pages_for_review() {
     }
 }
 
-#[test]
-fn only_account_and_admin_forms_continue() {
+#[tokio::test]
+async fn only_account_and_admin_forms_continue() {
     let context = with_console(context());
     let continues = |path| continues_after_proof(&context, path);
     for path in [
