@@ -10,6 +10,7 @@ use sojourn_base::error::Result;
 use super::Settings;
 use crate::access::AudienceView;
 use crate::access::impact::AccessChange;
+use crate::users::directory::People;
 
 /// The users who are approved and not disabled, by their groups.
 #[derive(Debug)]
@@ -24,18 +25,19 @@ impl Settings {
     /// # Errors
     /// `Internal`.
     pub async fn take_census(&self) -> Result<Census> {
-        let census = self.administration.directory.read(|people| {
-            let mut counts: HashMap<&[String], u64> = HashMap::new();
-            for person in people.values().filter(|person| person.is_active()) {
-                *counts.entry(&person.groups).or_default() += 1;
-            }
-            Census::of(counts)
-        });
-        census.await
+        self.administration.directory.read(Census::take).await
     }
 }
 
 impl Census {
+    fn take(people: &People) -> Self {
+        let mut counts: HashMap<&[String], u64> = HashMap::new();
+        for person in people.values().filter(|person| person.is_active()) {
+            *counts.entry(&person.groups).or_default() += 1;
+        }
+        Self::of(counts)
+    }
+
     fn of(sets: HashMap<&[String], u64>) -> Self {
         let mut users = Vec::new();
         let mut sets_by_group: HashMap<&String, Vec<usize>> = HashMap::new();

@@ -65,15 +65,7 @@ impl Directory {
 
     /// The number of members of each group that has any.
     pub async fn count_members(self: &Arc<Self>) -> Result<BTreeMap<String, u64>> {
-        self.read(|people| {
-            let mut counts: HashMap<&String, u64> = HashMap::new();
-            for group in people.values().flat_map(|person| &person.groups) {
-                *counts.entry(group).or_default() += 1;
-            }
-            let counts = counts.into_iter();
-            counts.map(|(name, count)| (name.clone(), count)).collect()
-        })
-        .await
+        self.read(count_members).await
     }
 
     fn with_current<T>(&self, question: impl FnOnce(&People) -> T) -> io::Result<T> {
@@ -91,6 +83,15 @@ impl Directory {
         };
         Ok(question(kept.insert(people)))
     }
+}
+
+fn count_members(people: &People) -> BTreeMap<String, u64> {
+    let mut counts: HashMap<&String, u64> = HashMap::new();
+    for group in people.values().flat_map(|person| &person.groups) {
+        *counts.entry(group).or_default() += 1;
+    }
+    let counts = counts.into_iter();
+    counts.map(|(name, count)| (name.clone(), count)).collect()
 }
 
 async fn keep_updated(directory: Weak<Directory>) {
