@@ -31,7 +31,7 @@ use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestMailbox, TestNode, 
 
 const ADA: &str = "ada@example.com";
 /// Where people reach the nodes. Passkeys are bound to it, so all nodes have the same.
-const PUBLIC_URL: &str = "http://localhost:3000";
+pub const PUBLIC_URL: &str = "http://localhost:3000";
 
 async fn node() -> TestNode {
     TestNode::with(&[("public_url", PUBLIC_URL)]).await

@@ -9,6 +9,7 @@ mod pages;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 
+use crate::accounts::PUBLIC_URL;
 use crate::accounts::devices::Passkey;
 use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestNode, body, eventually};
 use crate::settings::may_enter;
@@ -274,7 +275,7 @@ async fn waiting_refusals_respect_an_erasure() {
 
 #[tokio::test]
 async fn refused_passkey_is_charged_to_its_sender() {
-    let node = TestNode::start().await;
+    let node = TestNode::with(&[("public_url", PUBLIC_URL)]).await;
     let (passkey, _) = Passkey::add(&mut node.person(BOB).await).await;
     let mut visitor = node.visitor();
     let [first, _] = passkey.answer_sign_in_page(&mut visitor).await;

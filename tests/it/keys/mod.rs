@@ -223,7 +223,7 @@ async fn refusal_of_a_key_names_the_key() {
     let details = refusals[0]["details"].as_array().expect("read the details");
     let token = details.iter().find(|it| it["key"] == "token");
     let token = token.expect("find the key");
-    assert_eq!(token["after"], first_id(&node, "key").await);
+    assert_eq!(token["after"], first_id(&node, "token").await);
 }
 
 #[tokio::test]
