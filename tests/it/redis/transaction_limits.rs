@@ -91,14 +91,16 @@ async fn transactions_match_redis_or_change_nothing() {
     }
 }
 
-/// Repeats a transaction while the app is paused for its slow commands.
+/// Repeats a transaction while the app is paused for its slow commands. A pause outlasts at most five
+/// attempts.
 async fn transact_patiently(client: &mut RespClient, lines: &[String]) -> String {
-    loop {
+    for _ in 0..20 {
         let reply = transact(client, lines).await;
         if !reply.starts_with("-TRYAGAIN") {
             return reply;
         }
     }
+    panic!("the app is still paused");
 }
 
 async fn assert_same_keys(clients: &mut [RespClient; 2]) {

@@ -49,6 +49,8 @@ pub struct PendingOp {
     /// The locks that an app's commands need, once computed. They do not depend on the state.
     locks: Option<Locks>,
     run_mode: RunMode,
+    /// The time that the leader has spent on it so far, in all run modes.
+    time_used: Duration,
     /// The decision of a long step, until it is confirmed.
     long_step: Option<Box<LongStep>>,
 }
@@ -65,6 +67,7 @@ impl PendingOp {
                 response_size: None,
                 locks: None,
                 run_mode: RunMode::Shared,
+                time_used: Duration::ZERO,
                 long_step: None,
             },
             answer,
@@ -166,6 +169,12 @@ impl PendingOp {
 
     pub fn set_run_mode(&mut self, run_mode: RunMode) {
         self.run_mode = run_mode;
+    }
+
+    /// Adds the time of an attempt to decide it, and returns that of all attempts.
+    pub fn add_time_used(&mut self, took: Duration) -> Duration {
+        self.time_used += took;
+        self.time_used
     }
 
     pub fn has_long_step(&self) -> bool {

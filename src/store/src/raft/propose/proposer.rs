@@ -315,7 +315,12 @@ impl Proposer {
             }));
             let took = stopwatch().saturating_sub(elapsed);
             elapsed += took;
-            waiting.pause_if_slow(lane, took);
+            let time_used = pending.add_time_used(took);
+            let next_run_mode = overlay.take_next_run_mode();
+            // a pause in between could outlast the Op, which would then never succeed
+            if next_run_mode.is_none() {
+                waiting.pause_if_slow(lane, time_used);
+            }
             let change_bytes = match &decided {
                 Ok(Some((change, _))) => approx_change_bytes(change),
                 Ok(None) => 0,
@@ -340,7 +345,7 @@ impl Proposer {
                     break;
                 }
             };
-            if let Some(run_mode) = overlay.take_next_run_mode() {
+            if let Some(run_mode) = next_run_mode {
                 pending.set_run_mode(run_mode);
                 dropped.push(pending);
             } else {
