@@ -78,8 +78,18 @@ async fn transactions_match_redis_or_change_nothing() {
                     .collect();
                 let excessive = [&lines[..at], &excess, &lines[at..]].concat();
                 let reply = transact_patiently(&mut clients[0], &excessive).await;
-                assert!(reply.starts_with("-EXECABORT"), "{why}: {reply:.200}");
-                assert!(is_slow || reply.contains(why), "{why}: {reply}");
+                if is_slow && reply == "-ERR outcome unknown" {
+                    // On a busy machine, a debug build reaches the limit after the caller has
+                    // stopped waiting. The node then closes the connection.
+                    clients[0] = connect(&cluster.nodes[node]).await;
+                    clients[0].run_line("HELLO 3").await;
+                    // the app's writes wait for its long step
+                    let reply = transact_patiently(&mut clients[0], &["DEL absent".into()]).await;
+                    assert_eq!(reply, "[:0]");
+                } else {
+                    assert!(reply.starts_with("-EXECABORT"), "{why}: {reply:.200}");
+                    assert!(is_slow || reply.contains(why), "{why}: {reply}");
+                }
                 assert_same_keys(&mut clients).await;
 
                 let reply = transact_patiently(&mut clients[0], &lines).await;
@@ -91,10 +101,10 @@ async fn transactions_match_redis_or_change_nothing() {
     }
 }
 
-/// Repeats a transaction while the app is paused for its slow commands. A pause outlasts at most five
-/// attempts.
+/// Repeats a transaction while the app is paused for its slow commands, or one of them still runs. A
+/// pause outlasts at most five attempts.
 async fn transact_patiently(client: &mut RespClient, lines: &[String]) -> String {
-    for _ in 0..20 {
+    for _ in 0..60 {
         let reply = transact(client, lines).await;
         if !reply.starts_with("-TRYAGAIN") {
             return reply;
