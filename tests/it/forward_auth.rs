@@ -9,6 +9,8 @@ mod conditions;
 mod envoy;
 mod other_domains;
 mod signed_identity;
+mod surfer;
+mod table;
 mod way_back;
 
 use reqwest::header::{ACCEPT, HOST, LOCATION, SET_COOKIE, STRICT_TRANSPORT_SECURITY};

@@ -144,6 +144,12 @@ impl TestAgent {
     }
 }
 
+/// Registers an agent, and lets the user allow it a resource. Returns its access token.
+pub async fn connect_agent(node: &TestNode, user: &mut TestBrowser, resource: &str) -> String {
+    let agent = TestAgent::register(node, LOOPBACK).await.at(resource);
+    text(&agent.connect(user).await["access_token"]).to_owned()
+}
+
 /// Opens the question about an agent and presses a button. Returns the URL of the callback.
 pub async fn answer(user: &mut TestBrowser, path: &str, button: &str) -> String {
     let (status, page) = user.page(path).await;
