@@ -1288,6 +1288,7 @@ agent-consent-title = السماح لوكيل ذكاء اصطناعي
 agent-consent-heading = هل تسمح لوكيل ذكاء اصطناعي باستخدام { $service }؟
 agent-consent-lead = سيتصرف الوكيل هناك باسمك. أنت مسجّل الدخول بحساب <strong>{ $email }</strong>.
 agent-consent-service = الخدمة
+agent-consent-service-hint = يشمل ذلك العناوين المتفرعة منه.
 agent-consent-destination = الجهة التي تحصل على إذن الوصول
 agent-on-device = برنامج على هذا الجهاز
 agent-consent-name = يسمّي الوكيل نفسه

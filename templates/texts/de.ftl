@@ -1170,6 +1170,7 @@ agent-consent-title = Einen KI-Agenten zulassen
 agent-consent-heading = Darf ein KI-Agent { $service } nutzen?
 agent-consent-lead = Der Agent wird dort in Ihrem Namen handeln. Sie sind als <strong>{ $email }</strong> angemeldet.
 agent-consent-service = Dienst
+agent-consent-service-hint = Dazu gehören auch die Adressen darunter.
 agent-consent-destination = Zugriff erhält
 agent-on-device = Ein Programm auf diesem Gerät
 agent-consent-name = Der Agent nennt sich

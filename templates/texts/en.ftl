@@ -684,6 +684,8 @@ agent-consent-heading = Let an AI agent use { $service }?
 agent-consent-lead = The agent will act there in your name. You are signed in as <strong>{ $email }</strong>.
 # A label above the URL of the service.
 agent-consent-service = Service
+# Follows that URL. For tools.example.com/mcp, it means tools.example.com/mcp/messages and the like.
+agent-consent-service-hint = This includes the addresses below it.
 # A label above a host name such as claude.ai, or above agent-on-device.
 agent-consent-destination = Access goes to
 agent-on-device = A program on this device

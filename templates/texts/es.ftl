@@ -1170,6 +1170,7 @@ agent-consent-title = Permitir un agente de IA
 agent-consent-heading = ¿Permitir que un agente de IA use { $service }?
 agent-consent-lead = El agente actuará allí en tu nombre. Iniciaste sesión como <strong>{ $email }</strong>.
 agent-consent-service = Servicio
+agent-consent-service-hint = También incluye las direcciones que están bajo esta.
 agent-consent-destination = Quién recibe el acceso
 agent-on-device = Un programa de este dispositivo
 agent-consent-name = El agente dice llamarse

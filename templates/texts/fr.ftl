@@ -1170,6 +1170,7 @@ agent-consent-title = Autoriser un agent IA
 agent-consent-heading = Autoriser un agent IA à utiliser { $service } ?
 agent-consent-lead = L’agent y agira en votre nom. Vous utilisez le compte <strong>{ $email }</strong>.
 agent-consent-service = Service
+agent-consent-service-hint = Cela inclut les adresses situées sous celle-ci.
 agent-consent-destination = Destinataire de l’accès
 agent-on-device = Un programme sur cet appareil
 agent-consent-name = L’agent dit s’appeler

@@ -1170,6 +1170,7 @@ agent-consent-title = Autorizza un agente IA
 agent-consent-heading = Vuoi consentire a un agente IA di usare { $service }?
 agent-consent-lead = L’agente agirà lì per tuo conto. Hai effettuato l’accesso come <strong>{ $email }</strong>.
 agent-consent-service = Servizio
+agent-consent-service-hint = Sono inclusi anche gli indirizzi sotto questo.
 agent-consent-destination = Chi riceve l’accesso
 agent-on-device = Un programma su questo dispositivo
 agent-consent-name = L’agente dice di chiamarsi

@@ -1159,6 +1159,7 @@ agent-consent-title = AIエージェントの許可
 agent-consent-heading = AIエージェントに{ $service }の使用を許可しますか？
 agent-consent-lead = エージェントは、そのサービスをご本人の名義で操作します。現在<strong>{ $email }</strong>でログインしています。
 agent-consent-service = サービス
+agent-consent-service-hint = このアドレスの配下にあるアドレスも含まれます。
 agent-consent-destination = アクセス権の付与先
 agent-on-device = このデバイス上のプログラム
 agent-consent-name = エージェントが名乗っている名前

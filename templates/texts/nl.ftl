@@ -1170,6 +1170,7 @@ agent-consent-title = AI-agent toestaan
 agent-consent-heading = Mag een AI-agent { $service } gebruiken?
 agent-consent-lead = De agent zal daar namens jou handelen. Je bent ingelogd als <strong>{ $email }</strong>.
 agent-consent-service = Dienst
+agent-consent-service-hint = Dit geldt ook voor de onderliggende adressen.
 agent-consent-destination = Toegang gaat naar
 agent-on-device = Een programma op dit apparaat
 agent-consent-name = De agent noemt zichzelf

@@ -1194,6 +1194,7 @@ agent-consent-title = Zezwól agentowi AI
 agent-consent-heading = Zezwolić agentowi AI na korzystanie z { $service }?
 agent-consent-lead = Agent będzie tam działać w Twoim imieniu. Zalogowano jako <strong>{ $email }</strong>.
 agent-consent-service = Usługa
+agent-consent-service-hint = Obejmuje to także adresy podrzędne.
 agent-consent-destination = Dostęp otrzyma
 agent-on-device = Program na tym urządzeniu
 agent-consent-name = Agent przedstawia się jako

@@ -1170,6 +1170,7 @@ agent-consent-title = Permitir um agente de IA
 agent-consent-heading = Permitir que um agente de IA use { $service }?
 agent-consent-lead = O agente agirá em seu nome nesse serviço. Você entrou como <strong>{ $email }</strong>.
 agent-consent-service = Serviço
+agent-consent-service-hint = Isso inclui os endereços abaixo deste.
 agent-consent-destination = O acesso vai para
 agent-on-device = Um programa neste dispositivo
 agent-consent-name = O agente diz se chamar

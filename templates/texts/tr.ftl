@@ -1170,6 +1170,7 @@ agent-consent-title = Yapay zekâ aracısına izin verin
 agent-consent-heading = Bir yapay zekâ aracısı { $service } hizmetini kullanabilsin mi?
 agent-consent-lead = Aracı orada sizin adınıza işlem yapacak. <strong>{ $email }</strong> olarak oturum açtınız.
 agent-consent-service = Hizmet
+agent-consent-service-hint = Bunun altındaki adresler de dahildir.
 agent-consent-destination = Erişimin verileceği yer
 agent-on-device = Bu cihazdaki bir program
 agent-consent-name = Aracının kendine verdiği ad

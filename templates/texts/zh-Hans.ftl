@@ -1159,6 +1159,7 @@ agent-consent-title = 授权 AI 智能体
 agent-consent-heading = 要允许 AI 智能体使用 { $service } 吗？
 agent-consent-lead = 该智能体将在那里以您的名义操作。您已使用 <strong>{ $email }</strong> 登录。
 agent-consent-service = 服务
+agent-consent-service-hint = 也包括此地址之下的各级地址。
 agent-consent-destination = 访问权限将授予
 agent-on-device = 此设备上的某个程序
 agent-consent-name = 该智能体自称

@@ -34,7 +34,7 @@ async fn token_opens_only_its_resource() {
     for (place, status) in [
         ("TOOLS.example.com:8443/mcp/", 200),
         ("tools.example.com/mcp/messages?id=1", 200),
-        ("tools.example.com/mcp/admin", 403),
+        ("tools.example.com/mcp/admin", 401),
         ("tools.example.com/mcp/people", 403),
         ("tools.example.com/mcp/../other", 403),
         ("tools.example.com/mcp/..;/other", 401),
@@ -55,6 +55,79 @@ async fn token_opens_only_its_resource() {
             .await
             .status(),
         401
+    );
+}
+
+#[tokio::test]
+async fn token_opens_the_server_of_its_rule() {
+    let (node, mut ada) = site().await;
+    for (place, flag) in [("wiki", "--agents"), ("people", "--agents=false")] {
+        let target = format!("files.example.com/{place}");
+        node.done(&["settings", "allow", &target, "--everyone", flag])
+            .await;
+    }
+    let agent = TestAgent::register(&node, LOOPBACK).await;
+    let stream = agent.at("http://files.example.com/sse");
+    let (_, page) = ada.page(&stream.path(&[])).await;
+    assert!(
+        unescape(&page).contains("<bdi>http://files.example.com</bdi>"),
+        "{page}"
+    );
+    let tokens = stream.connect(&mut ada).await;
+    let (_, list) = ada.page("/account/apps").await;
+    assert!(!unescape(&list).contains("files.example.com/sse"), "{list}");
+    for (place, status) in [
+        ("files.example.com/sse", 200),
+        ("files.example.com/messages/?session_id=1", 200),
+        ("files.example.com/wiki", 401),
+        ("files.example.com/wiki.json", 401),
+        ("files.example.com/people", 401),
+        ("tools.example.com/mcp", 401),
+    ] {
+        assert_eq!(status_with(&node, &tokens, place).await, status, "{place}");
+    }
+    let whole = agent
+        .at("http://files.example.com/")
+        .connect(&mut ada)
+        .await;
+    assert_eq!(
+        status_with(&node, &whole, "files.example.com/sse").await,
+        200
+    );
+    assert_eq!(
+        status_with(&node, &whole, "files.example.com/wiki").await,
+        401
+    );
+}
+
+#[tokio::test]
+async fn grant_covers_only_what_the_user_saw() {
+    let (node, mut ada) = site().await;
+    let agent = TestAgent::register(&node, LOOPBACK).await;
+    let agent = agent.at("http://wiki.example.com/a/sse");
+    let allow = async |target: &str| {
+        node.done(&["settings", "allow", target, "--everyone", "--agents"])
+            .await;
+    };
+    allow("wiki.example.com").await;
+    let (_, wide_page) = ada.page(&agent.path(&[])).await;
+    allow("wiki.example.com/a/sse").await;
+    let narrow = agent.connect(&mut ada).await;
+    let fields = hidden_fields(&wide_page, "/consent");
+    let url = location(&submit(&mut ada, "/consent", &fields, &[("answer", "allow")]).await);
+    let code = parameter(&url, "code").expect("find the code");
+    let (_, wide) = agent.redeem(&code).await;
+    let messages = "wiki.example.com/a/messages";
+    assert_eq!(status_with(&node, &wide, messages).await, 401);
+
+    node.done(&["settings", "unset", "access.wiki.example.com/a/sse"])
+        .await;
+    assert_eq!(status_with(&node, &wide, messages).await, 200);
+    // this grant has no server, like those of older releases
+    assert_eq!(status_with(&node, &narrow, messages).await, 401);
+    assert_eq!(
+        status_with(&node, &narrow, "wiki.example.com/a/sse/x").await,
+        200
     );
 }
 

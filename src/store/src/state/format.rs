@@ -65,6 +65,8 @@ pub const CONDITIONS: u32 = 9;
 pub const LANGUAGES: u32 = 9;
 /// Access rules admit AI agents, whose grants name a resource.
 pub const AGENTS: u32 = 9;
+/// An agent's grant names the server that its resource is part of.
+pub const AGENT_SERVERS: u32 = 10;
 /// The leader tells a follower that it has refused a transaction as a whole.
 pub const REFUSED_TRANSACTIONS: u32 = 10;
 /// Queued events of the audit log lose their personal data if their account was forgotten meanwhile.

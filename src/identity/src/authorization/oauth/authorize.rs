@@ -89,6 +89,8 @@ pub(super) struct CheckedAnswer {
     pub is_allowed: bool,
     /// The name that the question showed; empty for an operator's app.
     pub agent_name: String,
+    /// The server that the question showed; empty if it showed only the resource.
+    pub agent_server: String,
 }
 
 #[derive(Debug)]
@@ -139,13 +141,14 @@ impl OAuth {
     ) -> Result<AuthorizationStep> {
         let question = self
             .sealer
-            .unseal::<([u8; 32], String)>(Purpose::Consent, answer.token);
+            .unseal::<([u8; 32], String, String)>(Purpose::Consent, answer.token);
         let question = question.ok().map(|question| question.content);
         let checked = question
-            .filter(|(digest, _)| *digest == digest_question(fields, visitor))
-            .map(|(_, agent_name)| CheckedAnswer {
+            .filter(|(digest, ..)| *digest == digest_question(fields, visitor))
+            .map(|(_, agent_name, agent_server)| CheckedAnswer {
                 is_allowed: answer.is_allowed,
                 agent_name,
+                agent_server,
             });
         self.authorize(fields, visitor, checked).await
     }
@@ -332,7 +335,7 @@ impl OAuth {
             fields,
             ..
         } = authorization;
-        let question = (digest_question(fields, visitor), "");
+        let question = (digest_question(fields, visitor), "", "");
         Ok(ConsentPrompt {
             app: target.app.name.clone(),
             host: redirect_host(&target.uri).to_owned(),

@@ -50,6 +50,8 @@ struct CodeContent {
 pub(super) struct CodeAgent {
     pub resource: String,
     pub name: String,
+    /// As in [`Grant::server`].
+    pub server: String,
 }
 
 /// A new grant, and what only the first answer needs.
@@ -252,6 +254,7 @@ impl OAuth {
             continued: Vec::new(),
             resource: content.agent.resource.clone(),
             agent_name: content.agent.name.clone(),
+            server: content.agent.server.clone(),
         }
     }
 

@@ -81,6 +81,8 @@ pub(super) struct Grant {
     pub resource: String,
     /// What the agent calls itself.
     pub agent_name: String,
+    /// The URL above `resource` that the user has allowed, too; empty if there is none.
+    pub server: String,
 }
 
 /// Whether a grant ended before its session.

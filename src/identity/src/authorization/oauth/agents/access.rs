@@ -1,20 +1,23 @@
 //! Access: whether an agent's grant is valid, for forward auth and for the token endpoint.
 //!
-//! Forward auth asks with each request, so that path copies little and builds no rules.
+//! Forward auth asks with each request, so one for the resource itself copies little and builds no
+//! rules.
 
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use sojourn_base::config::Who;
 use sojourn_base::error::Result;
 use sojourn_store::state::{Key, codec};
 
 use super::{AgentResource, Agents};
 use crate::User;
-use crate::access::{AccessTarget, Credential};
+use crate::access::{AccessTarget, Credential, split_web_uri};
 use crate::audit::security_log::event::{AgentGrant, Event};
 use crate::authorization::keys::find_obstacle;
 use crate::authorization::oauth::grant::Grant;
 use crate::authorization::oauth::token_format::{AccessToken, AccessTokenKind};
+use crate::local::live_config::ActiveSettings;
 
 /// An agent with a valid token. The access rules still decide about each request.
 pub struct ValidAgent {
@@ -24,12 +27,38 @@ pub struct ValidAgent {
     pub handle: String,
     name: String,
     resource: AgentResource,
+    /// As in [`Grant::server`].
+    server: Option<AgentResource>,
+    /// Their rules tell one server from another.
+    settings: Arc<ActiveSettings>,
 }
 
 impl ValidAgent {
     /// Whether the user has allowed it for this request, however the service reads its path.
+    ///
+    /// With the resource `/sse` and a rule for the whole host, that includes `/messages`, but no
+    /// path that has a rule of its own.
     pub fn covers(&self, target: &AccessTarget<'_>) -> bool {
-        self.resource.covers(target)
+        if self.resource.is_target_of(target) {
+            return true;
+        }
+        let own_path = split_web_uri(self.resource.url()).map(|(_, path)| path);
+        let Some(own_request) = own_path.and_then(|path| target.with_path(path).ok()) else {
+            return false;
+        };
+        let rules = &self.settings.access_rules;
+        let own_ruling = rules.rule_on(&own_request);
+        let ruling = rules.rule_on(target);
+        let mut other_rules = ruling.rules().filter(|rule| {
+            own_ruling
+                .rules()
+                .all(|own| own.target.path != rule.target.path)
+        });
+        if self.resource.covers(target) {
+            // a rule without `agents` has no server, and refuses the agent itself
+            return !other_rules.any(|rule| rule.policy.admits(&Who::Agent));
+        }
+        other_rules.next().is_none() && self.server.as_ref().is_some_and(|it| it.covers(target))
     }
 }
 
@@ -72,6 +101,8 @@ impl Agents {
             client_id: grant.app,
             name: grant.agent_name,
             resource: AgentResource(grant.resource),
+            server: (!grant.server.is_empty()).then_some(AgentResource(grant.server)),
+            settings: self.config.active.load_full(),
         }))
     }
 

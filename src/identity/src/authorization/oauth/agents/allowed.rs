@@ -27,6 +27,7 @@ pub struct AllowedAgent {
     pub handle: String,
     /// What the agent calls itself; may be empty.
     pub name: String,
+    /// The URL that the user has allowed.
     pub resource: String,
     /// The host of its callback; `None` for a program on the user's device.
     pub host: Option<String>,
@@ -71,7 +72,11 @@ impl Agents {
                 .then(|| redirect_host(&grant.redirect_uri).to_owned()),
             allowed_at: self.log.to_date(grant.created_at),
             name: grant.agent_name,
-            resource: grant.resource,
+            resource: if grant.server.is_empty() {
+                grant.resource
+            } else {
+                grant.server
+            },
         };
         grants.into_iter().map(describe).collect()
     }

@@ -33,6 +33,7 @@ const IGNORED: [&str; 4] = ["scope", "claims", "nonce", "id_token_hint"];
 /// The question whether an agent may use a service.
 #[derive(Debug)]
 pub struct AgentPrompt {
+    /// What the agent may use: its resource, or the server that this is part of.
     pub resource: AgentResource,
     /// The host of the callback, or its private scheme.
     pub destination: String,
@@ -181,6 +182,7 @@ impl OAuth {
         let agent = CodeAgent {
             resource: resource.0,
             name: answer.agent_name,
+            server: answer.agent_server,
         };
         let code = self.create_code(target, &authorization.request, user, session, agent);
         Ok(AuthorizationStep::Redirect(target.url(&[("code", &code)])))
@@ -238,13 +240,17 @@ impl OAuth {
         visitor: &Visitor,
     ) -> Result<AuthorizationStep, OauthError> {
         let Authorization { target, fields, .. } = authorization;
-        let question = (digest_question(fields, visitor), &name);
+        let server = self.agents.find_server(&resource);
+        // the grant gets what the user saw, even if the rules change before they answer
+        let server_url = server.as_ref().map_or("", AgentResource::url);
+        let question = (digest_question(fields, visitor), &name, server_url);
         let lifetime = limits::AUTHORIZATION_PAGE_LIFETIME;
+        let token = self.sealer.seal(Purpose::Consent, lifetime, &question);
         Ok(AuthorizationStep::AgentConsent(AgentPrompt {
-            resource,
+            resource: server.unwrap_or(resource),
             destination: redirect_host(&target.uri).to_owned(),
             is_on_device: is_on_device(&target.uri),
-            token: self.sealer.seal(Purpose::Consent, lifetime, &question),
+            token,
             name,
             fields: known_fields(fields)
                 .map(|(name, value)| (name.to_owned(), value.to_owned()))

@@ -10,6 +10,9 @@
 //! - **Registration stores nothing,** so anonymous requests never write to the log.
 //! - **The grant belongs to no session,** because agents work for days. It lasts while the user's
 //!   epoch does, and its use keeps no session alive.
+//! - **One rule is one server.** A grant covers the path of the rule for its resource, because the
+//!   SSE transport takes messages beside the URL that the agent names. The grant stores the URL that
+//!   the user saw, and no later rule widens it.
 //! - **Access rules apply as they are now.** If a rule loses `agents`, its grants stay and open
 //!   nothing, like keys.
 //! - **Removing a callback revokes its grants for good:** `back_channel` deletes them. Operators do
@@ -90,6 +93,20 @@ impl Agents {
             .into_iter()
             .filter_map(|method| resource.request(method));
         requests.find(|request| self.accepts_agents(request))
+    }
+
+    /// The URL at which the rules for a resource begin, if that is above the resource.
+    fn find_server(&self, resource: &AgentResource) -> Option<AgentResource> {
+        if self.log.format() < format::AGENT_SERVERS {
+            return None;
+        }
+        let request = self.find_request(resource)?;
+        let settings = self.config.load();
+        let ruling = settings.access_rules.rule_on(&request);
+        let depths = ruling
+            .rules()
+            .map(|rule| rule.target.path.matches('/').count());
+        resource.ancestor(depths.max()?)
     }
 
     /// `agents.callbacks` in the state of this node. The settings in effect follow it a moment later,

@@ -1,7 +1,7 @@
 //! Resource: the URL of the one service for which a user allows an agent (RFC 8707).
 //!
-//! A token opens the resource's host at its path and below. Like access rules, it ignores the
-//! scheme and the port.
+//! A resource covers its host at its path and below. Like access rules, it ignores the scheme and
+//! the port.
 
 use sojourn_base::config::web_origin;
 use sojourn_base::limits;
@@ -45,13 +45,22 @@ impl AgentResource {
         AccessTarget::parse(host, path, Some(method)).ok()
     }
 
-    /// Whether a request is for this resource, however the service reads its path.
+    /// The URL with only the first `depth` segments of the path; `None` if it has no more.
+    pub(super) fn ancestor(&self, depth: usize) -> Option<Self> {
+        // the first two slashes follow the scheme
+        let (end, _) = self.0.match_indices('/').nth(depth + 2)?;
+        Self::parse(&self.0[..end])
+    }
+
+    /// Whether a request is for this very host and path.
+    pub(super) fn is_target_of(&self, target: &AccessTarget<'_>) -> bool {
+        self.request("GET")
+            .is_some_and(|own| own.host() == target.host() && own.path() == target.path())
+    }
+
+    /// Whether a request is for this URL or one below, however the service reads its path.
     pub(super) fn covers(&self, target: &AccessTarget<'_>) -> bool {
-        // nearly all requests are for the resource itself, which `parse` has tested
-        let is_itself = self
-            .request("GET")
-            .is_some_and(|own| own.host() == target.host() && own.path() == target.path());
-        is_itself || self.coverage().is_some_and(|it| it.covers(target))
+        self.coverage().is_some_and(|it| it.covers(target))
     }
 
     fn coverage(&self) -> Option<Coverage> {
@@ -98,6 +107,16 @@ mod tests {
             let resource = AgentResource::parse(root).expect("parse the resource");
             assert_eq!(resource.url(), "http://a.example:81");
         }
+    }
+
+    #[test]
+    fn ancestor_keeps_whole_segments() {
+        let resource = AgentResource::parse("https://a.example:81/%C3%A4/sse");
+        let resource = resource.expect("parse the resource");
+        let ancestor = |depth| resource.ancestor(depth).map(|it| it.0);
+        assert_eq!(ancestor(0).as_deref(), Some("https://a.example:81"));
+        assert_eq!(ancestor(1).as_deref(), Some("https://a.example:81/%C3%A4"));
+        assert_eq!(ancestor(2), None);
     }
 
     #[test]
