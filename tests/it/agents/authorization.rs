@@ -235,6 +235,42 @@ async fn wrong_requests_return_to_a_registered_agent() {
 }
 
 #[tokio::test]
+async fn repeated_resource_must_name_one_service() {
+    let (node, mut ada) = site().await;
+    let agent = TestAgent::register(&node, LOOPBACK).await;
+    let same = [
+        ("resource", ""),
+        ("resource", RESOURCE),
+        ("resource", "http://TOOLS.example.com/mcp/"),
+    ];
+    let different = [same[1], ("resource", "http://files.example.com/")];
+    let refused = location(&ada.get(&agent.path(&different)).await);
+    assert_eq!(
+        parameter(&refused, "error").as_deref(),
+        Some("invalid_target")
+    );
+    let forwarded = ada.form("/oauth/authorize", &different).await;
+    assert_eq!(location(&forwarded).matches("resource=").count(), 2);
+
+    let url = answer(&mut ada, &agent.path(&same), "allow").await;
+    let code = parameter(&url, "code").expect("find the code");
+    let exchange = [
+        ("grant_type", "authorization_code"),
+        ("code", code.as_str()),
+        ("code_verifier", VERIFIER),
+        ("redirect_uri", LOOPBACK),
+    ];
+    for (more, error) in [
+        (&different[..], json!("invalid_target")),
+        (&exchange[..1], json!("invalid_request")),
+        (&same[..], Value::Null),
+    ] {
+        let (_, tokens) = agent.post_token(&[&exchange[..], more].concat()).await;
+        assert_eq!(tokens["error"], error, "{more:?}");
+    }
+}
+
+#[tokio::test]
 async fn browser_reaches_only_allowed_callbacks() {
     let (node, mut ada) = site().await;
     let unlisted = "ask an administrator to allow it";

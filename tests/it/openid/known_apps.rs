@@ -286,6 +286,8 @@ async fn programs_find_the_well_known_addresses() {
             json!({"subject": subject, "links": [link]})
         );
     }
+    let filtered = "/.well-known/webfinger?resource=acct:ada@example.com&rel=a&rel=b";
+    assert_eq!(guest.get(filtered).await.status(), StatusCode::OK);
     let response = guest.get("/.well-known/webfinger").await;
     assert_eq!(response.status(), StatusCode::BAD_REQUEST);
     let mut ada = node.person_again(ADA).await;

@@ -9,6 +9,7 @@ use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_languages::Language;
 
+use crate::oauth::request_url::parse_parameters;
 use crate::server::request::is_unsafe;
 use crate::server::response;
 use crate::{HttpResponse, Request, Viewer, WebSettings};
@@ -24,9 +25,9 @@ pub(super) fn find_language(
             .find(request.cookie(settings.app_language_cookie)?);
     }
     let fields = if is_unsafe(&request.method) {
-        request.parse_form()
+        parse_parameters(&request.body)
     } else {
-        request.parse_query()
+        parse_parameters(request.query.as_bytes())
     };
     settings
         .languages

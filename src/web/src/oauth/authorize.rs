@@ -12,7 +12,7 @@ use sojourn_identity::{AuthorizationStep, ConsentAnswer, ConsentPrompt, DeniedAu
 
 use super::agent_pages::{AgentConsentPage, show_refusal};
 use super::departure::{post_to_origin, redirect_to_origin};
-use super::request_url::{ANSWER_FIELDS, AUTHORIZE_PATH, encode_fields};
+use super::request_url::{ANSWER_FIELDS, AUTHORIZE_PATH, encode_fields, parse_parameters};
 use super::{MessageLink, MessagePage, redirect_with_fields};
 use crate::account::paths::CONFIRM_PATH;
 use crate::language::of_app;
@@ -25,7 +25,7 @@ use crate::{HttpResponse, Page, Request, Viewer, WebContext, WebSettings, app_tr
 
 /// `GET /oauth/authorize`
 pub async fn authorize(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
-    let fields = viewer.request.parse_query()?.into_fields();
+    let fields = parse_parameters(viewer.request.query.as_bytes())?.into_fields();
     let step = context
         .identity
         .oauth
@@ -41,7 +41,10 @@ pub async fn authorize(context: &WebContext, viewer: &Viewer<'_>) -> Result<Http
 
 /// `POST /oauth/authorize`: apps may send their request as a form.
 pub async fn forward_form(_context: &WebContext, request: &Request) -> Result<HttpResponse> {
-    redirect_with_fields(AUTHORIZE_PATH, &request.parse_form()?.into_fields())
+    redirect_with_fields(
+        AUTHORIZE_PATH,
+        &parse_parameters(&request.body)?.into_fields(),
+    )
 }
 
 /// `POST /consent`

@@ -12,6 +12,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_identity::{Client, ClientRequest, OauthError};
 use utoipa::ToSchema;
 
+use super::request_url::parse_parameters;
 use crate::server::authenticate::{BASIC_CHALLENGE, basic_credentials, read_token};
 use crate::server::problem::INVALID_TOKEN_CHALLENGE;
 use crate::server::response;
@@ -110,7 +111,9 @@ struct AppCall {
 
 impl AppCall {
     fn read(context: &WebContext, request: &Request) -> Result<Self, OauthError> {
-        let fields = request.parse_form().map_err(invalid_request)?.into_fields();
+        let fields = parse_parameters(&request.body)
+            .map_err(invalid_request)?
+            .into_fields();
         Ok(Self {
             basic: basic_credentials(request),
             fields,

@@ -1,6 +1,7 @@
 //! Request URLs: reads and writes the local URLs that carry an app's authorization request.
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use sojourn_base::error::Result;
 
 use crate::server::form::Form;
 
@@ -23,6 +24,12 @@ pub(super) const QUERY: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'_')
     .remove(b'~');
 
+/// Parses the query or the form of an app. Only `resource` (RFC 8707, 2) and `audience` (RFC 8693,
+/// 2.1) may repeat.
+pub(crate) fn parse_parameters(bytes: &[u8]) -> Result<Form> {
+    Form::parse_with_repeatable(bytes, &["resource", "audience"])
+}
+
 /// The fields of an app's request, if this page is one.
 pub(crate) fn parse_authorization(page: &str) -> Option<Form> {
     parse_query_of(AUTHORIZE_PATH, page)
@@ -30,7 +37,7 @@ pub(crate) fn parse_authorization(page: &str) -> Option<Form> {
 
 pub(crate) fn parse_query_of(path: &str, page: &str) -> Option<Form> {
     let query = page.strip_prefix(path)?.strip_prefix('?')?;
-    Form::parse(query.as_bytes()).ok()
+    parse_parameters(query.as_bytes()).ok()
 }
 
 pub fn encode_fields(fields: &[(String, String)]) -> String {

@@ -6,6 +6,7 @@ use sojourn_base::error::{Error, Result};
 
 use super::client;
 use crate::account::paths::SECURITY_PATH;
+use crate::server::form::Form;
 use crate::server::response;
 use crate::{HttpResponse, Request, WebContext};
 
@@ -25,7 +26,8 @@ pub async fn authorization_server(context: &WebContext, request: &Request) -> Re
         (status = 400, description = "the parameter `resource` is missing"),
     ))]
 pub async fn webfinger(context: &WebContext, request: &Request) -> Result<HttpResponse> {
-    let query = request.parse_query()?;
+    // RFC 7033, 4.3; there is only one link, so the filter is ignored
+    let query = Form::parse_with_repeatable(request.query.as_bytes(), &["rel"])?;
     let resource = query.raw("resource");
     if resource.is_empty() {
         return Err(Error::BadRequest(

@@ -2,8 +2,8 @@
 //!
 //! Browsers send well-formed fields, once each. Duplicate fields, bad encoding and text that is not
 //! UTF-8 are refused, because another program could read them differently. Only a name that ends in
-//! `[]` may repeat, for lists of checkboxes. Deliberately unsupported: `;` between fields, other
-//! character sets.
+//! `[]` may repeat, for lists of checkboxes, and one that a protocol defines so. Deliberately
+//! unsupported: `;` between fields, other character sets.
 
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::Text;
@@ -23,6 +23,11 @@ impl Form {
     /// # Errors
     /// `BadRequest` with a sentence that names the problem and the field.
     pub fn parse(bytes: &[u8]) -> Result<Self> {
+        Self::parse_with_repeatable(bytes, &[])
+    }
+
+    /// Like [`Form::parse`], but fields with these names may repeat. Empty ones are left out.
+    pub(crate) fn parse_with_repeatable(bytes: &[u8], repeatable: &[&str]) -> Result<Self> {
         let mut fields: Vec<(String, String)> = Vec::new();
         let mut listed = Vec::new();
         for pair in bytes.split(|b| *b == b'&').filter(|pair| !pair.is_empty()) {
@@ -39,7 +44,11 @@ impl Form {
                 listed.push((name, value));
                 continue;
             }
-            if fields.iter().any(|(n, _)| *n == name) {
+            let may_repeat = repeatable.contains(&name.as_str());
+            if may_repeat && value.is_empty() {
+                continue;
+            }
+            if !may_repeat && fields.iter().any(|(n, _)| *n == name) {
                 return Err(Error::BadRequest(
                     format!(
                         "The field `{}` is sent more than once.",

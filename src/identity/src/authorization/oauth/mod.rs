@@ -96,7 +96,7 @@ use crate::sessions::Sessions;
 use crate::sessions::touch_queue::TouchQueue;
 use crate::users::user_store::UserStore;
 
-/// The fields of a form or a query: names and values, decoded, no name twice.
+/// The fields of a form or a query: names and values, decoded. Only `resource` and `audience` repeat.
 pub type Fields = [(String, String)];
 
 /// Why a request of an app failed.

@@ -10,6 +10,7 @@ use sojourn_base::error::Result;
 use sojourn_base::limits;
 
 use super::client_id::digest_callback;
+use super::resource::names_only;
 use super::{AgentId, AgentResource, Agents};
 use crate::access::clients::AppAccess;
 use crate::access::{AccessDecision, AccessTarget, Credential, Subject, is_on_device};
@@ -135,6 +136,10 @@ impl OAuth {
         let authorization = self.begin_authorization(target, parse(fields, &target.app)?, fields);
         let resource = AgentResource::parse(find_field(fields, "resource"));
         let resource = resource.ok_or_else(invalid_target)?;
+        if !names_only(resource.url(), fields) {
+            let why = "The request names several resources. Send one request for each.";
+            return Err(refuse("invalid_target", why));
+        }
         let request = self
             .agents
             .find_request(&resource)

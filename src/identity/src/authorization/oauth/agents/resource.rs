@@ -8,7 +8,7 @@ use sojourn_base::limits;
 
 use crate::access::{AccessTarget, split_web_uri};
 use crate::authorization::keys::Coverage;
-use crate::authorization::oauth::{Fields, OauthError, find_field, refuse};
+use crate::authorization::oauth::{Fields, OauthError, refuse};
 
 /// A URL with its host in lower case, and without a query and a final slash.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -69,6 +69,14 @@ impl AgentResource {
     }
 }
 
+/// Whether each `resource` of a request is a spelling of `url`. RFC 8707 allows several.
+pub(super) fn names_only(url: &str, fields: &Fields) -> bool {
+    fields
+        .iter()
+        .filter(|(name, sent)| name == "resource" && !sent.is_empty())
+        .all(|(_, sent)| AgentResource::parse(sent).is_some_and(|it| it.0 == url))
+}
+
 /// Checks that a request for tokens names no other resource than `allowed`, which is empty for an
 /// operator's app.
 ///
@@ -78,9 +86,7 @@ pub(in crate::authorization::oauth) fn check_same_resource(
     allowed: &str,
     fields: &Fields,
 ) -> Result<(), OauthError> {
-    let sent = find_field(fields, "resource");
-    let is_same = || AgentResource::parse(sent).is_some_and(|it| it.0 == allowed);
-    if allowed.is_empty() || sent.is_empty() || is_same() {
+    if allowed.is_empty() || names_only(allowed, fields) {
         return Ok(());
     }
     let why = "The resource is not the one of the authorization request.";
