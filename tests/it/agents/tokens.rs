@@ -269,6 +269,25 @@ async fn replaced_refresh_token_revokes_the_agent() {
 }
 
 #[tokio::test]
+async fn each_replaced_token_has_its_own_minute() {
+    let (node, mut ada) = site().await;
+    let agent = TestAgent::register(&node, LOOPBACK).await;
+    let first = agent.connect(&mut ada).await;
+    let (_, second) = agent.refresh(&first).await;
+    node.pass(31);
+    let (_, third) = agent.refresh(&second).await;
+    let (_, late) = agent.refresh(&first).await;
+    assert_eq!(late["refresh_token"], third["refresh_token"]);
+    node.pass(31);
+    let (_, fourth) = agent.refresh(&third).await;
+    let (_, late) = agent.refresh(&second).await;
+    assert_eq!(late["refresh_token"], fourth["refresh_token"]);
+    assert_eq!(status_with(&node, &fourth, MCP).await, 200);
+    assert_eq!(agent.refresh(&first).await.1["error"], "invalid_grant");
+    assert_eq!(status_with(&node, &fourth, MCP).await, 401);
+}
+
+#[tokio::test]
 async fn agent_outlives_the_session_until_it_idles() {
     let (node, mut ada) = site().await;
     let agent = TestAgent::register(&node, LOOPBACK).await;

@@ -63,9 +63,12 @@ pub const APP_TOKEN_LIFETIME: Duration = Duration::from_secs(3_600);
 /// Time after which an app loses its access to a signed-out user (`offline_access`), unless it uses
 /// it.
 pub const OFFLINE_GRANT_LIFETIME: Duration = Duration::from_secs(90 * 86_400);
-/// Time in which a replaced refresh token gets the same answer again, because the first one may
-/// have been lost.
+/// Time in which a replaced refresh token gets the current one, because an answer may have been
+/// lost, or several windows share the token.
 pub const REFRESH_REPEAT_TIME: Duration = Duration::from_secs(60);
+/// Most replacements of a refresh token in that time, because the grant stores when each happened.
+/// Further refreshes return the same token.
+pub const REFRESH_ROTATIONS_MAX: usize = 32;
 /// Time for which the leader tries to tell an app that a session has ended.
 pub const LOGOUT_RETRY_TIME: Duration = Duration::from_secs(3_600);
 /// Age at which another key signs ID tokens.

@@ -255,6 +255,7 @@ impl OAuth {
             resource: content.agent.resource.clone(),
             agent_name: content.agent.name.clone(),
             server: content.agent.server.clone(),
+            earlier_refreshes: Vec::new(),
         }
     }
 

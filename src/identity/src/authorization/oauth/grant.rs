@@ -83,6 +83,8 @@ pub(super) struct Grant {
     pub agent_name: String,
     /// The URL above `resource` that the user has allowed, too; empty if there is none.
     pub server: String,
+    /// When refresh tokens were replaced shortly before `refreshed_at`, newest first.
+    pub earlier_refreshes: Vec<Millis>,
 }
 
 /// Whether a grant ended before its session.

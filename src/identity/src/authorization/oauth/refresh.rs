@@ -3,7 +3,7 @@
 //! An app with a secret keeps its refresh token. A public app gets a new one with each use (RFC
 //! 9700, 4.14.2), because a stolen one is enough there. If thief and app both use a token, one of
 //! them presents a replaced one, which ends the grant. But an answer can also get lost, or two
-//! requests cross each other. So for one minute, the replaced token gets the same successor again.
+//! requests cross each other. So for one minute after its replacement, each token gets the current one.
 //!
 //! The successor is derived from the token itself and a key in the grant. So a node can repeat an
 //! answer, although only digests are stored.
@@ -13,6 +13,7 @@ use sha2::{Digest as _, Sha256};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Error;
 use sojourn_base::limits;
+use sojourn_store::state::format;
 use subtle::ConstantTimeEq as _;
 
 use super::agents::{check_same_resource, name_service};
@@ -27,34 +28,47 @@ use crate::audit::security_log::event::Event;
 const TRIES_MAX: usize = 5;
 
 /// Whether a refresh token is valid.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 enum RefreshCheck {
     Current,
-    /// Replaced a moment ago: the app gets the same successor again.
-    JustReplaced,
+    /// Replaced a moment ago: the app gets the secret of the current token.
+    JustReplaced([u8; 32]),
     /// Replaced earlier, or never valid.
     Invalid,
 }
 
 impl Grant {
     fn check_refresh(&self, secret: &[u8; 32], now: Millis) -> RefreshCheck {
-        let digest: [u8; 32] = Sha256::digest(secret).into();
-        let repeat_ms =
-            i64::try_from(limits::openid::REFRESH_REPEAT_TIME.as_millis()).unwrap_or(i64::MAX);
-        if digest.ct_eq(&self.refresh_digest).into() {
-            RefreshCheck::Current
-        } else if digest.ct_eq(&self.replaced_digest).into() && now - self.refreshed_at < repeat_ms
-        {
-            RefreshCheck::JustReplaced
-        } else {
-            RefreshCheck::Invalid
+        if has_digest(secret, &self.refresh_digest) {
+            return RefreshCheck::Current;
         }
+        let mut successor = *secret;
+        for _ in self.recent_refreshes(now) {
+            successor = self.next_secret(&successor);
+            if has_digest(&successor, &self.refresh_digest) {
+                return RefreshCheck::JustReplaced(successor);
+            }
+        }
+        RefreshCheck::Invalid
     }
 
-    /// Whether this is the secret of the current refresh token or of the one before.
-    pub(super) fn has_issued(&self, secret: &[u8; 32]) -> bool {
-        let digest: [u8; 32] = Sha256::digest(secret).into();
-        bool::from(digest.ct_eq(&self.refresh_digest) | digest.ct_eq(&self.replaced_digest))
+    /// When the refresh token was replaced within the last minute, newest first.
+    fn recent_refreshes(&self, now: Millis) -> impl Iterator<Item = Millis> {
+        let repeat_ms =
+            i64::try_from(limits::openid::REFRESH_REPEAT_TIME.as_millis()).unwrap_or(i64::MAX);
+        std::iter::once(self.refreshed_at)
+            .chain(self.earlier_refreshes.iter().copied())
+            .take_while(move |at| now - at < repeat_ms)
+    }
+
+    fn may_rotate(&self, now: Millis) -> bool {
+        self.recent_refreshes(now).count() < limits::openid::REFRESH_ROTATIONS_MAX
+    }
+
+    /// Whether this is the secret of a valid refresh token, or of the one before the current one.
+    pub(super) fn has_issued(&self, secret: &[u8; 32], now: Millis) -> bool {
+        has_digest(secret, &self.replaced_digest)
+            || !matches!(self.check_refresh(secret, now), RefreshCheck::Invalid)
     }
 
     /// The secret that follows this one.
@@ -71,9 +85,15 @@ impl Grant {
             refresh_digest: Sha256::digest(self.next_secret(secret)).into(),
             replaced_digest: self.refresh_digest,
             refreshed_at: now,
+            earlier_refreshes: self.recent_refreshes(now).collect(),
             ..self.clone()
         }
     }
+}
+
+fn has_digest(secret: &[u8; 32], expected: &[u8; 32]) -> bool {
+    let digest: [u8; 32] = Sha256::digest(secret).into();
+    digest.ct_eq(expected).into()
 }
 
 impl OAuth {
@@ -97,29 +117,29 @@ impl OAuth {
                 .ok_or_else(ended)?;
             check_same_resource(&live.stored.grant.resource, fields)?;
             let scopes = requested_scopes(&live, fields);
-            let secret = match live
-                .stored
-                .grant
-                .check_refresh(&token.secret, self.log.now())
-            {
+            let grant = &live.stored.grant;
+            let now = self.log.now();
+            let secret = match grant.check_refresh(&token.secret, now) {
                 // with an error, the app would not learn the new token
-                RefreshCheck::Current if app.is_public() && scopes.is_ok() => {
-                    let rotated = live
-                        .stored
-                        .grant
-                        .with_next_secret(&token.secret, self.log.now());
+                RefreshCheck::Current
+                    if app.is_public() && scopes.is_ok() && grant.may_rotate(now) =>
+                {
+                    let mut rotated = grant.with_next_secret(&token.secret, now);
+                    if self.log.format() < format::REFRESH_TIMES {
+                        rotated.earlier_refreshes.clear();
+                    }
                     if !self.replace_grant(&live.stored, Some(&rotated)).await? {
                         // the same token was used at the same time
                         self.log.refresh().await?;
                         continue;
                     }
-                    live.stored.grant.next_secret(&token.secret)
+                    grant.next_secret(&token.secret)
                 }
                 RefreshCheck::Current => {
                     self.renew_offline_grant(&live.stored).await?;
                     token.secret
                 }
-                RefreshCheck::JustReplaced => live.stored.grant.next_secret(&token.secret),
+                RefreshCheck::JustReplaced(current) => current,
                 // another node may have issued the token a moment ago
                 RefreshCheck::Invalid if !has_asked_leader => {
                     self.log.refresh().await?;

@@ -168,7 +168,7 @@ impl OAuth {
         let Some(stored) = entry.and_then(|entry| StoredGrant::read(id, &entry)) else {
             return Ok(());
         };
-        if refresh.is_some_and(|token| !stored.grant.has_issued(&token.secret))
+        if refresh.is_some_and(|token| !stored.grant.has_issued(&token.secret, self.log.now()))
             || stored.grant.end != GrantEnd::No
         {
             return Ok(());
