@@ -50,6 +50,19 @@ async fn challenge_leads_to_the_metadata() {
 }
 
 #[tokio::test]
+async fn preflight_allows_the_protocol_version() {
+    let (node, _) = site().await;
+    let of_resource = format!("{METADATA}/http/{MCP}");
+    for path in [METADATA, of_resource.as_str(), DISCOVERY, "/oauth/register"] {
+        let response = send(node.visitor().request(Method::OPTIONS, path)).await;
+        assert_eq!(response.status(), StatusCode::NO_CONTENT, "{path}");
+        let allowed = response.headers()["access-control-allow-headers"].to_str();
+        let allowed = allowed.expect("read the header");
+        assert!(allowed.contains("MCP-Protocol-Version"), "{path}");
+    }
+}
+
+#[tokio::test]
 async fn only_trusted_proxy_names_the_host() {
     for (proxies, status) in [("127.0.0.0/8", 200), ("10.0.0.0/8", 404)] {
         let settings = [

@@ -50,7 +50,7 @@ const CORS_HEADERS: [(HeaderName, HeaderValue); 4] = [
     ),
     (
         header::ACCESS_CONTROL_ALLOW_HEADERS,
-        HeaderValue::from_static("Authorization, Content-Type"),
+        HeaderValue::from_static("Authorization, Content-Type, MCP-Protocol-Version"),
     ),
     (
         header::ACCESS_CONTROL_EXPOSE_HEADERS,

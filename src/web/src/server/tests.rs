@@ -225,7 +225,7 @@ async fn other_origins_use_only_open_routes() {
             "{text}"
         );
         assert!(
-            text.contains("access-control-allow-headers: Authorization, Content-Type\r\n"),
+            text.contains("access-control-allow-headers: Authorization, Content-Type, MCP-Protocol-Version\r\n"),
             "{text}"
         );
         assert!(!text.contains("access-control-allow-credentials"), "{text}");
