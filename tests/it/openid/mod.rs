@@ -3,7 +3,7 @@
 //! - `basic_plan` covers the tests that the OpenID Foundation demands of a provider, `logout` the
 //!   end of sessions.
 //! - `known_apps` sends the requests of programs that nobody can change, and `app_settings` has what
-//!   operators set for them.
+//!   operators set for them. `parameters` has the optional parts of a request.
 //! - `app_attacks` and `provider_attacks` contain what attackers try between browser, app and
 //!   provider, and `old_sign_ins` what a person can do whose browser is signed in at a provider
 //!   since the morning.
@@ -22,6 +22,7 @@ mod logout;
 mod old_sign_ins;
 mod one_sign_out;
 mod pages;
+mod parameters;
 pub mod provider;
 pub mod provider_attacks;
 mod provider_tabs;

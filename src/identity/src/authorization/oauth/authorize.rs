@@ -316,11 +316,18 @@ impl OAuth {
         if authorization.request.prompt.is_silent {
             return Err(refuse("access_denied", description));
         }
+        let back = if target.wants_form {
+            // a link cannot post, but the silent request posts the same error
+            let sent = known_fields(authorization.fields).filter(|(name, _)| *name != "prompt");
+            append_query(PATH.to_owned(), sent.chain([("prompt", "none")]))
+        } else {
+            target.url(&error_parameters("access_denied", description))
+        };
         Ok(Some(AuthorizationStep::Denied(DeniedAuthorization {
             app: app.clone(),
             is_waiting: access == AppAccess::Waiting,
             is_outside_networks: access == AppAccess::OutsideNetworks,
-            back: target.url(&error_parameters("access_denied", description)),
+            back,
         })))
     }
 

@@ -8,6 +8,7 @@ use std::fmt::Write as _;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::Serialize;
+use serde_json::Value;
 use sojourn_base::config::web_origin;
 use sojourn_base::limits;
 
@@ -93,7 +94,7 @@ impl RedirectTarget {
             uri: find_field(fields, "redirect_uri").to_owned(),
             is_open_to_device: true,
             wants_form: false,
-            state: find_field(fields, "state").to_owned(),
+            state: find_for_answer(fields, "state"),
             issuer,
         }
     }
@@ -126,6 +127,19 @@ impl RedirectTarget {
         let all = parameters.iter().copied().chain(common);
         all.filter(|(_, value)| !value.is_empty())
     }
+}
+
+/// A parameter that shapes the answer. Its value in a request object wins (OpenID Connect Core,
+/// 6.3.3). The object needs no verification, because the answer to it is always an error.
+fn find_for_answer(fields: &Fields, name: &str) -> String {
+    let object = read_request_object(find_field(fields, "request")).unwrap_or_default();
+    let inside = object[name].as_str();
+    inside.unwrap_or(find_field(fields, name)).to_owned()
+}
+
+fn read_request_object(token: &str) -> Option<Value> {
+    let claims = URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?;
+    serde_json::from_slice(&claims).ok()
 }
 
 /// Adds parameters to the query of a URL. Empty ones are left out.
@@ -188,8 +202,8 @@ impl OAuth {
         Ok(RedirectTarget {
             uri: uri.to_owned(),
             is_open_to_device: app.client.is_native || !is_web || found == UriMatch::OtherPort,
-            wants_form: is_web && find_field(fields, "response_mode") == "form_post",
-            state: find_field(fields, "state").to_owned(),
+            wants_form: is_web && find_for_answer(fields, "response_mode") == "form_post",
+            state: find_for_answer(fields, "state"),
             issuer: self.issuer(),
             app,
         })
