@@ -83,6 +83,7 @@ pub(crate) fn follow_authorization(
             .into_fields(),
         AuthorizationStep::Post(answer) => answer.fields.clone(),
         AuthorizationStep::SignIn { .. }
+        | AuthorizationStep::SignUp { .. }
         | AuthorizationStep::ProveAgain { .. }
         | AuthorizationStep::MeetRule { .. }
         | AuthorizationStep::AgentConsent(_)

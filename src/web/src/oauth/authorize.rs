@@ -111,6 +111,9 @@ impl CheckedAuthorization<'_> {
                     .collect();
                 response::redirect(&format!("/login?{}", encode_fields(&query)))
             }
+            AuthorizationStep::SignUp { next } => {
+                response::redirect(&format!("/signup{}", next_query(&next)))
+            }
             AuthorizationStep::ProveAgain { next } => {
                 response::redirect(&format!("{CONFIRM_PATH}{}", next_query(&next)))
             }

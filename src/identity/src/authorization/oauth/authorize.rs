@@ -2,19 +2,19 @@
 //! code.
 //!
 //! In this order: the person signs in, proves again who they are if the app wants that, may enter
-//! the app, and agrees if that is necessary. After each step the browser returns with the same
-//! request.
+//! the app, uses a second factor if the app wants that, and agrees if that is necessary. After each
+//! step the browser returns with the same request.
 //!
 //! The visitor needs the account cookie. Apps on the same domain receive the session cookie, and
 //! could otherwise sign in to other apps with it.
 
 use sha2::{Digest as _, Sha256};
 use sojourn_base::clock::Millis;
-use sojourn_base::config::Demand;
+use sojourn_base::config::{Demand, SignupPolicy};
 use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_store::state::activity::Way;
-use sojourn_store::state::{SessionMetaRef, format};
+use sojourn_store::state::{Proof, SessionMetaRef, format};
 
 use super::agents::{AgentPrompt, AgentRefusal};
 use super::app_access::redirect_host;
@@ -47,9 +47,11 @@ pub enum AuthorizationStep {
         app: String,
         login_hint: String,
     },
+    /// Create an account, and then continue at `next`.
+    SignUp { next: String },
     /// Prove again who the user is, and then continue at `next`.
     ProveAgain { next: String },
-    /// Authenticate as an access rule demands, and then continue at `next`.
+    /// Authenticate as an access rule or the app demands, and then continue at `next`.
     MeetRule { next: String, demand: Demand },
     /// Ask the user.
     Consent(ConsentPrompt),
@@ -197,13 +199,7 @@ impl OAuth {
             if request.prompt.is_silent {
                 return Err(refuse("login_required", "The user is not signed in."));
             }
-            let app = target.app.name.clone();
-            let login_hint = request.login_hint.clone();
-            return Ok(AuthorizationStep::SignIn {
-                next: self.next_page(&authorization)?,
-                app,
-                login_hint,
-            });
+            return self.ask_to_sign_in(&authorization, target.app.name.clone());
         };
         self.check_id_token_hint(&request.id_token_hint, user)
             .await?;
@@ -221,6 +217,16 @@ impl OAuth {
         if let Some(denied) = self.deny_access(&authorization, user, session, visitor)? {
             return Ok(denied);
         }
+        if let Some(demand) = authorization.find_missing_factor(session.meta().proof()) {
+            if request.prompt.is_silent {
+                return Err(refuse(
+                    "login_required",
+                    "The user must use a second factor.",
+                ));
+            }
+            let next = self.next_page(&authorization)?;
+            return Ok(AuthorizationStep::MeetRule { next, demand });
+        }
         match consent {
             Some(false) => return Err(refuse("access_denied", "The user refused.")),
             None if authorization.needs_consent() => {
@@ -237,6 +243,27 @@ impl OAuth {
         recorder.note_visit(&user.id, &target.app.name, Way::Oidc, visitor.address);
         let code = self.create_code(target, request, user, session, CodeAgent::default());
         Ok(answer(target, &[("code", &code)]))
+    }
+
+    /// The step of a visitor who is not signed in.
+    pub(super) fn ask_to_sign_in(
+        &self,
+        authorization: &Authorization<'_>,
+        app: String,
+    ) -> Result<AuthorizationStep, OauthError> {
+        let next = self.next_page(authorization)?;
+        let request = &authorization.request;
+        // whoever returns with the request has seen the page for a new account
+        let is_first_step = authorization.started_at.is_none();
+        let is_open = self.config.load().users.signup == SignupPolicy::Open;
+        if request.prompt.wants_sign_up && is_first_step && is_open {
+            return Ok(AuthorizationStep::SignUp { next });
+        }
+        Ok(AuthorizationStep::SignIn {
+            next,
+            app,
+            login_hint: request.login_hint.clone(),
+        })
     }
 
     pub(super) fn begin_authorization<'a>(
@@ -403,6 +430,22 @@ impl Authorization<'_> {
         let has_new_session = proved_at == 0 && is_since_start(session.started_at);
         let is_asked = self.request.prompt.wants_proof && !has_new_session;
         !is_since_start(proved_at) && (is_asked || is_old)
+    }
+
+    /// What to ask of a user whose proof does not meet `acr_values`.
+    ///
+    /// An app that also wants a recent sign-in reads `acr` and `auth_time` as one event. So a new
+    /// password does not renew an older second factor, as for a rule with `factor` and `max_age`.
+    fn find_missing_factor(&self, proof: Proof) -> Option<Demand> {
+        let request = &self.request;
+        let wants_recent = request.prompt.wants_proof || request.max_age_ms.is_some();
+        let is_outdated = wants_recent && proof.is_second_factor_older();
+        let is_missing = !proof.has_two_factors() || is_outdated;
+        (request.needs_two_factors && is_missing).then_some(Demand {
+            second_factor: true,
+            // only a demand with an age rejects the older factor
+            max_age_secs: is_outdated.then_some(Demand::MAX_AGE_SECS_MIN),
+        })
     }
 
     /// Whether the user must agree. For apps that can prove who they are, the operator has agreed.

@@ -2,6 +2,7 @@
 //! URL (OpenID Connect Discovery, RFC 8414).
 
 use serde_json::{Value, json};
+use sojourn_base::config::SignupPolicy;
 
 use super::{OAuth, OauthScopes};
 
@@ -56,6 +57,10 @@ impl OAuth {
             .iter()
             .map(|it| it.tag())
             .collect();
+        let mut prompts = vec!["none", "login", "consent", "select_account"];
+        if settings.users.signup == SignupPolicy::Open {
+            prompts.push("create");
+        }
         let mut metadata = json!({
             "issuer": issuer,
             "authorization_endpoint": url("/oauth/authorize"),
@@ -75,7 +80,7 @@ impl OAuth {
             "revocation_endpoint_auth_methods_supported": client_auth_methods,
             "introspection_endpoint_auth_methods_supported": ["client_secret_basic"],
             "code_challenge_methods_supported": ["S256"],
-            "prompt_values_supported": ["none", "login", "consent", "select_account"],
+            "prompt_values_supported": prompts,
             "acr_values_supported": ["1", "2"],
             "claims_supported": claims,
             "ui_locales_supported": languages,

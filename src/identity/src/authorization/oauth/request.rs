@@ -18,7 +18,7 @@ use super::{Fields, OAuth, OauthError, OauthScopes, find_field, refuse};
 use crate::local::http_client::encode_text;
 
 /// The parameters that a request keeps while the person signs in. Others are ignored.
-const PARAMETERS: [&str; 17] = [
+const PARAMETERS: [&str; 18] = [
     "client_id",
     "redirect_uri",
     "response_type",
@@ -31,6 +31,7 @@ const PARAMETERS: [&str; 17] = [
     "code_challenge_method",
     "prompt",
     "max_age",
+    "acr_values",
     "login_hint",
     "id_token_hint",
     "ui_locales",
@@ -71,6 +72,8 @@ pub(super) struct AuthorizationRequest {
     pub prompt: Prompt,
     /// The oldest proof of who the user is that the app accepts, in milliseconds.
     pub max_age_ms: Option<i64>,
+    /// Whether `acr_values` accepts only a sign-in with two factors.
+    pub needs_two_factors: bool,
     pub login_hint: String,
     pub id_token_hint: String,
 }
@@ -84,6 +87,8 @@ pub(super) struct Prompt {
     pub wants_proof: bool,
     /// The page that names the app and the account.
     pub wants_consent: bool,
+    /// The page for a new account, if nobody is signed in.
+    pub wants_sign_up: bool,
 }
 
 impl RedirectTarget {
@@ -255,12 +260,14 @@ impl AuthorizationRequest {
                 Err(_) => return invalid("The parameter max_age must be a number of seconds."),
             },
         };
+        let accepts_acr = |acr: &str| sent("acr_values").split(' ').any(|word| word == acr);
         Ok(Self {
             scopes: OauthScopes::parse(sent("scope")).with(OauthScopes::of_claims(sent("claims"))),
             nonce: sent("nonce").to_owned(),
             challenge: parse_challenge(fields, app)?,
             prompt: Prompt::parse(sent("prompt"))?,
             max_age_ms,
+            needs_two_factors: accepts_acr("2") && !accepts_acr("1"),
             login_hint: sent("login_hint").to_owned(),
             id_token_hint: sent("id_token_hint").to_owned(),
         })
@@ -281,6 +288,7 @@ impl Prompt {
             is_silent: has("none"),
             wants_proof: has("login"),
             wants_consent,
+            wants_sign_up: has("create"),
         })
     }
 }

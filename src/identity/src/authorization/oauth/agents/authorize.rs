@@ -29,7 +29,7 @@ use crate::local::sealed::Purpose;
 use crate::{Session, User, Visitor};
 
 /// The parameters of OpenID Connect that mean nothing for an agent.
-const IGNORED: [&str; 4] = ["scope", "claims", "nonce", "id_token_hint"];
+const IGNORED: [&str; 5] = ["scope", "claims", "nonce", "id_token_hint", "acr_values"];
 
 /// The question whether an agent may use a service.
 #[derive(Debug)]
@@ -151,11 +151,7 @@ impl OAuth {
             }));
         }
         let Ok((user, session)) = visitor.require_account_cookie() else {
-            return Ok(AuthorizationStep::SignIn {
-                next: self.next_page(&authorization)?,
-                app: resource.host(),
-                login_hint: authorization.request.login_hint,
-            });
+            return self.ask_to_sign_in(&authorization, resource.host());
         };
         if authorization.needs_new_proof(&session.meta(), self.log.now()) {
             let next = self.next_page(&authorization)?;
