@@ -142,7 +142,15 @@ impl TestNode {
     }
 
     async fn open(&mut self) {
-        self.try_open().await.expect("start the node");
+        // `exec` closes a child's files one by one, so its copy of a lock can outlast the `ForkWatch`
+        eventually("the data directory is free", async || {
+            match self.try_open().await {
+                Ok(()) => true,
+                Err(error) if error.to_string().contains("in use") => false,
+                Err(error) => panic!("start the node: {error}"),
+            }
+        })
+        .await;
     }
 
     /// Starts the node, or returns why it refuses to start.
