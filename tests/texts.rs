@@ -29,13 +29,16 @@ const FOR_DEVELOPERS: &[&str] = &[
     // errors of OAuth, and of a proxy's configuration
     "src/identity/src/authorization/oauth/",
     "src/web/src/oauth/well_known.rs",
-    "src/web/src/authz/agents.rs",
+    "src/web/src/authz/answer.rs",
     "src/web/src/authz/arrival.rs",
-    "src/web/src/authz/mod.rs",
-    "src/web/src/authz/implied_targets.rs",
-    "src/web/src/authz/keys.rs",
+    "src/web/src/authz/client_headers.rs",
+    "src/web/src/authz/credentials.rs",
+    "src/web/src/authz/referral.rs",
     "src/web/src/authz/original_request.rs",
     "src/web/src/authz/proxy_headers.rs",
+    // `settings check`
+    "src/identity/src/settings/explain.rs",
+    "src/identity/src/settings/explain_credentials.rs",
     // the audit log
     "src/identity/src/audit/activity/",
     "src/identity/src/audit/security_log/stored.rs",

@@ -942,6 +942,8 @@ refusal-key-targets = { $count ->
     [many] اذكر ما لا يزيد على { $count } جزءًا، على أن يكون الكل من التطبيق نفسه.
    *[other] اذكر ما لا يزيد على { $count } جزء، على أن يكون الكل من التطبيق نفسه.
 }
+refusal-target-character = يحتوي المسار على { $character }، وتقرؤه التطبيقات بطرق مختلفة. أعد تسمية الصفحة أو حدد المجلد الأعلى منها.
+refusal-target-ending = ينتهي الاسم «{ $name }» بنقطة أو مسافة تتجاهلها بعض التطبيقات. غيّر الاسم أو حدد المجلد الأعلى منه.
 refusal-key-not-accepted = { $own ->
     [true] لا يقبل هذا التطبيق المفاتيح. تحقّق من العنوان، أو اطلب من المسؤول السماح بها.
    *[false] لا توجد لهذا الهدف قاعدة وصول تتضمن keys = true.
@@ -961,7 +963,7 @@ refusal-guest-link-destination = { $own ->
    *[false] لا يجوز توجيه المتصفحات إلى عنوان URL هذا. يجب أن يستخدم https، وأن يذكر web.redirect_domains مضيفه ومنفذه.
 }
 refusal-guest-link-url = أدخل العنوان الكامل لصفحة، مثل https://photos.example.com/2026.
-refusal-guest-link-whole-app = سيفتح هذا الرابط التطبيق بأكمله، لا هذه الصفحة فقط. إذا كنت تريد ذلك، فاحذف كل شيء بدءًا من ? أو #.
+refusal-guest-link-whole-app = سيفتح عنوان URL هذا التطبيق بأكمله، لا هذه الصفحة فقط. إذا كنت تريد ذلك، فاحذف كل شيء بدءًا من ? أو #.
 refusal-guest-link-also = ابدأ كل جزء بشرطة مائلة، مثل ‎/assets.
 refusal-guest-link-methods = اذكر طرق HTTP، مثل POST و PUT.
 refusal-guest-link-lifetime = { $count ->

@@ -865,6 +865,8 @@ refusal-token-scope-missing = Wählen Sie mindestens eine Berechtigung.
 refusal-token-scope-role = Ein Token mit der Berechtigung { $scope } erfordert eine Rolle, die dieses Konto nicht hat.
 refusal-key-target = Geben Sie die Adresse einer einzelnen App ein, etwa photos.example.com oder files.example.com/dav.
 refusal-key-targets = Geben Sie höchstens { $count } Teile an, alle von derselben App.
+refusal-target-character = Der Pfad enthält { $character }, was Apps unterschiedlich lesen. Benennen Sie die Seite um, oder geben Sie den übergeordneten Ordner an.
+refusal-target-ending = „{ $name }“ endet mit einem Punkt oder Leerzeichen, was manche Apps ignorieren. Ändern Sie den Namen, oder geben Sie den übergeordneten Ordner an.
 refusal-key-not-accepted = { $own ->
     [true] Diese App akzeptiert keine Schlüssel. Prüfen Sie die Adresse oder bitten Sie einen Administrator, Schlüssel zuzulassen.
    *[false] Keine Zugriffsregel für dieses Ziel enthält keys = true.
@@ -884,7 +886,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Browser dürfen nicht zu dieser URL geleitet werden. Sie muss https verwenden, und web.redirect_domains muss ihren Host und Port nennen.
 }
 refusal-guest-link-url = Geben Sie die vollständige Adresse einer Seite ein, etwa https://photos.example.com/2026.
-refusal-guest-link-whole-app = Dieser Link würde die ganze App öffnen, nicht nur diese Seite. Wenn Sie das möchten, entfernen Sie alles ab dem ? oder #.
+refusal-guest-link-whole-app = Diese URL würde die ganze App öffnen, nicht nur diese Seite. Wenn Sie das möchten, entfernen Sie alles ab dem ? oder #.
 refusal-guest-link-also = Beginnen Sie jeden Teil mit einem Schrägstrich, etwa /assets.
 refusal-guest-link-methods = Geben Sie HTTP-Methoden an, etwa POST und PUT.
 refusal-guest-link-lifetime = Ein Gastlink kann höchstens { $count } Tage gültig sein.

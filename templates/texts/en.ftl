@@ -914,6 +914,8 @@ refusal-token-scope-missing = Choose at least one scope.
 refusal-token-scope-role = A token with the scope { $scope } needs a role that this account does not have.
 refusal-key-target = Enter the URL of one app, such as photos.example.com or files.example.com/dav.
 refusal-key-targets = Name at most { $count } parts, all of the same app.
+refusal-target-character = The path contains { $character }, which apps read in different ways. Rename the page, or name the folder above it.
+refusal-target-ending = “{ $name }” ends with a dot or a blank, which some apps ignore. Rename it, or name the folder above it.
 refusal-key-not-accepted = { $own ->
     [true] This app does not accept keys. Check the URL, or ask an admin to allow them.
    *[false] No access rule for this target has keys = true.
@@ -933,7 +935,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Browsers may not be sent to this URL. It must use https, and web.redirect_domains must name its host and port.
 }
 refusal-guest-link-url = Enter the full URL of a page, such as https://photos.example.com/2026.
-refusal-guest-link-whole-app = This link would open the whole app, not only this page. If you want that, remove everything from the ? or # on.
+refusal-guest-link-whole-app = This URL would open the whole app, not only this page. If you want that, remove everything from the ? or # on.
 refusal-guest-link-also = Begin each part with a slash, such as /assets.
 refusal-guest-link-methods = Name HTTP methods, such as POST and PUT.
 refusal-guest-link-lifetime = A guest link can be valid for at most { $count } days.

@@ -865,6 +865,8 @@ refusal-token-scope-missing = Elige al menos un permiso.
 refusal-token-scope-role = Un token con el permiso { $scope } requiere un rol que esta cuenta no tiene.
 refusal-key-target = Escribe la dirección de una sola app, como photos.example.com o files.example.com/dav.
 refusal-key-targets = Indica como máximo { $count } partes, todas de la misma app.
+refusal-target-character = La ruta contiene { $character }, que cada app interpreta de forma distinta. Cambia el nombre de la página o indica la carpeta superior.
+refusal-target-ending = «{ $name }» termina en un punto o un espacio, que algunas apps ignoran. Cambia el nombre o indica la carpeta superior.
 refusal-key-not-accepted = { $own ->
     [true] Esta app no acepta claves de app. Revisa la dirección o pide a un administrador que las permita.
    *[false] Ninguna regla de acceso para este destino tiene keys = true.
@@ -884,7 +886,7 @@ refusal-guest-link-destination = { $own ->
    *[false] No se permite enviar navegadores a esta URL. Debe usar https, y web.redirect_domains debe incluir su host y su puerto.
 }
 refusal-guest-link-url = Escribe la dirección completa de una página, como https://photos.example.com/2026.
-refusal-guest-link-whole-app = Este enlace abriría toda la app, no solo esta página. Si eso es lo que quieres, borra todo a partir de ? o #, incluido el signo.
+refusal-guest-link-whole-app = Esta URL abriría toda la app, no solo esta página. Si eso es lo que quieres, borra todo a partir de ? o #, incluido el signo.
 refusal-guest-link-also = Empieza cada parte con una barra, como /assets.
 refusal-guest-link-methods = Indica métodos HTTP, como POST y PUT.
 refusal-guest-link-lifetime = Un enlace de invitado puede ser válido durante { $count } días como máximo.

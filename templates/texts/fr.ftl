@@ -865,6 +865,8 @@ refusal-token-scope-missing = Choisissez au moins une portée.
 refusal-token-scope-role = Un jeton ayant la portée { $scope } nécessite un rôle que ce compte n’a pas.
 refusal-key-target = Saisissez l’adresse d’une seule application, comme photos.example.com ou files.example.com/dav.
 refusal-key-targets = Indiquez au maximum { $count } parties, toutes de la même application.
+refusal-target-character = Le chemin contient { $character }, que les applications interprètent différemment. Renommez la page ou indiquez le dossier parent.
+refusal-target-ending = « { $name } » se termine par un point ou une espace, que certaines applications ignorent. Changez ce nom ou indiquez le dossier parent.
 refusal-key-not-accepted = { $own ->
     [true] Cette application n’accepte pas les clés d’application. Vérifiez l’adresse ou demandez à un administrateur de les autoriser.
    *[false] Aucune règle d’accès pour cette cible ne contient keys = true.
@@ -884,7 +886,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Il n’est pas permis de rediriger les navigateurs vers cette URL. Elle doit utiliser https, et web.redirect_domains doit mentionner son hôte et son port.
 }
 refusal-guest-link-url = Saisissez l’adresse complète d’une page, comme https://photos.example.com/2026.
-refusal-guest-link-whole-app = Ce lien ouvrirait toute l’application, pas seulement cette page. Si c’est ce que vous voulez, supprimez tout à partir du ? ou du #.
+refusal-guest-link-whole-app = Cette URL ouvrirait toute l’application, pas seulement cette page. Si c’est ce que vous voulez, supprimez tout à partir du ? ou du #.
 refusal-guest-link-also = Commencez chaque partie par une barre oblique, comme /assets.
 refusal-guest-link-methods = Indiquez des méthodes HTTP, comme POST et PUT.
 refusal-guest-link-lifetime = Un lien d’invité peut être valable { $count } jours au maximum.

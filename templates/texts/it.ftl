@@ -865,6 +865,8 @@ refusal-token-scope-missing = Scegli almeno un ambito.
 refusal-token-scope-role = Un token con l’ambito { $scope } richiede un ruolo che questo account non ha.
 refusal-key-target = Inserisci l’indirizzo di una sola app, come photos.example.com o files.example.com/dav.
 refusal-key-targets = Indica al massimo { $count } parti, tutte della stessa app.
+refusal-target-character = Il percorso contiene { $character }, che le app interpretano in modi diversi. Rinomina la pagina o indica la cartella superiore.
+refusal-target-ending = «{ $name }» termina con un punto o uno spazio, che alcune app ignorano. Cambia il nome o indica la cartella superiore.
 refusal-key-not-accepted = { $own ->
     [true] Questa app non accetta chiavi. Controlla l’indirizzo o chiedi a un amministratore di consentirle.
    *[false] Nessuna regola di accesso per questa destinazione ha keys = true.
@@ -884,7 +886,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Non è consentito indirizzare i browser a questo URL. Deve usare https, e web.redirect_domains deve indicarne l’host e la porta.
 }
 refusal-guest-link-url = Inserisci l’indirizzo completo di una pagina, come https://photos.example.com/2026.
-refusal-guest-link-whole-app = Questo link aprirebbe l’intera app, non solo questa pagina. Se è ciò che vuoi, rimuovi tutto da ? o # in poi.
+refusal-guest-link-whole-app = Questo URL aprirebbe l’intera app, non solo questa pagina. Se è ciò che vuoi, rimuovi tutto da ? o # in poi.
 refusal-guest-link-also = Inizia ogni parte con una barra, come /assets.
 refusal-guest-link-methods = Indica metodi HTTP, come POST e PUT.
 refusal-guest-link-lifetime = Un link ospite può essere valido al massimo per { $count } giorni.

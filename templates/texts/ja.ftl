@@ -859,6 +859,8 @@ refusal-token-scope-missing = スコープを1つ以上選択してください�
 refusal-token-scope-role = スコープ { $scope } のトークンに必要なロールが、このアカウントにはありません。
 refusal-key-target = photos.example.com や files.example.com/dav のように、1つのアプリのアドレスを入力してください。
 refusal-key-targets = 指定できる部分は{ $count }個までで、すべて同じアプリのものである必要があります。
+refusal-target-character = パスに { $character } が含まれています。アプリによって解釈が異なるため、ページの名前を変更するか、上位のフォルダーを指定してください。
+refusal-target-ending = 「{ $name }」の末尾がピリオドまたは空白です。これを無視するアプリがあるため、名前を変更するか、上位のフォルダーを指定してください。
 refusal-key-not-accepted = { $own ->
     [true] このアプリではキーを使えません。アドレスを確認するか、管理者に許可を依頼してください。
    *[false] この対象には、keys = true のアクセスルールがありません。
@@ -878,7 +880,7 @@ refusal-guest-link-destination = { $own ->
    *[false] このURLにはブラウザを転送できません。URLがhttpsを使用し、そのホストとポートが web.redirect_domains に指定されている必要があります。
 }
 refusal-guest-link-url = https://photos.example.com/2026 のように、ページの完全なアドレスを入力してください。
-refusal-guest-link-whole-app = このリンクでは、このページだけでなくアプリ全体を開けてしまいます。それでよい場合は、? または # とそれ以降をすべて削除してください。
+refusal-guest-link-whole-app = この URL では、このページだけでなくアプリ全体を開けてしまいます。それでよい場合は、? または # とそれ以降をすべて削除してください。
 refusal-guest-link-also = /assets のように、各部分をスラッシュで始めてください。
 refusal-guest-link-methods = POSTやPUTなどのHTTPメソッドを指定してください。
 refusal-guest-link-lifetime = ゲストリンクの有効期間は最長{ $count }日です。

@@ -865,6 +865,8 @@ refusal-token-scope-missing = Kies minstens één recht.
 refusal-token-scope-role = Voor een token met het recht { $scope } is een rol nodig die dit account niet heeft.
 refusal-key-target = Vul het adres van één app in, zoals photos.example.com of files.example.com/dav.
 refusal-key-targets = Noem maximaal { $count } delen, allemaal van dezelfde app.
+refusal-target-character = Het pad bevat { $character }, wat apps verschillend lezen. Geef de pagina een andere naam of noem de bovenliggende map.
+refusal-target-ending = ‘{ $name }’ eindigt op een punt of een spatie, die sommige apps negeren. Wijzig de naam of noem de bovenliggende map.
 refusal-key-not-accepted = { $own ->
     [true] Deze app accepteert geen app-sleutels. Controleer het adres of vraag een beheerder om ze toe te staan.
    *[false] Geen enkele toegangsregel voor dit doel heeft keys = true.
@@ -884,7 +886,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Browsers mogen niet naar deze URL worden gestuurd. De URL moet https gebruiken, en web.redirect_domains moet de host en poort ervan noemen.
 }
 refusal-guest-link-url = Vul het volledige adres van een pagina in, zoals https://photos.example.com/2026.
-refusal-guest-link-whole-app = Deze link zou de hele app openen, niet alleen deze pagina. Wil je dat, verwijder dan alles vanaf de ? of #.
+refusal-guest-link-whole-app = Deze URL zou de hele app openen, niet alleen deze pagina. Wil je dat, verwijder dan alles vanaf de ? of #.
 refusal-guest-link-also = Begin elk deel met een schuine streep, zoals /assets.
 refusal-guest-link-methods = Noem HTTP-methoden, zoals POST en PUT.
 refusal-guest-link-lifetime = Een gastlink kan maximaal { $count } dagen geldig zijn.

@@ -879,6 +879,8 @@ refusal-token-scope-missing = Wybierz co najmniej jeden zakres.
 refusal-token-scope-role = Token z zakresem { $scope } wymaga roli, której to konto nie ma.
 refusal-key-target = Wpisz adres jednej aplikacji, na przykład photos.example.com lub files.example.com/dav.
 refusal-key-targets = Podaj najwyżej { $count } części, wszystkie z tej samej aplikacji.
+refusal-target-character = Ścieżka zawiera { $character }, co aplikacje odczytują na różne sposoby. Zmień nazwę strony lub podaj folder nadrzędny.
+refusal-target-ending = Nazwa „{ $name }” kończy się kropką lub spacją, którą niektóre aplikacje pomijają. Zmień ją lub podaj folder nadrzędny.
 refusal-key-not-accepted = { $own ->
     [true] Ta aplikacja nie przyjmuje kluczy aplikacji. Sprawdź adres lub poproś administratora, aby na nie zezwolił.
    *[false] Żadna reguła dostępu dla tego celu nie ma keys = true.
@@ -898,7 +900,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Nie wolno kierować przeglądarek pod ten adres URL. Musi on używać https, a web.redirect_domains musi zawierać jego host i port.
 }
 refusal-guest-link-url = Wpisz pełny adres strony, na przykład https://photos.example.com/2026.
-refusal-guest-link-whole-app = Ten link otworzyłby całą aplikację, a nie tylko tę stronę. Jeśli tego chcesz, usuń wszystko, począwszy od znaku ? lub #.
+refusal-guest-link-whole-app = Ten adres URL otworzyłby całą aplikację, a nie tylko tę stronę. Jeśli tego chcesz, usuń wszystko, począwszy od znaku ? lub #.
 refusal-guest-link-also = Zacznij każdą część od ukośnika, na przykład /assets.
 refusal-guest-link-methods = Podaj metody HTTP, na przykład POST i PUT.
 refusal-guest-link-lifetime = Link dla gości może być ważny najwyżej { $count } dni.

@@ -865,6 +865,8 @@ refusal-token-scope-missing = Escolha pelo menos um escopo.
 refusal-token-scope-role = Um token com o escopo { $scope } exige uma função que esta conta não tem.
 refusal-key-target = Digite o endereço de um único app, como photos.example.com ou files.example.com/dav.
 refusal-key-targets = Informe no máximo { $count } partes, todas do mesmo app.
+refusal-target-character = O caminho contém { $character }, que os apps interpretam de formas diferentes. Renomeie a página ou informe a pasta acima dela.
+refusal-target-ending = “{ $name }” termina com um ponto ou um espaço, que alguns apps ignoram. Mude o nome ou informe a pasta acima.
 refusal-key-not-accepted = { $own ->
     [true] Este app não aceita chaves de app. Verifique o endereço ou peça à administração que as permita.
    *[false] Nenhuma regra de acesso para este destino tem keys = true.
@@ -884,7 +886,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Os navegadores não podem ser enviados para este URL. Ele precisa usar https, e web.redirect_domains precisa conter o host e a porta dele.
 }
 refusal-guest-link-url = Digite o endereço completo de uma página, como https://photos.example.com/2026.
-refusal-guest-link-whole-app = Este link abriria o app inteiro, não só esta página. Se é isso que você quer, remova o ? ou # e tudo o que vem depois.
+refusal-guest-link-whole-app = Esta URL abriria o app inteiro, não só esta página. Se é isso que você quer, remova o ? ou # e tudo o que vem depois.
 refusal-guest-link-also = Comece cada parte com uma barra, como /assets.
 refusal-guest-link-methods = Informe métodos HTTP, como POST e PUT.
 refusal-guest-link-lifetime = Um link de visitante pode valer por no máximo { $count } dias.

@@ -865,6 +865,8 @@ refusal-token-scope-missing = En az bir kapsam seçin.
 refusal-token-scope-role = { $scope } kapsamına sahip bir belirteç için bu hesapta olmayan bir rol gerekir.
 refusal-key-target = Tek bir uygulamanın adresini girin, örneğin photos.example.com veya files.example.com/dav.
 refusal-key-targets = Hepsi aynı uygulamaya ait en fazla { $count } bölüm belirtin.
+refusal-target-character = Yol, uygulamaların farklı yorumladığı { $character } ifadesini içeriyor. Sayfayı yeniden adlandırın veya üst klasörü belirtin.
+refusal-target-ending = “{ $name }” adı, bazı uygulamaların yok saydığı bir nokta veya boşlukla bitiyor. Adı değiştirin veya üst klasörü belirtin.
 refusal-key-not-accepted = { $own ->
     [true] Bu uygulama, uygulama anahtarlarını kabul etmiyor. Adresi kontrol edin veya bir yöneticiden bunlara izin vermesini isteyin.
    *[false] Bu hedefin hiçbir erişim kuralında keys = true yok.
@@ -884,7 +886,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Tarayıcılar bu URL’ye yönlendirilemez. URL https kullanmalı, ana makinesi ve bağlantı noktası da web.redirect_domains içinde belirtilmelidir.
 }
 refusal-guest-link-url = Bir sayfanın tam adresini girin, örneğin https://photos.example.com/2026.
-refusal-guest-link-whole-app = Bu bağlantı yalnızca bu sayfayı değil, tüm uygulamayı açar. Bunu istiyorsanız ? veya # işaretini ve sonrasındaki her şeyi silin.
+refusal-guest-link-whole-app = Bu URL yalnızca bu sayfayı değil, tüm uygulamayı açar. Bunu istiyorsanız ? veya # işaretini ve sonrasındaki her şeyi silin.
 refusal-guest-link-also = Her bölüme eğik çizgiyle başlayın, örneğin /assets.
 refusal-guest-link-methods = POST ve PUT gibi HTTP yöntemleri belirtin.
 refusal-guest-link-lifetime = Misafir bağlantısı en fazla { $count } gün geçerli olabilir.

@@ -859,6 +859,8 @@ refusal-token-scope-missing = 请至少选择一个权限范围。
 refusal-token-scope-role = 权限范围为 { $scope } 的令牌需要此账号不具备的角色。
 refusal-key-target = 请输入一个应用的地址，例如 photos.example.com 或 files.example.com/dav。
 refusal-key-targets = 最多可指定 { $count } 个部分，且必须属于同一应用。
+refusal-target-character = 路径中含有 { $character }，不同应用对它的理解不同。请重命名该页面，或填写其上级文件夹。
+refusal-target-ending = “{ $name }”以句点或空格结尾，有些应用会将其忽略。请更改名称，或填写其上级文件夹。
 refusal-key-not-accepted = { $own ->
     [true] 此应用不接受应用密钥。请检查地址，或请管理员允许使用。
    *[false] 此目标的访问规则均未设置 keys = true。
@@ -878,7 +880,7 @@ refusal-guest-link-destination = { $own ->
    *[false] 不允许将浏览器转到此 URL。它必须使用 https，且其主机和端口必须列在 web.redirect_domains 中。
 }
 refusal-guest-link-url = 请输入页面的完整地址，例如 https://photos.example.com/2026。
-refusal-guest-link-whole-app = 此链接会开放整个应用，而不只是此页面。如果您确实想这样做，请删除 ? 或 # 及其后的所有内容。
+refusal-guest-link-whole-app = 此网址会开放整个应用，而不只是此页面。如果您确实想这样做，请删除 ? 或 # 及其后的所有内容。
 refusal-guest-link-also = 每个部分都须以斜杠开头，例如 /assets。
 refusal-guest-link-methods = 请指定 HTTP 方法，例如 POST 和 PUT。
 refusal-guest-link-lifetime = 访客链接的有效期最长为 { $count } 天。

@@ -16,7 +16,7 @@ use ipnet::IpNet;
 use percent_encoding::percent_decode_str;
 use sojourn_base::config::{AccessRule, Policy, Target};
 use sojourn_base::limits::REDIS_CHANNEL_BYTES_MAX;
-use sojourn_identity::access::{AccessDecision, AccessRules, AccessTarget, Subject, decide_access};
+use sojourn_identity::access::{AccessDecision, AccessRules, AccessTarget, Subject};
 use sojourn_identity::cookie::Signer;
 use sojourn_identity::factors::cbor::{Item, find_member};
 use sojourn_redis::keyspace::Glob;
@@ -202,7 +202,7 @@ pub fn forwarded(data: &[u8]) {
         let Ok(original) = OriginalRequest::from_headers(&headers, dialect, OWN_HOST) else {
             continue;
         };
-        let other = format!("{}/other", original.target.path().unwrap_or_default());
+        let other = format!("{}/other", original.target().path().unwrap_or_default());
         for (name, value) in [
             ("x-original-uri", other.clone()),
             ("x-forwarded-uri", other.clone()),
@@ -302,7 +302,7 @@ pub fn access(data: &[u8]) {
         return;
     };
     let Some(path) = target.path() else {
-        let decision = decide_access(&RULES, &Subject::assumed(None).opening(&target));
+        let decision = RULES.decide(&target.clone().into(), &Subject::assumed(None).into());
         let has_rules = target.host() == "app.example.com";
         assert_eq!(
             matches!(decision, AccessDecision::Ambiguous(_)),
@@ -325,7 +325,7 @@ pub fn access(data: &[u8]) {
         "the path is still encoded"
     );
     assert_eq!(target.host(), target.host().to_ascii_lowercase());
-    let decision = decide_access(&RULES, &Subject::assumed(None).opening(&target));
+    let decision = RULES.decide(&target.clone().into(), &Subject::assumed(None).into());
     assert!(
         !matches!(decision, AccessDecision::Pass | AccessDecision::Waits),
         "an anonymous request passed as a user"

@@ -2,11 +2,13 @@
 //!
 //! `bypass` tries to get past the access rules with requests that a service could read differently.
 //! `way_back` follows people to the sign-in page and back, and `other_domains` to hosts without the
-//! session cookie.
+//! session cookie. `table` pins all answers, and `agreement` compares them with `settings check`.
 
+mod agreement;
 mod bypass;
 mod conditions;
 mod envoy;
+mod journeys;
 mod other_domains;
 mod signed_identity;
 mod surfer;

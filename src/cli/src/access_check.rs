@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use clap::Args;
 use sojourn_control::SettingsRequest;
-use sojourn_control::protocol::{AccessCheck, AccessQuestion};
+use sojourn_control::protocol::{AccessCheck, AccessQuestion, AskedCredential};
 
 use super::app_profile::describe_rule;
 use super::output::{self, replace_control_chars};
@@ -24,6 +24,9 @@ pub(super) struct CheckArgs {
     /// IP address of the client, for rules with networks
     #[arg(long, value_name = "ADDRESS")]
     from: Option<IpAddr>,
+    /// What the user sends instead of a session's cookie: token, key, guest-link or agent
+    #[arg(long, value_name = "CREDENTIAL", requires = "user")]
+    with: Option<AskedCredential>,
     /// Print JSON
     #[arg(long)]
     json: bool,
@@ -36,6 +39,7 @@ impl CheckArgs {
             user,
             method,
             from,
+            with,
             json,
         } = self;
         let check: AccessCheck = common.call_node(SettingsRequest::Check(AccessQuestion {
@@ -43,6 +47,7 @@ impl CheckArgs {
             method,
             user,
             from,
+            with,
         }))?;
         if json {
             output::print_json(out, &check)?;

@@ -15,9 +15,9 @@ pub use sojourn_identity::apps::{OauthChange, OauthDetails};
 pub use sojourn_identity::keys::{GuestLinkRequest, KeyRequest};
 pub use sojourn_identity::passwords::{ExportedHash, HASH_SCHEMES};
 pub use sojourn_identity::settings::{
-    AccessCheck, AccessQuestion, AppChange, AppView, ChangedApp, ChosenFile, GroupChange,
-    GroupView, RuleView, SettingView, SettingsChange, SettingsEdit, SettingsView, ValueChange,
-    membership_edit,
+    AccessCheck, AccessQuestion, AppChange, AppView, AskedCredential, ChangedApp, ChosenFile,
+    GroupChange, GroupView, RuleView, SettingView, SettingsChange, SettingsEdit, SettingsView,
+    ValueChange, membership_edit,
 };
 pub use sojourn_identity::{
     AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, ChangeWay, Expiry,

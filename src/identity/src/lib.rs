@@ -25,7 +25,7 @@
 //!
 //! Decisions are pure functions beside the services: [`access`] for a request, `access::impact` for a
 //! change of the settings, [`restore`] for a backup. Four types are shared by all: [`Actor`],
-//! [`Permission`], [`Event`] and [`access::AccessRequest`].
+//! [`Permission`], [`Event`] and [`access::Subject`].
 //!
 //! # Decisions and their cost
 //!
@@ -154,7 +154,7 @@ pub use sessions::events::{
     Delivery, EventId, EventStream, SessionEventBuffer, StoredSessionEvent,
 };
 pub use sessions::list::{LiveSession, SessionList};
-pub use sessions::tickets::{Arrival, BindDigest, Tickets};
+pub use sessions::tickets::{Arrival, BindDigest, NewGuestCookie, Tickets};
 pub use sessions::user_agent::split_device_label;
 pub use sessions::{SessionGrant, Sessions};
 pub use settings::Settings;

@@ -282,8 +282,15 @@ impl Keys {
         }
         for has_use in [!is_restored, false] {
             let pressed = node.visitor().form(&self.link, &[]).await;
-            let has_ticket = pressed.headers().contains_key(LOCATION);
-            assert_eq!(has_ticket, has_use, "the link to {}", service.host);
+            let ticket = pressed.headers().get(LOCATION);
+            assert_eq!(ticket.is_some(), has_use, "the link to {}", service.host);
+            if let Some(ticket) = ticket {
+                let url = ticket.to_str().expect("read the location");
+                let (_, uri) = url.split_once(&service.host).expect("find the host");
+                let arrival = service.request(&node.visitor(), "GET", uri).send().await;
+                let arrived = arrival.expect("send the request");
+                assert!(arrived.headers().contains_key("set-cookie"), "{arrived:?}");
+            }
         }
     }
 }

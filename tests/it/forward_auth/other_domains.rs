@@ -112,14 +112,13 @@ async fn ticket_is_spent_even_if_it_misfits() {
     let mut other_browser = node.visitor();
     open(&mut other_browser, SHOP, "/").await;
     open(&mut shop, SHOP, "/").await;
-    for (mut jar, host, status) in [
-        (shop.clone(), WIKI, 302),
-        (other_browser, SHOP, 302),
-        // another redirect would go round in circles
-        (node.visitor(), SHOP, 403),
+    for (mut jar, host) in [
+        (shop.clone(), WIKI),
+        (other_browser, SHOP),
+        (node.visitor(), SHOP),
     ] {
         let ticket = fetch_ticket(&mut ada, &mut shop, SHOP).await;
-        assert_eq!(open(&mut jar, host, &ticket).await.status(), status);
+        assert_eq!(open(&mut jar, host, &ticket).await.status(), 302);
         assert_eq!(open(&mut shop, SHOP, &ticket).await.status(), 302);
         assert!(!has_host_cookie(&jar) && !has_host_cookie(&shop), "{host}");
     }
@@ -127,6 +126,20 @@ async fn ticket_is_spent_even_if_it_misfits() {
     node.pass(61);
     open(&mut shop, SHOP, &ticket).await;
     assert!(!has_host_cookie(&shop));
+}
+
+/// Further redirects would go round in circles.
+#[tokio::test]
+async fn browser_without_cookies_is_told_so() {
+    let node = node().await;
+    let mut ada = person(&node, "ada@example.com", &[]).await;
+    let ticket = fetch_ticket(&mut ada, &mut node.visitor(), SHOP).await;
+    let retry = open(&mut node.visitor(), SHOP, &ticket).await;
+    let retry = location(&retry).replace("https://shop.example.org", "");
+    let refused = open(&mut node.visitor(), SHOP, &retry).await;
+    assert_eq!(refused.status(), 403);
+    let page = refused.text().await.expect("read the page");
+    assert!(page.contains("did not send the cookie"), "{page}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -52,7 +52,7 @@ async fn redeem(browser: &mut TestBrowser, ticket: &str) -> Option<String> {
 }
 
 pub(super) async fn admit(mut browser: TestBrowser, link: &str) -> TestBrowser {
-    let ticket = press(&mut browser, link).await.expect("take a use");
+    let ticket = press(&mut browser, link).await.expect("get a ticket");
     redeem(&mut browser, &ticket).await.expect("get the cookie");
     browser
 }
@@ -75,7 +75,7 @@ async fn guest_opens_only_the_shared_paths() {
         );
     }
     assert_eq!(list(&node, "pass").await[0]["guest_link"]["uses_left"], 10);
-    let ticket = press(&mut guest, &link).await.expect("take a use");
+    let ticket = press(&mut guest, &link).await.expect("get a ticket");
     assert!(!ticket.contains("sjp_"), "{ticket}");
     let next = redeem(&mut guest, &ticket).await.expect("get the cookie");
     assert!(next.ends_with("/2026?sort=date"), "{next}");
@@ -108,6 +108,51 @@ async fn guest_opens_only_the_shared_paths() {
 }
 
 #[tokio::test]
+async fn paths_work_as_people_type_them() {
+    let node = node().await;
+    let mut ada = node.person_again(ADA).await;
+    let fields = [
+        ("url", "http://photos.example.com/Grüße 2026/"),
+        ("also", "/Summer 2026 /assets"),
+        ("days", "3"),
+        ("uses", "1"),
+    ];
+    let created = ada.form("/account/tokens/guest-link", &fields).await;
+    let link = path_of(&read_secret(&created.text().await.expect("read the page")));
+    let mut guest = node.visitor();
+    let ticket = press(&mut guest, &link).await.expect("get a ticket");
+    let page = redeem(&mut guest, &ticket).await.expect("get the cookie");
+    assert_eq!(page, "http://photos.example.com/Gr%C3%BC%C3%9Fe%202026/");
+    for (path, is_shared) in [
+        ("/Gr%C3%BC%C3%9Fe%202026/1.jpg", true),
+        ("/Summer%202026", true),
+        ("/assets/a.css", true),
+        ("/Summer", false),
+    ] {
+        assert_eq!(
+            passes(&guest, &format!("{PHOTOS}{path}")).await,
+            is_shared,
+            "{path}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn tickets_of_one_link_are_limited() {
+    let node = node().await;
+    let link = add(&node, ALBUM_URL, &["--uses", "2"]).await;
+    let mut guest = node.visitor();
+    let mut issued = 0;
+    // the minute may end in between
+    while press(&mut guest, &link).await.is_some() {
+        issued += 1;
+        assert!(issued <= 244);
+    }
+    assert!(issued >= 122);
+    assert_eq!(list(&node, "pass").await[0]["guest_link"]["uses_left"], 2);
+}
+
+#[tokio::test]
 async fn session_comes_before_a_guest_link() {
     let node = node().await;
     let link = add(&node, ALBUM_URL, &["--methods", "post"]).await;
@@ -126,7 +171,11 @@ async fn session_comes_before_a_guest_link() {
 async fn guest_ticket_works_once_at_its_host() {
     let node = node().await;
     let link = add(&node, ALBUM_URL, &[]).await;
-    let take = async || press(&mut node.visitor(), &link).await.expect("take a use");
+    let take = async || {
+        press(&mut node.visitor(), &link)
+            .await
+            .expect("get a ticket")
+    };
     let is_admitted = async |ticket: &str| redeem(&mut node.visitor(), ticket).await.is_some();
     let ticket = take().await;
     assert!(is_admitted(&ticket).await && !is_admitted(&ticket).await);
@@ -205,7 +254,10 @@ async fn guests_lose_access_with_the_link_or_its_maker() {
 async fn networks_apply_to_the_guest() {
     let node = node().await;
     let link = add(&node, "http://photos.example.com/office", &[]).await;
-    let guest = admit(node.visitor(), &link).await;
+    let mut guest = node.visitor();
+    let ticket = press(&mut guest, &link).await.expect("get a ticket");
+    let arrival = check(&guest, &ticket).header("x-forwarded-for", "10.1.2.3");
+    guest.send(arrival).await;
     for (address, expected) in [("10.1.2.3", 200), ("192.0.2.1", 403)] {
         let request = check(&guest, "photos.example.com/office").header("x-forwarded-for", address);
         assert_eq!(send(request).await.status(), expected, "{address}");
@@ -246,7 +298,20 @@ async fn useless_guest_links_are_refused() {
         (&["http://photos.example.com:8443/a"], "redirect_domains"),
         (&["photos.example.com/a"], "full URL"),
         (&["http://photos.example.com/#/album/7"], "whole app"),
-        (&["http://photos.example.com//a"], "full URL"),
+        (&[ALBUM_URL, "--also", "/?thumbnails=7"], "whole app"),
+        (
+            &["http://photos.example.com/index.php?album=7"],
+            "whole app",
+        ),
+        (&["http://photos.example.com/app/#/album/7"], "whole app"),
+        (&["http://photos.example.com//a"], "contains //"),
+        (&["http://photos.example.com/100%25.jpg"], "contains %"),
+        (&["http://photos.example.com/a;1"], "contains ;"),
+        (&[ALBUM_URL, "--also", "/assets/*"], "contains *"),
+        (
+            &["http://photos.example.com/Acme%20Inc./x"],
+            "ends with a dot",
+        ),
         (&["http://ada@photos.example.com/a"], "full URL"),
         (&[ALBUM_URL, "--also", "files.example.com/a"], "slash"),
         (&[ALBUM_URL, "--methods", "a b"], "methods"),

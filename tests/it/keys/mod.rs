@@ -179,6 +179,56 @@ async fn only_programs_are_asked_for_basic_credentials() {
 }
 
 #[tokio::test]
+async fn thunderbird_is_asked_for_its_key() {
+    const FIREFOX: &str = "Mozilla/5.0 (X11; Linux x86_64; rv:153.0) Gecko/20100101 Firefox/153.0";
+    let thunderbird = FIREFOX.replace("Firefox", "Thunderbird");
+    let node = node().await;
+    for (agent, method, mode, dest, is_asked) in [
+        (&*thunderbird, "PROPFIND", "no-cors", "empty", true),
+        (&thunderbird, "GET", "no-cors", "empty", true),
+        (&thunderbird, "GET", "navigate", "document", false),
+        (FIREFOX, "REPORT", "no-cors", "empty", true),
+        (FIREFOX, "PROPFIND", "cors", "empty", false),
+        (FIREFOX, "POST", "no-cors", "empty", false),
+        (FIREFOX, "GET", "no-cors", "image", false),
+    ] {
+        let request = check(&node.visitor(), &format!("{method} {PHOTOS}/calendar"))
+            .header("user-agent", agent)
+            .header("sec-fetch-site", "same-origin")
+            .header("sec-fetch-mode", mode)
+            .header("sec-fetch-dest", dest);
+        let response = send(request).await;
+        let challenge = response.headers().get(WWW_AUTHENTICATE);
+        let has_challenge = challenge.is_some_and(|it| it.as_bytes().starts_with(b"Basic "));
+        assert_eq!(has_challenge, is_asked, "{agent} {method} {mode} {dest}");
+    }
+}
+
+#[tokio::test]
+async fn key_opens_websockets_only_where_it_writes() {
+    let node = node().await;
+    let reads = ["--only", "GET,PROPFIND photos.example.com"];
+    let writes = ["--only", "PUT photos.example.com/inbox"];
+    let command = [
+        &["token", "add", ADA, "--name", "sync"],
+        &reads[..],
+        &writes,
+    ]
+    .concat();
+    let (partly, all) = (node.done(&command).await, add_key(&node, PHOTOS).await);
+    for (key, path, expected) in [
+        (&partly, "/live", 403),
+        (&partly, "/inbox/live", 200),
+        (&all, "/live", 200),
+    ] {
+        let request = check(&node.visitor(), &format!("{PHOTOS}{path}"))
+            .bearer_auth(key.trim())
+            .header("sec-websocket-version", "13");
+        assert_eq!(send(request).await.status(), expected, "{path}");
+    }
+}
+
+#[tokio::test]
 async fn key_opens_only_its_targets() {
     let node = node().await;
     let key = add_key(&node, "GET,MOVE,PUT photos.example.com/dav").await;
@@ -364,7 +414,12 @@ async fn useless_keys_are_refused() {
         (&["--only", "photos.example.com/vault"], "factor = 2"),
         (&["--only", "*.example.com"], "URL of one app"),
         (&["--only", "app:wiki"], "URL of one app"),
-        (&["--only", "photos.example.com/a/../b"], "URL of one app"),
+        (&["--only", "photos.example.com/a/../b"], "ends with a dot"),
+        (
+            &["--only", "https://photos.example.com/#/album/7"],
+            "whole app",
+        ),
+        (&["--only", "photos.example.com?album=7"], "whole app"),
         (&["--only", ""], "URL of one app"),
         (
             &["--only", PHOTOS, "--only", "files.example.com"],

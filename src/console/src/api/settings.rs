@@ -93,6 +93,7 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
         ("user" = Option<String>, Query, description = "an email address or a user name; without it, somebody who is not signed in"),
         ("method" = Option<String>, Query, description = "the method of the request; by default `GET`"),
         ("from" = Option<String>, Query, description = "the client's IP address, for rules with `networks` or `public_networks`"),
+        ("with" = Option<String>, Query, description = "what the user sends instead of a session's cookie: `token`, `key`, `guest-link` or `agent`"),
     ),
     responses(
         (status = 200, description = "the answer, also if it is no", body = AccessCheck),
@@ -110,8 +111,14 @@ pub async fn check(context: &WebContext, request: &Request) -> Result<HttpRespon
             field: "from",
             message: "This is not an IP address.".into(),
         })?;
+    let with = Some(query.text("with")?).filter(|with| !with.is_empty());
+    let with = with.map(str::parse).transpose();
     let question = AccessQuestion {
         from,
+        with: with.map_err(|why: &'static str| Error::Invalid {
+            field: "with",
+            message: why.into(),
+        })?,
         url: query.text("url")?.to_owned(),
         method: query.text("method")?.to_owned(),
         user: Some(query.text("user")?.to_owned()).filter(|user| !user.is_empty()),

@@ -157,6 +157,7 @@ impl Question {
         };
         let question = AccessQuestion {
             from,
+            with: None,
             url: app
                 .and_then(|app| Site::of_app(&app.name))
                 .map_or_else(|| self.url.clone(), |site| site.to_string()),
@@ -327,6 +328,9 @@ fn word_verdict(reason: AccessReason, name: &str, place: &str) -> String {
         }
         AccessReason::RuleNeedsSecondFactor => {
             format!("Not yet. {name} must add a second factor to open {place}.")
+        }
+        AccessReason::CredentialRefused => {
+            format!("No. {name} can open {place} only in a browser.")
         }
         AccessReason::Ambiguous => "No. This request is refused for everyone.".to_owned(),
     }

@@ -15,6 +15,7 @@
 //! spellings of its path, but never opens them; `path_variants` lists the spellings. Deliberately
 //! absent: an order of rules, regular expressions.
 //!
+//! `decision` decides about a `request` and its caller, for every credential.
 //! The rules that match a request are its `ruling`. It decides for one user, and gives the `audience`: all
 //! who pass. `clients` finds the ruling for a sign-in to an OIDC client, and `site_rules` keeps the rules
 //! of one host. `permits` applies one rule's conditions to a `subject`. `stored_rule` is how the cluster keeps a rule.
@@ -22,11 +23,12 @@
 
 pub(crate) mod audience;
 pub(crate) mod clients;
+mod decision;
 pub(crate) mod impact;
 mod options_view;
 mod path_variants;
 mod permits;
-pub(crate) mod request;
+mod request;
 pub(crate) mod ruling;
 mod site_rules;
 pub(super) mod stored_rule;
@@ -38,9 +40,10 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 pub(crate) use audience::common_networks;
 pub use audience::{Audience, AudienceView};
 pub use clients::{AppAccess, OidcClient, is_on_device, split_web_uri};
+pub use decision::{Caller, Fit};
 pub use options_view::OptionsView;
 use percent_encoding::percent_decode_str;
-pub use request::{AccessRequest, Resource};
+pub use request::{ClientHeaders, ServiceRequest, encode_typed_url};
 pub use ruling::Ruling;
 use ruling::{RuleMatch, RuleMatches};
 use site_rules::{PathMatch, SiteRules};
@@ -66,6 +69,7 @@ pub enum Ambiguity {
     Host,
     Path,
     Method,
+    MethodOverride,
 }
 
 /// Whether a request may pass. Later variants are stricter than earlier ones.
@@ -85,6 +89,8 @@ pub enum AccessDecision {
     OutsideNetworks,
     /// No.
     Forbidden,
+    /// No: the credential was not made for this request.
+    NotCovered,
     /// No: this part of the request is ambiguous.
     Ambiguous(Ambiguity),
 }
@@ -531,16 +537,6 @@ impl AccessRules {
             Err(Ambiguity::Path)
         }
     }
-}
-
-/// Whether a request may pass. The strictest applicable rule decides.
-#[inline]
-pub fn decide_access(rules: &AccessRules, request: &AccessRequest<'_>) -> AccessDecision {
-    let ruling = match request.target {
-        Resource::Url(target) => rules.rule_on(target),
-        Resource::Client(client, redirect_uri) => rules.rule_on_sign_in(client, redirect_uri),
-    };
-    ruling.decide(&request.subject)
 }
 
 #[cfg(test)]

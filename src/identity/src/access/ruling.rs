@@ -8,7 +8,7 @@ use sojourn_base::logging::LogLimit;
 
 use super::audience::Audience;
 use super::permits::{admits_anonymously, decide_by_identity};
-use super::subject::{Credential, Subject};
+use super::subject::Subject;
 use super::{AccessDecision, Ambiguity};
 use crate::User;
 
@@ -51,14 +51,10 @@ impl<'r> RuleMatch<'r> {
     }
 
     fn decide(self, subject: &Subject<'_>) -> AccessDecision {
-        let is_delegated = matches!(
-            subject.credential,
-            Credential::Key { .. } | Credential::GuestPass { .. } | Credential::Agent { .. }
-        );
         let rule = match (self, subject.user) {
             (Self::Ambiguous(part), _) => return AccessDecision::Ambiguous(part),
             (Self::NoRuleForPath, _) => return AccessDecision::Forbidden,
-            (Self::NoRuleForHost | Self::PeopleOnly(_), _) if is_delegated => {
+            (Self::NoRuleForHost | Self::PeopleOnly(_), _) if subject.credential.is_delegated() => {
                 return AccessDecision::Forbidden;
             }
             (Self::NoRuleForHost, None) => return AccessDecision::SignInRequired,
@@ -128,6 +124,12 @@ impl<'r> Ruling<'r> {
     /// Whether an agent can pass here, if its user does.
     pub fn accepts_agents(&self) -> bool {
         self.accepts(&Who::Agent)
+    }
+
+    /// Whether somebody can pass here whom the service does not know: anyone, an office or a guest.
+    pub fn admits_strangers(&self) -> bool {
+        let admits = |who| self.rules().any(|rule| rule.policy.admits(&who));
+        admits(Who::Anyone) || admits(Who::Guest)
     }
 
     /// These rules with only their permits for signed-in people.

@@ -46,6 +46,16 @@ pub enum Credential {
     },
 }
 
+impl Credential {
+    /// Whether a user has handed it to a program or a guest. It passes only rules that name its kind.
+    pub fn is_delegated(self) -> bool {
+        matches!(
+            self,
+            Self::Key { .. } | Self::GuestPass { .. } | Self::Agent { .. }
+        )
+    }
+}
+
 impl<'a> Subject<'a> {
     /// For the question whether a user could enter, outside a request of theirs to that target.
     pub fn assumed(user: Option<&'a User>) -> Self {

@@ -46,10 +46,9 @@ fn decide(
     user: Option<&User>,
 ) -> AccessDecision {
     match AccessTarget::parse(host, path, Some(method)) {
-        Ok(target) => decide_access(
-            &AccessRules::new(rules),
-            &Subject::assumed(user).opening(&target),
-        ),
+        Ok(target) => {
+            AccessRules::new(rules).decide(&target.into(), &Subject::assumed(user).into())
+        }
         Err(ambiguous) => AccessDecision::Ambiguous(ambiguous),
     }
 }
@@ -340,10 +339,7 @@ fn method_is_required_if_a_rule_names_one() {
     ] {
         let target = AccessTarget::parse("app.example.com", path, None).expect("parse the target");
         assert_eq!(
-            decide_access(
-                &AccessRules::new(&rules()),
-                &Subject::assumed(None).opening(&target)
-            ),
+            AccessRules::new(&rules()).decide(&target.into(), &Subject::assumed(None).into()),
             expected,
             "{path}"
         );

@@ -5,9 +5,7 @@ use std::sync::Arc;
 use sojourn_base::config::Demand;
 use sojourn_store::state::User;
 
-use crate::access;
-use crate::access::request::AccessRequest;
-use crate::access::{AccessDecision, AccessTarget, Subject};
+use crate::access::{AccessDecision, AccessTarget, Caller, ServiceRequest, Subject};
 use crate::local::live_config::LiveConfig;
 
 /// Decides who may reach a service.
@@ -16,23 +14,23 @@ pub struct AccessControl {
 }
 
 impl AccessControl {
-    /// Whether a request may pass. Forward auth and OIDC both ask here.
-    pub fn decide(&self, request: &AccessRequest<'_>) -> AccessDecision {
-        access::decide_access(&self.config.load().access_rules, request)
+    /// Whether a request may reach a service.
+    pub fn decide(&self, request: &ServiceRequest<'_>, caller: &Caller<'_>) -> AccessDecision {
+        self.config.load().access_rules.decide(request, caller)
     }
 
-    /// How a person must have authenticated for a request to this target.
-    pub fn demand(&self, target: &AccessTarget<'_>) -> Demand {
-        self.config.load().access_rules.rule_on(target).demand()
+    /// How a person must have authenticated for a request.
+    pub fn demand(&self, request: &ServiceRequest<'_>) -> Demand {
+        let rules = &self.config.load().access_rules;
+        rules.rule_on_request(request).demand()
     }
 
     /// How a user must have authenticated to open a URL. Nothing, if no authentication would let them in.
     pub fn demand_at(&self, url: &str, user: &User) -> Demand {
-        let could_pass = |target: &AccessTarget<'_>| {
-            self.decide(&Subject::assumed(Some(user)).opening(target)) == AccessDecision::Pass
-        };
-        let target = AccessTarget::of_url(url).ok().filter(could_pass);
-        target.map_or_else(Demand::default, |target| self.demand(&target))
+        let caller = Subject::assumed(Some(user)).into();
+        let request = AccessTarget::of_url(url).ok().map(ServiceRequest::from);
+        let request = request.filter(|it| self.decide(it, &caller) == AccessDecision::Pass);
+        request.map_or_else(Demand::default, |request| self.demand(&request))
     }
 
     /// Whether the rules for a target have `keys`.
@@ -44,13 +42,10 @@ impl AccessControl {
             .accepts_keys()
     }
 
-    /// Whether the rules for a target have `passes`.
-    pub fn accepts_passes(&self, target: &AccessTarget<'_>) -> bool {
-        self.config
-            .load()
-            .access_rules
-            .rule_on(target)
-            .accepts_passes()
+    /// Whether the rules for a target let somebody pass whom the service does not know.
+    pub fn admits_strangers(&self, target: &AccessTarget<'_>) -> bool {
+        let rules = &self.config.load().access_rules;
+        rules.rule_on(target).admits_strangers()
     }
 
     /// Whether the service at a host gets a signed identity. `host` is as [`AccessTarget::host`] returns it.

@@ -46,12 +46,14 @@ pub(crate) enum Admission {
         max_age_secs: Option<i64>,
         browser: BindDigest,
     },
-    /// A use of a guest link. It is bound to no browser, because it signs nobody in.
+    /// A use of a guest link that is taken already, until the cluster has `USES_ON_ARRIVAL`.
     Guest {
         link_id: String,
         digest: [u8; 32],
         expires_at: Millis,
     },
+    /// The digest of a guest link. The ticket is bound to no browser, because it signs nobody in.
+    GuestLink([u8; 32]),
 }
 
 /// The digest of the bind cookie, a random value that identifies a browser at one host.
@@ -82,18 +84,22 @@ pub enum Arrival {
         host_cookie: String,
         max_age_secs: Option<i64>,
     },
-    /// The value and the lifetime of the cookie for one guest link.
-    Guest {
-        link_id: String,
-        cookie: String,
-        max_age_secs: i64,
-    },
-    /// The ticket needs a bind cookie, and the browser sent none. Another try would end the same way.
+    Guest(NewGuestCookie),
+    /// The digest of a guest link, for [`crate::keys::Keys::admit_guest`].
+    GuestLink([u8; 32]),
+    /// The ticket needs a bind cookie, and the browser sent none.
     CookiesMissing,
     /// The ticket was made for another host or browser.
     Misdirected,
     /// The ticket is malformed, has expired, or was used before.
     Invalid,
+}
+
+/// The cookie for one guest link.
+pub struct NewGuestCookie {
+    pub link_id: String,
+    pub value: String,
+    pub max_age_secs: i64,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -113,7 +119,7 @@ pub struct Tickets {
     pub(crate) log: Arc<dyn ReplicatedLog>,
     pub(crate) config: Arc<LiveConfig>,
     pub(crate) sealer: Arc<Sealer>,
-    /// The present minute, and how many tickets each user has got in it from this node.
+    /// The present minute, and how many tickets each user and each guest link has got in it from this node.
     pub(crate) issued: Mutex<(Millis, HashMap<String, u32>)>,
 }
 
@@ -135,7 +141,7 @@ impl Tickets {
         browser: BindDigest,
     ) -> Result<String> {
         let (user, session) = visitor.require_account_cookie()?;
-        self.count_ticket(&user.id)?;
+        self.count_ticket(&user.id, limits::TICKETS_PER_MINUTE_MAX)?;
         let is_remembered = session.meta().remember();
         let admission = Admission::Session {
             session_cookie: self.config.load().signer.sign(&session.sid),
@@ -187,23 +193,20 @@ impl Tickets {
                 link_id,
                 digest,
                 expires_at,
-            } => Arrival::Guest {
-                link_id,
-                cookie: self.seal_guest_cookie(ticket.host, digest),
-                max_age_secs: expires_at.saturating_sub(self.log.now()).max(0) / 1_000,
-            },
+            } => Arrival::Guest(self.seal_guest_cookie(ticket.host, link_id, digest, expires_at)),
+            Admission::GuestLink(digest) => Arrival::GuestLink(digest),
         })
     }
 
     /// Each ticket causes a write, and its use is remembered. So nobody gets any number of them.
-    fn count_ticket(&self, user: &str) -> Result<()> {
+    pub(crate) fn count_ticket(&self, holder: &str, per_minute_max: u32) -> Result<()> {
         let minute = self.log.now() / 60_000;
         let mut issued = self.issued.lock();
         if issued.0 != minute {
             *issued = (minute, HashMap::new());
         }
-        let count = issued.1.entry(user.to_owned()).or_default();
-        if *count == limits::TICKETS_PER_MINUTE_MAX {
+        let count = issued.1.entry(holder.to_owned()).or_default();
+        if *count >= per_minute_max {
             return Err(Error::RateLimited {
                 retry_after_secs: 60,
             });
@@ -247,11 +250,21 @@ impl Tickets {
         self.sealer.seal(Purpose::HostCookie, lifetime, &cookie)
     }
 
-    fn seal_guest_cookie(&self, host: String, digest: [u8; 32]) -> String {
+    pub(crate) fn seal_guest_cookie(
+        &self,
+        host: String,
+        link_id: String,
+        digest: [u8; 32],
+        expires_at: Millis,
+    ) -> NewGuestCookie {
         // the link's own deadline applies
         let lifetime = limits::GUEST_LINK_LIFETIME_MAX;
         let cookie = GuestCookie { host, digest };
-        self.sealer.seal(Purpose::GuestCookie, lifetime, &cookie)
+        NewGuestCookie {
+            link_id,
+            value: self.sealer.seal(Purpose::GuestCookie, lifetime, &cookie),
+            max_age_secs: expires_at.saturating_sub(self.log.now()).max(0) / 1_000,
+        }
     }
 
     /// The digest of the guest link in a cookie; `None` if that is forged or belongs to another host.

@@ -2,7 +2,6 @@
 
 use std::net::IpAddr;
 
-use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{AppConfig, SettingValues, Site, Target};
@@ -14,16 +13,15 @@ use utoipa::ToSchema;
 use super::Settings;
 use super::access_step::AccessStep;
 use super::apps::find_named_app;
-use super::explain_conditions::{Circumstances, list_condition_steps};
+use super::explain_conditions::{Circumstances, describe_proxy_address, list_condition_steps};
+use super::explain_credentials::AskedCredential;
 use super::views::RuleView;
 use crate::User;
 use crate::access::impact::rule_on_app;
 use crate::access::{
-    AccessDecision, AccessRules, AccessTarget, Credential, Ruling, Subject, split_web_uri,
+    AccessDecision, AccessRules, AccessTarget, ClientHeaders, Credential, Ruling, ServiceRequest,
+    Subject, encode_typed_url, split_web_uri,
 };
-
-/// What a browser encodes in a path, besides all that is not ASCII.
-const ENCODED: &AsciiSet = &CONTROLS.add(b' ');
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccessQuestion {
@@ -36,6 +34,9 @@ pub struct AccessQuestion {
     /// The client's IP address; `None` is in no network.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<IpAddr>,
+    /// What the user sends; `None`: the cookie of a session.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub with: Option<AskedCredential>,
 }
 
 /// Whether a person may open something, and why.
@@ -75,6 +76,8 @@ pub enum AccessReason {
     AddressUnknown,
     /// A rule has `factor = 2`, and the account has no second factor.
     RuleNeedsSecondFactor,
+    /// The user could open it in a browser, but not with the credential that the question names.
+    CredentialRefused,
 }
 
 impl Settings {
@@ -95,7 +98,14 @@ impl Settings {
             None => false,
         };
         let settings = self.config.active.load_full();
-        let (ruling, clients) = find_ruling(question, &values, &settings.access_rules)?;
+        let rules = &settings.access_rules;
+        let url = complete_url(&question.url);
+        let method = question.method.to_ascii_uppercase();
+        let Asked {
+            request,
+            ruling,
+            clients,
+        } = find_asked(question, &url, &method, &values, rules)?;
         // such sessions are not signed in anywhere
         let signed_in = user
             .as_deref()
@@ -105,12 +115,26 @@ impl Settings {
             None => None,
         };
         let from = question.from.map(|it| it.to_canonical());
+        // a proxy's own address is in no network, as in `Request::address_for_rules`
+        let proxies = &settings.web.trusted_proxies;
+        let proxy = from.filter(|from| proxies.iter().any(|it| it.contains(from)));
         let known = Circumstances {
-            from,
+            from: from.filter(|_| proxy.is_none()),
             has_second_factor,
         };
-        let decision = ruling.decide(&best_session(signed_in, known, self.log.now()));
-        let reason = find_reason(decision, &ruling, user.as_deref(), from);
+        let decide = |subject: Subject<'_>| match &request {
+            Some(request) => rules.decide(request, &subject.into()),
+            None => ruling.decide(&subject),
+        };
+        let session = best_session(signed_in, known, self.log.now());
+        let decision = decide(question.with.map_or(session, |it| it.replace(session)));
+        let reason = match (decision, decide(session)) {
+            (AccessDecision::Forbidden, AccessDecision::Pass | AccessDecision::PassAnonymous) => {
+                AccessReason::CredentialRefused
+            }
+            // a credential passes or fails for the same reason as its user
+            (_, of_session) => find_reason(of_session, &ruling, user.as_deref(), from),
+        };
         let mut steps = list_steps(reason, &ruling, user.as_deref(), lacks_factor);
         if let Some(options) = ruling
             .audience()
@@ -119,12 +143,25 @@ impl Settings {
         {
             steps.extend(list_condition_steps(&options, known));
         }
+        let mut message = describe(reason, &ruling, user.as_deref());
+        if let Some(with) = question
+            .with
+            .filter(|_| reason == AccessReason::CredentialRefused)
+        {
+            let step = with.describe_refusal(&ruling);
+            message = format!("{}: {}", step.summary, step.detail);
+            steps.push(step);
+        }
+        if let Some(step) = proxy.and_then(|proxy| describe_proxy_address(&ruling, proxy)) {
+            message = format!("{message}; {}", step.summary);
+            steps.push(step);
+        }
         Ok(AccessCheck {
             allowed: matches!(
                 decision,
                 AccessDecision::Pass | AccessDecision::PassAnonymous
             ),
-            message: describe(reason, &ruling, user.as_deref()),
+            message,
             rules: ruling.rules().map(RuleView::of).collect(),
             steps,
             reason,
@@ -148,35 +185,67 @@ fn best_session(user: Option<&User>, known: Circumstances, now: Millis) -> Subje
     }
 }
 
-/// Also returns the names of the clients on the host of a URL.
-fn find_ruling<'r>(
+/// What a question is about.
+struct Asked<'a> {
+    /// `None` for the sign-in to an app, and for a request that is refused whatever the rules say.
+    request: Option<ServiceRequest<'a>>,
+    ruling: Ruling<'a>,
+    /// The names of the clients on the host of a URL.
+    clients: Vec<String>,
+}
+
+/// The URL that a browser requests if this is typed into it.
+fn complete_url(typed: &str) -> String {
+    let encoded = encode_typed_url(typed);
+    let (url, _fragment) = encoded.split_once('#').unwrap_or((&encoded, ""));
+    let Some((host, path)) = split_web_uri(url) else {
+        return complete_url(&format!("https://{url}"));
+    };
+    let (_, query) = url.split_once('?').unwrap_or_default();
+    format!("https://{host}{path}?{query}")
+}
+
+fn find_asked<'a>(
     question: &AccessQuestion,
+    url: &'a str,
+    method: &'a str,
     values: &SettingValues,
-    rules: &'r AccessRules,
-) -> Result<(Ruling<'r>, Vec<String>)> {
-    let text = question.url.trim();
+    rules: &'a AccessRules,
+) -> Result<Asked<'a>> {
     let invalid = || Error::Invalid {
         field: "url",
         message: text!("refusal-check-url"),
     };
-    if let Some(app) = find_app(text, values)? {
-        return Ok((rule_on_app(rules, &app).ok_or_else(invalid)?, Vec::new()));
+    let app = find_app(question.url.trim(), values)?;
+    if question.with.is_some() && (app.is_some() || question.user.is_none()) {
+        return Err(Error::Invalid {
+            field: "with",
+            message: "A credential belongs to a user, and opens a URL. Name both.".into(),
+        });
     }
-    let scheme = if split_web_uri(text).is_some() {
-        ""
-    } else {
-        "https://"
-    };
-    let url = format!("{scheme}{}", utf8_percent_encode(text, ENCODED));
-    let (host, path) = split_web_uri(&url).ok_or_else(invalid)?;
+    if let Some(app) = app {
+        return Ok(Asked {
+            request: None,
+            ruling: rule_on_app(rules, &app).ok_or_else(invalid)?,
+            clients: Vec::new(),
+        });
+    }
+    let (host, _) = split_web_uri(url).ok_or_else(invalid)?;
+    let uri = &url["https://".len() + host.len()..];
     let site = AccessTarget::parse(host, "/", None).map_err(|_| invalid())?;
     let site = Site::Host(site.host().to_owned());
-    let method = Some(question.method.to_ascii_uppercase()).filter(|it| !it.is_empty());
-    let target = AccessTarget::parse(host, path, Some(method.as_deref().unwrap_or("GET")));
+    let method = Some(if method.is_empty() { "GET" } else { method });
+    let request = ServiceRequest::parse(host, uri, method, &ClientHeaders::default());
     let apps = values.to_apps().into_iter();
     let clients = apps.filter(|app| app.is_client() && app.sites().contains(&site));
-    let ruling = target.map_or_else(Ruling::from, |target| rules.rule_on(&target));
-    Ok((ruling, clients.map(|app| app.name).collect()))
+    Ok(Asked {
+        ruling: match &request {
+            Ok(request) => rules.rule_on_request(request),
+            Err(part) => Ruling::from(*part),
+        },
+        request: request.ok(),
+        clients: clients.map(|app| app.name).collect(),
+    })
 }
 
 fn find_app(text: &str, values: &SettingValues) -> Result<Option<AppConfig>> {
@@ -204,7 +273,7 @@ fn find_reason(
         (AccessDecision::Forbidden, _) if ruling.lacks_rule_for_path() => {
             AccessReason::NoRuleForPath
         }
-        (AccessDecision::Forbidden, _) => AccessReason::NotMember,
+        (AccessDecision::Forbidden | AccessDecision::NotCovered, _) => AccessReason::NotMember,
         (AccessDecision::OutsideNetworks, _) if from.is_some() => AccessReason::OutsideNetworks,
         (AccessDecision::OutsideNetworks, _) => AccessReason::AddressUnknown,
         (AccessDecision::ProofRequired, _) => AccessReason::RuleNeedsSecondFactor,
@@ -231,7 +300,9 @@ fn describe(reason: AccessReason, ruling: &Ruling<'_>, user: Option<&User>) -> S
     match reason {
         AccessReason::Public => "it is public".to_owned(),
         AccessReason::NoRule => "no rule applies, so it is open to every approved user".to_owned(),
-        AccessReason::ApprovedUser => format!("it is open to {audience}"),
+        AccessReason::ApprovedUser | AccessReason::CredentialRefused => {
+            format!("it is open to {audience}")
+        }
         AccessReason::Member | AccessReason::NotMember => {
             format!("it is open to {audience}, and {who} is in {groups}")
         }

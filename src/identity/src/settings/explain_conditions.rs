@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use sojourn_base::config::RuleOptions;
 
 use super::access_step::AccessStep;
-use crate::access::OptionsView;
+use crate::access::{OptionsView, Ruling};
 
 /// What the check knows of the person and the request.
 #[derive(Debug, Clone, Copy)]
@@ -58,4 +58,13 @@ pub(super) fn list_condition_steps(options: &RuleOptions, known: Circumstances) 
         ));
     }
     steps
+}
+
+/// The step for an address in `web.trusted_proxies`; `None` if no rule depends on the address.
+pub(super) fn describe_proxy_address(ruling: &Ruling<'_>, proxy: IpAddr) -> Option<AccessStep> {
+    let mut permits = ruling.rules().flat_map(|rule| &rule.policy.permits);
+    permits.any(|it| it.networks().is_some()).then(|| {
+        let summary = format!("{proxy} is in web.trusted_proxies, so it is in no network");
+        AccessStep::new(false, summary, "list only proxies in that setting")
+    })
 }

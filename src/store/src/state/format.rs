@@ -69,6 +69,8 @@ pub const AGENTS: u32 = 9;
 pub const AGENT_SERVERS: u32 = 10;
 /// A grant remembers when each of its recent refresh tokens was replaced.
 pub const REFRESH_TIMES: u32 = 10;
+/// The use of a guest link is taken when its ticket arrives at the host.
+pub const USES_ON_ARRIVAL: u32 = 10;
 /// The leader tells a follower that it has refused a transaction as a whole.
 pub const REFUSED_TRANSACTIONS: u32 = 10;
 /// Queued events of the audit log lose their personal data if their account was forgotten meanwhile.

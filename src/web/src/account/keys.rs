@@ -49,7 +49,7 @@ pub async fn create_key(context: &WebContext, owner: &Owner<'_>) -> Result<HttpR
     };
     let request = KeyRequest {
         name: page.name.clone(),
-        only: split_words(&page.only),
+        only: split_targets(&page.only),
         lifetime_ms: parse_lifetime(&page.expires)?,
     };
     let maker = Maker::Owner(owner, &owner.client);
@@ -96,7 +96,7 @@ impl GuestLinkPage {
         GuestLinkRequest {
             name: self.name.clone(),
             url: self.url.clone(),
-            also: split_words(&self.also),
+            also: split_targets(&self.also),
             methods: Vec::new(),
             lifetime_ms: self.days.saturating_mul(DAY_MS),
             // 0 is refused with a message that names the range
@@ -138,6 +138,19 @@ pub async fn create_guest_link(context: &WebContext, owner: &Owner<'_>) -> Resul
     }
 }
 
-fn split_words(text: &str) -> Vec<String> {
-    text.split_whitespace().map(str::to_owned).collect()
+/// Splits at the blanks between targets, and keeps those in a path: `/Summer 2026 /assets` are two.
+fn split_targets(text: &str) -> Vec<String> {
+    let mut targets: Vec<String> = Vec::new();
+    for word in text.split_whitespace() {
+        let before_slash = word.split_once('/').map(|(start, _)| start);
+        let begins_target = before_slash.is_some_and(|it| it.is_empty() || it.contains(['.', ':']));
+        match targets.last_mut() {
+            Some(last) if !begins_target && last.replace("://", "").contains('/') => {
+                last.push(' ');
+                last.push_str(word);
+            }
+            _ => targets.push(word.to_owned()),
+        }
+    }
+    targets
 }

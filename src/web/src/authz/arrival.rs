@@ -5,44 +5,48 @@
 //! ticket. The path is fixed: otherwise an attacker could send a victim's ticket to a page that leaks it.
 
 use hyper::StatusCode;
-use hyper::header::{self, HeaderValue};
 use sojourn_base::config::Demand;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::Result;
+use sojourn_base::limits;
+use sojourn_identity::keys::GuestArrival;
 use sojourn_identity::{Arrival, Event};
 
-use super::arrival_url::ARRIVAL_PATH;
-use super::original_request::OriginalRequest;
-use super::other_domains::{self, host_cookie_name};
-use super::{ProxyDialect, denied_page, guests, requested_sign_in_page};
-use crate::server::form::Form;
+use super::arrival_url::{ARRIVAL_PATH, ArrivalQuery, retry_url};
+use super::check::Check;
+use super::denied_page::{self, AccessDeniedPage};
+use super::dialect::ProxyDialect;
+use super::guest_cookies;
+use super::other_domains::{Binding, host_cookie_name, needs_ticket, read_binds};
+use super::referral::{Missing, redirect, requested_sign_in_page, with_location};
 use crate::server::response;
 use crate::signin::enter_link::enter_path;
-use crate::{HttpResponse, ProblemDetails, Request, WebContext};
+use crate::{HttpResponse, ProblemDetails};
 
-/// Answers a proxy that asks about [`ARRIVAL_PATH`]. Query of the original request: `ticket`, `to`.
-pub(super) async fn receive(
-    context: &WebContext,
-    request: &Request,
-    original: &OriginalRequest<'_>,
-    dialect: ProxyDialect,
-) -> Result<HttpResponse> {
+/// Answers a proxy that asks about [`ARRIVAL_PATH`].
+pub(super) async fn receive(check: &Check<'_>) -> Result<HttpResponse> {
+    let Check {
+        context, request, ..
+    } = *check;
     let settings = &context.settings;
-    let is_shown_to_browser = match dialect {
-        ProxyDialect::ForwardAuth => true,
-        ProxyDialect::Verify => requested_sign_in_page(context, request, "").is_some(),
-        ProxyDialect::AuthRequest | ProxyDialect::OAuth2 => false,
-    };
-    if !is_shown_to_browser {
-        return leave_ticket_unused(context, original);
+    let query = ArrivalQuery::parse(check.original.query());
+    let to = check.original.url_of(&query.to, settings);
+    if !is_shown_to_browser(check) {
+        return leave_ticket_unused(check, &query, &to);
     }
-    // an unreadable query is answered like an invalid ticket
-    let query = Form::parse(original.query().as_bytes()).ok();
-    let field = |name| query.as_ref().map_or("", |query| query.raw(name));
-    let to = original.url_of(plain_path(field("to")), settings);
-    let host = original.target.host();
-    let binds = other_domains::read_binds(request, settings);
-    let tickets = &context.identity.tickets;
-    match tickets.redeem(field("ticket"), host, &binds).await? {
+    let host = check.host();
+    let binds = read_binds(request, settings);
+    if query.is_retry && binds.is_empty() {
+        return Ok(show(check, &denied_page::cookies_missing(host)));
+    }
+    let onward = || {
+        if query.signs_in && needs_ticket(context, &to) {
+            fetch_ticket(check, &to)
+        } else {
+            redirect(&to)
+        }
+    };
+    let identity = &context.identity;
+    match identity.tickets.redeem(&query.ticket, host, &binds).await? {
         Arrival::Session {
             host_cookie,
             max_age_secs,
@@ -50,69 +54,70 @@ pub(super) async fn receive(
             let name = host_cookie_name(settings);
             response::set_host_cookie(redirect(&to)?, settings, name, &host_cookie, max_age_secs)
         }
-        Arrival::Guest {
-            link_id,
-            cookie,
-            max_age_secs,
-        } => {
-            let name = format!("{}{link_id}", guests::cookie_prefix(settings));
-            response::set_host_cookie(redirect(&to)?, settings, &name, &cookie, Some(max_age_secs))
+        Arrival::Guest(cookie) => guest_cookies::set(onward()?, settings, &cookie),
+        Arrival::GuestLink(digest) => {
+            let cookies = guest_cookies::list(request, settings);
+            let (address, for_rules) = (request.client_address, check.address_for_rules());
+            let keys = &identity.keys;
+            match keys
+                .admit_guest(digest, &cookies, address, for_rules)
+                .await?
+            {
+                GuestArrival::Admitted(cookie) => guest_cookies::set(onward()?, settings, &cookie),
+                // the page says why
+                GuestArrival::Refused => onward(),
+                GuestArrival::UsedUp => Ok(show(check, &denied_page::guest_link_used_up())),
+            }
         }
-        Arrival::CookiesMissing => Ok(denied_page::denied_response(
-            settings,
-            request.language(settings, None),
-            &denied_page::cookies_missing(host),
-        )),
+        // the cookie may have been set for another spelling of the host, such as with a final dot
+        Arrival::CookiesMissing => {
+            Binding::of(request, settings).keep(redirect(&retry_url(&to))?, settings)
+        }
         Arrival::Misdirected => {
             let event = Event::TicketMisdirected(host, request.client_address);
-            let security_log = &context.identity.security_log;
-            security_log.report_limited(event, "ticket");
+            identity.security_log.report_limited(event, "ticket");
             redirect(&to)
         }
+        Arrival::Invalid if query.signs_in => onward(),
         // the steps begin again; `sojourn doctor` sees by the cookie that the proxy passes it on
-        Arrival::Invalid => {
-            other_domains::Binding::of(request, settings).keep(redirect(&to)?, settings)
-        }
+        Arrival::Invalid => Binding::of(request, settings).keep(redirect(&to)?, settings),
     }
+}
+
+fn is_shown_to_browser(check: &Check<'_>) -> bool {
+    match check.dialect {
+        ProxyDialect::ForwardAuth => true,
+        ProxyDialect::Verify => requested_sign_in_page(check, "").is_some(),
+        ProxyDialect::AuthRequest | ProxyDialect::OAuth2 => false,
+    }
+}
+
+/// Sends the browser for a ticket, with which it returns to `url`.
+fn fetch_ticket(check: &Check<'_>, url: &str) -> Result<HttpResponse> {
+    let settings = &check.context.settings;
+    let binding = Binding::of(check.request, settings);
+    let path = Missing::SignIn.path(settings, url, Some(&binding), limits::LINK_BYTES_MAX);
+    let response = redirect(&format!("{}{path}", settings.public_url))?;
+    binding.keep(response, settings)
 }
 
 /// The answer for nginx, which reads only the status. Our example then asks `forward-auth`, and shows
-/// that answer. Other configurations follow `Location` to a page that explains what is missing.
-fn leave_ticket_unused(
-    context: &WebContext,
-    original: &OriginalRequest<'_>,
-) -> Result<HttpResponse> {
-    let settings = &context.settings;
-    let path = enter_path(&original.url_of(ARRIVAL_PATH, settings), Demand::default());
-    let page = format!("{}{path}", settings.public_url);
+/// that answer. Other configurations follow `Location`: with a ticket to a page that explains what is
+/// missing, and after a sign-in to the page `to`, which passes without one.
+fn leave_ticket_unused(check: &Check<'_>, query: &ArrivalQuery, to: &str) -> Result<HttpResponse> {
     let detail = "Not signed in. The proxy must ask /api/authz/forward-auth about this request, and \
                   send that response to the browser.";
     let response = ProblemDetails::new(StatusCode::UNAUTHORIZED, detail).to_json();
-    with_location(response, &page)
-}
-
-/// `to` if it can only be read as a path on the same host, and otherwise the start page.
-fn plain_path(to: &str) -> &str {
-    let has_safe_characters = to.bytes().all(|b| b.is_ascii_graphic() && b != b'\\');
-    // with a further ticket in `to`, one link could fill a browser with cookies
-    let path = to.split(['?', '#']).next().unwrap_or_default();
-    let path = percent_encoding::percent_decode_str(path).decode_utf8_lossy();
-    let is_chained = path.to_ascii_lowercase().contains("/.sojourn/");
-    if has_safe_characters && to.starts_with('/') && !to.starts_with("//") && !is_chained {
-        to
-    } else {
-        "/"
+    if query.signs_in && query.ticket.is_empty() {
+        return with_location(response, to);
     }
+    let settings = &check.context.settings;
+    let arrival = check.original.url_of(ARRIVAL_PATH, settings);
+    let path = enter_path(&arrival, Demand::default());
+    with_location(response, &format!("{}{path}", settings.public_url))
 }
 
-/// `url` must be absolute: Traefik resolves a path against the address of this node.
-fn redirect(url: &str) -> Result<HttpResponse> {
-    with_location(response::empty(StatusCode::FOUND), url)
-}
-
-fn with_location(mut response: HttpResponse, url: &str) -> Result<HttpResponse> {
-    let location = HeaderValue::from_str(url)
-        .map_err(|e| Error::internal("cannot write a URL as a header", e))?;
-    response.headers_mut().insert(header::LOCATION, location);
-    Ok(response)
+fn show(check: &Check<'_>, page: &AccessDeniedPage) -> HttpResponse {
+    let settings = &check.context.settings;
+    denied_page::denied_response(settings, check.request.language(settings, None), page)
 }

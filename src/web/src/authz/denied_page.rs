@@ -153,6 +153,16 @@ pub fn cookies_missing(host: &str) -> AccessDeniedPage {
     }
 }
 
+/// For a guest whose link had its last use taken between the button and the host.
+pub fn guest_link_used_up() -> AccessDeniedPage {
+    AccessDeniedPage {
+        title: text!("guest-used-title"),
+        explanation: text!("guest-used-text"),
+        advice: text!("proxy-forbidden-advice"),
+        ..forbidden(Refused::default())
+    }
+}
+
 /// For people at a host whose proxy does not pass on our cookies and redirects.
 pub fn proxy_drops_answer(host: &str) -> AccessDeniedPage {
     AccessDeniedPage {

@@ -8,7 +8,7 @@ use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
 use sojourn_base::error::Result;
 use sojourn_identity::access::is_same_host;
 
-use super::keys::KEY_HEADER;
+use super::client_headers::KEY_HEADER;
 use super::original_request::{FORWARDED_HOST, FORWARDED_URI, ORIGINAL_METHOD};
 use super::{ProxyDialect, check_access};
 use crate::{HttpResponse, Request, WebContext};

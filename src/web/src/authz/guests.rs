@@ -1,25 +1,24 @@
-//! Guests: the page of a guest link, and the cookie by which forward auth recognizes a guest.
+//! Guests: the page of a guest link.
 //!
-//! The button on the page leads to the service's host with a ticket, which `arrival` exchanges for
-//! the cookie. Each link has a cookie of its own, so a second link does not replace the first.
+//! Its button leads to the service's host with a ticket, which `arrival` exchanges for a cookie.
 
 use hyper::StatusCode;
 use serde::Serialize;
+use sojourn_base::config::Demand;
 use sojourn_base::error::{Error, Result};
-use sojourn_base::limits;
 use sojourn_base::text::text;
-use sojourn_identity::access::{AccessDecision, AccessTarget};
+use sojourn_identity::access::{AccessTarget, encode_typed_url};
 use sojourn_identity::keys::ValidKey;
 
-use super::arrival_url::arrival_url;
-use super::original_request::OriginalRequest;
-use super::{ProxyDialect, keys};
+use super::arrival_url::{arrival_url, with_sign_in};
+use super::other_domains::needs_ticket;
 use crate::layout::time_format::DisplayTime;
 use crate::oauth::MessagePage;
 use crate::oauth::departure::redirect_to_origin;
 use crate::server::route::pages;
+use crate::signin::enter::find_unmet_demand;
 use crate::signin::redirect::validate_redirect;
-use crate::{HttpResponse, Page, Request, Route, Viewer, WebContext, WebSettings};
+use crate::{HttpResponse, Page, Route, Viewer, WebContext, WebSettings};
 
 pub(crate) fn routes() -> Vec<Route> {
     pages! {
@@ -33,7 +32,7 @@ pub(crate) fn routes() -> Vec<Route> {
 /// # Errors
 /// `Invalid` if browsers may not be redirected there.
 pub fn check_destination(settings: &WebSettings, url: &str, is_own: bool) -> Result<()> {
-    let url = url.trim();
+    let url = &encode_typed_url(url);
     if AccessTarget::of_url(url).is_ok() && validate_redirect(url, settings).is_none() {
         return Err(Error::Invalid {
             field: "url",
@@ -96,20 +95,32 @@ async fn show_link(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResp
     }
 }
 
-/// `POST /pass/{secret}`: takes a use.
+/// `POST /pass/{secret}`
 async fn use_link(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
     let Some((link, page)) = find_link(context, viewer).await? else {
         return show_invalid_link(viewer);
     };
     let keys = &context.identity.keys;
-    if let Some(ticket) = keys.use_guest_link(&link, viewer.client.address).await? {
-        return redirect_to_origin(viewer, &arrival_url(&page.url, &ticket));
+    let Some(ticket) = keys
+        .issue_guest_ticket(&link, viewer.client.address)
+        .await?
+    else {
+        let used_up = GuestPage {
+            uses_left: 0,
+            ..page
+        };
+        return used_up.show(viewer);
+    };
+    let arrival = arrival_url(&page.url, &ticket);
+    // with only the guest's cookie, the host would never ask who this is
+    let enters_as_user = viewer.is_owner()
+        && needs_ticket(context, &page.url)
+        && find_unmet_demand(context, viewer, &page.url, Demand::default())?.is_none();
+    if enters_as_user {
+        redirect_to_origin(viewer, &with_sign_in(&arrival))
+    } else {
+        redirect_to_origin(viewer, &arrival)
     }
-    GuestPage {
-        uses_left: 0,
-        ..page
-    }
-    .show(viewer)
 }
 
 fn show_invalid_link(viewer: &Viewer<'_>) -> Result<HttpResponse> {
@@ -119,53 +130,4 @@ fn show_invalid_link(viewer: &Viewer<'_>) -> Result<HttpResponse> {
         ..MessagePage::default()
     };
     viewer.show_as(StatusCode::NOT_FOUND, &page)
-}
-
-/// The name of a guest's cookie, before the id of the link.
-pub(super) fn cookie_prefix(settings: &WebSettings) -> &'static str {
-    if settings.is_https {
-        "__Host-sojourn-pass-"
-    } else {
-        "sojourn-pass-"
-    }
-}
-
-/// Whether the cookie of a guest link lets the request pass.
-pub(super) async fn admits(
-    context: &WebContext,
-    request: &Request,
-    original: &OriginalRequest<'_>,
-    dialect: ProxyDialect,
-) -> Result<bool> {
-    let identity = &context.identity;
-    let cookies = list_cookies(request, &context.settings);
-    // it begins with a GET, but can then write. Proxies remove `Upgrade` from their checks
-    let is_websocket = ["sec-websocket-key", "sec-websocket-version"]
-        .iter()
-        .any(|name| request.headers.contains_key(*name));
-    // browsers send the newest last
-    for cookie in cookies.into_iter().rev().take(limits::GUEST_COOKIES_MAX) {
-        let link = identity
-            .keys
-            .find_guest(cookie, original.target.host())
-            .await?;
-        if let Some(link) = link
-            && !(is_websocket && link.is_read_only())
-            && keys::decide(context, request, original, dialect, Some(&link))
-                <= AccessDecision::PassAnonymous
-        {
-            identity.keys.note_use(&link, request.client_address);
-            return Ok(true);
-        }
-    }
-    Ok(false)
-}
-
-fn list_cookies<'r>(request: &'r Request, settings: &WebSettings) -> Vec<&'r str> {
-    let prefix = cookie_prefix(settings).as_bytes();
-    let pairs = request
-        .cookie_pairs()
-        .filter(|pair| pair.starts_with(prefix));
-    let values = pairs.filter_map(|pair| Some(str::from_utf8(pair).ok()?.split_once('=')?.1));
-    values.collect()
 }

@@ -11,9 +11,11 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use utoipa::ToSchema;
 
+use super::answer::WAITS_FOR_APPROVAL;
+use super::credentials::identify_person;
+use super::denied_page;
 use super::original_request::{FORWARDED_HOST, FORWARDED_URI};
 use super::proxy_headers::split_url;
-use super::{denied_page, identify_caller};
 use crate::server::response;
 use crate::signin::redirect::{next_query, sign_in_path, validate_redirect};
 use crate::{HttpResponse, Request, WebContext, WebSettings};
@@ -73,10 +75,10 @@ pub struct ProxyUserBody {
     (status = 403, description = "the account waits for approval"),
 ))]
 pub async fn userinfo(context: &WebContext, request: &Request) -> Result<HttpResponse> {
-    let user = identify_caller(context, request, None).await?.user;
+    let user = identify_person(context, request, None).await?.user;
     let user = user.ok_or(Error::NotSignedIn)?;
     if !user.approved {
-        return Err(Error::Forbidden(super::WAITS_FOR_APPROVAL.into()));
+        return Err(Error::Forbidden(WAITS_FOR_APPROVAL.into()));
     }
     let headers = &context.settings.identity_headers;
     let chosen = context

@@ -5,16 +5,14 @@
 //! whichever of them the proxy sets. A forged header can then only cause its own client to be
 //! refused. Nothing is guessed: without a host or a path the request is refused. Only the schemes
 //! may differ, because TLS may end in front of the proxy.
-//!
-//! This file and `implied_targets` import each other: implied targets are part of the original
-//! request, and are read from its headers by the same strict rules.
 
 use hyper::header::{self, HeaderMap, HeaderName};
-use sojourn_identity::access::{AccessTarget, is_same_host};
+use sojourn_identity::access::{AccessTarget, ServiceRequest, is_same_host};
 
+use super::client_headers;
+use super::dialect::ProxyDialect;
 use super::doctor_log::MARK;
 use super::proxy_headers::{AmbiguousRequest, normalize_scheme, read_single_header, split_url};
-use super::{ProxyDialect, implied_targets};
 use crate::WebSettings;
 use crate::app_try::TRY_MARK;
 
@@ -29,9 +27,8 @@ const FORWARDED_METHOD: HeaderName = HeaderName::from_static("x-forwarded-method
 /// The original request.
 #[derive(Debug)]
 pub struct OriginalRequest<'r> {
-    pub target: AccessTarget<'r>,
-    /// Further targets that the request names. The user needs access to all of them.
-    pub implied_targets: Vec<AccessTarget<'r>>,
+    /// What the access decision reads.
+    pub asked: ServiceRequest<'r>,
     pub method: Option<&'r str>,
     /// Whether any header says so.
     is_https: bool,
@@ -98,17 +95,19 @@ impl<'r> OriginalRequest<'r> {
         let (Some(uri), Some(host)) = (uri, host) else {
             return Err(AmbiguousRequest::new(MISSING_REQUEST_HEADERS));
         };
-        let path = uri.split_once('?').map_or(uri, |(path, _)| path);
-        let target = AccessTarget::parse(host, path, method)?;
-        let implied_targets = implied_targets::find_all(headers, host, uri, &target)?;
+        let asked =
+            ServiceRequest::parse(host, uri, method, &client_headers::read(headers, host)?)?;
         Ok(Self {
-            target,
-            implied_targets,
+            asked,
             method,
             is_https,
             host,
             uri,
         })
+    }
+
+    pub fn target(&self) -> &AccessTarget<'r> {
+        &self.asked.target
     }
 
     /// The original URL.

@@ -5,21 +5,19 @@
 //! 3. `arrival` exchanges the ticket for the host cookie, which only forward auth reads.
 //!
 //! The digest need not survive a sign-in: the browser returns to the service, and takes the steps
-//! again without seeing a page.
+//! again without seeing a page. A page that passes anonymously would not begin them, so a sign-in
+//! returns to it by way of the arrival URL.
 
-use sojourn_base::config::Demand;
 use sojourn_base::error::Result;
-use sojourn_base::random;
+use sojourn_base::{limits, random};
 use sojourn_identity::access::AccessTarget;
 use sojourn_identity::{BindDigest, Cookies, Visitor};
 
-use super::arrival_url::{arrival_url, is_arrival_url};
+use super::arrival_url::{arrival_url, is_arrival_url, sign_in_url};
 use super::denied_page;
-use super::original_request::OriginalRequest;
 use super::proxy_headers::split_url;
 use crate::server::response;
-use crate::signin::enter_link::enter_path;
-use crate::signin::redirect::{sign_in_url, validate_redirect};
+use crate::signin::redirect::{fit_link, validate_redirect};
 use crate::{HttpResponse, Request, Viewer, WebContext, WebSettings};
 
 /// Browsers send one cookie of each name. On plain http, other hosts of the domain can add some.
@@ -41,12 +39,33 @@ pub(super) fn host_cookie_name(settings: &WebSettings) -> &'static str {
     }
 }
 
-/// Whether people enter the requested host with a ticket.
-pub(super) fn needs_ticket(context: &WebContext, original: &OriginalRequest<'_>) -> bool {
+/// Whether people enter the host of this URL with a ticket, and may return to the URL.
+pub(super) fn needs_ticket(context: &WebContext, url: &str) -> bool {
     let settings = &context.settings;
-    !settings.shares_session_cookie(original.target.host())
-        && context.identity.tickets.are_available()
-        && validate_redirect(&original.url_of("/", settings), settings).is_some()
+    let is_allowed =
+        || validate_redirect(fit_link(url, limits::LINK_BYTES_MAX), settings).is_some();
+    find_host(url).is_some_and(|it| takes_tickets(context, it.host())) && is_allowed()
+}
+
+fn takes_tickets(context: &WebContext, host: &str) -> bool {
+    !context.settings.shares_session_cookie(host) && context.identity.tickets.are_available()
+}
+
+fn find_host(url: &str) -> Option<AccessTarget<'_>> {
+    AccessTarget::parse(split_url(url)?.host, "/", None).ok()
+}
+
+/// Where a sign-in must lead, so that the person reaches the validated `next` as themselves.
+///
+/// Only a rule that admits strangers shows that the host has forward auth, and knows the arrival URL.
+pub(crate) fn return_as_user(context: &WebContext, next: &str) -> String {
+    let admits_strangers = |page| context.identity.access.admits_strangers(&page);
+    let needs_detour = needs_ticket(context, next)
+        && !is_arrival_url(next)
+        && AccessTarget::of_url(next).is_ok_and(admits_strangers);
+    let detour = needs_detour.then(|| sign_in_url(next));
+    let detour = detour.filter(|url| url.len() <= limits::LINK_BYTES_MAX);
+    detour.unwrap_or_else(|| next.to_owned())
 }
 
 /// The visitor whom the host cookie identifies. It wins over a session cookie, which another host of
@@ -112,17 +131,6 @@ impl Binding {
         }
     }
 
-    /// The URL of the page that returns to `url` with a ticket. If `url` is too long, that of the
-    /// sign-in page, which says so and returns to the start page of the service.
-    pub fn enter_url(&self, settings: &WebSettings, url: &str, link_bytes_max: usize) -> String {
-        let Some(next) = validate_redirect(url, settings).filter(|_| url.len() <= link_bytes_max)
-        else {
-            return sign_in_url(settings, url, link_bytes_max);
-        };
-        let path = enter_path(&next, Demand::default());
-        format!("{}{}", settings.public_url, self.add_to(&path))
-    }
-
     /// This path of `/enter`, with the request for a ticket.
     pub fn add_to(&self, enter_path: &str) -> String {
         format!("{enter_path}&bind={}", self.digest.encode())
@@ -150,8 +158,7 @@ pub(crate) fn continue_at(
 ) -> Result<HttpResponse> {
     let settings = &context.settings;
     let tickets = &context.identity.tickets;
-    let target = split_url(next).and_then(|url| AccessTarget::parse(url.host, "/", None).ok());
-    let Some(target) = target else {
+    let Some(target) = find_host(next) else {
         return response::redirect(next);
     };
     // the proxy has sent the browser here instead of showing our answer, and would do so again
@@ -160,12 +167,11 @@ pub(crate) fn continue_at(
         let language = viewer.request.language(settings, viewer.user.as_deref());
         return Ok(denied_page::denied_response(settings, language, &page));
     }
-    let takes_ticket = tickets.are_available() && !settings.shares_session_cookie(target.host());
     match BindDigest::parse(viewer.request.parse_query()?.raw("bind")) {
-        Some(browser) if takes_ticket => {
+        Some(browser) if takes_tickets(context, target.host()) => {
             let ticket = tickets.issue_for_session(viewer, target.host(), browser)?;
             response::redirect(&arrival_url(next, &ticket))
         }
-        _ => response::redirect(next),
+        _ => response::redirect(&return_as_user(context, next)),
     }
 }

@@ -43,6 +43,9 @@ impl From<Ambiguity> for AmbiguousRequest {
                 "An access rule depends on the method, but the proxy sent no valid one. It must send X-Original-Method \
                  or X-Forwarded-Method.".into()
             }
+            Ambiguity::MethodOverride => {
+                "X-HTTP-Method-Override or _method does not name one method.".into()
+            }
         })
     }
 }

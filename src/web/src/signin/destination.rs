@@ -1,6 +1,7 @@
 //! Destination: names the service that a user is signing in to.
 
 use super::redirect::other_service;
+use crate::authz::arrival_url::final_page;
 use crate::oauth::request_url::{RESTART_PATH, parse_authorization, parse_query_of};
 use crate::start::titles::{find_title_by_url, title_of_app};
 use crate::{WebContext, WebSettings};
@@ -9,7 +10,7 @@ use crate::{WebContext, WebSettings};
 /// the title of an app, or else its host or its name. `None` if they stay here.
 pub(crate) async fn find_service(context: &WebContext, next: &str) -> Option<String> {
     if let Some(host) = other_service(next, &context.settings) {
-        let title = find_title_by_url(&context.settings.apps, next);
+        let title = find_title_by_url(&context.settings.apps, &final_page(next));
         return Some(title.unwrap_or(host).to_owned());
     }
     let fields = parse_authorization(next).or_else(|| parse_query_of(RESTART_PATH, next))?;
@@ -29,6 +30,6 @@ pub(crate) async fn find_service(context: &WebContext, next: &str) -> Option<Str
 
 /// The host at which people continue, if [`find_service`] names an app's title instead.
 pub(crate) fn find_titled_host(settings: &WebSettings, next: &str) -> Option<String> {
-    find_title_by_url(&settings.apps, next)?;
+    find_title_by_url(&settings.apps, &final_page(next))?;
     other_service(next, settings).map(str::to_owned)
 }

@@ -41,7 +41,7 @@ pub async fn enter(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResp
 }
 
 /// What the rules for `next` and the link demand together, unless the viewer's session meets it.
-pub(super) fn find_unmet_demand(
+pub(crate) fn find_unmet_demand(
     context: &WebContext,
     viewer: &Viewer<'_>,
     next: &str,
@@ -65,7 +65,8 @@ async fn ask_for(
     viewer: &Viewer<'_>,
     next: &str,
 ) -> Result<HttpResponse> {
-    let query = next_query(target_or_home(next, &context.settings));
+    let onward = other_domains::return_as_user(context, target_or_home(next, &context.settings));
+    let query = next_query(&onward);
     if !demand.second_factor {
         return response::redirect(&format!("{CONFIRM_PATH}{query}"));
     }

@@ -12,6 +12,7 @@ use sojourn_identity::{MailTicket, ProviderButton, Visitor};
 use super::destination::find_service;
 use super::mail_code::MailForm;
 use super::redirect::{next_query, requested_redirect};
+use crate::authz::other_domains::return_as_user;
 use crate::layout::FormError;
 use crate::server::response;
 use crate::{HttpResponse, Page, Viewer, WebContext};
@@ -166,6 +167,7 @@ impl MailRequestPage {
         purpose: MailRequest,
     ) -> Result<Self> {
         let next = requested_redirect(&context.settings, &viewer.request.parse_query()?)?;
+        let next = return_as_user(context, &next);
         Ok(Self::new(context, purpose, MailForm::new(next)).await)
     }
 

@@ -41,6 +41,8 @@ use sojourn_base::text::{Text, text};
 use sojourn_identity::{PasskeyChallenge, PasswordSignIn, ProviderButton, SignInStep};
 
 use super::account::passkey_offer;
+use super::authz::arrival_url::final_page;
+use super::authz::other_domains::return_as_user;
 use super::layout::templates_in;
 use super::layout::{FormError, RejectedForm};
 use super::server::form::Form;
@@ -102,16 +104,19 @@ pub(super) const TEMPLATES: &[(&str, &str)] = templates_in![
 /// API refused the form), `login_hint` (the address that an app expects), and the names of notices.
 pub async fn show_sign_in(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
     let queries = viewer.request.parse_query()?;
-    let next = requested_redirect(&context.settings, &queries)?;
+    let asked = requested_redirect(&context.settings, &queries)?;
+    let next = return_as_user(context, &asked);
     // without the account cookie, the account page redirects here, so the form must be shown
     if viewer.has_account_cookie && viewer.must_add_factor {
         return response::redirect(&format!("/account/security{}", next_query(&next)));
     }
     if viewer.is_owner() {
-        // some proxies answer every refusal with this page
-        if let Some(demand) = enter::find_unmet_demand(context, viewer, &next, Demand::default())? {
-            return response::redirect(&enter_link::enter_path(&next, demand));
+        // some proxies answer every refusal with this page, also that of the arrival URL
+        let page = final_page(&asked);
+        if let Some(demand) = enter::find_unmet_demand(context, viewer, &page, Demand::default())? {
+            return response::redirect(&enter_link::enter_path(&page, demand));
         }
+        let next = if page == asked { next } else { page };
         return response::redirect(target_or_home(&next, &context.settings));
     }
     let mut page = SignInPage::load(context, viewer.request, next)

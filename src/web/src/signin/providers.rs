@@ -23,6 +23,7 @@ use super::signed_in::signed_in_response;
 use super::signup::SignUpClosedPage;
 use super::step_cookies::StepCookies;
 use crate::account::security_page::show_refusal;
+use crate::authz::other_domains::return_as_user;
 use crate::layout::RejectedForm;
 use crate::server::read_your_writes::remember_write;
 use crate::server::request::is_cross_site;
@@ -33,6 +34,7 @@ use crate::{HttpResponse, Request, Viewer, WebContext};
 /// sign-in page.
 pub async fn begin_sign_in(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let next = requested_redirect(&context.settings, &request.parse_query()?)?;
+    let next = return_as_user(context, &next);
     if is_cross_site(request, &context.settings) {
         return redirect_to_sign_in(&next);
     }

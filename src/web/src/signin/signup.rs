@@ -15,6 +15,7 @@ use super::redirect::{
     next_query, requested_redirect, sign_in_with_notice, submitted_redirect, target_or_home,
 };
 use super::signed_in::signed_in_response;
+use crate::authz::other_domains::return_as_user;
 use crate::layout::{FormError, password_hint};
 use crate::server::form::Form;
 use crate::server::response;
@@ -28,6 +29,7 @@ pub(super) fn form_fields() -> Vec<&'static str> {
 /// `GET /signup`, `GET /register`
 pub async fn show_sign_up(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
     let next = requested_redirect(&context.settings, &viewer.request.parse_query()?)?;
+    let next = return_as_user(context, &next);
     if viewer.is_owner() {
         return response::redirect(target_or_home(&next, &context.settings));
     }

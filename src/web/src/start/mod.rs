@@ -202,8 +202,8 @@ pub async fn show_start(context: &WebContext, viewer: &Viewer<'_>) -> Result<Htt
 
 fn may_open(context: &WebContext, user: &User, host: &str, path: &str) -> bool {
     let target = AccessTarget::parse(host, path, Some("GET"));
-    let subject = Subject::assumed(Some(user));
-    let decision = target.map(|target| context.identity.access.decide(&subject.opening(&target)));
+    let caller = Subject::assumed(Some(user)).into();
+    let decision = target.map(|target| context.identity.access.decide(&target.into(), &caller));
     matches!(
         decision,
         Ok(AccessDecision::Pass | AccessDecision::PassAnonymous)

@@ -27,6 +27,7 @@ fn name_refusal(verdict: AccessDecision) -> &'static str {
     match verdict {
         AccessDecision::Waits => WAITS,
         AccessDecision::OutsideNetworks => OUTSIDE_NETWORKS,
+        AccessDecision::NotCovered => "the key was not made for this request",
         AccessDecision::Pass
         | AccessDecision::PassAnonymous
         | AccessDecision::SignInRequired

@@ -1,8 +1,10 @@
 //! Guest links: keys that browsers without an account exchange for a cookie at their host.
 //!
 //! Opening a link changes nothing, because mail scanners and chat previews do that too. The button
-//! on its page takes one use. The leader counts the uses, so the last one admits one browser,
-//! whichever nodes are asked. The cookie only names the link: each request looks it up again.
+//! on its page gives a ticket, and the use is taken when that arrives at the host: only there is it
+//! known whether the browser was admitted before, and from which IP address the service sees it.
+//! The leader counts the uses, so the last one admits one browser, whichever nodes are asked. The
+//! cookie only names the link: each request looks it up again.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -15,14 +17,15 @@ use sojourn_base::limits;
 use sojourn_base::text::text;
 use sojourn_store::decide::{Op, Outcome};
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{GuestLink, Key, PersonalAccessToken, TokenKind};
+use sojourn_store::state::{GuestLink, Key, PersonalAccessToken, TokenKind, format};
 
-use super::targets::{self, Coverage};
-use super::{Keys, Maker, ValidKey, add_key_change, obstacle_error};
-use crate::access::{AccessTarget, Credential};
+use super::{Keys, Maker, ValidKey, add_key_change, obstacle_error, targets, typed_targets};
+use crate::access::{
+    AccessDecision, AccessTarget, Ambiguity, Credential, Subject, encode_typed_url,
+};
 use crate::audit::security_log::event::Event;
 use crate::authorization::access_tokens::{IssuedToken, TokenDetails, invalid_field};
-use crate::sessions::tickets::Admission;
+use crate::sessions::tickets::{Admission, NewGuestCookie};
 
 /// The path of a guest link, before its secret.
 const GUEST_LINK_PATH: &str = "/pass/";
@@ -48,6 +51,14 @@ pub struct GuestLinkRequest {
     pub uses: u32,
 }
 
+/// What a browser gets that brings the ticket of a guest link to its host.
+pub enum GuestArrival {
+    Admitted(NewGuestCookie),
+    /// The link is revoked, or the rules refuse this browser. No use was taken.
+    Refused,
+    UsedUp,
+}
+
 impl Keys {
     /// Creates a guest link. The secret of the result is the whole link.
     ///
@@ -60,18 +71,15 @@ impl Keys {
     ) -> Result<IssuedToken> {
         let (user, has_two_factors) = self.identify_maker(maker).await?;
         request.check_limits()?;
-        let url = request.url.trim();
+        let url = encode_typed_url(&request.url);
         let malformed = || invalid_field("url", text!("refusal-guest-link-url"));
-        let page = AccessTarget::of_url(url).map_err(|_| malformed())?;
-        let first = targets::parse(url).ok_or_else(malformed)?;
-        // `/#/album/7` looks like one page, but forward auth sees only `/`
-        if first.path.is_empty() && url.contains(['?', '#']) {
-            return Err(invalid_field("url", text!("refusal-guest-link-whole-app")));
-        }
-        let targets = request.list_targets(&first)?;
-        if !Coverage::of(&targets).covers(&page) {
+        let page = AccessTarget::of_url(&url);
+        if page == Err(Ambiguity::Host) {
             return Err(malformed());
         }
+        let first = typed_targets::parse(&url).map_err(|why| invalid_field("url", why))?;
+        let page = page.map_err(|_| malformed())?;
+        let targets = request.list_targets(&first)?;
         let active = self.config.active.load_full();
         let credential = Credential::GuestPass { has_two_factors };
         let obstacle = targets::find_obstacle(&active.access_rules, &page, &user, credential);
@@ -90,7 +98,7 @@ impl Keys {
             targets,
             has_two_factors,
             guest_link: Some(Framed(GuestLink {
-                url: url.to_owned(),
+                url,
                 uses: request.uses,
             })),
             ..draft
@@ -136,9 +144,7 @@ impl Keys {
 
     fn opens_its_page(&self, link: &ValidKey) -> bool {
         let rules = &self.config.load().access_rules;
-        let guest_link = link.token.guest_link.as_ref();
-        let page = guest_link.and_then(|it| AccessTarget::of_url(&it.url).ok());
-        page.is_some_and(|page| {
+        find_page(link).is_some_and(|page| {
             targets::find_obstacle(rules, &page, &link.maker, link.credential).is_none()
         })
     }
@@ -148,11 +154,85 @@ impl Keys {
             .describe_token(PersonalAccessToken::clone(&link.token))
     }
 
-    /// Takes one use of a guest link. Returns the ticket for its host; `None` if no use was left.
+    /// The ticket with which a browser asks the link's host for admission; `None` if no use is left.
+    ///
+    /// # Errors
+    /// `RateLimited`; those of the log.
+    pub async fn issue_guest_ticket(
+        &self,
+        link: &ValidKey,
+        address: IpAddr,
+    ) -> Result<Option<String>> {
+        let token = &link.token;
+        if self.log.format() < format::USES_ON_ARRIVAL {
+            let admission = Admission::Guest {
+                link_id: token.id.clone(),
+                digest: token.digest,
+                expires_at: token.expires_at.unwrap_or_default(),
+            };
+            let has_use = self.take_use(link, address).await?;
+            let ticket = has_use.then(|| self.tickets.issue(link.host(), admission));
+            return ticket.transpose();
+        }
+        let details = self.describe(link).guest_link;
+        let Some(details) = details.filter(|it| it.uses_left > 0) else {
+            return Ok(None);
+        };
+        // all guests may come in the same minute
+        let max = limits::TICKETS_PER_MINUTE_MAX + details.uses;
+        self.tickets.count_ticket(&token.id, max)?;
+        let admission = Admission::GuestLink(token.digest);
+        self.tickets.issue(link.host(), admission).map(Some)
+    }
+
+    /// Admits the browser that has brought a ticket for the link with this digest. That takes a use,
+    /// unless one of its guest `cookies` is for this link already.
     ///
     /// # Errors
     /// Those of the log.
-    pub async fn use_guest_link(&self, link: &ValidKey, address: IpAddr) -> Result<Option<String>> {
+    pub async fn admit_guest(
+        &self,
+        digest: [u8; 32],
+        cookies: &[&str],
+        address: IpAddr,
+        address_for_rules: Option<IpAddr>,
+    ) -> Result<GuestArrival> {
+        let link = self.find_guest_link_by_digest(digest).await?;
+        let Some(link) = link.filter(|link| self.opens_its_page_from(link, address_for_rules))
+        else {
+            return Ok(GuestArrival::Refused);
+        };
+        let host = link.host();
+        let is_of_link =
+            |cookie: &&str| self.tickets.open_guest_cookie(cookie, host) == Some(digest);
+        if !cookies.iter().any(is_of_link) && !self.take_use(&link, address).await? {
+            return Ok(GuestArrival::UsedUp);
+        }
+        let expires_at = link.token.expires_at.unwrap_or_default();
+        let cookie = self.tickets.seal_guest_cookie(
+            host.to_owned(),
+            link.token.id.clone(),
+            digest,
+            expires_at,
+        );
+        Ok(GuestArrival::Admitted(cookie))
+    }
+
+    fn opens_its_page_from(&self, link: &ValidKey, address: Option<IpAddr>) -> bool {
+        let guest = Subject {
+            user: Some(&link.maker),
+            credential: link.credential,
+            authentication: None,
+            address,
+            now: self.log.now(),
+        };
+        let rules = &self.config.load().access_rules;
+        let decision = find_page(link).map(|page| rules.decide(&page.into(), &guest.into()));
+        decision == Some(AccessDecision::PassAnonymous)
+    }
+
+    /// Returns whether a use was left.
+    async fn take_use(&self, link: &ValidKey, address: IpAddr) -> Result<bool> {
         let event = Event::GuestLinkUsed {
             link: &link.token,
             host: link.host(),
@@ -163,14 +243,9 @@ impl Keys {
             Outcome::Done => {
                 event.log();
                 self.tokens.record_token_use(&link.token);
-                let admission = Admission::Guest {
-                    link_id: link.token.id.clone(),
-                    digest: link.token.digest,
-                    expires_at: link.token.expires_at.unwrap_or_default(),
-                };
-                self.tickets.issue(link.host(), admission).map(Some)
+                Ok(true)
             }
-            Outcome::Gone => Ok(None),
+            Outcome::Gone => Ok(false),
             other => Err(Error::Internal(format!(
                 "unexpected outcome of using a guest link: {other:?}"
             ))),
@@ -182,9 +257,13 @@ impl Keys {
     /// # Errors
     /// `Unavailable` if this node cannot confirm that its data is current.
     pub async fn find_guest(&self, cookie: &str, host: &str) -> Result<Option<ValidKey>> {
-        let Some(digest) = self.tickets.open_guest_cookie(cookie, host) else {
-            return Ok(None);
-        };
+        match self.tickets.open_guest_cookie(cookie, host) {
+            Some(digest) => self.find_guest_link_by_digest(digest).await,
+            None => Ok(None),
+        }
+    }
+
+    async fn find_guest_link_by_digest(&self, digest: [u8; 32]) -> Result<Option<ValidKey>> {
         let found = self
             .tokens
             .find_by_digest(digest, TokenKind::GuestLink)
@@ -234,9 +313,14 @@ impl GuestLinkRequest {
             methods: methods.clone(),
             ..target
         };
-        let targets = targets::parse_all("also", &places)?.into_iter();
+        let targets = typed_targets::parse_all("also", &places)?.into_iter();
         Ok(targets.map(|it| with_methods(it).to_string()).collect())
     }
+}
+
+/// The request for the page to which a link leads.
+fn find_page(link: &ValidKey) -> Option<AccessTarget<'_>> {
+    AccessTarget::of_url(&link.token.guest_link.as_ref()?.url).ok()
 }
 
 fn is_method(text: &str) -> bool {

@@ -7,11 +7,12 @@
 
 mod guest_links;
 mod targets;
+mod typed_targets;
 
 use std::net::IpAddr;
 use std::sync::Arc;
 
-pub use guest_links::GuestLinkRequest;
+pub use guest_links::{GuestArrival, GuestLinkRequest};
 use serde::{Deserialize, Serialize};
 use sojourn_base::config::{Target, Who};
 use sojourn_base::error::{Error, Result};
@@ -25,7 +26,7 @@ use sojourn_store::state::{PersonalAccessToken, TokenKind, User, UserChange, for
 use self::targets::Obstacle;
 pub(crate) use self::targets::{Coverage, find_obstacle};
 use crate::Client;
-use crate::access::{AccessTarget, Credential};
+use crate::access::{Credential, Fit, ServiceRequest};
 use crate::actor::Actor;
 use crate::audit::recorder::Recorder;
 use crate::audit::security_log::event::Event;
@@ -81,22 +82,8 @@ impl ValidKey {
         self.coverage.host()
     }
 
-    /// Whether it allows no method besides `GET` and `HEAD`.
-    pub fn is_read_only(&self) -> bool {
-        let only_reads = |methods: &[String]| {
-            !methods.is_empty() && methods.iter().all(|it| it == "GET" || it == "HEAD")
-        };
-        let mut parsed = self
-            .token
-            .targets
-            .iter()
-            .filter_map(|it| targets::parse(it));
-        parsed.all(|target| only_reads(&target.methods))
-    }
-
-    /// Whether it was made for this request, however the service reads its path.
-    pub fn covers(&self, target: &AccessTarget<'_>) -> bool {
-        self.coverage.covers(target)
+    pub fn fit(&self, request: &ServiceRequest<'_>) -> Fit {
+        self.coverage.fit(request)
     }
 }
 
@@ -137,7 +124,7 @@ impl Keys {
         let (secret, draft) =
             self.tokens
                 .draft(TokenKind::Key, &user, &request.name, request.lifetime_ms)?;
-        let targets = targets::parse_all("only", &request.only)?;
+        let targets = typed_targets::parse_all("only", &request.only)?;
         let rules = &self.config.active.load_full().access_rules;
         let credential = Credential::Key { has_two_factors };
         let obstacles = targets

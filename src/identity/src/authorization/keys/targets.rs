@@ -6,13 +6,16 @@
 use std::collections::BTreeSet;
 
 use sojourn_base::config::{AccessRule, Policy, Site, Target};
-use sojourn_base::error::Result;
-use sojourn_base::limits;
-use sojourn_base::text::text;
 use sojourn_store::state::User;
 
-use crate::access::{AccessDecision, AccessRules, AccessTarget, Credential, Subject};
-use crate::authorization::access_tokens::invalid_field;
+use crate::access::{
+    AccessDecision, AccessRules, AccessTarget, Credential, Fit, ServiceRequest, Subject,
+};
+
+/// The methods that IANA's registry lists as safe.
+const READING_METHODS: [&str; 7] = [
+    "GET", "OPTIONS", "PROPFIND", "QUERY", "REPORT", "SEARCH", "TRACE",
+];
 
 /// The targets of one key, prepared for requests.
 pub(crate) struct Coverage {
@@ -54,32 +57,31 @@ impl Coverage {
     pub fn covers(&self, target: &AccessTarget<'_>) -> bool {
         self.rules.rule_on(target).decide(&Subject::assumed(None)) == AccessDecision::PassAnonymous
     }
-}
 
-/// Parses the targets of a new key. Errors name `field`.
-pub(super) fn parse_all(field: &'static str, texts: &[String]) -> Result<Vec<Target>> {
-    let malformed = || invalid_field(field, text!("refusal-key-target"));
-    let parsed: Option<BTreeSet<Target>> = texts.iter().map(|text| parse(text)).collect();
-    let targets = Vec::from_iter(parsed.ok_or_else(malformed)?);
-    let first = targets.first().ok_or_else(malformed)?;
-    if targets.len() > limits::KEY_TARGETS_MAX || targets.iter().any(|it| it.site != first.site) {
-        let message = text!("refusal-key-targets", count = limits::KEY_TARGETS_MAX);
-        return Err(invalid_field(field, message));
+    pub fn fit(&self, request: &ServiceRequest<'_>) -> Fit {
+        if request.target.host() != self.host {
+            return Fit::OtherService;
+        }
+        let is_covered = request.targets().all(|target| self.covers(target))
+            && (!request.opens_websocket || self.allows_writing(&request.target));
+        if is_covered {
+            Fit::Covered
+        } else {
+            Fit::SameService
+        }
     }
-    Ok(targets)
-}
 
-/// Parses a target on one host. People also paste URLs, with escapes and a query.
-pub(super) fn parse(text: &str) -> Option<Target> {
-    let text = text.trim();
-    if text.len() > limits::KEY_TARGET_BYTES_MAX {
-        return None;
+    /// Whether it covers the target's path with any method that writes.
+    fn allows_writing(&self, target: &AccessTarget<'_>) -> bool {
+        // a target without methods covers this one, too
+        let mut methods = BTreeSet::from(["POST"]);
+        self.rules
+            .list_named(&self.host, &mut BTreeSet::new(), &mut methods);
+        let writing = methods.iter().filter(|it| !READING_METHODS.contains(it));
+        writing
+            .filter_map(|method| target.with_method(method).ok())
+            .any(|write| self.covers(&write))
     }
-    let target = Target::parse(text).ok().or_else(|| {
-        let page = AccessTarget::of_url(text).ok()?;
-        Target::parse(&format!("{}{}", page.host(), page.path()?)).ok()
-    });
-    target.filter(|target| matches!(target.site, Site::Host(_)))
 }
 
 /// Why a key cannot open a target. The first variant is the easiest to overcome.

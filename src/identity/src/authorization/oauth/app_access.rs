@@ -12,9 +12,7 @@ use super::OAuth;
 use super::client::OauthApp;
 use crate::User;
 use crate::access::clients::AppAccess;
-use crate::access::{
-    AccessDecision, AccessRequest, OidcClient, Resource, Subject, is_on_device, split_web_uri,
-};
+use crate::access::{AccessDecision, OidcClient, Subject, is_on_device, split_web_uri};
 
 impl OAuth {
     /// The origins of the web apps that the user may enter, sorted. An app with several callbacks
@@ -69,6 +67,7 @@ impl OAuth {
                 AccessDecision::PassAnonymous
                 | AccessDecision::SignInRequired
                 | AccessDecision::Forbidden
+                | AccessDecision::NotCovered
                 | AccessDecision::Ambiguous(_),
                 _,
             ) => AppAccess::Forbidden,
@@ -97,12 +96,11 @@ impl OAuth {
             url: described.map_or("", |it| &it.url),
             callbacks: &app.client.redirect_uris,
         };
-        let target = Resource::Client(client, redirect_uri);
-        let decision = self.access.decide(&AccessRequest { target, subject });
+        let ruling = settings.access_rules.rule_on_sign_in(client, redirect_uri);
+        let decision = ruling.decide(&subject);
         if decision != AccessDecision::ProofRequired {
             return (decision, Demand::default());
         }
-        let ruling = settings.access_rules.rule_on_sign_in(client, redirect_uri);
         (decision, ruling.demand())
     }
 }

@@ -231,11 +231,10 @@ fn list_passes(identity: &Identity) -> BTreeSet<Pass> {
     let mut passes = BTreeSet::new();
     for (person, user) in population().iter().enumerate() {
         let may = |target: &AccessTarget<'_>| {
-            is_yes(
-                identity
-                    .access
-                    .decide(&subject_of(person, user.as_ref()).opening(target)),
-            )
+            is_yes(identity.access.decide(
+                &target.clone().into(),
+                &subject_of(person, user.as_ref()).into(),
+            ))
         };
         for host in HOSTS.into_iter().chain(["other.x.org", "other.d.x.org"]) {
             for path in ["/", "/admin/y", "/admin/x", "/admin.json", "/app"] {

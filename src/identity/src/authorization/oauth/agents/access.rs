@@ -12,7 +12,7 @@ use sojourn_store::state::{Key, codec};
 
 use super::{AgentResource, Agents};
 use crate::User;
-use crate::access::{AccessTarget, Credential, split_web_uri};
+use crate::access::{AccessTarget, Credential, Fit, ServiceRequest, split_web_uri};
 use crate::audit::security_log::event::{AgentGrant, Event};
 use crate::authorization::keys::find_obstacle;
 use crate::authorization::oauth::grant::Grant;
@@ -34,11 +34,20 @@ pub struct ValidAgent {
 }
 
 impl ValidAgent {
+    /// Several servers can share a host, so every request that it does not cover is for another service.
+    pub fn fit(&self, request: &ServiceRequest<'_>) -> Fit {
+        if request.targets().all(|target| self.covers(target)) {
+            Fit::Covered
+        } else {
+            Fit::OtherService
+        }
+    }
+
     /// Whether the user has allowed it for this request, however the service reads its path.
     ///
     /// With the resource `/sse` and a rule for the whole host, that includes `/messages`, but no
     /// path that has a rule of its own.
-    pub fn covers(&self, target: &AccessTarget<'_>) -> bool {
+    fn covers(&self, target: &AccessTarget<'_>) -> bool {
         if self.resource.is_target_of(target) {
             return true;
         }

@@ -144,7 +144,12 @@ impl OAuth {
             .agents
             .find_request(&resource)
             .ok_or_else(invalid_target)?;
-        if self.access.demand(&request).max_age_secs.is_some() {
+        if self
+            .access
+            .demand(&request.clone().into())
+            .max_age_secs
+            .is_some()
+        {
             let service = resource.host();
             return Ok(AuthorizationStep::AgentRefused(AgentRefusal::MaxAge {
                 service,
@@ -219,6 +224,7 @@ impl OAuth {
             AccessDecision::PassAnonymous
             | AccessDecision::SignInRequired
             | AccessDecision::Forbidden
+            | AccessDecision::NotCovered
             | AccessDecision::Ambiguous(_) => AppAccess::Forbidden,
         };
         let event = Event::AppDenied {

@@ -1,0 +1,158 @@
+//! Answer: writes a verdict in the form that the proxy understands.
+//!
+//! A response that allows access has all identity headers, empty if there is no value. A proxy that
+//! copies them thus overwrites those that the client sent. Programs cannot sign in, so the holder of a
+//! key or of an agent's token is never redirected.
+
+use std::sync::Arc;
+
+use hyper::{StatusCode, header};
+use sojourn_base::error::Result;
+use sojourn_identity::access::AccessDecision;
+use sojourn_identity::{Event, User};
+
+use super::check::Check;
+use super::credentials::Sender;
+use super::dialect::ProxyDialect;
+use super::proxy_headers::AmbiguousRequest;
+use super::referral::{self, Missing};
+use super::verdict::Verdict;
+use super::{denied_page, identity_headers, other_domains, signed_identity};
+use crate::server::problem::INVALID_TOKEN_CHALLENGE;
+use crate::server::response;
+use crate::signin::redirect::validate_redirect;
+use crate::start::titles::find_title_by_url;
+use crate::{HttpResponse, ProblemDetails, Request, WebContext};
+
+pub(super) const WAITS_FOR_APPROVAL: &str =
+    "The account is waiting for approval by an administrator.";
+
+/// # Errors
+/// Those of [`signed_identity::add_token`]. The request must not pass then.
+pub(super) async fn write(check: &Check<'_>, verdict: &Verdict) -> Result<HttpResponse> {
+    let Check {
+        context, request, ..
+    } = *check;
+    let Verdict { sender, decision } = verdict;
+    let refuse = |status, detail| Ok(ProblemDetails::new(status, detail).to_json());
+    match (*decision, sender) {
+        (AccessDecision::Pass, _) => allow_user(check, sender).await,
+        (AccessDecision::PassAnonymous, _) => Ok(allow(check, None)),
+        (AccessDecision::Ambiguous(part), _) => Ok(refuse_ambiguous(context, request, part.into())),
+        (_, Sender::Key(None)) => refuse(
+            StatusCode::UNAUTHORIZED,
+            "The key is invalid, revoked or expired.",
+        ),
+        (_, Sender::Key(Some(_))) => refuse(
+            StatusCode::FORBIDDEN,
+            "The key was made for another host, path or method, or the access rules refuse it.",
+        ),
+        (AccessDecision::NotCovered, Sender::Agent(_)) => Ok(refuse_agent_token()),
+        (_, Sender::Agent(_)) => refuse(
+            StatusCode::FORBIDDEN,
+            "The access rules refuse this user, or their agents.",
+        ),
+        (AccessDecision::SignInRequired, _) => referral::refer(check, Missing::SignIn),
+        (AccessDecision::ProofRequired, _) => {
+            other_domains::catch_up_with_proof(context, request, check.host()).await;
+            let demand = context.identity.access.demand(&check.original.asked);
+            referral::refer(check, Missing::Authentication(demand))
+        }
+        (
+            AccessDecision::Waits
+            | AccessDecision::OutsideNetworks
+            | AccessDecision::Forbidden
+            | AccessDecision::NotCovered,
+            _,
+        ) => Ok(deny(check, *decision, sender.user())),
+    }
+}
+
+async fn allow_user(check: &Check<'_>, sender: &Sender) -> Result<HttpResponse> {
+    let (context, host) = (check.context, check.host());
+    let mut response = allow(check, sender.user());
+    if let Some(user) = sender.user()
+        && context.identity.access.signs(host)
+    {
+        let agent = match sender {
+            Sender::Agent(agent) => agent.as_ref().map(|it| it.client_id.as_str()),
+            Sender::Person(_) | Sender::Key(_) | Sender::Guest(_) => None,
+        };
+        let signed = signed_identity::add_token(context, &mut response, user, host, agent);
+        Box::pin(signed).await?;
+    }
+    Ok(response)
+}
+
+fn allow(check: &Check<'_>, user: Option<&Arc<User>>) -> HttpResponse {
+    let Check {
+        context, dialect, ..
+    } = *check;
+    let mut response = response::empty(if dialect == ProxyDialect::OAuth2 {
+        StatusCode::ACCEPTED
+    } else {
+        StatusCode::OK
+    });
+    let headers = &context.settings.identity_headers;
+    headers.insert(response.headers_mut(), user, dialect);
+    if let Some(user) = user
+        && let Some(groups) = context.identity.access.choose_groups(check.host(), user)
+    {
+        identity_headers::replace_groups(response.headers_mut(), &groups);
+    }
+    response
+}
+
+fn refuse_agent_token() -> HttpResponse {
+    let detail = "The token is invalid, revoked or expired, or it is for another resource.";
+    let mut response = ProblemDetails::new(StatusCode::UNAUTHORIZED, detail).to_json();
+    let headers = response.headers_mut();
+    headers.insert(header::WWW_AUTHENTICATE, INVALID_TOKEN_CHALLENGE.clone());
+    response
+}
+
+pub(super) fn refuse_ambiguous(
+    context: &WebContext,
+    request: &Request,
+    ambiguous: AmbiguousRequest,
+) -> HttpResponse {
+    Event::AmbiguousRequestRefused(&ambiguous.reason, request.client_address)
+        .log_limited(context.ambiguous_request_log_limit.allow());
+    if request.wants_html() {
+        return denied_page::denied_response(
+            &context.settings,
+            request.language(&context.settings, None),
+            &denied_page::ambiguous_request(ambiguous.reason),
+        );
+    }
+    ProblemDetails::new(StatusCode::FORBIDDEN, ambiguous.reason).to_json()
+}
+
+fn deny(check: &Check<'_>, decision: AccessDecision, user: Option<&Arc<User>>) -> HttpResponse {
+    let request = check.request;
+    if request.wants_html() {
+        let settings = &check.context.settings;
+        let url = check.return_url();
+        let next = validate_redirect(&url, settings).unwrap_or_default();
+        let refused = denied_page::Refused {
+            email: user.map(|user| user.email.as_str()),
+            app: find_title_by_url(&settings.apps, &url),
+            next: &next,
+        };
+        let page = if decision == AccessDecision::Waits {
+            denied_page::waiting_for_approval(refused)
+        } else if decision == AccessDecision::OutsideNetworks {
+            denied_page::outside_networks(refused)
+        } else {
+            denied_page::forbidden(refused)
+        };
+        let language = request.language(settings, user.map(Arc::as_ref));
+        return denied_page::denied_response(settings, language, &page);
+    }
+    let detail = match decision {
+        AccessDecision::Waits => WAITS_FOR_APPROVAL,
+        AccessDecision::OutsideNetworks => "This page is not available from this network.",
+        _ => "The account has no access to this page.",
+    };
+    ProblemDetails::new(StatusCode::FORBIDDEN, detail).to_json()
+}

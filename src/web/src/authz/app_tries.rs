@@ -1,0 +1,51 @@
+//! App tries: brings an admin who tries an app back to its page in the console, with the outcome.
+
+use hyper::StatusCode;
+use sojourn_base::error::Result;
+use sojourn_identity::access::AccessDecision;
+use sojourn_identity::apps::TryOutcome;
+
+use super::check::Check;
+use super::credentials::Sender;
+use super::dialect::ProxyDialect;
+use super::other_domains::needs_ticket;
+use super::verdict::Verdict;
+use crate::{HttpResponse, Request, WebContext, app_try};
+
+/// The answer for a try that has got a verdict. `None` for all other requests.
+pub(super) fn answer_verdict(check: &Check<'_>, verdict: &Verdict) -> Option<Result<HttpResponse>> {
+    if !check.original.has_try_mark() || !matches!(verdict.sender, Sender::Person(_)) {
+        return None;
+    }
+    let outcome = match verdict.decision {
+        // the try continues after the missing step, or after the browser has fetched its ticket
+        AccessDecision::ProofRequired => return None,
+        AccessDecision::SignInRequired if needs_ticket(check.context, &check.return_url()) => {
+            return None;
+        }
+        AccessDecision::Pass => TryOutcome::Passed,
+        AccessDecision::PassAnonymous | AccessDecision::SignInRequired => TryOutcome::NoCookie,
+        AccessDecision::Waits
+        | AccessDecision::OutsideNetworks
+        | AccessDecision::Forbidden
+        | AccessDecision::NotCovered => TryOutcome::Denied,
+        AccessDecision::Ambiguous(_) => TryOutcome::BadRequest,
+    };
+    answer(check.context, check.request, check.dialect, outcome, "")
+}
+
+/// The answer for a try with this outcome. `None` for all other requests.
+pub(super) fn answer(
+    context: &WebContext,
+    request: &Request,
+    dialect: ProxyDialect,
+    outcome: TryOutcome,
+    detail: &str,
+) -> Option<Result<HttpResponse>> {
+    let tried = app_try::find_in_forward_auth(context, request)?.with_outcome(outcome, detail);
+    let status = match dialect {
+        ProxyDialect::AuthRequest | ProxyDialect::OAuth2 => StatusCode::UNAUTHORIZED,
+        ProxyDialect::ForwardAuth | ProxyDialect::Verify => StatusCode::FOUND,
+    };
+    Some(app_try::return_from_proxy(context, &tried, status))
+}

@@ -1,0 +1,36 @@
+//! Check: one question of a proxy, as all steps of forward auth see it.
+
+use std::net::IpAddr;
+
+use hyper::header;
+
+use super::dialect::ProxyDialect;
+use super::original_request::OriginalRequest;
+use crate::{Request, WebContext};
+
+pub(super) struct Check<'a> {
+    pub context: &'a WebContext,
+    /// The proxy's request, with the headers of its client.
+    pub request: &'a Request,
+    /// The request that it asks about.
+    pub original: OriginalRequest<'a>,
+    pub dialect: ProxyDialect,
+}
+
+impl Check<'_> {
+    /// The host of the service, as access rules name it.
+    pub fn host(&self) -> &str {
+        self.original.target().host()
+    }
+
+    /// The page to return to after a sign-in.
+    pub fn return_url(&self) -> String {
+        let referer = self.request.header(header::REFERER);
+        self.original.return_url(referer, &self.context.settings)
+    }
+
+    pub fn address_for_rules(&self) -> Option<IpAddr> {
+        let trusted = &self.context.settings.trusted_proxies;
+        self.request.address_for_rules(trusted)
+    }
+}

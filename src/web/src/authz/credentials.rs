@@ -1,0 +1,152 @@
+//! Credentials: finds out who sends a request to a service, and what their credential was made for.
+//!
+//! An agent's token, a key and an access token each take precedence over cookies, even if they are
+//! invalid. Nothing is decided here.
+
+use std::sync::Arc;
+
+use sojourn_base::error::{Error, Result};
+use sojourn_identity::access::{Credential, Fit, ServiceRequest};
+use sojourn_identity::keys::ValidKey;
+use sojourn_identity::{Proof, Scopes, User, ValidAgent};
+
+use super::check::Check;
+use super::{other_domains, secrets};
+use crate::server::authenticate;
+use crate::{Request, WebContext};
+
+/// Whom the credential of a request identifies.
+pub(super) enum Sender {
+    Person(Person),
+    /// `None` if the key is invalid.
+    Key(Option<Box<ValidKey>>),
+    Guest(Box<ValidKey>),
+    /// `None` if the token is invalid.
+    Agent(Option<Box<ValidAgent>>),
+}
+
+/// Somebody with cookies, with an access token, or with nothing.
+pub(super) struct Person {
+    pub user: Option<Arc<User>>,
+    credential: Credential,
+    authentication: Option<Proof>,
+}
+
+impl Sender {
+    /// For a key, a guest link or an agent, the user who gave it access.
+    pub fn user(&self) -> Option<&Arc<User>> {
+        match self {
+            Self::Person(person) => person.user.as_ref(),
+            Self::Key(Some(key)) | Self::Guest(key) => Some(&key.maker),
+            Self::Agent(Some(agent)) => Some(&agent.user),
+            Self::Key(None) | Self::Agent(None) => None,
+        }
+    }
+
+    pub fn credential(&self) -> Credential {
+        match self {
+            Self::Person(person) => person.credential,
+            Self::Key(Some(key)) | Self::Guest(key) => key.credential,
+            Self::Agent(Some(agent)) => agent.credential,
+            Self::Key(None) | Self::Agent(None) => Credential::None,
+        }
+    }
+
+    pub fn authentication(&self) -> Option<Proof> {
+        match self {
+            Self::Person(person) => person.authentication,
+            Self::Key(_) | Self::Guest(_) | Self::Agent(_) => None,
+        }
+    }
+
+    pub fn fit(&self, request: &ServiceRequest<'_>) -> Fit {
+        match self {
+            Self::Person(_) => Fit::Covered,
+            Self::Key(Some(key)) | Self::Guest(key) => key.fit(request),
+            Self::Agent(Some(agent)) => agent.fit(request),
+            Self::Key(None) => Fit::SameService,
+            // only a 401 makes an agent fetch a new token
+            Self::Agent(None) => Fit::OtherService,
+        }
+    }
+}
+
+/// Identifies the sender of a request. Guests are found later, because their cookies apply only
+/// where this sender is refused.
+///
+/// # Errors
+/// `BadRequest` or `Forbidden` if the credentials are ambiguous or unfit; `Unavailable`.
+pub(super) async fn identify(check: &Check<'_>) -> Result<Sender> {
+    let Check {
+        context, request, ..
+    } = *check;
+    // boxed, so that requests with cookies do not pay for their size
+    if secrets::has_agent_token(request) {
+        Box::pin(identify_agent(context, request)).await
+    } else if secrets::has_key(request) {
+        Box::pin(identify_key(context, request)).await
+    } else {
+        let person = identify_person(context, request, Some(check.host())).await;
+        person.map(Sender::Person)
+    }
+}
+
+/// An agent's token is valid only as a bearer token.
+async fn identify_agent(context: &WebContext, request: &Request) -> Result<Sender> {
+    let values = secrets::list_header_values(request).filter(|it| !it.is_empty());
+    if values.count() > 1 {
+        return Err(several_credentials());
+    }
+    let token = authenticate::read_token(request).unwrap_or_default();
+    let agent = context.identity.agents.find_agent(token).await?;
+    Ok(Sender::Agent(agent.map(Box::new)))
+}
+
+async fn identify_key(context: &WebContext, request: &Request) -> Result<Sender> {
+    let keys: Vec<String> = secrets::list_keys(request).take(2).collect();
+    let ([secret], false) = (keys.as_slice(), authenticate::has_sojourn_token(request)) else {
+        return Err(several_credentials());
+    };
+    let key = context.identity.keys.find_key(secret).await?;
+    Ok(Sender::Key(key.map(Box::new)))
+}
+
+fn several_credentials() -> Error {
+    Error::BadRequest("The request has more than one key or token.".into())
+}
+
+/// Identifies a person by an access token or by cookies. An invalid token identifies no user, even
+/// if the request has valid cookies.
+///
+/// `host` is the host whose own cookie is valid, too.
+pub(super) async fn identify_person(
+    context: &WebContext,
+    request: &Request,
+    host: Option<&str>,
+) -> Result<Person> {
+    let (user, credential, session) = if authenticate::has_sojourn_token(request) {
+        match authenticate::verify_token(context, request, Scopes::PROFILE).await {
+            Err(Error::InvalidToken) => (None, Credential::None, None),
+            user => (user?, Credential::AccessToken, None),
+        }
+    } else {
+        let visitor = match host {
+            // boxed, so that requests with the session cookie do not pay for its size
+            Some(host) if other_domains::has_host_cookie(request, &context.settings, host) => {
+                Box::pin(other_domains::identify_visitor(context, request, host)).await?
+            }
+            _ => context.identify_visitor(request).await?,
+        };
+        match (visitor.user, visitor.claimed_user) {
+            (Some(user), _) => (Some(user), Credential::Session, visitor.session),
+            (None, Some(user)) => (Some(user), Credential::AppSession, None),
+            (None, None) => (None, Credential::None, None),
+        }
+    };
+    let authentication = session.map(|session| session.meta().proof());
+    Ok(Person {
+        user,
+        credential,
+        authentication,
+    })
+}

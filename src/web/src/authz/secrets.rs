@@ -1,0 +1,95 @@
+//! Secrets: finds keys and agents' tokens in a request, and keeps them from the service.
+//!
+//! A key comes in `Sojourn-Token`, as a bearer token, or in `Basic` credentials. Values without our
+//! prefixes belong to the service.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD_NO_PAD;
+use hyper::header::{self, HeaderValue};
+use sojourn_identity::{AGENT_TOKEN_PREFIX, TokenKind, token_prefix_of};
+
+use super::client_headers::KEY_HEADER;
+use crate::server::authenticate::read_token;
+use crate::{HttpResponse, Request};
+
+/// The parameter by which a proxy says that it copies `Authorization` from the response.
+const COPY_PARAMETER: &str = "authorization=copy";
+
+/// Whether the request has a key, valid or not.
+pub(super) fn has_key(request: &Request) -> bool {
+    list_keys(request).next().is_some()
+}
+
+/// Whether the request has an agent's token in any form, valid or not.
+pub(super) fn has_agent_token(request: &Request) -> bool {
+    let is_of_agent = |secret: &str| secret.starts_with(AGENT_TOKEN_PREFIX);
+    let mut secrets = list_header_values(request).filter_map(find_any_secret);
+    read_token(request).is_some_and(is_of_agent) || secrets.any(|it| is_of_agent(&it))
+}
+
+/// The values of all headers that can have a secret.
+pub(super) fn list_header_values(request: &Request) -> impl Iterator<Item = &HeaderValue> {
+    let own = request.headers.get_all(KEY_HEADER).iter();
+    own.chain(request.headers.get_all(header::AUTHORIZATION))
+}
+
+/// Repeats the service's own `Authorization`, if the proxy asks for that. Without one, the header is
+/// empty and not absent, because some proxies keep the client's header then.
+pub(super) fn copy_authorization(request: &Request, response: &mut HttpResponse) {
+    if !request.query.split('&').any(|it| it == COPY_PARAMETER) {
+        return;
+    }
+    let headers = response.headers_mut();
+    for value in request.headers.get_all(header::AUTHORIZATION) {
+        if find_any_secret(value).is_none() {
+            headers.append(header::AUTHORIZATION, value.clone());
+        }
+    }
+    for name in [header::AUTHORIZATION, KEY_HEADER] {
+        headers.entry(name).or_insert(HeaderValue::from_static(""));
+    }
+}
+
+/// A secret of ours in `Authorization` or `Sojourn-Token`. Under another scheme, such as `token`, it
+/// opens nothing here, but is a secret all the same.
+fn find_any_secret(value: &HeaderValue) -> Option<String> {
+    let mut words = value.as_bytes().split(|it| b" \t=\",".contains(it));
+    read_authorization(value).or_else(|| words.find_map(read_secret))
+}
+
+/// All keys of a request.
+pub(super) fn list_keys(request: &Request) -> impl Iterator<Item = String> {
+    let own = request.headers.get_all(KEY_HEADER).iter();
+    let standard = request.headers.get_all(header::AUTHORIZATION).iter();
+    own.filter_map(|value| read_secret(value.as_bytes()))
+        .chain(standard.filter_map(read_authorization))
+}
+
+fn read_authorization(value: &HeaderValue) -> Option<String> {
+    let value = value.as_bytes();
+    let (scheme, credentials) = value.split_at(value.iter().position(|byte| *byte == b' ')?);
+    if scheme.eq_ignore_ascii_case(b"bearer") {
+        return read_secret(credentials);
+    }
+    if !scheme.eq_ignore_ascii_case(b"basic") {
+        return None;
+    }
+    let unpadded = credentials
+        .trim_ascii()
+        .split(|byte| *byte == b'=')
+        .next()?;
+    let decoded = STANDARD_NO_PAD.decode(unpadded).ok()?;
+    // the name can have any encoding, and `https://KEY@host` sends the key as the name
+    decoded.rsplit(|byte| *byte == b':').find_map(read_secret)
+}
+
+/// A guest link's secret and an agent's token are no keys, but they must not reach the service either.
+fn read_secret(value: &[u8]) -> Option<String> {
+    let value = value.trim_ascii();
+    let prefixes = [TokenKind::Key, TokenKind::GuestLink].map(token_prefix_of);
+    let is_ours = prefixes
+        .iter()
+        .chain(&[AGENT_TOKEN_PREFIX])
+        .any(|it| value.starts_with(it.as_bytes()));
+    is_ours.then(|| String::from_utf8_lossy(value).into_owned())
+}

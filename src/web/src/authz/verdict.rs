@@ -1,0 +1,128 @@
+//! Verdict: puts a request and its sender to the access decision, and records what came of it.
+
+use sojourn_base::error::Result;
+use sojourn_identity::Event;
+use sojourn_identity::access::{AccessDecision, Caller, Subject};
+use sojourn_identity::activity::Way;
+
+use super::check::Check;
+use super::credentials::Sender;
+use super::dialect::ProxyDialect;
+use super::{allowed_users, guest_cookies};
+
+pub(super) struct Verdict {
+    pub sender: Sender,
+    pub decision: AccessDecision,
+}
+
+impl Verdict {
+    /// Decides about the sender. A person who is refused may still pass as a guest.
+    ///
+    /// # Errors
+    /// `Unavailable` if this node cannot confirm that its data is current.
+    pub async fn reach(check: &Check<'_>, sender: Sender) -> Result<Self> {
+        let verdict = Self::decide(check, sender);
+        if verdict.passes() || !matches!(verdict.sender, Sender::Person(_)) {
+            return Ok(verdict);
+        }
+        let as_guest = Box::pin(Self::find_for_guest(check)).await?;
+        Ok(as_guest.unwrap_or(verdict))
+    }
+
+    fn decide(check: &Check<'_>, sender: Sender) -> Self {
+        let identity = &check.context.identity;
+        let asked = &check.original.asked;
+        let user = sender.user().map(|user| &**user);
+        let caller = Caller {
+            subject: Subject {
+                user,
+                credential: sender.credential(),
+                authentication: sender.authentication(),
+                address: check.address_for_rules(),
+                now: identity.now(),
+            },
+            fit: sender.fit(asked),
+            is_excluded: check.dialect == ProxyDialect::OAuth2
+                && user.is_some_and(|user| !allowed_users::allows(&check.request.query, user)),
+        };
+        let decision = identity.access.decide(asked, &caller);
+        Self { sender, decision }
+    }
+
+    /// The verdict for the first of the browser's guest links that lets the request pass.
+    async fn find_for_guest(check: &Check<'_>) -> Result<Option<Self>> {
+        let keys = &check.context.identity.keys;
+        for cookie in guest_cookies::list(check.request, &check.context.settings) {
+            let link = keys.find_guest(cookie, check.host()).await?;
+            let verdict = link.map(|link| Self::decide(check, Sender::Guest(Box::new(link))));
+            if let Some(verdict) = verdict.filter(Self::passes) {
+                return Ok(Some(verdict));
+            }
+        }
+        Ok(None)
+    }
+
+    pub fn passes(&self) -> bool {
+        self.decision <= AccessDecision::PassAnonymous
+    }
+
+    /// Notes the use of the credential, or reports its refusal.
+    pub fn record(&self, check: &Check<'_>) {
+        match (self.decision, &self.sender) {
+            (AccessDecision::Pass, _) | (AccessDecision::PassAnonymous, Sender::Guest(_)) => {
+                self.note_use(check);
+            }
+            (AccessDecision::Ambiguous(_), _) => {
+                check.context.doctor_log.record_refused(check.request);
+            }
+            // these are asked for a credential, or need none
+            (
+                AccessDecision::PassAnonymous
+                | AccessDecision::SignInRequired
+                | AccessDecision::ProofRequired,
+                _,
+            )
+            | (AccessDecision::NotCovered, Sender::Key(None) | Sender::Agent(_)) => {}
+            (
+                AccessDecision::Waits
+                | AccessDecision::OutsideNetworks
+                | AccessDecision::Forbidden
+                | AccessDecision::NotCovered,
+                _,
+            ) => self.report_refusal(check),
+        }
+    }
+
+    fn note_use(&self, check: &Check<'_>) {
+        let identity = &check.context.identity;
+        let (host, address) = (check.host(), check.request.client_address);
+        match (&self.sender, self.sender.user()) {
+            (Sender::Person(_), Some(user)) => {
+                let recorder = &identity.recorder;
+                recorder.note_visit(&user.id, host, Way::Proxy, Some(address));
+            }
+            (Sender::Key(Some(key)) | Sender::Guest(key), _) => {
+                identity.keys.note_use(key, address)
+            }
+            (Sender::Agent(Some(agent)), _) => identity.agents.note_use(agent, host, address),
+            (Sender::Person(_) | Sender::Key(None) | Sender::Agent(None), _) => {}
+        }
+    }
+
+    fn report_refusal(&self, check: &Check<'_>) {
+        let token = match &self.sender {
+            Sender::Key(Some(key)) | Sender::Guest(key) => Some(key.id()),
+            Sender::Agent(Some(agent)) => Some(agent.handle.as_str()),
+            Sender::Person(_) | Sender::Key(None) | Sender::Agent(None) => None,
+        };
+        let event = Event::ForwardAuthDenied {
+            user: self.sender.user().map(|user| user.id.as_str()),
+            host: check.host(),
+            verdict: self.decision,
+            address: check.request.client_address,
+            token,
+        };
+        let security_log = &check.context.identity.security_log;
+        security_log.report_limited(event, "proxy");
+    }
+}
