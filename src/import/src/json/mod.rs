@@ -33,10 +33,18 @@ enum Program {
 pub fn read(file: &mut TextFile, head: &str, import: &mut Import) -> Step {
     let options = import.options;
     let is_lines = is_lines(head);
+    let other_list = Objects {
+        text: file.text()?,
+        is_lines,
+        other_list: None,
+        each: &mut |_| Ok(()),
+    }
+    .find_other_list()?;
     let mut objects = |each: &mut dyn FnMut(Object) -> Step| {
         Objects {
             text: file.text()?,
             is_lines,
+            other_list: other_list.as_deref(),
             each,
         }
         .read()

@@ -6,6 +6,7 @@
 
 use serde_json::{Map, Value as Json};
 
+use crate::person_names::is_address;
 use crate::record::{Step, Stop};
 use crate::text::Text;
 use crate::{FileError, NESTING_MAX, RECORD_BYTES_MAX};
@@ -26,6 +27,8 @@ pub struct Objects<'a> {
     pub text: Text<'a>,
     /// Each object at the top has a line of its own.
     pub is_lines: bool,
+    /// A further member that lists accounts, from [`Objects::find_other_list`].
+    pub other_list: Option<&'a [u8]>,
     pub each: &'a mut dyn FnMut(Object) -> Step,
 }
 
@@ -65,6 +68,46 @@ impl Objects<'_> {
         Ok(())
     }
 
+    /// The name of a list of accounts that is not in [`LISTS`], such as `result`.
+    ///
+    /// An account can have lists of objects too, such as its groups. So the file must be a single
+    /// object, and all its email addresses must be in that list.
+    pub fn find_other_list(&mut self) -> Result<Option<Vec<u8>>, Stop> {
+        let mut scan = Scan::default();
+        let mut has_begun = false;
+        let mut is_in_list = false;
+        let mut found = None;
+        while let Some(byte) = self.text.byte()? {
+            match (byte, scan.depth) {
+                (b'/' | b'`', 0) => drop(self.text.cut_line()?),
+                (b'{', 0) if !has_begun => (has_begun, scan.depth) = (true, 1),
+                (b'{' | b'[' | b'}' | b']', 0) => return Ok(None),
+                (b'{' | b'[', 1) => {
+                    is_in_list = byte == b'[' && self.peek_content()? == Some(b'{');
+                    if is_in_list && scan.is_at_list(None) {
+                        return Ok(None);
+                    }
+                    scan.depth += 1;
+                }
+                (b'{' | b'[', _) => scan.depth += 1,
+                (b'}' | b']', _) => scan.depth -= 1,
+                (b'"', depth) => {
+                    scan.bytes.clear();
+                    self.string(&mut scan)?;
+                    let text = String::from_utf8_lossy(&scan.bytes);
+                    if is_address(text.trim_end_matches('"')) {
+                        let list = found.get_or_insert_with(|| scan.last_string.clone());
+                        if depth <= 1 || !is_in_list || *list != scan.last_string {
+                            return Ok(None);
+                        }
+                    }
+                }
+                _ => {}
+            }
+        }
+        Ok(found)
+    }
+
     /// Reads the rest of an array. `table` is `Some` inside of an outer object.
     fn array(&mut self, table: Option<&str>) -> Step {
         let line = self.text.line;
@@ -102,7 +145,7 @@ impl Objects<'_> {
                 b'"' => self.string(&mut scan)?,
                 b':' if scan.depth == 1 => scan.note_member(),
                 b'[' if is_outer
-                    && scan.is_at_list()
+                    && scan.is_at_list(self.other_list)
                     && matches!(self.peek_content()?, Some(b'{' | b']')) =>
                 {
                     scan.has_list = true;
@@ -134,8 +177,10 @@ impl Objects<'_> {
 
     /// Reads the rest of a string. No string of JSON goes on in the next line.
     fn string(&mut self, scan: &mut Scan) -> Result<(), FileError> {
-        const NAME_BYTES_MAX: usize = 16;
-        scan.last_string.clear();
+        const NAME_BYTES_MAX: usize = 64;
+        if scan.depth == 1 {
+            scan.last_string.clear();
+        }
         let mut is_escaped = false;
         while let Some(byte) = self.text.peek()?.filter(|byte| *byte != b'\n') {
             self.text.byte()?;
@@ -183,8 +228,9 @@ impl Scan {
         self.has_clients |= self.last_string == b"clients";
     }
 
-    fn is_at_list(&self) -> bool {
-        self.depth == 1 && !self.has_email && LISTS.contains(&self.last_string.as_slice())
+    fn is_at_list(&self, other_list: Option<&[u8]>) -> bool {
+        let name = self.last_string.as_slice();
+        self.depth == 1 && !self.has_email && (LISTS.contains(&name) || other_list == Some(name))
     }
 
     /// The name that the members before a list give to it.
@@ -211,7 +257,7 @@ impl Scan {
                 format!("the object at line {line} has both an address and a list of accounts");
             return Err(FileError::new(
                 why,
-                "remove or rename its member `users`, `accounts`, `data` or `results`",
+                "remove its member `email`, or its list of objects",
             ));
         }
         if self.has_list {

@@ -14,12 +14,38 @@ fn json_objects_are_found_in_every_arrangement() {
         format!("// staff\n[\n{a},\n{b},\n]"),
         format!("{a}\n{b}").replace('{', "{\n  "),
         format!(r#"{{"about":"{long}","users":[{a},{b}],"total":2}}"#),
+        format!(r#"{{"about":"{long}","result":[{a},{b}],"resultCount":2}}"#),
+        format!(r#"{{"@odata.context":"x","links":[{{"rel":"self"}}],"Value":[{a},{b}]}}"#),
     ] {
         assert_eq!(
             rows(file),
             ["a@example.com id=7", "b@example.com last=}\"]"]
         );
     }
+}
+
+#[test]
+fn lists_inside_an_account_are_no_accounts() {
+    let options = ReadOptions {
+        ignored: vec!["aliases".into()],
+        ..options()
+    };
+    let aliases = r#""aliases":[{"mail":"b@example.com"}]"#;
+    for file in [
+        format!(r#"{{"mail":"a@example.com",{aliases}}}"#),
+        format!(r#"{{{aliases},"mail":"a@example.com"}}"#),
+        format!(r#"[{{{aliases},"mail":"a@example.com"}}]"#),
+    ] {
+        assert_eq!(rows_with(&file, &options), ["a@example.com"], "{file}");
+    }
+}
+
+#[test]
+fn two_unknown_lists_with_addresses_are_refused() {
+    let file = r#"{"staff":[{"email":"a@example.com"}],"former":[{"email":"b@example.com"}]}"#;
+    let (records, _) = read(file, &options());
+    let is_account = |record: &FileRecord| matches!(record, FileRecord::Account(_));
+    assert!(!records.iter().any(is_account), "{records:?}");
 }
 
 #[test]
