@@ -4,6 +4,8 @@
 //! seconds or milliseconds. Numbers between those ranges are no dates, so none becomes a day in
 //! 1970 by mistake.
 
+use std::borrow::Cow;
+
 use jiff::Timestamp;
 use jiff::civil::{Date, Time};
 use jiff::tz::Offset;
@@ -46,7 +48,7 @@ pub fn parse(text: &str, order: DateOrder) -> Option<i64> {
     }
     parse_number(text)
         .or_else(|| parse_generalized(text))
-        .or_else(|| parse_written(text, order))
+        .or_else(|| parse_written(&with_colons(text), order))
 }
 
 /// Like [`parse`], for the end of an account or of a ban, which may be "forever". Active Directory
@@ -55,7 +57,8 @@ pub fn parse(text: &str, order: DateOrder) -> Option<i64> {
 /// `None` also if one plausible reading is in the past and another in the future.
 pub fn parse_limit(text: &str, is_in_days: bool, order: DateOrder) -> Option<i64> {
     let date = text.split(' ').next().unwrap_or_default();
-    let is_in_9999 = date.starts_with("9999") || date.ends_with("/9999") || date.ends_with(".9999");
+    let before_year = date.strip_suffix("9999").unwrap_or_default();
+    let is_in_9999 = date.starts_with("9999") || before_year.ends_with(['/', '.', '-']);
     let forever = is_in_9999.then_some(i64::MAX);
     match text.replace(',', ".").parse::<f64>() {
         Ok(days) if is_in_days => Some((days * DAY_MS) as i64),
@@ -76,8 +79,18 @@ pub fn parse_limit(text: &str, is_in_days: bool, order: DateOrder) -> Option<i64
         Ok(1e8..1e9) if is_in_9999 => None,
         // 12/31/99 may be in 1999 or in 2099
         _ => parse(text, order)
-            .filter(|time| *time >= END_OF_1900S_MS || has_full_year(text))
+            .filter(|time| *time >= END_OF_1900S_MS || has_full_year(&with_colons(text)))
             .or(forever),
+    }
+}
+
+/// Oracle writes a time with dots: 11-FEB-20 07.13.51.870000000 PM.
+fn with_colons(text: &str) -> Cow<'_, str> {
+    match text.split_once(' ') {
+        Some((date, time)) if matches!(time.as_bytes(), [_, _, b'.', _, _, b'.', ..]) => {
+            format!("{date} {}", time.replacen('.', ":", 2)).into()
+        }
+        _ => text.into(),
     }
 }
 
@@ -172,9 +185,9 @@ fn month_named(text: &str) -> Option<i8> {
     found.map(|(_, month)| month)
 }
 
-/// 9:05, 09:05:00.5, 9:05 PM or 09:05:00 +0100.
+/// 9:05, 09:05:00.5, 09:05:00,5, 9:05 PM or 09:05:00 +0100.
 fn parse_time(text: &str) -> Option<(Time, Offset)> {
-    let end = text.find(|c: char| !c.is_ascii_digit() && c != ':' && c != '.');
+    let end = text.find(|c: char| !c.is_ascii_digit() && !matches!(c, ':' | '.' | ','));
     let (clock, rest) = text.split_at(end.unwrap_or(text.len()));
     let (hour, minutes) = clock.split_once(':')?;
     let rest = rest.trim().to_ascii_uppercase();
@@ -190,4 +203,16 @@ fn parse_time(text: &str) -> Option<(Time, Offset)> {
             .offset()?,
     };
     Some((format!("{hour:02}:{minutes}").parse().ok()?, offset))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn oracle_fraction_is_no_full_year() {
+        let limit = |text| parse_limit(text, false, DateOrder::DayFirst);
+        assert_eq!(limit("31-DEC-99 07.13.51.870000000 PM"), None);
+        assert_eq!(limit("31-DEC-9999 12.00.00.000000 AM"), Some(i64::MAX));
+    }
 }
