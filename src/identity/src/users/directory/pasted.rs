@@ -37,7 +37,11 @@ pub enum ListedPerson {
 
 /// Splits a pasted text into email addresses and names, without repetitions.
 pub fn split_pasted_list(text: &str) -> Vec<String> {
-    let parts = text.split(['\n', '\r', ';']).map(strip_bullet);
+    // Chinese, Japanese and Arabic keyboards have their own commas and semicolons
+    let text = text.replace(['，', '、', '､', '\u{60c}'], ",");
+    let parts = text
+        .split(['\n', '\r', ';', '；', '\u{61b}'])
+        .map(strip_bullet);
     let mut entries: Vec<String> = parts.flat_map(split_part).collect();
     let mut seen = HashSet::new();
     entries.retain(|it| it.contains(char::is_alphanumeric) && seen.insert(it.to_lowercase()));
@@ -209,6 +213,14 @@ mod tests {
                 "a@example.com",
             ),
             ("[a@example.com](mailto:A@example.com)", "a@example.com"),
+            (
+                "a@x.org，b@x.org、c@x.org；d@x.org",
+                "a@x.org|b@x.org|c@x.org|d@x.org",
+            ),
+            (
+                "a@x.org\u{60c}b@x.org\u{61b}c@x.org",
+                "a@x.org|b@x.org|c@x.org",
+            ),
             ("a@example.com, Bo Berg", "a@example.com|Bo Berg"),
             (
                 "1. Müller, Anna\n• Bo\tBerg,\n- @cy\n---",
