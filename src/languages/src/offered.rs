@@ -55,28 +55,18 @@ impl Languages {
 
     /// The first offered language in an app's `ui_locales` (OpenID Connect Core, 3.1.2.1).
     pub fn find_first(&self, ui_locales: &str) -> Option<&'static Language> {
-        let mut tags = ui_locales.split(' ').take(limits::ACCEPTED_LANGUAGES_MAX);
-        tags.find_map(|tag| self.find(tag))
+        let tags = ui_locales.split(' ').take(limits::ACCEPTED_LANGUAGES_MAX);
+        without_implied_chinese(tags).find_map(|tag| self.find(tag))
     }
 
     /// The language that an `Accept-Language` header prefers (RFC 9110, section 12.5.4). Only this
     /// header can name a pseudo-language.
     pub fn negotiate(&self, header: &str) -> Option<&'static Language> {
-        let mut best = None;
-        let mut best_weight = 0.0;
-        for entry in header.split(',').take(limits::ACCEPTED_LANGUAGES_MAX) {
-            let (range, weight) = entry.split_once(';').unwrap_or((entry, "q=1"));
-            let weight = weight.trim().trim_start_matches(['q', 'Q', '=']);
-            let weight: f32 = weight.parse().unwrap_or(0.0);
-            if weight > best_weight
-                && let Some(language) =
-                    Language::find_pseudo(range.trim()).or_else(|| self.find(range))
-            {
-                best = Some(language);
-                best_weight = weight;
-            }
-        }
-        best
+        let entries = header.split(',').take(limits::ACCEPTED_LANGUAGES_MAX);
+        let mut ranges: Vec<(&str, f32)> = entries.filter_map(parse_weighted_range).collect();
+        ranges.sort_by(|(_, one), (_, other)| other.total_cmp(one));
+        without_implied_chinese(ranges.into_iter().map(|(range, _)| range))
+            .find_map(|range| Language::find_pseudo(range).or_else(|| self.find(range)))
     }
 
     /// Runs `render` with all texts in this language, including the operator's.
@@ -84,6 +74,28 @@ impl Languages {
         let replacements = language.locale.and_then(|it| self.replacements.get(&it));
         spoken::speak(language, replacements.cloned(), render)
     }
+}
+
+/// An entry of `Accept-Language` with its weight; `None` if the reader does not accept it.
+fn parse_weighted_range(entry: &str) -> Option<(&str, f32)> {
+    let (range, weight) = entry.split_once(';').unwrap_or((entry, "q=1"));
+    let weight = weight.trim().trim_start_matches(['q', 'Q', '=']);
+    let weight: f32 = weight.parse().ok()?;
+    (weight > 0.0).then_some((range.trim(), weight))
+}
+
+/// Leaves out a bare `zh` after Traditional Chinese. Browsers add it to `zh-TW` by themselves, so it
+/// does not ask for Simplified Chinese.
+fn without_implied_chinese<'t>(
+    tags: impl Iterator<Item = &'t str>,
+) -> impl Iterator<Item = &'t str> {
+    let is_chinese = |tag: &str| tag.eq_ignore_ascii_case("zh");
+    let mut has_traditional = false;
+    tags.filter(move |tag| {
+        let language = tag.split(['-', '_']).next().unwrap_or_default();
+        has_traditional |= is_chinese(language) && Locale::closest_to(tag).is_none();
+        !(has_traditional && is_chinese(tag))
+    })
 }
 
 impl Default for Languages {

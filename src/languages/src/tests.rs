@@ -59,6 +59,11 @@ fn header_chooses_the_language() {
         ("zh-TW, pt-PT;q=0.9", Some("pt-BR")),
         ("sv, EN-xa;q=0.8, en;q=0.5", Some("en-XA")),
         ("en;q=0.5, ar-XB ; q=0.6", Some("ar-XB")),
+        ("zh-TW,zh;q=0.9,en-US;q=0.8,en;q=0.7", Some("en")),
+        ("zh;q=0.9, zh-HK", None),
+        ("zh-TW,zh;q=0.9,zh-CN;q=0.8,en;q=0.7", Some("zh-Hans")),
+        ("zh,zh-TW;q=0.9,en;q=0.8", Some("zh-Hans")),
+        ("zh-TW;q=0,zh;q=0.9", Some("zh-Hans")),
         ("de;q=0", None),
         ("dee, de;q=much, fr;q=NaN, ;;,é,eé", None),
     ] {
@@ -66,6 +71,8 @@ fn header_chooses_the_language() {
     }
     let late = "x,".repeat(limits::ACCEPTED_LANGUAGES_MAX) + "de";
     assert_eq!(negotiate(&late), None);
+    let of_app = Languages::default().find_first("zh-Hant zh fr");
+    assert_eq!(of_app.map(|it| it.tag), Some("fr"));
 }
 
 #[test]
