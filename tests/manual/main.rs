@@ -7,6 +7,7 @@ mod guides;
 mod links;
 mod markdown;
 mod program;
+mod proxy_recipes;
 mod references;
 mod repository;
 mod toml_examples;
