@@ -329,9 +329,7 @@ impl UserCommand {
                 change_account(common, UserRequest::Disable { email }, "disabled", out)?;
                 warn_without_admin(common, out)
             }
-            Self::Enable(AccountEmailArg { email }) => {
-                change_account(common, UserRequest::Enable { email }, "enabled", out).map(|_| ())
-            }
+            Self::Enable(AccountEmailArg { email }) => enable(common, email, out),
             Self::Approve {
                 email,
                 email_verified,
@@ -553,4 +551,15 @@ fn change_account(
     let user: AccountView = common.call_node(request)?;
     writeln!(out, "{done} {}", replace_control_chars(&user.email))?;
     Ok(user)
+}
+
+fn enable(common: &CommonArgs, email: String, out: &mut dyn Write) -> Result<(), Failure> {
+    let before: AccountView = common.call_node(UserRequest::Show {
+        email: email.clone(),
+    })?;
+    let after = change_account(common, UserRequest::Enable { email }, "enabled", out)?;
+    if let (Some(date), None) = (before.expires_at, after.expires_at) {
+        writeln!(out, "removed the expiry date {}", output::format_time(date))?;
+    }
+    Ok(())
 }

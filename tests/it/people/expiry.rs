@@ -54,6 +54,20 @@ async fn command_sets_and_removes_the_date() {
 }
 
 #[tokio::test]
+async fn enable_names_the_date_that_it_removes() {
+    let node = node().await;
+    node.add_account(ADA).await;
+    node.done(&["user", "set", ADA, "--until", DATE]).await;
+    let enable = ["user", "enable", ADA];
+    let output = node.done(&enable).await;
+    assert!(
+        output.contains("removed the expiry date 2026-10-01"),
+        "{output}"
+    );
+    assert!(!node.done(&enable).await.contains("expiry"));
+}
+
+#[tokio::test]
 async fn api_sets_the_date_of_accounts_and_invitations() {
     let mailbox = TestMailbox::start().await;
     let node = node_with(&[
