@@ -95,7 +95,9 @@ impl Objects<'_> {
                     scan.bytes.clear();
                     self.string(&mut scan)?;
                     let text = String::from_utf8_lossy(&scan.bytes);
-                    if is_address(text.trim_end_matches('"')) {
+                    // OData has members with names like `value@odata.count`
+                    if is_address(text.trim_end_matches('"')) && self.peek_content()? != Some(b':')
+                    {
                         let list = found.get_or_insert_with(|| scan.last_string.clone());
                         if depth <= 1 || !is_in_list || *list != scan.last_string {
                             return Ok(None);

@@ -15,7 +15,7 @@ fn json_objects_are_found_in_every_arrangement() {
         format!("{a}\n{b}").replace('{', "{\n  "),
         format!(r#"{{"about":"{long}","users":[{a},{b}],"total":2}}"#),
         format!(r#"{{"about":"{long}","result":[{a},{b}],"resultCount":2}}"#),
-        format!(r#"{{"@odata.context":"x","links":[{{"rel":"self"}}],"Value":[{a},{b}]}}"#),
+        format!(r#"{{"value@odata.count":2,"links":[{{"rel":"self"}}],"Value":[{a},{b}]}}"#),
     ] {
         assert_eq!(
             rows(file),
