@@ -64,6 +64,14 @@ async fn bad_options_are_refused_with_a_hint() {
             "a.example.com --everyone --public-networks ::/0",
             "every address",
         ),
+        (
+            "a.example.com --everyone --networks ::ffff:10.0.0.0/104",
+            "write 10.0.0.0/8",
+        ),
+        (
+            "a.example.com --everyone --public-networks ::ffff:10.1.2.3",
+            "write 10.1.2.3/32",
+        ),
         ("a.example.com --public --factor 2", "contradict"),
         ("a.example.com/x --everyone --sign", "one whole host"),
         ("*.example.com --everyone --sign", "one whole host"),
@@ -74,6 +82,31 @@ async fn bad_options_are_refused_with_a_hint() {
         let message = node.refused(&command.split(' ').collect::<Vec<_>>()).await;
         assert!(message.contains(expected), "{arguments}: {message}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn stored_mapped_network_stays_and_blocks_nothing() {
+    let mapped = "::ffff:10.0.0.0/104";
+    let file = format!("[[access]]\nhost = '{WIKI}'\nnetworks = ['{mapped}']");
+    let node = TestNode::with_file(&file, &[PROXY]).await;
+    for command in [
+        "settings allow a.example.com --everyone",
+        "settings allow wiki.example.com --groups staff",
+        "group allow ops wiki.example.com/admin",
+        "settings allow wiki.example.com --groups staff --networks 10.0.0.0/8",
+        "settings undo",
+    ] {
+        warnings_of(&node, command).await;
+    }
+    assert_eq!(value(&node, RULE).await["networks"], json!([mapped]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn network_inside_trusted_proxies_causes_a_warning() {
+    let node = TestNode::with(&[PROXY]).await;
+    let command = "settings allow a.example.com --everyone --public-networks 127.1.0.0/16";
+    let warning = warnings_of(&node, command).await;
+    assert!(warning.contains("inside web.trusted_proxies"), "{warning}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

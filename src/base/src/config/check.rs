@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use ipnet::IpNet;
 use jiff::Timestamp;
 use public_suffix::EffectiveTLDProvider as _;
 
@@ -12,6 +13,7 @@ use super::branding::BrandingConfig;
 use super::certificate::check_chain;
 use super::color::{Color, Theme};
 use super::mail::MailConfig;
+use super::network::Network;
 use super::pem::read_certificates;
 use super::problem::SettingsProblem;
 use super::providers::ProviderKind;
@@ -160,6 +162,7 @@ impl Config {
             warnings.extend(tls.iter().flat_map(|files| check_certificate(name, files)));
         }
         warnings.extend(check_group_names(&self.access));
+        warnings.extend(check_networks(self));
         check_branding(&self.branding, &mut warnings);
         let logos = self.apps.iter().filter_map(|app| app.logo.as_ref());
         warnings.extend(logos.filter_map(|logo| logo.load().err()));
@@ -188,6 +191,36 @@ impl Config {
                     outbound.ca_file";
         (!keys.is_empty()).then(|| SettingsProblem::new(message, hint))
     }
+}
+
+/// Finds networks that never match.
+///
+/// Each node has its own `web.trusted_proxies`, so a network inside them may match on another one.
+fn check_networks(config: &Config) -> Vec<SettingsProblem> {
+    let mut problems = Vec::new();
+    for (name, proxies) in [
+        ("web.trusted_proxies", &config.web.trusted_proxies),
+        ("redis.trusted_proxies", &config.redis.trusted_proxies),
+    ] {
+        let networks = proxies.iter().copied().map(Network::from);
+        problems.extend(networks.filter_map(|it| it.check_not_mapped(name)));
+    }
+    let proxies = IpNet::aggregate(&config.web.trusted_proxies);
+    let proxies: Vec<Network> = proxies.into_iter().map(Network::from).collect();
+    for AccessRule { target, policy } in &config.access {
+        for network in policy.networks() {
+            let place = format!("the rule for {target}");
+            if let Some(problem) = network.check_not_mapped(&place) {
+                problems.push(problem);
+            } else if network.is_within(&proxies) {
+                problems.push(SettingsProblem::new(
+                    format!("{network} in {place} never matches on this node, because it is inside web.trusted_proxies"),
+                    "a proxy's address is in no network; list only the proxies themselves in web.trusted_proxies",
+                ));
+            }
+        }
+    }
+    problems
 }
 
 /// Finds a folder in which no backup can be written. The node creates only the last part of the path.

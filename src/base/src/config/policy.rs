@@ -217,6 +217,12 @@ impl Policy {
         Self { permits, ..self }
     }
 
+    /// All networks that it names, in `networks` and in `public_networks`.
+    pub fn networks(&self) -> BTreeSet<Network> {
+        let lists = self.permits.iter().filter_map(Permit::networks);
+        lists.flatten().copied().collect()
+    }
+
     /// Reverses [`with_options`](Self::with_options).
     pub fn options(&self) -> RuleOptions {
         let mut options = RuleOptions::default();

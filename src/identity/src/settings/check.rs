@@ -5,7 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_base::config::{Config, Member, SettingValues, SettingsProblem, Value, ValueKey};
+use sojourn_base::config::{
+    Config, Member, Network, SettingValues, SettingsProblem, Value, ValueKey,
+};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_store::state::format;
@@ -69,6 +71,35 @@ impl Settings {
         self.update_trial(actor, before, draft, entered, &keys)?;
         Ok(warnings.iter().map(ToString::to_string).collect())
     }
+}
+
+/// Refuses a network that can never match, unless a rule already has it.
+///
+/// A file and an undo only get a warning, because refusing them would drop their restrictions.
+pub(super) fn check_entered_networks(
+    before: &SettingValues,
+    entered: &SettingValues,
+) -> Result<()> {
+    let is_known = |network: &Network| {
+        let mut rules = before.rules();
+        rules.any(|(_, policy)| policy.networks().contains(network))
+    };
+    for (target, policy) in entered.rules() {
+        for network in policy.networks() {
+            if let Some(problem) = network.check_not_mapped(format!("the rule for {target}"))
+                && !is_known(&network)
+            {
+                let is_public = policy.options().public_networks.contains(&network);
+                let field = if is_public {
+                    "public_networks"
+                } else {
+                    "networks"
+                };
+                return Err(invalid_setting(field, problem));
+            }
+        }
+    }
+    Ok(())
 }
 
 /// `public_url` is the issuer that OIDC clients expect, and its host is the one for which passkeys work.

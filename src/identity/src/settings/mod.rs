@@ -152,6 +152,7 @@ impl Settings {
         self.submit_settings(actor, edit.is_dry_run, |before, draft| {
             before.check_is_in_cluster()?;
             check_is_unchanged(before, &edit.values, edit.revision)?;
+            check::check_entered_networks(&before.values, &edit.values)?;
             let password = edit.values.get(&ValueKey::Setting(Setting::RedisPassword));
             let opens_port =
                 matches!(actor, Actor::Operator) && password.is_some_and(Value::is_unset);

@@ -161,6 +161,32 @@ fn thousands_of_rules_are_checked_quickly() {
 }
 
 #[test]
+fn networks_that_never_match_cause_a_warning() {
+    for (proxies, network, expected) in [
+        ("'::1'", "::ffff:10.0.0.0/104", "write 10.0.0.0/8"),
+        ("'::ffff:192.0.2.1'", "10.0.0.0/8", "write 192.0.2.1/32"),
+        ("'10.0.0.0/8'", "10.1.0.0/16", "inside web.trusted_proxies"),
+        (
+            "'10.0.0.0/9', '10.128.0.0/9'",
+            "10.0.0.0/8",
+            "inside web.trusted_proxies",
+        ),
+        ("'10.0.0.1'", "10.0.0.0/8", ""),
+        ("'10.0.0.1'", "::/64", ""),
+    ] {
+        for key in ["networks", "public_networks"] {
+            let toml = format!(
+                "web.trusted_proxies = [{proxies}]\n[[access]]\nhost = 'a.example'\n{key} = ['{network}']"
+            );
+            let warnings = settings_fixture(&toml).load().warnings();
+            let text: String = warnings.iter().map(ToString::to_string).collect();
+            assert_eq!(text.is_empty(), expected.is_empty(), "{toml}: {text}");
+            assert!(text.contains(expected), "{toml}: {text}");
+        }
+    }
+}
+
+#[test]
 fn groups_that_differ_in_capitals_cause_a_warning() {
     let rule = |host: &str, group: &str| {
         format!("[[access]]\nhost = \"{host}\"\ngroups = [\"{group}\"]\n")
