@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{ADA, BOB, choose, sign_in, site, words};
+use super::{ADA, BOB, choose, language_at, language_of, sign_in, site, words};
 use crate::harness::PASSWORD;
 
 #[tokio::test]
@@ -50,6 +50,33 @@ async fn warnings_repeat_subject_in_default_language() {
         );
         assert_eq!(mailbox.receive(ADA, "").await.subject, expected);
     }
+}
+
+#[tokio::test]
+async fn page_of_a_link_follows_its_email() {
+    let (node, mailbox) = site(&[]).await;
+    node.done(&["user", "invite", BOB, "--language", "fr"])
+        .await;
+    let mail = mailbox
+        .receive(BOB, &words("fr", "mail-invite-subject"))
+        .await;
+    let mut german = node.visitor().speaking("de");
+    assert_eq!(language_at(&mut german, mail.path()).await, "de");
+    let mut bob = node.visitor().speaking("vi");
+    assert_eq!(language_at(&mut bob, mail.path()).await, "fr");
+    let refused = bob.form(mail.path(), &[("password", PASSWORD)]).await;
+    let page = refused.text().await.expect("read the page");
+    assert_eq!(language_of(&page), "fr");
+    let fields = [("first_name", "Bob"), ("password", PASSWORD)];
+    bob.form(mail.path(), &fields).await;
+    let mut later = node.visitor().speaking("vi");
+    assert_eq!(language_at(&mut later, mail.path()).await, "fr");
+
+    later.form("/recover", &[("email", BOB)]).await;
+    let mail = mailbox
+        .receive(BOB, &words("fr", "mail-recover-subject"))
+        .await;
+    assert_eq!(language_at(&mut later, mail.path()).await, "fr");
 }
 
 #[tokio::test]

@@ -67,6 +67,8 @@ pub struct OldMailLink {
     pub purpose: MailLinkPurpose,
     /// Where the person wanted to continue. The caller validates it.
     pub next: String,
+    /// The language tag of an invitation; empty if there is none.
+    pub language: String,
 }
 
 /// A valid link that is about to be used.
@@ -134,6 +136,7 @@ impl MailLinks {
             Some(OldMailLink {
                 purpose,
                 next: content.next,
+                language: content.language,
             })
         })
     }

@@ -6,7 +6,8 @@
 //! 2. the choice that was made in this browser, which a cookie holds;
 //! 3. the `ui_locales` of the app that the person signs in to (`of_app`);
 //! 4. the browser's `Accept-Language`;
-//! 5. the language that the account has without a choice, and last the operator's default.
+//! 5. the language that the account has without a choice;
+//! 6. the language of the invitation or account whose link was opened, and last the operator's default.
 
 pub(crate) mod of_app;
 pub(crate) mod switch;
@@ -28,12 +29,21 @@ pub(super) fn routes() -> Vec<Route> {
 impl Request {
     /// The language of a page for this request. `user` is who is signed in.
     pub fn language(&self, settings: &WebSettings, user: Option<&User>) -> &'static Language {
+        self.find_language(settings, user)
+            .unwrap_or_else(|| settings.languages.default_language())
+    }
+
+    /// The same, but `None` if neither the request nor the account names an offered language.
+    pub(crate) fn find_language(
+        &self,
+        settings: &WebSettings,
+        user: Option<&User>,
+    ) -> Option<&'static Language> {
         let of_account = user.and_then(|user| settings.languages.find(&user.language));
         of_account
             .filter(|_| user.is_some_and(|user| user.has_chosen_language))
             .or_else(|| self.requested_language(settings))
             .or(of_account)
-            .unwrap_or_else(|| settings.languages.default_language())
     }
 
     /// The language for an account or an email that has none.

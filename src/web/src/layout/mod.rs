@@ -228,12 +228,27 @@ pub struct Reader<'a> {
 impl<'a> Reader<'a> {
     /// The visitor who sent this request.
     pub fn of(request: &'a Request, settings: &WebSettings, visitor: &Visitor) -> Self {
+        Self::with_default(
+            request,
+            settings,
+            visitor,
+            settings.languages.default_language(),
+        )
+    }
+
+    /// The same, with another language for a visitor who names none that is offered.
+    fn with_default(
+        request: &'a Request,
+        settings: &WebSettings,
+        visitor: &Visitor,
+        default: &'static Language,
+    ) -> Self {
         let user = visitor.user.as_deref().or(visitor.limited_user.as_deref());
         // otherwise the switch would have no effect for those who cannot change their account
         let can_choose = visitor.has_account_cookie && !visitor.must_add_factor;
         let user = user.filter(|_| can_choose || !request.has_cookie(settings.language_cookie));
         Self {
-            language: request.language(settings, user),
+            language: request.find_language(settings, user).unwrap_or(default),
             request: Some(request),
         }
     }

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use hyper::StatusCode;
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::{Actor, Browser, Client, User, Visitor};
+use sojourn_languages::Language;
 
 use super::{FormError, Page, Reader, RejectedForm, render_page};
 use crate::server::response;
@@ -21,6 +22,8 @@ pub struct Viewer<'a> {
     pub visitor: Visitor,
     pub client: Client,
     pub settings: &'a WebSettings,
+    /// The language of pages if the viewer names none that is offered.
+    default_language: &'static Language,
 }
 
 /// A viewer who is signed in and holds the account cookie, which apps never get.
@@ -62,6 +65,7 @@ impl WebContext {
             visitor: self.identify_visitor(request).await?,
             client: request.client(&self.settings),
             settings: &self.settings,
+            default_language: self.settings.languages.default_language(),
         })
     }
 
@@ -93,6 +97,18 @@ impl Viewer<'_> {
         Self {
             visitor: self.visitor.for_adding_factor(),
             ..self
+        }
+    }
+
+    /// This viewer, for whom the language with this tag replaces the default one if it is offered.
+    pub(crate) fn with_default_language(&self, tag: &str) -> Self {
+        let language = self.settings.languages.find(tag);
+        Self {
+            request: self.request,
+            visitor: self.visitor.clone(),
+            client: self.client.clone(),
+            settings: self.settings,
+            default_language: language.unwrap_or(self.default_language),
         }
     }
 
@@ -156,7 +172,12 @@ impl Viewer<'_> {
 
     fn render(&self, page: &impl Page) -> Result<String> {
         let user = self.user.as_deref();
-        let reader = Reader::of(self.request, self.settings, &self.visitor);
+        let reader = Reader::with_default(
+            self.request,
+            self.settings,
+            &self.visitor,
+            self.default_language,
+        );
         render_page(page, self.settings, user, reader)
     }
 }

@@ -42,6 +42,8 @@ pub struct MailLink {
     pub needs_second_factor: bool,
     /// Where the person continues; empty for the default page. The caller validates it.
     pub next: String,
+    /// The language tag of the account, or else of the invitation; empty if there is none.
+    pub language: String,
 }
 
 impl Accounts {
@@ -68,14 +70,21 @@ impl Accounts {
             _ => false,
         };
         let LinkContent {
-            email, user, next, ..
+            email,
+            user,
+            next,
+            language,
+            ..
         } = link.content;
+        let account = self.users.find_by_id(user.clone()).await?;
+        let language = account.map_or(language, |row| row.user.language.clone());
         Ok(MailLink {
             purpose: link.purpose,
             email,
             user,
             needs_second_factor,
             next,
+            language,
         })
     }
 
