@@ -22,6 +22,7 @@ pub async fn show_mail_link(context: &WebContext, viewer: &Viewer<'_>) -> Result
         Err(Error::NotFound(_)) => return show_invalid_link(context, viewer, token),
         link => link?,
     };
+    let viewer = &viewer.with_default_language(&link.language);
     match link.purpose {
         MailLinkPurpose::SignUp | MailLinkPurpose::Invite => {
             new_account::show_form(context, viewer, &link)
@@ -45,17 +46,20 @@ pub async fn show_mail_link(context: &WebContext, viewer: &Viewer<'_>) -> Result
 pub async fn submit_mail_link(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
     let token = viewer.request.param("token");
     let result = match context.identity.accounts.read_mail_link(token).await {
-        Ok(link) => match link.purpose {
-            MailLinkPurpose::SignUp | MailLinkPurpose::Invite => {
-                new_account::submit_form(context, viewer, &link).await
+        Ok(link) => {
+            let viewer = &viewer.with_default_language(&link.language);
+            match link.purpose {
+                MailLinkPurpose::SignUp | MailLinkPurpose::Invite => {
+                    new_account::submit_form(context, viewer, &link).await
+                }
+                MailLinkPurpose::Recover | MailLinkPurpose::Welcome => {
+                    new_password::submit_form(context, viewer, &link).await
+                }
+                MailLinkPurpose::VerifyEmail
+                | MailLinkPurpose::ChangeEmail
+                | MailLinkPurpose::ConfirmFactor => confirm(context, viewer, token, &link).await,
             }
-            MailLinkPurpose::Recover | MailLinkPurpose::Welcome => {
-                new_password::submit_form(context, viewer, &link).await
-            }
-            MailLinkPurpose::VerifyEmail
-            | MailLinkPurpose::ChangeEmail
-            | MailLinkPurpose::ConfirmFactor => confirm(context, viewer, token, &link).await,
-        },
+        }
         Err(error) => Err(error),
     };
     explain_failure(context, viewer, token, result)
@@ -182,6 +186,7 @@ fn show_invalid_link(
     token: &str,
 ) -> Result<HttpResponse> {
     let link = context.identity.mail_links.read_old_mail_link(token);
+    let viewer = viewer.with_default_language(link.as_ref().map_or("", |link| &link.language));
     let next = link
         .as_ref()
         .and_then(|link| validate_redirect(&link.next, &context.settings));
