@@ -76,6 +76,9 @@ async fn token_opens_the_server_of_its_rule() {
     let tokens = stream.connect(&mut ada).await;
     let (_, list) = ada.page("/account/apps").await;
     assert!(!unescape(&list).contains("files.example.com/sse"), "{list}");
+    let action = "account.agent_allowed";
+    let event = node.done(&["activity", "--json", "--action", action]).await;
+    assert!(event.contains("\"http://files.example.com\""), "{event}");
     for (place, status) in [
         ("files.example.com/sse", 200),
         ("files.example.com/messages/?session_id=1", 200),

@@ -190,7 +190,7 @@ impl OAuth {
                     host: &host,
                 },
                 client_id: app,
-                resource: &grant.resource,
+                resource: grant.allowed_url(),
                 callback: &grant.redirect_uri,
                 address,
             }

@@ -118,6 +118,15 @@ impl Grant {
         !self.resource.is_empty()
     }
 
+    /// The URL that the user has allowed an agent to use, with the paths below it.
+    pub fn allowed_url(&self) -> &str {
+        if self.server.is_empty() {
+            &self.resource
+        } else {
+            &self.server
+        }
+    }
+
     /// Whether this is the app that got the grant.
     pub fn is_of_app(&self, app: &OauthApp) -> bool {
         self.app == app.name && self.app_created_at == app.created_at

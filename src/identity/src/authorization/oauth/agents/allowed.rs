@@ -71,12 +71,8 @@ impl Agents {
             host: (!is_on_device(&grant.redirect_uri))
                 .then(|| redirect_host(&grant.redirect_uri).to_owned()),
             allowed_at: self.log.to_date(grant.created_at),
+            resource: grant.allowed_url().to_owned(),
             name: grant.agent_name,
-            resource: if grant.server.is_empty() {
-                grant.resource
-            } else {
-                grant.server
-            },
         };
         grants.into_iter().map(describe).collect()
     }
