@@ -128,6 +128,19 @@ async fn ticket_is_spent_even_if_it_misfits() {
     assert!(!has_host_cookie(&shop));
 }
 
+/// The sign-in page adds the detour itself, and only for a user who is not signed in.
+#[tokio::test]
+async fn link_from_another_site_passes_on_its_page() {
+    let node = node().await;
+    node.done(&["settings", "allow", SHOP, "--public"]).await;
+    let link = format!("/auth/any?next=https://{SHOP}/");
+    let response = ask(&node.visitor(), &link, &[("Sec-Fetch-Site", "cross-site")]).await;
+    assert_eq!(
+        location(&response),
+        "/login?next=https%3A%2F%2Fshop%2Eexample%2Eorg%2F"
+    );
+}
+
 /// Further redirects would go round in circles.
 #[tokio::test]
 async fn browser_without_cookies_is_told_so() {

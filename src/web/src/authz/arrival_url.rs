@@ -47,7 +47,7 @@ pub(super) fn arrival_url(url: &str, ticket: &str) -> String {
 }
 
 /// The URL at which a browser asks for the host cookie, and then continues at `url`.
-pub(super) fn sign_in_url(url: &str) -> String {
+pub(crate) fn sign_in_url(url: &str) -> String {
     with_sign_in(&write_url(url, ""))
 }
 

@@ -34,10 +34,10 @@ use crate::{HttpResponse, Request, Viewer, WebContext};
 /// sign-in page.
 pub async fn begin_sign_in(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let next = requested_redirect(&context.settings, &request.parse_query()?)?;
-    let next = return_as_user(context, &next);
     if is_cross_site(request, &context.settings) {
         return redirect_to_sign_in(&next);
     }
+    let next = return_as_user(context, &next);
     let provider = context
         .identity
         .providers

@@ -11,6 +11,7 @@ use percent_encoding::{
 use sojourn_base::error::Result;
 use sojourn_base::limits;
 
+use crate::authz::arrival_url::{self, final_page};
 use crate::oauth::request_url::{RESTART_PATH, encode_fields, parse_authorization};
 use crate::server::form::Form;
 use crate::server::response;
@@ -116,12 +117,15 @@ pub fn origin_of(link: &str) -> &str {
 /// What a mail keeps of a validated target. It works in any browser, and is short.
 pub fn next_for_mail(next: &str) -> String {
     let next = restart_path(next).unwrap_or_else(|| next.to_owned());
-    let without_query = next.split(['?', '#']).next().unwrap_or_default();
-    let shorter = [&next, without_query, origin_of(&next)];
-    let fitting = shorter
-        .into_iter()
-        .find(|it| it.len() <= limits::MAIL_NEXT_BYTES_MAX);
-    fitting.unwrap_or_default().to_owned()
+    let page = final_page(&next);
+    let without_query = page.split(['?', '#']).next().unwrap_or_default();
+    let mut shorter = [without_query, origin_of(&page)].map(str::to_owned);
+    if page != next {
+        shorter = shorter.map(|page| arrival_url::sign_in_url(&page));
+    }
+    let mut choices = [next].into_iter().chain(shorter);
+    let fitting = choices.find(|it| it.len() <= limits::MAIL_NEXT_BYTES_MAX);
+    fitting.unwrap_or_default()
 }
 
 /// The validated field `next` of a form, or "".
@@ -292,6 +296,15 @@ mod tests {
             ..WebSettings::with_public_url("https://ok.example")
         });
         validate_redirect(next, &SETTINGS)
+    }
+
+    #[test]
+    fn email_keeps_the_sign_in_of_a_shortened_page() {
+        let page = "https://app.example.com/cart";
+        let long = format!("{page}?{}", "a".repeat(limits::MAIL_NEXT_BYTES_MAX));
+        assert_eq!(next_for_mail(&long), page);
+        let [long, short] = [&long, page].map(arrival_url::sign_in_url);
+        assert_eq!(next_for_mail(&long), short);
     }
 
     #[test]
