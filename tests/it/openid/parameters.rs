@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::client::{CALLBACK, TestApp, follow, hidden_fields, unescape};
 use super::server::Fields;
 use super::{ADA, node};
-use crate::accounts::devices::AuthenticatorApp;
+use crate::accounts::devices::{AuthenticatorApp, Passkey};
 use crate::harness::{PASSWORD, TestBrowser, body};
 
 /// The fields that the page at `path` posts to the app.
@@ -90,7 +90,9 @@ async fn new_password_proof_renews_no_second_factor() {
     let node = node().await;
     let app = TestApp::add(&node, "wiki").await;
     let mut ada = node.person_again(ADA).await;
-    let (device, _) = AuthenticatorApp::add(&mut ada, node.wall_ms()).await;
+    let (passkey, _) = Passkey::add(&mut ada).await;
+    // the password is enough again
+    ada.form("/account/security/second-step", &[]).await;
     node.pass(120);
     let request = app.request_path(&[("acr_values", "2"), ("max_age", "60")]);
     let proof = [("password", PASSWORD), ("next", request.as_str())];
@@ -99,8 +101,12 @@ async fn new_password_proof_renews_no_second_factor() {
     assert!(enter.starts_with("/enter?"), "{enter}");
     let confirm = location(&ada.get(&enter).await);
     assert!(confirm.starts_with("/account/confirm?") && confirm.ends_with("&factor=2"));
-    let code = device.code(node.wall_ms());
-    let proof = [("code", code.as_str()), ("next", request.as_str())];
+    let [state, answer] = passkey.answer_sign_in_page(&mut node.visitor()).await;
+    let proof = [
+        (state.0, &*state.1),
+        (answer.0, &*answer.1),
+        ("next", &request),
+    ];
     let response = ada.form("/account/confirm", &proof).await;
     let arrival = follow(&mut ada, response).await;
     assert_eq!(redeem_for_acr(&app, arrival.code()).await, "2");
