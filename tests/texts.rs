@@ -33,6 +33,7 @@ const FOR_DEVELOPERS: &[&str] = &[
     "src/web/src/authz/arrival.rs",
     "src/web/src/authz/client_headers.rs",
     "src/web/src/authz/credentials.rs",
+    "src/web/src/authz/mod.rs",
     "src/web/src/authz/referral.rs",
     "src/web/src/authz/original_request.rs",
     "src/web/src/authz/proxy_headers.rs",
