@@ -206,9 +206,10 @@ impl Entries {
     fn insert(&self, hash: KeyHash, entry: Entry) {
         self.log_time.fetch_max(entry.stamp(), Ordering::Relaxed);
         let now = self.log_time.load(Ordering::Relaxed);
-        self.expiry_queue.insert(hash, entry.deadline(), now, || {
-            self.cache.get(&hash).map(|old| old.deadline())
-        });
+        let deadline = entry.deadline();
+        let is_queued = deadline != NEVER && self.expiry_queue.is_enabled();
+        let replaced = is_queued.then(|| self.cache.get(&hash)).flatten();
+        let replaced_deadline = replaced.map(|old| old.deadline());
         self.usage.add(&entry);
         let app = entry
             .key()
@@ -230,10 +231,12 @@ impl Entries {
                 .write()
                 .insert(Key::new(entry.key()), entry.clone());
         }
-        let large_deadline = entry.large().map(|_| entry.deadline());
+        let is_large = entry.large().is_some();
         self.cache.insert(hash, entry);
+        self.expiry_queue
+            .insert(hash, deadline, now, replaced_deadline);
         // afterwards: the listener has removed the replaced version, which may have had the same deadline
-        if let Some(deadline) = large_deadline {
+        if is_large {
             self.large.lock().insert((deadline, hash));
         }
         if let Some(entry) = epoch_entry {

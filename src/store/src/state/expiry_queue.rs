@@ -40,20 +40,25 @@ pub struct ExpiryQueue {
 }
 
 impl ExpiryQueue {
-    /// Adds an entry that is written at `now`. `replaced` returns the deadline of the entry that it
-    /// replaces, if any.
+    pub fn is_enabled(&self) -> bool {
+        self.is_enabled.load(Ordering::Acquire)
+    }
+
+    /// Adds an entry that was written at `now`, in place of one with the deadline `replaced`.
+    ///
+    /// The entry must be stored already. Otherwise a rebuild that begins right after this call misses it.
     pub fn insert(
         &self,
         key_hash: KeyHash,
         deadline: Millis,
         now: Millis,
-        replaced: impl FnOnce() -> Option<Millis>,
+        replaced: Option<Millis>,
     ) {
-        if deadline == NEVER || !self.is_enabled.load(Ordering::Acquire) {
+        if deadline == NEVER || !self.is_enabled() {
             return;
         }
         // the row of an expired entry may have been taken already
-        if replaced().is_none_or(|old| deadline < old || old <= now || old == NEVER) {
+        if replaced.is_none_or(|old| deadline < old || old <= now || old == NEVER) {
             self.push(deadline, key_hash);
         }
     }
@@ -93,7 +98,7 @@ impl ExpiryQueue {
     /// Call at each poll while no client wants notifications. Frees the heap after
     /// `UNUSED_POLLS_MAX` calls.
     pub fn disable_if_unused(&self) {
-        if self.is_enabled.load(Ordering::Acquire)
+        if self.is_enabled()
             && self.unused_polls.fetch_add(1, Ordering::Relaxed) >= UNUSED_POLLS_MAX
         {
             self.disable();
@@ -171,20 +176,20 @@ mod tests {
         assert!(due(&entries, 9).is_empty());
         entries.insert(1, 30); // extended
         entries.remove(&4); // removed
-        queue.insert(key_hash(5), 12, 9, || None);
+        queue.insert(key_hash(5), 12, 9, None);
         entries.insert(5, 12);
         assert_eq!(due(&entries, 12), [key_hash(5)]);
-        queue.insert(key_hash(2), 14, 12, || Some(20)); // shortened
+        queue.insert(key_hash(2), 14, 12, Some(20)); // shortened
         entries.insert(2, 14);
         assert_eq!(due(&entries, 15), [key_hash(2)]);
         entries.remove(&2);
         assert_eq!(due(&entries, 29), []);
         assert_eq!(due(&entries, 30), [key_hash(1)]);
         // written again after it was reported, and before moka removed it
-        queue.insert(key_hash(1), 40, 30, || Some(30));
+        queue.insert(key_hash(1), 40, 30, Some(30));
         entries.insert(1, 40);
         assert_eq!(due(&entries, 39), []);
-        queue.insert(key_hash(1), 41, 40, || Some(40));
+        queue.insert(key_hash(1), 41, 40, Some(40));
         entries.insert(1, 41);
         assert_eq!(due(&entries, 41), [key_hash(1)]);
     }
@@ -195,7 +200,7 @@ mod tests {
         let queue = ExpiryQueue::default();
         let all = || {
             assert!(queue.heap.try_lock().is_some(), "the queue is locked");
-            queue.insert(key_hash(2), 11, 9, || None);
+            queue.insert(key_hash(2), 11, 9, None);
             vec![(key_hash(1), 10)]
         };
         assert_eq!(queue.take_due(9, 9, all, |_| None), []);
@@ -235,7 +240,7 @@ mod tests {
             if n % 1_000 == 0 {
                 queue.take_due(9, 9, Vec::new, |_| None);
             }
-            queue.insert(key_hash(n), 1_000, 9, || None);
+            queue.insert(key_hash(n), 1_000, 9, None);
         }
         let rows = queue.heap.lock().as_ref().map_or(0, |heap| heap.rows.len());
         assert!((1..=REBUILD_ROWS_MIN + 1_000).contains(&rows), "{rows}");
