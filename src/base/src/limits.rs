@@ -4,9 +4,12 @@
 //! the number. Bounds that operators may change are settings instead (`config`). Names end in the
 //! unit; `MAX` and `MIN` are inclusive.
 //!
-//! `openid` contains those for accounts at providers, and for apps with OpenID Connect.
+//! `openid` contains those for accounts at providers, and for apps with OpenID Connect. `proxy` contains
+//! those of the built-in reverse proxy, and `certificates` those of ACME.
 
+pub mod certificates;
 pub mod openid;
+pub mod proxy;
 
 use std::time::Duration;
 

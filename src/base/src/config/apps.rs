@@ -1,7 +1,8 @@
 //! Apps: how people see an app, and how it is connected, in a table `[apps.NAME]`.
 //!
 //! An app with `callbacks` uses OpenID Connect, one with `prefixes` the Redis port, and one with
-//! neither stands behind a proxy. `identity` checks these connections.
+//! neither is behind a proxy. `identity` checks these connections. With an `upstream`, any of them is
+//! behind the built-in proxy.
 //!
 //! Who may enter is stored only as access rules. In a file or a change, `groups` is short for these.
 
@@ -14,6 +15,7 @@ use super::kind::Collection;
 use super::origin::{is_local_host, parse_redirect_host, web_origin};
 use super::policy::{Policy, group_name_error};
 use super::problem::SettingsProblem;
+use super::proxy::{ProxyRoute, read_route};
 use super::read::SettingsReader;
 use super::schema::Member;
 use super::secret::{digest_secret, is_valid_app_secret};
@@ -32,6 +34,8 @@ pub struct AppConfig {
     pub description: String,
     /// Where people open it; may be empty.
     pub url: String,
+    /// `None`: it has no `upstream`.
+    pub route: Option<ProxyRoute>,
     pub logo: Option<LogoSource>,
     pub connection: AppConnection,
     /// What its `groups` say. The apps of a cluster have none.
@@ -109,7 +113,8 @@ impl AppConfig {
             }
         }
         if !hosts.iter().all(|host| is_local_host(host)) {
-            hosts.retain(|host| !is_local_host(host));
+            let proxied = self.route.as_ref().map(|route| route.origin.host());
+            hosts.retain(|host| !is_local_host(host) || proxied == Some(host.as_str()));
         }
         hosts
     }
@@ -176,6 +181,7 @@ pub(super) fn read_app(table: &mut TableReader<'_, '_>) -> AppConfig {
         name: table.name.to_owned(),
         title: table.line(Member::AppTitle, limits::APP_TITLE_CHARS_MAX),
         description: table.line(Member::AppDescription, limits::DESCRIPTION_CHARS_MAX),
+        route: read_route(table, &url),
         url,
         logo: table.settings.find_logo(&logo),
         connection: read_connection(table),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::access::{AccessRule, find_contradictions, read_rules};
+use super::acme::read_acme;
 use super::activity::read_activity;
 use super::agents::AgentsConfig;
 use super::apps::{AppConfig, read_app};
@@ -16,6 +17,7 @@ use super::listen_address::{ListenAddress, parse_address};
 use super::mail::{self, MailConfig};
 use super::problem::SettingsProblem;
 use super::providers::read_provider;
+use super::proxy::read_proxy;
 use super::read::SettingsReader;
 use super::schema::Setting;
 use super::typed::{
@@ -56,8 +58,11 @@ impl Config {
                 listen: self.web.listen,
                 trusted_proxies: self.web.trusted_proxies.clone(),
                 tls: self.web.tls.clone(),
+                acme: self.web.acme,
+                redirect_listen: self.web.redirect_listen,
                 ..shared.web
             },
+            proxy: self.proxy.clone(),
             cluster: ClusterConfig {
                 max_staleness: shared.cluster.max_staleness,
                 stale_reads: shared.cluster.stale_reads,
@@ -94,6 +99,8 @@ impl Config {
             providers: providers.into_iter().flatten().collect(),
             web: read_web(read, &apps),
             apps,
+            acme: read_acme(read),
+            proxy: read_proxy(read),
             cluster: read_cluster(read),
             redis: read_redis(read),
             sessions: read_sessions(read),
@@ -172,8 +179,10 @@ fn read_redis(read: &mut SettingsReader<'_>) -> RedisConfig {
 
 fn read_web(read: &mut SettingsReader<'_>, apps: &[AppConfig]) -> WebConfig {
     let mut redirect_domains = read.host_patterns(Setting::WebRedirectDomains);
-    // an app with a callback returns through OpenID Connect
-    let behind_proxy = apps.iter().filter(|app| !app.is_client());
+    // an app with a callback returns through OpenID Connect, unless the built-in proxy asks for the sign-in
+    let behind_proxy = apps
+        .iter()
+        .filter(|app| !app.is_client() || app.route.is_some());
     redirect_domains.extend(behind_proxy.filter_map(AppConfig::redirect_domain));
     let tls = read_tls(read, Setting::WebTlsCert, Setting::WebTlsKey);
     WebConfig {
@@ -181,6 +190,8 @@ fn read_web(read: &mut SettingsReader<'_>, apps: &[AppConfig]) -> WebConfig {
         trusted_proxies: read.networks(Setting::WebTrustedProxies),
         redirect_domains,
         tls,
+        acme: read.flag(Setting::WebAcme),
+        redirect_listen: read.optional_parsed(Setting::WebRedirectListen, parse_address),
         demo: match read.flag_or_auto(Setting::WebDemo) {
             None => DemoPolicy::Auto,
             Some(true) => DemoPolicy::Always,

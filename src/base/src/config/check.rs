@@ -11,6 +11,7 @@ use public_suffix::EffectiveTLDProvider as _;
 use super::access::AccessRule;
 use super::branding::BrandingConfig;
 use super::certificate::check_chain;
+use super::check_hosts::{check_acme, check_https_listeners, check_proxied_hosts, warn_of_hosts};
 use super::color::{Color, Theme};
 use super::mail::MailConfig;
 use super::network::Network;
@@ -24,11 +25,17 @@ use super::typed::{Config, TlsFiles};
 use super::units::format_duration;
 
 /// The settings with which the first release of 0.2 does not start.
-const SINCE_FIRST_RELEASE: [Setting; 20] = [
+const SINCE_FIRST_RELEASE: [Setting; 26] = [
     Setting::Attributes,
     Setting::Groups,
     Setting::Apps,
     Setting::WebRemoteUser,
+    Setting::WebAcme,
+    Setting::WebRedirectListen,
+    Setting::AcmeAcceptTerms,
+    Setting::AcmeEmail,
+    Setting::AcmeDirectory,
+    Setting::ProxyNetworks,
     Setting::ClusterName,
     Setting::RedisSentinelListen,
     Setting::RedisAdvertise,
@@ -49,7 +56,13 @@ const SINCE_FIRST_RELEASE: [Setting; 20] = [
 
 /// Finds contradictions in which a shared setting takes part.
 pub(super) fn check_shared_settings(config: &Config) -> Vec<SettingsProblem> {
-    let mut problems = Vec::new();
+    let mut problems = check_shared_except_acme(config);
+    problems.extend(check_acme(config));
+    problems
+}
+
+fn check_shared_except_acme(config: &Config) -> Vec<SettingsProblem> {
+    let mut problems = check_proxied_hosts(config);
     check_lifetimes(config, &mut problems);
     check_cookie_name(config, &mut problems);
     check_cookie_domain(config, &mut problems);
@@ -68,7 +81,13 @@ pub(super) fn check_shared_settings(config: &Config) -> Vec<SettingsProblem> {
 
 /// Finds contradictions between settings.
 pub(super) fn check_settings(config: &Config) -> Vec<SettingsProblem> {
-    let mut problems = check_shared_settings(config);
+    // a file without public_url may leave all shared settings to the cluster; it gets a warning
+    let mut problems = if config.is_public_url_derived {
+        check_shared_except_acme(config)
+    } else {
+        check_shared_settings(config)
+    };
+    problems.extend(check_https_listeners(config));
     check_cluster_listener(config, &mut problems);
     if config
         .metrics
@@ -102,10 +121,10 @@ impl Config {
         let mut warnings = Vec::new();
         let is_local = |address: std::net::SocketAddr| address.ip().to_canonical().is_loopback();
         let has_proxy = self.public_url.is_https() && !self.web.trusted_proxies.is_empty();
-        if !is_local(self.web.listen) && self.web.tls.is_none() && !has_proxy {
+        if !is_local(self.web.listen) && !self.web.has_tls() && !has_proxy {
             warnings.push(SettingsProblem::new(
                 format!("web.listen = \"{}\" is open to other machines without TLS", self.web.listen),
-                "set web.tls_cert and web.tls_key; behind a proxy with TLS, set public_url to its https URL and add \
+                "set web.acme, or web.tls_cert and web.tls_key; behind a proxy with TLS, set public_url to its https URL and add \
                  the proxy to web.trusted_proxies",
             ));
         }
@@ -163,6 +182,10 @@ impl Config {
         }
         warnings.extend(check_group_names(&self.access));
         warnings.extend(check_networks(self));
+        warnings.extend(warn_of_hosts(self));
+        if self.is_public_url_derived {
+            warnings.extend(check_acme(self));
+        }
         check_branding(&self.branding, &mut warnings);
         let logos = self.apps.iter().filter_map(|app| app.logo.as_ref());
         warnings.extend(logos.filter_map(|logo| logo.load().err()));
@@ -383,6 +406,7 @@ fn check_cluster_listener(config: &Config, problems: &mut Vec<SettingsProblem>) 
 fn check_redis_listeners(config: &Config, problems: &mut Vec<SettingsProblem>) {
     let mut others = vec![
         ("web.listen", Some(config.web.listen)),
+        ("web.redirect_listen", config.web.redirect_listen),
         ("cluster.listen", config.cluster.listen),
         ("metrics.listen", config.metrics.listen),
     ];

@@ -55,6 +55,9 @@ impl Config {
             languages: _,
             // agents are refused until the cluster has settings
             agents: _,
+            // certificates and upstreams wait for a later format
+            acme: _,
+            proxy: _,
             is_public_url_derived,
             sources: _,
         } = self;
@@ -194,6 +197,8 @@ fn digest_web(web: &WebConfig) -> [SettingDigest; 3] {
         trusted_proxies: _,
         redirect_domains,
         tls: _,
+        acme: _,
+        redirect_listen: _,
         demo,
         remote_user,
     } = web;

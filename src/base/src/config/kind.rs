@@ -72,6 +72,9 @@ pub enum ValueKind {
     ContactOrNone,
     /// The URL of a page, or nothing.
     UrlOrNone,
+    /// An email address, or nothing.
+    EmailOrNone,
+    HttpsUrl,
     /// Times of day in UTC.
     TimesOfDay,
     /// The IANA name of a time zone.
@@ -197,6 +200,8 @@ impl ValueKind {
             Self::UrlOrNone => {
                 r#"a URL such as "https://example.com/privacy", or "" for none"#.into()
             }
+            Self::EmailOrNone => r#"an email address such as "ops@example.com", or "" for none"#.into(),
+            Self::HttpsUrl => r#"an https URL such as "https://ca.example.com/directory""#.into(),
             Self::Choice(words) => {
                 let quoted: Vec<String> = words.iter().map(|w| format!("\"{w}\"")).collect();
                 format!("one of {}", quoted.join(", "))

@@ -8,7 +8,8 @@
 //! 2. `assemble` converts them to a `typed` [`Config`]. `read` does that for single settings, and
 //!    `table_reader` for `providers`, `attributes`, `groups`, `apps` and the texts of `languages`. An `access`
 //!    rule is a `target` with a `policy`.
-//! 3. `check` finds settings that contradict each other, and warns of unsafe ones.
+//! 3. `check` finds settings that contradict each other, and warns of unsafe ones. `check_hosts` does that
+//!    for the built-in `proxy` and for `acme`.
 //! 4. A node keeps its per-node settings, and submits the cluster-wide ones to the cluster
 //!    (`own_values`).
 //! 5. The cluster's values take steps 2 and 3 again after each change ([`Config::with_shared`]).
@@ -32,6 +33,7 @@
 //!   warning, because a private network may protect them.
 
 mod access;
+mod acme;
 mod activity;
 mod advertised_host;
 mod agents;
@@ -42,6 +44,7 @@ mod backup;
 mod branding;
 mod certificate;
 mod check;
+mod check_hosts;
 mod client_urls;
 mod color;
 mod digests;
@@ -61,6 +64,7 @@ mod policy;
 mod print;
 mod problem;
 mod providers;
+mod proxy;
 mod read;
 mod rule_options;
 mod schema;
@@ -81,6 +85,7 @@ mod values;
 mod written;
 
 pub use access::{AccessRule, find_contradictions};
+pub use acme::AcmeConfig;
 pub use activity::ActivityConfig;
 pub use agents::{
     AgentCallbacks, AgentsConfig, check_agent_callback, is_own_callback, split_loopback,
@@ -108,6 +113,7 @@ pub use problem::{
     HIDDEN_VALUE, SettingsProblem, SettingsProblems, hide_url_credentials, is_plausible_name,
 };
 pub use providers::{ProviderConfig, ProviderKind};
+pub use proxy::{ProxyConfig, ProxyRoute};
 pub use rule_options::{Demand, RuleOptions};
 pub use schema::{Member, Setting};
 pub use secret::{Secret, hide_secrets, is_valid_app_secret};

@@ -56,6 +56,12 @@ impl Origin {
         is_local_host(&self.host)
     }
 
+    /// Whether the host is neither an IP address nor this machine, so that it can get a certificate.
+    pub fn has_dns_name(&self) -> bool {
+        let is_address = self.host.starts_with('[') || self.host.parse::<IpAddr>().is_ok();
+        !is_address && !self.is_local()
+    }
+
     /// Host and port as in a `Host` header, without the default port of the scheme.
     pub fn authority(&self) -> String {
         self.port

@@ -107,8 +107,8 @@ schema! {
     Groups = "groups" in Cluster: Tables(Collection::Groups), {},
         "user groups: [groups.NAME] with description, members";
     Apps = "apps" in Cluster: Tables(Collection::Apps), {},
-        "apps: [apps.NAME] with title, description, url, logo, and groups (who has access); for OIDC: callbacks, \
-         logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens; for the \
+        "apps: [apps.NAME] with title, description, url, logo, and groups (who has access); for the built-in \
+         proxy: upstream; for OIDC: callbacks, logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens; for the \
          Redis port: prefixes, may_sign_in, share; for both: secret or secret_file";
     Texts = "texts" in Cluster: Tables(Collection::Texts), {},
         "your own wording for single texts of pages and emails: [texts.NAME] with a key for each language, such as \
@@ -124,12 +124,25 @@ schema! {
         "PEM file with the certificate chain; together with tls_key, it enables TLS on the HTTP port";
     WebTlsKey = "web.tls_key" in Machine: Path, "",
         "PEM file with the private key of the certificate";
+    WebAcme = "web.acme" in Machine: Boolean, false,
+        "whether the HTTP port uses TLS with certificates that the cluster obtains by ACME, in place of tls_cert and \
+         tls_key";
+    WebRedirectListen = "web.redirect_listen" in Machine: AddressOrOff, "",
+        "listen address that redirects plain HTTP to HTTPS, usually on port 80; empty: off";
     WebDemo = "web.demo" in Cluster: BooleanOrAuto, "auto",
         "session demo page; auto: at /demo if public_url is on localhost, and at / until the first app; true: also at \
          /demo on other hosts; false: off";
     WebRemoteUser = "web.remote_user" in Cluster: Choice(&["id", "username"]), "id",
         "what services behind a reverse proxy receive in the Remote-User header; username falls back to the id for \
          users without a user name";
+    AcmeAcceptTerms = "acme.accept_terms" in Cluster: Boolean, false,
+        "whether you accept the terms of service of the certificate authority; web.acme needs it";
+    AcmeEmail = "acme.email" in Cluster: EmailOrNone, "",
+        "email address at which the certificate authority can contact you";
+    AcmeDirectory = "acme.directory" in Cluster: HttpsUrl, "https://acme-v02.api.letsencrypt.org/directory",
+        "URL of the ACME directory of the certificate authority; by default, Let's Encrypt";
+    ProxyNetworks = "proxy.networks" in Machine: Networks, [],
+        "networks in which the upstreams of apps may be; empty: the built-in reverse proxy is off";
     ClusterListen = "cluster.listen" in Machine: AddressOrOff, "127.0.0.1:3001",
         "listen address for traffic between nodes; empty: off, for a single node";
     ClusterAdvertise = "cluster.advertise" in Machine: HostPortOrNone, "",
@@ -284,6 +297,8 @@ schema! {
     AppTitle = "title" in Apps: Text, "", "display name of the app";
     AppDescription = "description" in Apps: Text, "", "one-line description, shown below the display name";
     AppUrl = "url" in Apps: Text, "", "URL at which users open the app";
+    AppUpstream = "upstream" in Apps: Text, "",
+        "server to which the built-in reverse proxy passes allowed requests, such as http://10.0.0.5:8080; empty: none";
     AppLogo = "logo" in Apps: Logo, "", "an SVG, PNG, WebP or JPEG file";
     AppCallbacks = "callbacks" in Apps: Lines, [],
         "OIDC redirect URIs, where the browser returns after sign-in";

@@ -8,6 +8,7 @@ use std::time::Duration;
 use ipnet::IpNet;
 
 use super::access::AccessRule;
+use super::acme::AcmeConfig;
 use super::activity::ActivityConfig;
 use super::agents::AgentsConfig;
 use super::apps::AppConfig;
@@ -19,6 +20,7 @@ use super::listen_address::ListenAddress;
 use super::mail::MailConfig;
 use super::origin::Origin;
 use super::providers::ProviderConfig;
+use super::proxy::ProxyConfig;
 use super::secret::Secret;
 use super::written::WrittenSettings;
 
@@ -34,6 +36,8 @@ pub struct Config {
     /// Sorted by name.
     pub apps: Vec<AppConfig>,
     pub web: WebConfig,
+    pub acme: AcmeConfig,
+    pub proxy: ProxyConfig,
     pub cluster: ClusterConfig,
     pub redis: RedisConfig,
     pub sessions: SessionConfig,
@@ -65,10 +69,20 @@ pub struct WebConfig {
     /// Hosts to which `rd` and `next` may redirect besides `public_url`: `host`, `host:port`, or
     /// `.domain` for all hosts below it. In lower case. Those of apps are among them.
     pub redirect_domains: Vec<String>,
-    /// `None`: plain HTTP.
     pub tls: Option<TlsFiles>,
+    /// Whether this node serves the cluster's ACME certificates. Never together with `tls`.
+    pub acme: bool,
+    /// Address that redirects plain HTTP to HTTPS; `None`: off.
+    pub redirect_listen: Option<SocketAddr>,
     pub demo: DemoPolicy,
     pub remote_user: RemoteUser,
+}
+
+impl WebConfig {
+    /// Whether the HTTP port uses TLS, with files or by ACME.
+    pub fn has_tls(&self) -> bool {
+        self.acme || self.tls.is_some()
+    }
 }
 
 /// How the header `Remote-User` names a user.
@@ -229,11 +243,7 @@ impl Config {
     pub fn derive_public_url(&mut self, address: SocketAddr) {
         self.web.listen = address;
         if self.is_public_url_derived {
-            let scheme = if self.web.tls.is_some() {
-                "https"
-            } else {
-                "http"
-            };
+            let scheme = if self.web.has_tls() { "https" } else { "http" };
             self.public_url = Origin::from_listen_address(scheme, address);
         }
     }

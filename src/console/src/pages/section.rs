@@ -9,6 +9,7 @@ pub(super) const SETTINGS_PATH: &str = "/admin/settings";
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Section {
     Address,
+    Https,
     Branding,
     Languages,
     Texts,
@@ -36,6 +37,7 @@ pub(super) struct Tab {
 impl Section {
     const ALL: &[Self] = &[
         Self::Address,
+        Self::Https,
         Self::Branding,
         Self::Languages,
         Self::Texts,
@@ -79,6 +81,7 @@ impl Section {
     fn describe(self) -> (&'static str, &'static str, &'static str) {
         match self {
             Self::Address => ("web", "Address", "Where people reach this site, and where they may go from it."),
+            Self::Https => ("acme", "HTTPS", "Where nodes with web.acme in their configuration file get their certificates."),
             Self::Branding => ("branding", "Branding", "Your name, logo and colour, on pages and in emails."),
             Self::Languages => ("languages", "Languages", "The languages of pages and emails. This console is always in English."),
             Self::Texts => ("texts", "Texts", "Your own wording for single texts of pages and emails."),

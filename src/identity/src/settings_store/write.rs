@@ -241,6 +241,13 @@ pub(crate) fn since_format(key: &ValueKey, values: &SettingValues) -> u32 {
         (ValueKey::Setting(Setting::LanguagesDefault | Setting::LanguagesOffered), Some(_)) => {
             format::LANGUAGES
         }
+        (ValueKey::Member(Member::AppUpstream, _), Some(_)) => format::UPSTREAMS,
+        (
+            ValueKey::Setting(
+                Setting::AcmeAcceptTerms | Setting::AcmeEmail | Setting::AcmeDirectory,
+            ),
+            Some(_),
+        ) => format::CERTIFICATES,
         (key, Some(_)) if key.setting() == Setting::Texts => format::LANGUAGES,
         _ => format::SETTINGS,
     }

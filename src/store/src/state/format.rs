@@ -79,6 +79,10 @@ pub const LASTING_ERASURE: u32 = 10;
 pub const MEMBER_AUTHORS: u32 = 10;
 /// The cluster remembers that the audit log has dropped events before their time.
 pub const DROPPED_EVENTS: u32 = 10;
+/// Apps have an upstream. An older node would show Sojourn's own pages on their hosts.
+pub const UPSTREAMS: u32 = 10;
+/// The settings name an ACME certificate authority. The log contains its account and certificates.
+pub const CERTIFICATES: u32 = 10;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

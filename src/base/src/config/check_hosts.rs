@@ -1,0 +1,150 @@
+//! Check of hosts: which hosts a node serves itself, and what contradicts that.
+//!
+//! These are the host of `public_url` and those of apps with an upstream. With `web.acme`, each of them
+//! needs a name that a certificate authority can validate.
+
+use std::collections::BTreeMap;
+
+use super::apps::AppConfig;
+use super::origin::Origin;
+use super::problem::SettingsProblem;
+use super::proxy::ProxyRoute;
+use super::schema::Member;
+use super::typed::Config;
+use crate::limits::certificates::HOSTS_MAX;
+
+impl Config {
+    /// The apps behind the built-in proxy, sorted by name. None has the host of `public_url`.
+    pub fn proxied_apps(&self) -> impl Iterator<Item = (&AppConfig, &ProxyRoute)> {
+        let is_own = |route: &ProxyRoute| route.origin.host() == self.public_url.host();
+        routes(self).filter(move |(_, route)| !is_own(route))
+    }
+
+    /// The hosts that get a certificate by ACME, that of `public_url` first.
+    pub fn certificate_hosts(&self) -> Vec<&str> {
+        self.certifiable_hosts().take(HOSTS_MAX).collect()
+    }
+
+    fn certifiable_hosts(&self) -> impl Iterator<Item = &str> {
+        let of_apps = self.proxied_apps().map(|(_, route)| &route.origin);
+        let origins = std::iter::once(&self.public_url).chain(of_apps);
+        origins.filter(|it| it.has_dns_name()).map(Origin::host)
+    }
+}
+
+fn routes(config: &Config) -> impl Iterator<Item = (&AppConfig, &ProxyRoute)> {
+    let apps = config.apps.iter();
+    apps.filter_map(|app| Some((app, app.route.as_ref()?)))
+}
+
+/// Each app with an upstream needs a host of its own.
+pub(super) fn check_proxied_hosts(config: &Config) -> Vec<SettingsProblem> {
+    let mut problems = Vec::new();
+    let mut owners = BTreeMap::from([(config.public_url.host(), "public_url".to_owned())]);
+    for (app, route) in routes(config) {
+        let key = Member::AppUrl.of(&app.name).to_string();
+        let host = route.origin.host();
+        let Some(owner) = owners.get(host) else {
+            owners.insert(host, key);
+            continue;
+        };
+        let hint = if route.origin.is_local() {
+            "an app with an upstream needs a host of its own, such as wiki.localhost; another port is not enough"
+        } else {
+            "an app with an upstream needs a host of its own; another port is not enough"
+        };
+        let message = format!("{key} and {owner} have the same host, {host}");
+        problems.push(SettingsProblem::new(message, hint));
+    }
+    problems
+}
+
+/// What `web.acme` needs from the cluster-wide settings.
+pub(super) fn check_acme(config: &Config) -> Vec<SettingsProblem> {
+    let mut problems = Vec::new();
+    if !config.web.acme {
+        return problems;
+    }
+    let url = &config.public_url;
+    if !url.has_dns_name() {
+        problems.push(SettingsProblem::new(
+            format!("public_url = \"{url}\" has no DNS name, but web.acme needs one"),
+            "set public_url to a URL such as \"https://id.example.com\", or use web.tls_cert and web.tls_key",
+        ));
+    } else if !url.is_https() {
+        problems.push(SettingsProblem::new(
+            format!("public_url = \"{url}\" is http, but web.acme enables https"),
+            "change public_url to https",
+        ));
+    }
+    if !config.acme.accepts_terms {
+        problems.push(SettingsProblem::new(
+            "acme.accept_terms is not true, but web.acme needs it",
+            "read the terms of service of the certificate authority, and set accept_terms = true in [acme]",
+        ));
+    }
+    problems
+}
+
+/// What the listeners for HTTPS and for the redirect need from the settings of their node.
+pub(super) fn check_https_listeners(config: &Config) -> Vec<SettingsProblem> {
+    let mut problems = Vec::new();
+    let web = &config.web;
+    if web.acme && web.tls.is_some() {
+        problems.push(SettingsProblem::new(
+            "web.acme and web.tls_cert are both set",
+            "remove web.tls_cert and web.tls_key to get certificates by ACME, or remove web.acme",
+        ));
+    }
+    let Some(listen) = web.redirect_listen else {
+        return problems;
+    };
+    if !web.has_tls() {
+        problems.push(SettingsProblem::new(
+            "web.redirect_listen is set, but this node does not serve HTTPS",
+            "set web.acme, or web.tls_cert and web.tls_key",
+        ));
+    }
+    for (name, other) in [
+        ("web.listen", Some(web.listen)),
+        ("cluster.listen", config.cluster.listen),
+        ("metrics.listen", config.metrics.listen),
+    ] {
+        if other == Some(listen) && listen.port() != 0 {
+            problems.push(SettingsProblem::new(
+                format!("web.redirect_listen and {name} are both \"{listen}\""),
+                "choose another address for web.redirect_listen, or \"\" for off",
+            ));
+        }
+    }
+    problems
+}
+
+/// Warns of apps that browsers cannot open at this node.
+pub(super) fn warn_of_hosts(config: &Config) -> Vec<SettingsProblem> {
+    let mut warnings = Vec::new();
+    let networks = config.proxy.networks.iter();
+    warnings.extend(networks.filter_map(|it| it.check_not_mapped("proxy.networks")));
+    for (app, ProxyRoute { origin, .. }) in config.proxied_apps() {
+        let key = Member::AppUrl.of(&app.name);
+        if config.web.has_tls() && !origin.is_https() {
+            warnings.push(SettingsProblem::new(
+                format!("{key} = \"{origin}\" is http, but this node serves only https"),
+                "change it to https",
+            ));
+        } else if config.web.acme && !origin.has_dns_name() {
+            warnings.push(SettingsProblem::new(
+                format!("{key} = \"{origin}\" has no DNS name, so it gets no certificate"),
+                "give the app a host such as wiki.example.com",
+            ));
+        }
+    }
+    let first_without = config.certifiable_hosts().nth(HOSTS_MAX);
+    if let Some(host) = first_without.filter(|_| config.web.acme) {
+        warnings.push(SettingsProblem::new(
+            format!("only {HOSTS_MAX} hosts get a certificate; {host} is the first without one"),
+            "use web.tls_cert with a wildcard certificate",
+        ));
+    }
+    warnings
+}

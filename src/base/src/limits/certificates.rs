@@ -1,0 +1,23 @@
+//! Certificate limits: automatic HTTPS by ACME.
+//!
+//! They keep a cluster within the rate limits of public certificate authorities.
+
+use std::time::Duration;
+
+/// Most hosts with a certificate. Let's Encrypt issues 50 a week for one registered domain, and
+/// every node keeps all of them in memory.
+pub const HOSTS_MAX: usize = 100;
+/// The waits after the first failed orders of a host. The last one repeats. Let's Encrypt allows
+/// five failed validations an hour.
+pub const RETRY_WAITS: [Duration; 4] = [
+    Duration::from_secs(60),
+    Duration::from_secs(5 * 60),
+    Duration::from_secs(30 * 60),
+    Duration::from_secs(2 * 3_600),
+];
+/// A certificate is renewed in the last of this many parts of its lifetime, whatever that is.
+pub const RENEWAL_DIVISOR: u32 = 3;
+/// `sojourn status` fails in the last of this many parts: half the time for the renewal is gone.
+pub const URGENT_DIVISOR: u32 = 6;
+/// How long renewals may fail before `sojourn status` warns. Shorter outages need no operator.
+pub const FAILURES_TOLERATED_FOR: Duration = Duration::from_secs(86_400);
