@@ -88,10 +88,11 @@ impl ConsentPage {
         fields.retain(|(name, _)| name != FIELD);
         fields.push((FIELD.to_owned(), Consent::digest(&opened)));
         let row = |change: &AccessChange| PlaceRow {
-            name: match (change.app(), change.agent_callback()) {
-                (Some(name), _) => app_title(&config, name).to_owned(),
-                (None, Some(callback)) => format!("AI agents at {callback}"),
-                (None, None) => change.target.clone(),
+            name: match (change.app(), change.agent_callback(), change.upstream()) {
+                (Some(name), ..) => app_title(&config, name).to_owned(),
+                (_, Some(callback), _) => format!("AI agents at {callback}"),
+                (.., Some(url)) => format!("The upstream {url}"),
+                (None, None, None) => change.target.clone(),
             },
             before: describe_at(change, &change.before),
             after: describe_at(change, &change.after),

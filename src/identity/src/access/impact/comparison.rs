@@ -17,10 +17,14 @@ pub(super) const OTHER_METHOD: &str = "";
 /// Begins the target of a change that is about a callback of agents.
 pub(super) const AGENT_PREFIX: &str = "agent:";
 
+/// Begins the target of a change that is about the upstream of an app.
+pub(super) const UPSTREAM_PREFIX: &str = "upstream:";
+
 /// A place where a change lets other people in than before.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AccessChange {
-    /// As the key of a rule names it, `app:NAME` for the entry to an app, or `agent:URL` for a callback of AI agents.
+    /// As the key of a rule names it, `app:NAME` for the entry to an app, `agent:URL` for a callback of AI agents,
+    /// or `upstream:URL` for a server behind the built-in proxy.
     #[schema(example = "POST wiki.example.com/admin")]
     pub target: String,
     /// Whether somebody can pass who could not.
@@ -35,6 +39,11 @@ impl AccessChange {
     /// The name of the app, if this is about its entry.
     pub fn app(&self) -> Option<&str> {
         self.target.strip_prefix("app:")
+    }
+
+    /// The URL, if this is about an upstream. A method may precede it.
+    pub fn upstream(&self) -> Option<&str> {
+        self.target.strip_prefix(UPSTREAM_PREFIX)
     }
 
     /// The callback, if this is about one of `agents.callbacks`.
@@ -53,9 +62,10 @@ impl fmt::Display for AccessChange {
             };
             return write!(f, "AI agents with the callback {callback} {effect}");
         }
-        match self.app() {
-            Some(name) => write!(f, "the app {name}")?,
-            None => f.write_str(&self.target)?,
+        match (self.app(), self.upstream()) {
+            (Some(name), _) => write!(f, "the app {name}")?,
+            (None, Some(url)) => write!(f, "the upstream {url}")?,
+            (None, None) => f.write_str(&self.target)?,
         }
         match &self.after {
             after if after.is_nobody() => write!(f, " is now closed to everyone")?,

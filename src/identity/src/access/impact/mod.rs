@@ -12,7 +12,7 @@
 //! `shorthand` only proposes rules. What they do is checked afterwards, with the code that decides real
 //! requests: `apps` compares who may enter each app, and `report` who may open each host and path. So a
 //! rule that is proposed wrongly causes a refusal, not an open service. `agents` adds the callbacks of AI
-//! agents to the report.
+//! agents to the report, and `upstreams` the servers behind the built-in proxy.
 
 mod agents;
 mod apps;
@@ -22,6 +22,7 @@ mod report;
 mod shorthand;
 #[cfg(test)]
 mod tests;
+mod upstreams;
 
 use std::collections::BTreeSet;
 
@@ -133,13 +134,15 @@ fn assess_rules(
         }
     }
     let changed = list_rules(&keys).chain(list_rules(&added)).collect();
-    Ok(report::compare(&before, &after, &changed))
+    let mut report = report::compare(&before, &after, &changed);
+    report.changes.extend(upstreams::compare(&before, &after));
+    Ok(report)
 }
 
 fn affects_access(key: &ValueKey) -> bool {
     let of_app = matches!(
         key.member(),
-        Some(Member::AppUrl | Member::AppCallbacks | Member::AppGroups)
+        Some(Member::AppUrl | Member::AppUpstream | Member::AppCallbacks | Member::AppGroups)
     );
     of_app || matches!(key, ValueKey::Rule(_))
 }
