@@ -19,7 +19,7 @@ use sojourn_control::recipes::{ClientLibrary, ClientSettings};
 
 use super::app_profile::{self, AppProfileArgs, describe_entry, list_views};
 use super::app_set::{AppSetArgs, GroupsDelivery, PreferredUsername};
-use super::change_output::{print_change, print_warnings, session_access_warning};
+use super::change_output::{print_change, print_dns_hint, print_warnings, session_access_warning};
 use super::confirmation::confirm;
 use super::output::{self, Table, format_time, replace_control_chars};
 use super::password_input::read_secret;
@@ -30,13 +30,17 @@ pub(super) enum AppCommand {
     /// Add an app and print its password or client secret; it is shown only once
     #[command(after_help = "\
 Examples:
+  sojourn app add docs --url https://docs.example.com --upstream http://127.0.0.1:8080 --allow staff
   sojourn app add intranet --url https://intranet.example.com --title Intranet --allow staff
   sojourn app add shop --prefix shop:
   sojourn app add cart --prefix cart: --prefix rl: --share 10 --json
   sojourn app add wiki --callback https://wiki.example.com/callback
   sojourn app add grafana --callback https://grafana.example.com/login/generic_oauth
 
-With only --url, the app is behind a reverse proxy (forward auth) and has no secret. --allow writes the access rule \
+With --upstream, Sojourn is the reverse proxy: point the DNS name of --url at it. The upstream must be within \
+proxy.networks in the configuration file of each node.
+
+With only --url, the app is behind your own reverse proxy (forward auth) and has no secret. --allow writes the access rule \
 for its host. An OIDC client that shares its host, or has a callback on the user's device, gets a rule of its own \
 instead.
 
@@ -73,6 +77,7 @@ app. Browsers return only to the callbacks that you name, so write them exactly 
     #[command(after_help = "\
 Examples:
   sojourn app set wiki --title Wiki --logo wiki.svg --allow staff,guests
+  sojourn app set wiki --upstream http://10.0.0.5:8080
   sojourn app set shop --prefix sess: --prefix rl:
   sojourn app set wiki --callback https://wiki.example.org/callback
   sojourn app set wiki --logout-url https://wiki.example.org/backchannel-logout
@@ -275,6 +280,7 @@ impl AppAddArgs {
                     return print_app_behind_proxy(&changed, json, out);
                 };
                 print_warnings(&changed.change);
+                print_dns_hint(&changed);
                 let password = changed.secret.map(Password).or(secret);
                 AppWithSecret {
                     app,
@@ -380,6 +386,10 @@ fn print_app_behind_proxy(
         return Ok(output::print_json(out, &added.app)?);
     }
     print_change(&added.change, out)?;
+    if !added.app.text(Member::AppUpstream).is_empty() {
+        print_dns_hint(added);
+        return Ok(());
+    }
     eprintln!(
         "  hint: the app is protected once its proxy asks Sojourn; `sojourn doctor {}` tests that",
         replace_control_chars(added.app.text(Member::AppUrl))
@@ -515,6 +525,8 @@ struct AppInList {
     name: Option<String>,
     title: String,
     url: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    upstream: String,
     #[serde(skip)]
     entry: String,
 }
@@ -527,6 +539,7 @@ impl AppInList {
             details,
             title: text(Member::AppTitle),
             url: text(Member::AppUrl),
+            upstream: text(Member::AppUpstream),
             entry: view.map(describe_entry).unwrap_or_default(),
         }
     }
@@ -541,6 +554,12 @@ impl AppInList {
             },
             app_row,
         );
+        if let Some(remarks) = row.last_mut().filter(|_| !self.upstream.is_empty()) {
+            if !remarks.is_empty() {
+                remarks.push_str(", ");
+            }
+            *remarks += &format!("upstream {}", self.upstream);
+        }
         row.splice(6..6, [self.url, self.entry]);
         row
     }

@@ -13,8 +13,9 @@ use super::setting_input::enter_text;
 use super::{CommonArgs, Failure};
 
 /// The names of all options here, for the rules of clap.
-pub(super) const OPTIONS: [&str; 6] = [
+pub(super) const OPTIONS: [&str; 7] = [
     "url",
+    "upstream",
     "title",
     "description",
     "logo",
@@ -27,6 +28,9 @@ pub(super) struct AppProfileArgs {
     /// URL at which users open the app
     #[arg(long, value_name = "URL")]
     url: Option<String>,
+    /// Server to which the built-in reverse proxy passes allowed requests; '' for none
+    #[arg(long, value_name = "URL")]
+    upstream: Option<String>,
     /// Display name of the app
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
@@ -58,6 +62,7 @@ impl AppProfileArgs {
         let mut values = SettingValues::default();
         let texts = [
             (Member::AppUrl, &self.url),
+            (Member::AppUpstream, &self.upstream),
             (Member::AppTitle, &self.title),
             (Member::AppDescription, &self.description),
             (Member::AppLogo, &self.logo),

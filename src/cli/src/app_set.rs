@@ -14,7 +14,7 @@ use sojourn_control::protocol::{
 };
 
 use super::app_profile::{AppProfileArgs, OPTIONS, are_in_cluster, list_views};
-use super::change_output::{print_change, print_warnings, session_access_warning};
+use super::change_output::{print_change, print_dns_hint, print_warnings, session_access_warning};
 use super::output::replace_control_chars;
 use super::{CommonArgs, Failure};
 
@@ -85,6 +85,7 @@ impl AppSetArgs {
                 common.call_node(AppRequest::Change(self.into_app_change()?))?;
             if prints_values {
                 print_change(&changed.change, out)?;
+                print_dns_hint(&changed);
             } else {
                 print_warnings(&changed.change);
             }

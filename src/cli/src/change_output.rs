@@ -3,7 +3,8 @@
 use std::io::{self, Write};
 
 use serde_json::Value as Json;
-use sojourn_control::protocol::{AppDetails, SettingsChange, ValueChange};
+use sojourn_base::config::Member;
+use sojourn_control::protocol::{AppDetails, ChangedApp, SettingsChange, ValueChange};
 
 use super::output::replace_control_chars;
 
@@ -79,6 +80,25 @@ pub(super) fn print_change(change: &SettingsChange, out: &mut dyn Write) -> io::
         eprintln!("  hint: `sojourn settings undo {number}` takes this back");
     }
     Ok(())
+}
+
+/// Says what is left to do if a change has put a host behind the built-in proxy.
+pub(super) fn print_dns_hint(ChangedApp { app, change, .. }: &ChangedApp) {
+    let find = |member: Member| {
+        let key = member.of(&app.name).to_string();
+        change.values.iter().find(|value| value.key == key)
+    };
+    let had_none = |it: &ValueChange| it.before.as_str().is_none_or(str::is_empty);
+    let is_new = find(Member::AppUpstream).is_some_and(had_none) || find(Member::AppUrl).is_some();
+    let Some(route) = app.route().filter(|_| is_new) else {
+        return;
+    };
+    let (url, host) = (&route.origin, route.origin.host());
+    if url.has_dns_name() {
+        eprintln!("  hint: point the DNS records of {host} at Sojourn, then open {url}");
+    } else {
+        eprintln!("  hint: open {url}");
+    }
 }
 
 /// Warns that the prefix of an app includes the sessions of all users.

@@ -15,6 +15,12 @@ use super::Failure;
 const SETTINGS_FILE: &str = "etc/sojourn/sojourn.toml";
 /// The data directory that the unit sets, below the root.
 const DATA_DIR: &str = "var/lib/sojourn";
+/// The folder for backups that the unit creates, below the root.
+const BACKUP_DIR: &str = "var/lib/sojourn-backups";
+/// The example that the packages copy to the settings file, below the root.
+const EXAMPLE_FILE: &str = "usr/share/sojourn/sojourn.toml";
+/// The group as which the unit runs the node.
+const GROUP: &str = "sojourn";
 /// What names the data directory in messages about settings.
 const DATA_SOURCE: &str = "the systemd unit";
 
@@ -32,10 +38,8 @@ pub(super) struct InstalledNode {
 impl InstalledNode {
     /// The installed node, unless the environment or the working directory names another one.
     pub(super) fn find() -> Option<Self> {
-        let root =
-            std::env::var_os(ROOT_VARIABLE).map_or_else(|| PathBuf::from("/"), PathBuf::from);
-        let settings = root.join(SETTINGS_FILE);
-        let data = root.join(DATA_DIR);
+        let settings = settings_file();
+        let data = below_root(DATA_DIR);
         let local_settings = Path::new("sojourn.toml");
         let names_another = if local_settings.exists() {
             !is_same_file(local_settings, &settings)
@@ -73,6 +77,38 @@ impl InstalledNode {
         );
         Ok(())
     }
+}
+
+fn below_root(path: &str) -> PathBuf {
+    let root = std::env::var_os(ROOT_VARIABLE).unwrap_or_else(|| "/".into());
+    Path::new(&root).join(path)
+}
+
+/// The settings file of the unit, whether it exists or not.
+pub(super) fn settings_file() -> PathBuf {
+    below_root(SETTINGS_FILE)
+}
+
+/// The only folder outside its data in which the unit lets the node write backups.
+pub(super) fn backup_folder() -> PathBuf {
+    below_root(BACKUP_DIR)
+}
+
+/// Whether the settings file is still the example of the package, byte for byte.
+pub(super) fn has_unedited_example() -> bool {
+    let read = |path| std::fs::read(below_root(path)).ok();
+    read(EXAMPLE_FILE).is_some_and(|example| read(SETTINGS_FILE) == Some(example))
+}
+
+/// The id of the unit's group, once the package or the operator has added it.
+pub(super) fn find_group_id() -> Option<u32> {
+    let groups = std::fs::read_to_string(below_root("etc/group")).ok()?;
+    // group(5): name, password, id, members
+    groups.lines().find_map(|line| {
+        let mut fields = line.split(':');
+        fields.next().filter(|name| *name == GROUP)?;
+        fields.nth(1)?.parse().ok()
+    })
 }
 
 /// The failure that the installed node does not run on its directory.

@@ -10,13 +10,15 @@
 //! 2. `CommonArgs` (`--config`, `--data`) loads the settings. Commands find a node by its data
 //!    directory, so the configuration that starts a node also locates it. If no node is specified,
 //!    commands use the one that systemd runs (`installed_node`).
-//! 3. `status`, `user`, `session`, `group`, `app`, `token`, `pass`, `settings`, `cluster`, `import`, `backup`
+//! 3. `status`, `user`, `session`, `group`, `app`, `token`, `pass`, `certificate`, `settings`,
+//!    `cluster`, `import`, `backup`
 //!    and `healthcheck` connect to the control socket of the node and send [`ControlRequest`]s.
 //! 4. `output` prints the answer as a table or as JSON. `failure` prints an error with a hint, and
 //!    chooses the exit status.
 //!
 //! The other commands need no running node: `serve` starts one, `restore` fills an empty data
-//! directory, `config` only reads settings, `doctor` sends requests through a proxy, and `shell` describes the commands.
+//! directory, `init` writes a configuration file, `config` only reads settings,
+//! `doctor` sends requests through a proxy, and `shell` describes the commands.
 //!
 //! # Decisions
 //!
@@ -47,6 +49,7 @@ mod app;
 mod app_profile;
 mod app_set;
 mod backup;
+mod certificate;
 mod change_output;
 mod cluster;
 mod config;
@@ -55,6 +58,7 @@ mod doctor;
 mod failure;
 mod group;
 mod hints;
+mod init;
 mod installed_node;
 mod output;
 mod pass;
@@ -100,6 +104,7 @@ use installed_node::InstalledNode;
     after_help = "\
 Examples:
   sojourn                                run a node on data/node, at http://localhost:3000
+  sojourn init --url https://id.example.com --accept-terms
   sojourn user add ada@example.com --admin
   sojourn status                         check the health of the cluster
   sojourn config print                   every setting with its value, default and meaning
@@ -148,6 +153,15 @@ The second example runs another node on the same machine, so each of its ports m
 A node with an empty data directory starts a new cluster, unless it gets a join token or --founder names another node. On SIGTERM or SIGINT, the node \
 finishes current requests and stops. A second signal stops it immediately; no acknowledged write is lost.")]
     Serve(serve::ServeArgs),
+    /// Write a configuration file for one server with automatic HTTPS
+    #[command(after_help = "\
+Example:
+  sojourn init --url https://id.example.com --email ops@example.com --accept-terms
+
+The file sets the public URL, certificates from Let's Encrypt, the ports 443 and 80, upstreams on this machine, and \
+nightly backups. The command writes sojourn.toml, or /etc/sojourn/sojourn.toml where a package is installed. It never \
+overwrites a file; the package's unedited example is renamed.")]
+    Init(init::InitArgs),
     /// Check the health of the cluster; on a problem, say what to do and exit with status 1
     #[command(after_help = "\
 Examples:
@@ -187,6 +201,9 @@ Exit status: 0 healthy, 1 there is a problem or no node answers.")]
         after_help = "Example:\n  sojourn pass list ada@example.com"
     )]
     Pass(pass::PassCommand),
+    /// Manage the certificates that the cluster obtains by ACME: list, renew
+    #[command(subcommand, after_help = "Example:\n  sojourn certificate list")]
+    Certificate(certificate::CertificateCommand),
     /// Search, export or follow the audit log: sign-ins, visits, refusals and changes
     #[command(after_help = "\
 Examples:
@@ -327,6 +344,8 @@ impl Cli {
         match self.command {
             None => serve::run(&common, &self.serve),
             Some(Command::Serve(serve)) => serve::run(&common, &serve),
+            Some(Command::Init(init)) => init.run(&common, out),
+            Some(Command::Certificate(command)) => command.run(&common, out),
             Some(Command::Status(status)) => status.run(&common, out),
             Some(Command::User(command)) => command.run(&common, out),
             Some(Command::Session(command)) => command.run(&common, out),

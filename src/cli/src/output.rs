@@ -121,7 +121,7 @@ pub(super) fn print_list<T: Serialize>(
 }
 
 /// JSON members that hold milliseconds since the Unix epoch.
-const TIME_MEMBERS: [&str; 11] = [
+const TIME_MEMBERS: [&str; 13] = [
     "created_at",
     "begun",
     "expires",
@@ -133,6 +133,8 @@ const TIME_MEMBERS: [&str; 11] = [
     "begun_at",
     "failed_at",
     "next_at",
+    "next_attempt_at",
+    "failing_since",
 ];
 
 /// JSON members that contain others with times. The data of a session is not among them, because it

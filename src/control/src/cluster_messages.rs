@@ -1,6 +1,8 @@
 //! Cluster messages: the nodes of the cluster and its problems, as the control socket, the command
 //! line and the admin page show them.
 
+use std::fmt;
+
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 
@@ -162,6 +164,13 @@ impl ClusterFinding {
             message: message.into(),
             hint: hint.into(),
         }
+    }
+}
+
+/// As a warning about a change of the settings.
+impl fmt::Display for ClusterFinding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}\n  hint: {}", self.message, self.hint)
     }
 }
 

@@ -20,11 +20,12 @@ pub use sojourn_identity::settings::{
     ValueChange, membership_edit,
 };
 pub use sojourn_identity::{
-    AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, ChangeWay, Expiry,
-    FactorType, FactorView, ImportOptions, ImportRow, ImportedAccount, Invitation, Invite,
-    IssuedToken, LanguageEdit, LiveSession, MailDelivery, OneTimeLink, OneTimeLinkPurpose,
-    OpenInvitation, OwnedToken, PeopleFilter, PeopleView, Profile, RejectedRow, Role as UserRole,
-    RoleFilter, RowResult, Since, TokenDetails, TokenKind, UserEdit, parse_expiry,
+    AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, CertificateHealth,
+    CertificateView, ChangeWay, Expiry, FactorType, FactorView, ImportOptions, ImportRow,
+    ImportedAccount, Invitation, Invite, IssuedToken, LanguageEdit, LiveSession, MailDelivery,
+    OneTimeLink, OneTimeLinkPurpose, OpenInvitation, OwnedToken, PeopleFilter, PeopleView, Profile,
+    RejectedRow, Role as UserRole, RoleFilter, RowResult, Since, TokenDetails, TokenKind, UserEdit,
+    parse_expiry,
 };
 pub use sojourn_redis::keyspace::imported_key::{
     Base64Bytes, ImportedKey, ImportedValue, KeyImportChunk, KeyImportResult, OverwriteCondition,
@@ -37,8 +38,8 @@ pub use super::cluster_messages::{
     ClusterReport, FinishedBackup, MAJORITY_LOST, NodeResources, Role,
 };
 pub use super::requests::{
-    ActivityRequest, AppRequest, BackupScope, ClusterRequest, ControlRequest, NodeRequest,
-    SessionRequest, TokenRequest, UserRequest,
+    ActivityRequest, AppRequest, BackupScope, CertificateRequest, ClusterRequest, ControlRequest,
+    NodeRequest, SessionRequest, TokenRequest, UserRequest,
 };
 pub use super::settings_messages::{GroupRequest, SettingsRequest};
 
@@ -151,6 +152,7 @@ pub enum ControlResponse {
     AppViews(Vec<AppView>),
     AppChanged(Box<ChangedApp>),
     Activity(ActivityPage),
+    Certificates(Vec<CertificateView>),
 }
 
 /// The node answered, but not what the command expects.
@@ -218,6 +220,7 @@ answers! {
     GroupView { ControlResponse::Group(group) => group, }
     Vec<AppView> { ControlResponse::AppViews(apps) => apps, }
     ActivityPage { ControlResponse::Activity(page) => page, }
+    Vec<CertificateView> { ControlResponse::Certificates(certificates) => certificates, }
     ChangedApp { ControlResponse::AppChanged(changed) => *changed, }
 }
 

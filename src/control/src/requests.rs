@@ -28,6 +28,7 @@ pub enum ControlRequest {
     Settings(SettingsRequest),
     Group(GroupRequest),
     Activity(ActivityRequest),
+    Certificate(CertificateRequest),
 }
 
 /// `untagged` would not tell what is wrong with a request, nor that its name is unknown.
@@ -46,6 +47,7 @@ impl<'de> Deserialize<'de> for ControlRequest {
             "settings" => SettingsRequest::deserialize(request).map(Self::Settings),
             "group" => GroupRequest::deserialize(request).map(Self::Group),
             "activity" => ActivityRequest::deserialize(request).map(Self::Activity),
+            "certificate" => CertificateRequest::deserialize(request).map(Self::Certificate),
             // refuses what nobody knows
             _ => NodeRequest::deserialize(request).map(Self::Node),
         };
@@ -336,6 +338,18 @@ pub enum ActivityRequest {
     Forget { user: String },
 }
 
+/// Requests about the certificates that the cluster obtains by ACME.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "ask")]
+pub enum CertificateRequest {
+    /// All hosts. Response: `Certificates`.
+    #[serde(rename = "certificate_list")]
+    List,
+    /// Starts an order, and does not wait for its result. Response: `Done`.
+    #[serde(rename = "certificate_renew")]
+    Renew { host: String },
+}
+
 /// Lets callers pass a request of an area.
 macro_rules! areas {
     ($($area:ident($request:ty))*) => {$(
@@ -357,4 +371,5 @@ areas! {
     Settings(SettingsRequest)
     Group(GroupRequest)
     Activity(ActivityRequest)
+    Certificate(CertificateRequest)
 }

@@ -24,6 +24,16 @@ pub struct ProxyRoute {
     pub upstream: Origin,
 }
 
+impl ProxyRoute {
+    /// `None` unless both are origins.
+    pub fn parse(url: &str, upstream: &str) -> Option<Self> {
+        Some(Self {
+            origin: parse_origin(url).ok()?,
+            upstream: parse_origin(upstream).ok()?,
+        })
+    }
+}
+
 pub(super) fn read_proxy(read: &mut SettingsReader<'_>) -> ProxyConfig {
     let parse = |text: &str| Network::parse(text).map_err(|hint| format!("\"{text}\": {hint}"));
     ProxyConfig {
@@ -37,25 +47,20 @@ pub(super) fn read_route(table: &mut TableReader<'_, '_>, url: &str) -> Option<P
     if text.is_empty() {
         return None;
     }
-    let upstream = parse_origin(&text).ok();
-    if upstream.is_none() {
+    if parse_origin(&text).is_err() {
         // the hints of `parse_origin` quote the URL, which may contain a password
         let hint =
             "write scheme, host and port, without a path or a user name: http://10.0.0.5:8080";
         table.refuse(Member::AppUpstream, "is not an http or https origin", hint);
     }
-    let origin = parse_origin(url).ok();
     if url.is_empty() {
         let hint = "set url to where people open the app, such as https://wiki.example.com";
         table.refuse(Member::AppUrl, "is missing, but upstream needs it", hint);
-    } else if origin.is_none() {
+    } else if parse_origin(url).is_err() {
         let hint =
             "the built-in proxy passes on a whole host: write it as https://wiki.example.com";
         let why = "must be an origin without a path, because the app has an upstream";
         table.refuse(Member::AppUrl, why, hint);
     }
-    Some(ProxyRoute {
-        origin: origin?,
-        upstream: upstream?,
-    })
+    ProxyRoute::parse(url, &text)
 }

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sojourn_base::config::{
-    AppConfig, Collection, Member, SettingValues, Site, Target, Value, ValueKey,
+    AppConfig, Collection, Member, ProxyRoute, SettingValues, Site, Target, Value, ValueKey,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
@@ -50,6 +50,11 @@ impl AppView {
     pub fn text(&self, member: Member) -> &str {
         let value = self.settings.get(member.name());
         value.and_then(Json::as_str).unwrap_or_default()
+    }
+
+    /// `None` unless it is behind the built-in proxy.
+    pub fn route(&self) -> Option<ProxyRoute> {
+        ProxyRoute::parse(self.text(Member::AppUrl), self.text(Member::AppUpstream))
     }
 
     /// Whether access rules apply to it.

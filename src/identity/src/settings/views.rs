@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sojourn_base::clock::{Millis, rfc3339};
 use sojourn_base::config::{
-    AccessRule, Collection, HIDDEN_VALUE, Setting, SettingValues, ValueKey,
+    AccessRule, Collection, HIDDEN_VALUE, Member, Setting, SettingValues, ValueKey,
 };
 use sojourn_base::error::Result;
 use sojourn_store::state::format;
@@ -150,6 +150,15 @@ impl SettingsView {
 }
 
 impl SettingsChange {
+    /// The names of the apps that got an upstream, or another one.
+    pub fn apps_with_new_upstream(&self) -> Vec<String> {
+        let has_text = |value: &&ValueChange| value.after.as_str().is_some_and(|it| !it.is_empty());
+        let values = self.values.iter().filter(has_text);
+        let keys = values.filter_map(|value| value.key.parse::<ValueKey>().ok());
+        let upstreams = keys.filter(|key| key.member() == Some(Member::AppUpstream));
+        upstreams.map(|key| key.name().to_owned()).collect()
+    }
+
     pub(super) fn of_draft(
         before: &StoredSettings,
         draft: &Draft,
@@ -185,6 +194,9 @@ impl Settings {
         let stored = self.settings_store.stored_settings();
         // the commands of older versions do not know these keys
         let is_known = |key: &ValueKey| {
+            if key.setting().section() == Setting::AcmeDirectory.section() {
+                return self.log.format() >= format::CERTIFICATES;
+            }
             let is_new = key.setting() == Setting::Locked || key.setting().is_for_operators();
             !is_new || self.log.format() >= format::APP_RULES
         };

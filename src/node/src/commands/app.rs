@@ -9,6 +9,7 @@ use sojourn_identity::{Actor, AppDetails, AppRegistration, Identity};
 use sojourn_store::raft::RaftLog;
 
 use super::cluster;
+use super::settings::warn_of_upstreams;
 
 /// Executes a request.
 ///
@@ -38,10 +39,11 @@ pub async fn execute(
             .await
             .map(ControlResponse::AppViews),
         AppRequest::Change(change) => {
-            let changed = identity
+            let mut changed = identity
                 .settings
                 .change_app(Actor::Operator, change)
                 .await?;
+            warn_of_upstreams(identity, log, &mut changed.change).await;
             Ok(ControlResponse::AppChanged(Box::new(changed)))
         }
         AppRequest::Rotate { name } => identity

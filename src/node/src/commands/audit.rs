@@ -6,8 +6,9 @@
 use sojourn_control::protocol::Expiry;
 use sojourn_control::protocol::{GroupChange, Invitation};
 use sojourn_control::{
-    ActivityRequest, AppRequest, ClusterRequest, ControlRequest, ControlResponse, GroupRequest,
-    NodeRequest, SessionRequest, SettingsRequest, TokenRequest, UserRequest,
+    ActivityRequest, AppRequest, CertificateRequest, ClusterRequest, ControlRequest,
+    ControlResponse, GroupRequest, NodeRequest, SessionRequest, SettingsRequest, TokenRequest,
+    UserRequest,
 };
 use sojourn_identity::{Event, Identity, Role};
 
@@ -37,6 +38,11 @@ impl AuditEntry {
             ControlRequest::Cluster(request) => Self::for_cluster(request),
             ControlRequest::Settings(request) => Self::for_settings(request),
             ControlRequest::Group(request) => Self::for_group(request),
+            ControlRequest::Certificate(CertificateRequest::List) => None,
+            ControlRequest::Certificate(CertificateRequest::Renew { host }) => Some(Self {
+                name: Some(host.clone()),
+                ..Self::command("certificate renew")
+            }),
             ControlRequest::Activity(ActivityRequest::Search(_)) => None,
             ControlRequest::Activity(ActivityRequest::Forget { .. }) => {
                 Some(Self::command("activity forget"))

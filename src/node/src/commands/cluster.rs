@@ -3,10 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use sojourn_base::config::Config;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_control::protocol::{
-    ClusterReport, ClusterRequest, ControlResponse, Password, UnauthenticatedRedisClient,
+    ClusterFinding, ClusterReport, ClusterRequest, ControlResponse, Password,
+    UnauthenticatedRedisClient,
 };
 use sojourn_redis::resp;
 use sojourn_store::raft::{MembershipRequest, RaftLog};
@@ -80,13 +82,23 @@ impl sojourn_console::ClusterOverview for StatusForPages {
     fn describe(&self) -> BoxFuture<'_, ClusterReport> {
         Box::pin(async move {
             let mut report = status::report(&self.0).await;
-            for problem in &mut report.problems {
-                problem.message = begin_sentence(&problem.message);
-                problem.hint = begin_sentence(&problem.hint);
-            }
+            report.problems.iter_mut().for_each(begin_sentences);
             report
         })
     }
+
+    fn check_upstream<'a>(
+        &'a self,
+        config: &'a Config,
+        app: &'a str,
+    ) -> BoxFuture<'a, Vec<ClusterFinding>> {
+        Box::pin(status::check_upstream(&self.0, config, app))
+    }
+}
+
+fn begin_sentences(problem: &mut ClusterFinding) {
+    problem.message = begin_sentence(&problem.message);
+    problem.hint = begin_sentence(&problem.hint);
 }
 
 /// Pages show whole sentences, commands begin lines with a small letter.
@@ -129,11 +141,6 @@ pub async fn list_unauthenticated_clients(log: &RaftLog) -> Vec<UnauthenticatedR
         .filter_map(|member| member.status);
     let notes = statuses.flat_map(|status| StatusNote::decode_all(&status.notes));
     notes
-        .filter_map(|note| match note {
-            StatusNote::UnauthenticatedClient(client) => Some(client),
-            StatusNote::SelfReport(_) | StatusNote::Settings(_) | StatusNote::RedisEndpoints(_) => {
-                None
-            }
-        })
+        .filter_map(StatusNote::into_unauthenticated_client)
         .collect()
 }

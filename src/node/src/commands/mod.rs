@@ -8,6 +8,7 @@
 mod activity;
 mod app;
 mod audit;
+mod certificate;
 pub mod cluster;
 mod node;
 mod session;
@@ -57,9 +58,12 @@ impl ControlService {
             ControlRequest::Token(request) => token::execute(&self.identity, request).await,
             ControlRequest::Cluster(request) => cluster::execute(&self.log, request).await,
             ControlRequest::Settings(request) => {
-                settings::execute(&self.identity, &self.data, request).await
+                settings::execute(&self.identity, &self.log, &self.data, request).await
             }
             ControlRequest::Activity(request) => activity::execute(&self.identity, request).await,
+            ControlRequest::Certificate(request) => {
+                certificate::execute(&self.identity, &self.log, request).await
+            }
             ControlRequest::Group(request) => {
                 settings::execute_group(&self.identity, request).await
             }

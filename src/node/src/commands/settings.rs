@@ -4,9 +4,12 @@ use std::path::Path;
 
 use sojourn_base::error::Result;
 use sojourn_control::{ControlResponse, GroupRequest, SettingsRequest};
+use sojourn_identity::settings::SettingsChange;
 use sojourn_identity::{Actor, Identity};
+use sojourn_store::raft::RaftLog;
 
 use crate::settings::{apply_conflicts, apply_file};
+use crate::status;
 
 /// Members of a group in one response.
 const PAGE_MEMBERS: u32 = 500;
@@ -17,6 +20,7 @@ const PAGE_MEMBERS: u32 = 500;
 /// Those of `identity`.
 pub async fn execute(
     identity: &Identity,
+    log: &RaftLog,
     data: &Path,
     request: SettingsRequest,
 ) -> Result<ControlResponse> {
@@ -26,7 +30,12 @@ pub async fn execute(
             ControlResponse::Settings(identity.settings.show_settings().await?)
         }
         SettingsRequest::Change(edit) => {
-            ControlResponse::SettingsChanged(identity.settings.change_settings(actor, edit).await?)
+            let is_dry_run = edit.is_dry_run;
+            let mut change = identity.settings.change_settings(actor, edit).await?;
+            if !is_dry_run {
+                warn_of_upstreams(identity, log, &mut change).await;
+            }
+            ControlResponse::SettingsChanged(change)
         }
         SettingsRequest::Apply(file) => {
             ControlResponse::SettingsChanged(apply_file(identity, data, &file).await?)
@@ -52,6 +61,17 @@ pub async fn execute(
             ControlResponse::Done
         }
     })
+}
+
+/// Adds a warning for each new upstream that a node refuses or cannot reach.
+pub async fn warn_of_upstreams(identity: &Identity, log: &RaftLog, change: &mut SettingsChange) {
+    let config = identity.config.snapshot();
+    for app in change.apps_with_new_upstream() {
+        let findings = status::check_upstream(log, &config, &app).await;
+        change
+            .warnings
+            .extend(findings.iter().map(ToString::to_string));
+    }
 }
 
 /// Executes a request about groups.

@@ -1,0 +1,33 @@
+//! Executes `sojourn certificate` by calling `identity`.
+
+use sojourn_base::error::{Error, Result};
+use sojourn_control::{CertificateRequest, ControlResponse};
+use sojourn_identity::{Actor, Identity};
+use sojourn_store::raft::RaftLog;
+
+use crate::status;
+
+/// Executes a request. The list is that of this node, so that it also works without a quorum.
+///
+/// # Errors
+/// Those of `identity`; `Conflict` if no node would answer the challenge.
+pub async fn execute(
+    identity: &Identity,
+    log: &RaftLog,
+    request: CertificateRequest,
+) -> Result<ControlResponse> {
+    let certificates = &identity.certificates;
+    match request {
+        CertificateRequest::List => certificates.list().map(ControlResponse::Certificates),
+        CertificateRequest::Renew { host } => {
+            let nodes = status::list_nodes(log).await;
+            if !nodes.iter().any(|node| node.resources.uses_acme) {
+                let why = "no running node has web.acme, so nothing would be ordered\nhint: set it in the \
+                           configuration file, and restart the node";
+                return Err(Error::Conflict(why.into()));
+            }
+            certificates.renew(Actor::Operator, &host).await?;
+            Ok(ControlResponse::Done)
+        }
+    }
+}
