@@ -123,6 +123,42 @@ groups:
           summary: "A TLS certificate expires soon or has expired."
           action: "Renew the certificate, and check why automatic renewal failed. Nodes reload the files within seconds."
 
+      - alert: SojournCertificateNotRenewed
+        expr: max by (job) (sojourn_problem{kind="certificate_not_renewed"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A certificate from ACME is in the last sixth of its lifetime, or has expired."
+          action: "`sojourn certificate list` shows the host and the last error. Fix the cause, then run `sojourn certificate renew HOST`."
+
+      - alert: SojournCertificateLastDay
+        expr: max by (job, host) (sojourn_acme_certificate_expires_timestamp_seconds) - time() < 86400
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The certificate of {{ $labels.host }} expires within a day, or has expired."
+          action: "`sojourn certificate list` shows the last error. Fix the cause, then run `sojourn certificate renew HOST`."
+
+      - alert: SojournCertificateMissing
+        expr: max by (job) (sojourn_problem{kind="certificate_missing"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A host has no certificate from ACME, so browsers refuse to connect to it."
+          action: "`sojourn certificate list` shows the host and the last error. Check its DNS records and port 443, then run `sojourn certificate renew HOST`."
+
+      - alert: SojournUpstreamUnreachable
+        expr: max by (job) (sojourn_problem{kind="upstream_unreachable"}) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A node cannot connect to the upstream of an app, so its visitors get an error page."
+          action: "`sojourn status` names the app and the cause. Start the service, or correct the upstream or proxy.networks."
+
       - alert: SojournBackupFailed
         expr: max by (job) (sojourn_problem{kind="backup_failed"}) == 1
         for: 5m

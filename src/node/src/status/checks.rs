@@ -9,12 +9,14 @@ use std::collections::BTreeMap;
 use sojourn_control::protocol::{ClusterFinding, ClusterNodeDetails, MAJORITY_LOST, Role};
 
 use super::ClusterFacts;
+use super::certificate_checks::{check_failing_renewals, check_pending_certificates};
 use super::finding::{Check, Finding};
 use super::resource_checks::{
     RESOURCE_CHECKS, check_backup_commands, check_backups_are_configured,
 };
 use super::settings::DifferingSetting;
 use super::settings_checks::{check_disagreements, check_drift, check_files_count};
+use super::upstream_checks::check_proxy_off;
 
 /// How many log entries a node may be behind. A node that answers is usually behind by a few
 /// hundred under load.
@@ -35,13 +37,16 @@ const CLUSTER_CHECKS: [Check; 7] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 6] = [
+const NOTE_CHECKS: [Check; 9] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
     ("no_backups", check_backups_are_configured),
     ("backup_command_missing", check_backup_commands),
     ("activity_dropped", check_dropped_events),
+    ("certificate_renewal_fails", check_failing_renewals),
+    ("certificate_pending", check_pending_certificates),
+    ("proxy_off", check_proxy_off),
 ];
 
 /// Runs all checks. Returns the problems and the notes.
@@ -299,11 +304,14 @@ pub mod tests {
             differing_settings: Vec::new(),
             differing_files: Vec::new(),
             settings_notes: Vec::new(),
+            upstream_notes: Vec::new(),
+            certificates: Default::default(),
             upgrade,
             mails: OutboxSummary::default(),
             backup: None,
             dropped_events: Vec::new(),
             now: 0,
+            date: 0,
         }
     }
 

@@ -8,15 +8,20 @@
 //! `watch` runs in the background: it publishes the name of this node, sets the `metrics`, and logs
 //! what nothing else logs, such as settings that differ for longer than a restart of all nodes
 //! takes (`settings`). `settings_checks` compares the files with the cluster's settings.
+//! `hosts` starts the `upstream_probes` and the notes for `upstream_checks` and `certificate_checks`.
 
+mod certificate_checks;
 mod checks;
 mod finding;
+mod hosts;
 mod metrics;
 mod notes;
 mod resource_checks;
 mod self_report;
 mod settings;
 mod settings_checks;
+mod upstream_checks;
+mod upstream_probes;
 mod watch;
 
 use sojourn_base::clock::Millis;
@@ -29,11 +34,15 @@ use sojourn_store::raft::{MemberStatus, RaftLog};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 
 use super::backups::duty;
+use certificate_checks::CertificatesNote;
+pub use hosts::watch_hosts;
 pub use metrics::measure_people;
 pub use notes::StatusNote;
 use self_report::SelfReport;
 use settings::DifferingSetting;
 pub use settings_checks::SettingsNote;
+pub use upstream_checks::check_upstream;
+use upstream_probes::UpstreamsNote;
 pub use watch::start;
 
 /// How long a note says that the audit log has dropped events.
@@ -51,6 +60,9 @@ struct ClusterFacts {
     /// What keeps the cluster from taking the settings in the files of its nodes.
     differing_files: Vec<DifferingSetting>,
     settings_notes: Vec<(u64, SettingsNote)>,
+    upstream_notes: Vec<(u64, UpstreamsNote)>,
+    /// Empty unless a node with `web.acme` answers.
+    certificates: CertificatesNote,
     upgrade: UpgradeStatus,
     mails: OutboxSummary,
     backup: Option<BackupStatus>,
@@ -58,6 +70,8 @@ struct ClusterFacts {
     dropped_events: Vec<DroppedEvents>,
     /// Cluster time.
     now: Millis,
+    /// The same as a date.
+    date: Millis,
 }
 
 impl ClusterFacts {
@@ -71,11 +85,12 @@ impl ClusterFacts {
         );
         let behind: Vec<u64> = behind.into_iter().map(|(id, _)| id).collect();
         let differing_files = settings::find_differing_files(&collect_reports(&members));
-        let settings_notes = members.iter().filter_map(|node| {
-            let note = StatusNote::find_settings_note(&node.status.as_ref()?.notes)?;
-            Some((node.id, note))
-        });
-        let settings_notes = settings_notes.collect();
+        let settings_notes = collect_notes(&members, StatusNote::into_settings);
+        let upstream_notes = collect_notes(&members, StatusNote::into_upstreams);
+        // all nodes have the same certificates, and this one has seen its own writes
+        let mut certificate_notes = collect_notes(&members, StatusNote::into_certificates);
+        certificate_notes.sort_by_key(|(id, _)| *id == log.node_id());
+        let certificates = certificate_notes.pop().unwrap_or_default().1;
         let joining = members
             .iter()
             .filter(|node| node.is_joining && node.status.is_some())
@@ -91,11 +106,14 @@ impl ClusterFacts {
             differing_settings,
             differing_files,
             settings_notes,
+            upstream_notes,
+            certificates,
             upgrade,
             mails: OutboxSummary::of_state(log.state(), log.now()),
             backup: duty::read(log.state()),
             dropped_events,
             now: log.now(),
+            date: log.to_date(log.now()),
         }
     }
 
@@ -181,11 +199,19 @@ pub async fn do_all_files_agree(log: &RaftLog) -> bool {
 
 /// What the members that answer report about themselves.
 fn collect_reports(members: &[MemberStatus]) -> Vec<(u64, SelfReport)> {
-    let reports = members.iter().filter_map(|node| {
-        let report = StatusNote::find_self_report(&node.status.as_ref()?.notes)?;
-        Some((node.id, report))
+    collect_notes(members, StatusNote::into_self_report)
+}
+
+/// The note of one kind from each member that answers, and whose program writes it.
+fn collect_notes<T>(
+    members: &[MemberStatus],
+    select: fn(StatusNote) -> Option<T>,
+) -> Vec<(u64, T)> {
+    let notes = members.iter().filter_map(|node| {
+        let note = StatusNote::find(&node.status.as_ref()?.notes, select)?;
+        Some((node.id, note))
     });
-    reports.collect()
+    notes.collect()
 }
 
 /// Merges the answers of all members. Returns the nodes, and the settings that differ between them.

@@ -7,8 +7,10 @@ use serde::{Deserialize, Serialize};
 use sojourn_control::protocol::UnauthenticatedRedisClient;
 use sojourn_store::raft::RaftLog;
 
+use super::certificate_checks::CertificatesNote;
 use super::self_report::SelfReport;
 use super::settings_checks::SettingsNote;
+use super::upstream_probes::UpstreamsNote;
 use crate::redis_endpoints::RedisEndpoints;
 
 /// A note in a node's status. Its line does not name its kind: each kind has members that the others
@@ -21,6 +23,8 @@ pub enum StatusNote {
     /// A client of the node that is refused as soon as there is an app.
     UnauthenticatedClient(UnauthenticatedRedisClient),
     Settings(SettingsNote),
+    Upstreams(UpstreamsNote),
+    Certificates(CertificatesNote),
 }
 
 impl StatusNote {
@@ -44,39 +48,43 @@ impl StatusNote {
             .collect()
     }
 
-    /// What a node reports about itself, if its program does so.
-    pub fn find_self_report(lines: &[String]) -> Option<SelfReport> {
-        Self::decode_all(lines)
-            .into_iter()
-            .find_map(|note| match note {
-                Self::SelfReport(report) => Some(report),
-                Self::RedisEndpoints(_) | Self::UnauthenticatedClient(_) | Self::Settings(_) => {
-                    None
-                }
-            })
+    /// The first note in these lines that `select` accepts.
+    pub fn find<T>(lines: &[String], select: fn(Self) -> Option<T>) -> Option<T> {
+        Self::decode_all(lines).into_iter().find_map(select)
     }
 
-    /// What a node reports about its file and the cluster's settings, if its program does so.
-    pub fn find_settings_note(lines: &[String]) -> Option<SettingsNote> {
-        Self::decode_all(lines)
-            .into_iter()
-            .find_map(|note| match note {
-                Self::Settings(note) => Some(note),
-                Self::SelfReport(_) | Self::RedisEndpoints(_) | Self::UnauthenticatedClient(_) => {
-                    None
-                }
-            })
+    /// What a node reports about itself, if its program does so.
+    pub fn find_self_report(lines: &[String]) -> Option<SelfReport> {
+        Self::find(lines, Self::into_self_report)
     }
 
     /// Where apps reach a node, if it has a Redis port and its program reports that.
     pub fn find_redis_endpoints(lines: &[String]) -> Option<RedisEndpoints> {
-        Self::decode_all(lines)
-            .into_iter()
-            .find_map(|note| match note {
-                Self::RedisEndpoints(endpoints) => Some(endpoints),
-                Self::SelfReport(_) | Self::UnauthenticatedClient(_) | Self::Settings(_) => None,
-            })
+        Self::find(lines, Self::into_redis_endpoints)
     }
+}
+
+/// Defines for each kind of note the function that selects it.
+macro_rules! selectors {
+    ($($name:ident: $kind:ident($note:ty);)*) => {
+        impl StatusNote {$(
+            pub fn $name(self) -> Option<$note> {
+                match self {
+                    Self::$kind(note) => Some(note),
+                    _ => None,
+                }
+            }
+        )*}
+    };
+}
+
+selectors! {
+    into_self_report: SelfReport(SelfReport);
+    into_redis_endpoints: RedisEndpoints(RedisEndpoints);
+    into_unauthenticated_client: UnauthenticatedClient(UnauthenticatedRedisClient);
+    into_settings: Settings(SettingsNote);
+    into_upstreams: Upstreams(UpstreamsNote);
+    into_certificates: Certificates(CertificatesNote);
 }
 
 #[cfg(test)]

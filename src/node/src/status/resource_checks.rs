@@ -1,17 +1,16 @@
 //! Resource checks: what runs out or fails without anybody's doing: disks, memory, certificates,
-//! mails and backups.
+//! upstreams, mails and backups.
 //!
 //! Nothing else tells operators of these problems, so `watch` also logs them.
 
-use sojourn_base::clock::Millis;
 use sojourn_control::protocol::{CertificateValidity, ClusterNodeDetails};
 
 use super::ClusterFacts;
-use super::finding::{Check, Finding};
+use super::certificate_checks::{check_missing_certificates, check_unrenewed_certificates};
+use super::finding::{Check, DAY_MS, Finding, HOUR_MS, describe_time};
+use super::upstream_checks::{UPSTREAM_UNREACHABLE, check_upstreams};
 use crate::backups::duty;
 
-const HOUR_MS: i64 = 3_600_000;
-const DAY_MS: i64 = 24 * HOUR_MS;
 const MIB: u64 = 1 << 20;
 
 /// A disk is low if less than this part of it is free, and less than these bytes. A node needs room
@@ -34,11 +33,14 @@ const BACKUP_LATE_MS_MAX: i64 = HOUR_MS;
 /// How old the last backup may be. There is at least one a day, so two were missed by then.
 const BACKUP_AGE_MS_MAX: i64 = 2 * DAY_MS;
 
-pub const RESOURCE_CHECKS: [Check; 9] = [
+pub const RESOURCE_CHECKS: [Check; 12] = [
     ("disk_low", check_disks),
     ("memory_low", check_memory),
     ("store_full", check_entries),
     ("certificate_ends", check_certificates),
+    ("certificate_not_renewed", check_unrenewed_certificates),
+    ("certificate_missing", check_missing_certificates),
+    (UPSTREAM_UNREACHABLE, check_upstreams),
     ("backup_failed", check_failed_backup),
     ("backup_missing", check_missing_backup),
     ("backup_old", check_backup_age),
@@ -244,16 +246,6 @@ fn check_mails(facts: &ClusterFacts) -> Vec<Finding> {
         message,
         "/admin shows the mail server's reply; `sojourn user link EMAIL --mail` sends a test email",
     )]
-}
-
-/// A time in its largest unit.
-fn describe_time(ms: Millis) -> String {
-    let (count, unit) = match ms {
-        DAY_MS.. => (ms / DAY_MS, "day"),
-        HOUR_MS.. => (ms / HOUR_MS, "hour"),
-        _ => (ms / 60_000, "minute"),
-    };
-    format!("{count} {unit}{}", if count == 1 { "" } else { "s" })
 }
 
 #[cfg(test)]

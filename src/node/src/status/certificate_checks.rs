@@ -1,0 +1,166 @@
+//! Certificate checks: the hosts for which ACME has not delivered. `resource_checks` covers files.
+
+use serde::{Deserialize, Serialize};
+use sojourn_identity::{CertificateHealth, CertificateView};
+
+use super::ClusterFacts;
+use super::finding::{Finding, describe_time};
+
+/// Hosts that a node reports. Every answer about its status carries them.
+const REPORTED_MAX: usize = 20;
+
+const RETRY_HINT: &str = "check that all DNS records of the host lead to port 443 of a node; `sojourn certificate \
+                          renew HOST` then tries at once";
+
+/// What a node with `web.acme` reports about the cluster's certificates.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CertificatesNote {
+    troubled_certificates: Vec<CertificateView>,
+}
+
+/// The check that reports a certificate, the most urgent first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Trouble {
+    NotRenewed,
+    Missing,
+    RenewalFails,
+    Pending,
+}
+
+impl CertificatesNote {
+    pub fn new(mut certificates: Vec<CertificateView>) -> Self {
+        certificates.retain(|it| Trouble::of(it).is_some());
+        certificates.sort_by_key(Trouble::of);
+        certificates.truncate(REPORTED_MAX);
+        Self {
+            troubled_certificates: certificates,
+        }
+    }
+}
+
+impl Trouble {
+    fn of(certificate: &CertificateView) -> Option<Self> {
+        match certificate.health {
+            CertificateHealth::Valid | CertificateHealth::Unused => None,
+            CertificateHealth::Expiring | CertificateHealth::Expired => Some(Self::NotRenewed),
+            CertificateHealth::Missing | CertificateHealth::AwaitsUpgrade => Some(Self::Missing),
+            CertificateHealth::Failing => Some(Self::RenewalFails),
+            CertificateHealth::Pending => Some(Self::Pending),
+        }
+    }
+}
+
+pub fn check_unrenewed_certificates(facts: &ClusterFacts) -> Vec<Finding> {
+    find(facts, Trouble::NotRenewed)
+}
+
+pub fn check_missing_certificates(facts: &ClusterFacts) -> Vec<Finding> {
+    find(facts, Trouble::Missing)
+}
+
+/// The certificate still has time, and the leader keeps trying, so it is no problem.
+pub fn check_failing_renewals(facts: &ClusterFacts) -> Vec<Finding> {
+    find(facts, Trouble::RenewalFails)
+}
+
+pub fn check_pending_certificates(facts: &ClusterFacts) -> Vec<Finding> {
+    find(facts, Trouble::Pending)
+}
+
+fn find(facts: &ClusterFacts, trouble: Trouble) -> Vec<Finding> {
+    let all = facts.certificates.troubled_certificates.iter();
+    let found = all.filter(|it| Trouble::of(it) == Some(trouble));
+    found.filter_map(|it| describe(it, facts)).collect()
+}
+
+fn describe(certificate: &CertificateView, facts: &ClusterFacts) -> Option<Finding> {
+    let host = &certificate.host;
+    let (mut message, hint) = match certificate.health {
+        CertificateHealth::Valid | CertificateHealth::Unused => return None,
+        CertificateHealth::Expired => (
+            format!("the certificate of {host} has expired, so browsers refuse to connect"),
+            RETRY_HINT,
+        ),
+        CertificateHealth::Expiring => {
+            let left = (certificate.expires_at? - facts.date).max(0);
+            let left = describe_time(left);
+            let message =
+                format!("the certificate of {host} was not renewed, and expires in {left}");
+            (message, RETRY_HINT)
+        }
+        CertificateHealth::Missing => (format!("{host} has no certificate"), RETRY_HINT),
+        CertificateHealth::AwaitsUpgrade => (
+            format!("no certificate is ordered for {host} until the cluster is upgraded"),
+            "start the new version on all nodes, then run `sojourn cluster upgrade`",
+        ),
+        CertificateHealth::Failing => (
+            format!("renewing the certificate of {host} has been failing for over a day"),
+            RETRY_HINT,
+        ),
+        CertificateHealth::Pending => (
+            format!("the first certificate of {host} is being ordered"),
+            "browsers warn until it is there; `sojourn certificate list` shows its state",
+        ),
+    };
+    if let Some(error) = &certificate.last_error {
+        message += &format!(": {}", error.replace("\nhint: ", "; "));
+    }
+    Some(Finding(message, hint))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::checks::{run_all, tests::facts};
+    use super::*;
+
+    fn view(host: &str, health: CertificateHealth) -> CertificateView {
+        CertificateView {
+            host: host.to_owned(),
+            health,
+            begins_at: Some(0),
+            expires_at: Some(5 * 86_400_000),
+            next_attempt_at: None,
+            is_ordering: false,
+            failures: 1,
+            failing_since: None,
+            last_error: Some("no route\nhint: check DNS".to_owned()),
+        }
+    }
+
+    /// The kinds of the problems and of the notes.
+    fn kinds(certificates: Vec<CertificateView>) -> [Vec<String>; 2] {
+        let mut facts = facts();
+        facts.certificates = CertificatesNote::new(certificates);
+        let (problems, notes) = run_all(&facts);
+        for finding in problems.iter().chain(&notes) {
+            let message = &finding.message;
+            assert!(message.ends_with(": no route; check DNS"), "{message}");
+        }
+        [problems, notes].map(|all| all.into_iter().map(|it| it.kind).collect())
+    }
+
+    #[test]
+    fn only_urgent_certificates_are_problems() {
+        use CertificateHealth::*;
+        for (health, problem, note) in [
+            (Valid, "", ""),
+            (Unused, "", ""),
+            (Pending, "", "certificate_pending"),
+            (Failing, "", "certificate_renewal_fails"),
+            (Expiring, "certificate_not_renewed", ""),
+            (Expired, "certificate_not_renewed", ""),
+            (Missing, "certificate_missing", ""),
+            (AwaitsUpgrade, "certificate_missing", ""),
+        ] {
+            let found = kinds(vec![view("a.example", health)]).map(|it| it.concat());
+            assert_eq!(found, [problem, note], "{health:?}");
+        }
+    }
+
+    #[test]
+    fn pending_hosts_do_not_hide_an_expired_one() {
+        let mut all = vec![view("a.example", CertificateHealth::Pending); REPORTED_MAX];
+        all.push(view("z.example", CertificateHealth::Expired));
+        assert_eq!(kinds(all)[0], ["certificate_not_renewed"]);
+    }
+}
