@@ -1,27 +1,56 @@
 //! Cluster overview: asks the node for what `/admin` shows of the cluster, as `sojourn status` does.
 
-use std::pin::Pin;
 use std::sync::Arc;
 
+use sojourn_base::config::Config;
 use sojourn_base::error::{Error, Result};
-use sojourn_control::protocol::ClusterReport;
+use sojourn_control::protocol::{ClusterFinding, ClusterReport};
+use sojourn_identity::settings::SettingsChange;
 use sojourn_web::WebContext;
+
+type Answer<'a, T> = std::pin::Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// Asks all nodes of the cluster for their status.
 pub trait ClusterOverview: Send + Sync + 'static {
     /// The cluster at the time of the call. The problems are whole sentences.
-    fn describe(&self) -> Pin<Box<dyn Future<Output = ClusterReport> + Send + '_>>;
+    fn describe(&self) -> Answer<'_, ClusterReport>;
+
+    /// What keeps nodes from reaching the upstream that this app has in `config`.
+    fn check_upstream<'a>(
+        &'a self,
+        config: &'a Config,
+        app: &'a str,
+    ) -> Answer<'a, Vec<ClusterFinding>>;
+}
+
+/// # Errors
+/// `Internal` if the context has not passed through [`crate::attach`].
+fn find_overview(context: &WebContext) -> Result<&Arc<dyn ClusterOverview>> {
+    let missing = || Error::Internal("the console has no overview of the cluster".to_owned());
+    context.extensions.get().ok_or_else(missing)
 }
 
 /// The cluster at the time of the call.
-///
-/// # Errors
-/// `Internal` if the context has not passed through [`crate::attach`].
 pub(crate) async fn describe_cluster(context: &WebContext) -> Result<ClusterReport> {
-    let Some(cluster) = context.extensions.get::<Arc<dyn ClusterOverview>>() else {
-        return Err(Error::Internal(
-            "the console has no overview of the cluster".to_owned(),
-        ));
-    };
-    Ok(cluster.describe().await)
+    Ok(find_overview(context)?.describe().await)
+}
+
+/// What keeps nodes from reaching the upstream of this app.
+pub(crate) async fn check_upstream(context: &WebContext, app: &str) -> Result<Vec<ClusterFinding>> {
+    let config = context.identity.config.snapshot();
+    Ok(find_overview(context)?.check_upstream(&config, app).await)
+}
+
+/// Adds a warning for each new upstream that a node refuses or cannot reach.
+pub(crate) async fn warn_of_upstreams(
+    context: &WebContext,
+    change: &mut SettingsChange,
+) -> Result<()> {
+    for app in change.apps_with_new_upstream() {
+        let findings = check_upstream(context, &app).await?;
+        change
+            .warnings
+            .extend(findings.iter().map(ToString::to_string));
+    }
+    Ok(())
 }

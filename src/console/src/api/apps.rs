@@ -13,6 +13,7 @@ use sojourn_web::{HttpResponse, Request, WebContext};
 use utoipa::ToSchema;
 
 use super::settings::{actor, authenticate, read_values};
+use crate::cluster_overview::warn_of_upstreams;
 
 /// Lists all apps: OIDC clients, Redis clients and services behind a reverse proxy.
 #[utoipa::path(get, path = "/api/v1/apps", tag = "settings", operation_id = "listApps", security(("token" = ["settings"])),
@@ -64,11 +65,12 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
         groups: body.groups,
         revision: body.revision,
     };
-    let changed = context
+    let mut changed = context
         .identity
         .settings
         .change_app(actor(&admin), change)
         .await?;
+    warn_of_upstreams(context, &mut changed.change).await?;
     response::json(StatusCode::OK, &changed)
 }
 

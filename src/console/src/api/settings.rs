@@ -19,6 +19,7 @@ use sojourn_web::server::{authenticate, response};
 use sojourn_web::{HttpResponse, Request, WebContext};
 use utoipa::ToSchema;
 
+use crate::cluster_overview::warn_of_upstreams;
 use crate::pages::logo::{read_logo_key, set_logo};
 
 /// The admin whose token the request has.
@@ -79,11 +80,12 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
         revision: body.revision,
         is_dry_run: body.dry_run,
     };
-    let change = context
-        .identity
-        .settings
-        .change_settings(actor(&admin), edit);
-    response::json(StatusCode::OK, &change.await?)
+    let settings = &context.identity.settings;
+    let mut change = settings.change_settings(actor(&admin), edit).await?;
+    if !body.dry_run {
+        warn_of_upstreams(context, &mut change).await?;
+    }
+    response::json(StatusCode::OK, &change)
 }
 
 /// Checks whether a user can access a URL or an app, with the deciding rules and the reason.

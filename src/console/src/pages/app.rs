@@ -215,6 +215,8 @@ pub(super) struct AppSummary {
     host: String,
     logo: Option<String>,
     kind: AppKind,
+    /// Empty unless it is behind the built-in proxy.
+    upstream: String,
     /// Whether access rules apply to it.
     has_entry: bool,
     /// As in [`AppView`].
@@ -241,6 +243,7 @@ impl AppSummary {
             host: app.hosts.first().cloned().unwrap_or_default(),
             logo: tile.and_then(|tile| Some(tile.logo.as_ref()?.app_logo_href())),
             kind: AppKind::of(|member| app.has_any(member)),
+            upstream: app.text(Member::AppUpstream).to_owned(),
             has_entry: app.has_entry(),
             groups: app.groups.clone(),
         }

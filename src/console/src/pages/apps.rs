@@ -96,6 +96,7 @@ fn new_fields(name: &str) -> ValueFields {
         Member::AppTitle,
         Member::AppDescription,
         Member::AppUrl,
+        Member::AppUpstream,
         Member::AppCallbacks,
         Member::AppPrefixes,
     ];
@@ -110,7 +111,8 @@ async fn add(
     name: &str,
     form: &Form,
 ) -> Result<ChangedApp> {
-    let (needed, message) = match read_kind(form)? {
+    let kind = read_kind(form)?;
+    let (needed, message) = match kind {
         AppKind::Proxy => (
             Member::AppUrl,
             "Enter the URL at which people open the app.",
@@ -138,9 +140,12 @@ async fn add(
     }
     // the page hides the fields of the other kinds, but the browser sends them
     let is_hidden = |member: Member| {
-        matches!(member, Member::AppCallbacks | Member::AppPrefixes)
-            && member != needed
-            && form.has_field("kind")
+        let is_of_other_kind = match member {
+            Member::AppCallbacks | Member::AppPrefixes => member != needed,
+            Member::AppUpstream => kind != AppKind::Proxy,
+            _ => false,
+        };
+        is_of_other_kind && form.has_field("kind")
     };
     let values = new_fields(name).read(form)?;
     let change = AppChange {

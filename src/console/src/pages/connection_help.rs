@@ -15,7 +15,9 @@ use sojourn_web::layout::time_format::DisplayTime;
 use sojourn_web::{WebContext, WebSettings};
 
 use super::app_try;
+use super::system::Finding;
 use crate::admin::Admin;
+use crate::cluster_overview::check_upstream;
 
 /// Stands in recipes for a secret that was shown earlier.
 const SECRET_PLACEHOLDER: &str = "THE_SECRET";
@@ -39,9 +41,37 @@ pub(super) struct ConnectionHelp {
     /// Whether other hosts can get a cookie of their own.
     has_tickets: bool,
     example_service: &'static str,
+    /// Only behind the built-in proxy.
+    built_in: Option<BuiltInProxy>,
     /// Redis port.
     is_port_off: bool,
     used_bytes: u64,
+}
+
+#[derive(Clone, Serialize)]
+struct BuiltInProxy {
+    /// What keeps nodes from reaching the upstream.
+    failures: Vec<Finding>,
+    /// Whether the app's host needs DNS records.
+    has_dns_name: bool,
+    public_host: String,
+    /// Whether this node serves certificates that the cluster obtains.
+    has_acme: bool,
+}
+
+impl BuiltInProxy {
+    async fn load(context: &WebContext, config: &Config, app: &AppView) -> Result<Option<Self>> {
+        let Some(route) = app.route() else {
+            return Ok(None);
+        };
+        let failures = check_upstream(context, &app.name).await?;
+        Ok(Some(Self {
+            failures: failures.iter().map(Finding::of_problem).collect(),
+            has_dns_name: route.origin.has_dns_name(),
+            public_host: config.public_url.host().to_owned(),
+            has_acme: config.web.acme,
+        }))
+    }
 }
 
 #[derive(Clone, Serialize)]
@@ -92,6 +122,7 @@ impl ConnectionHelp {
         let last_try = app_try::find_last(context, admin, &app.name).await?;
         let chosen_groups = identity.access.choose_groups(host, &admin.user);
         Ok(Self {
+            built_in: BuiltInProxy::load(context, &config, app).await?,
             has_new_secret: new_secret.is_some(),
             has_tickets: identity.tickets.are_available(),
             groups: chosen_groups.unwrap_or_else(|| admin.user.groups.clone()),

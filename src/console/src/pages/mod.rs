@@ -5,7 +5,8 @@
 //! `groups`, `apps`, `access` and `settings` change the cluster-wide settings, and `changes` undoes
 //! such changes. They are rendered in a `settings_frame`, and build their forms from `value_fields`
 //! and `logo`. Before a change gives more people access, `consent` asks for confirmation. The three
-//! modules `*_words` keep the keys of the configuration file off these pages. `system` shows the nodes.
+//! modules `*_words` keep the keys of the configuration file off these pages. `system` shows the nodes
+//! and the `certificates`.
 //!
 //! They are open to admins who hold the account cookie. Changes also require recent authentication;
 //! the server prompts for it. Forms carry an account's id in a field, because an imported id may
@@ -25,6 +26,7 @@ mod approve;
 mod apps;
 mod bulk;
 mod bulk_result;
+mod certificates;
 mod change_words;
 mod changes;
 mod chart;
@@ -129,6 +131,7 @@ pub(super) fn routes() -> Vec<Route> {
         POST "/admin/changes/undo" => changes::undo(manage) from CHANGES_PATH;
         POST "/admin/changes/confirm" => changes::confirm(manage) from CHANGES_PATH;
         GET system::SYSTEM_PATH => system::show_system(read_all);
+        POST "/admin/system/renew" => certificates::renew(manage) from system::SYSTEM_PATH;
     };
     routes.push(upload);
     routes.push(Route {

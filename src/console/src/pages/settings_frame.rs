@@ -92,6 +92,7 @@ fn find_notice(did: &str) -> Option<&'static str> {
         "nothing" => "Nothing has changed: it was so already.",
         "undo" => "The change was undone.",
         "confirm" => "The change is confirmed, and stays.",
+        "renew" => "A new certificate is being ordered. Reload this page to see the result.",
         "join" => "The person is in the group now.",
         "leave" => "The person is no longer in the group.",
         "prove" => "Thank you. Nothing was saved yet: please make your change again.",

@@ -8,11 +8,12 @@ use sojourn_base::config::SettingsProblem;
 use sojourn_base::error::Result;
 use sojourn_base::text::Text;
 use sojourn_control::protocol::{ClusterFinding, ClusterNodeDetails, ClusterReport};
-use sojourn_identity::{FailedMail, MailKind};
+use sojourn_identity::{CertificateHealth, CertificateView, FailedMail, MailKind};
 use sojourn_web::layout::time_format::DisplayTime;
 use sojourn_web::server::request::find_untrusted_proxy;
 use sojourn_web::{HttpResponse, Page, WebContext};
 
+use super::certificates::CertificateRow;
 use super::settings_frame::SettingsFrame;
 use crate::admin::Admin;
 use crate::cluster_overview::describe_cluster;
@@ -57,8 +58,9 @@ pub(super) struct SystemReport {
     nodes: Vec<ClusterNodeDetails>,
     backup: Option<BackupRow>,
     next_backup: Option<DisplayTime>,
-    /// When the first of the nodes' certificates expires.
+    /// When the first of the nodes' certificate files expires.
     certificate: Option<DisplayTime>,
+    acme_certificates: Vec<CertificateRow>,
     failed_mails: Vec<FailedMailRow>,
 }
 
@@ -133,9 +135,10 @@ impl SystemReport {
             });
         }
         let backups = cluster.backup.as_ref();
+        let acme = context.identity.certificates.list()?;
         Ok(Self {
             findings,
-            ticks: list_ticks(&cluster, context.identity.now()),
+            ticks: list_ticks(&cluster, &acme, context.identity.now()),
             backup: backups
                 .and_then(|it| it.last.as_ref())
                 .map(|last| BackupRow {
@@ -149,11 +152,12 @@ impl SystemReport {
                 .filter(|at| *at > 0)
                 .map(DisplayTime::date_and_time),
             certificate: find_first_expiry(&cluster).map(DisplayTime::date),
+            acme_certificates: acme.into_iter().map(CertificateRow::of).collect(),
             failed_mails: failed_mails.into_iter().map(FailedMailRow::of).collect(),
             notes: cluster
                 .notes
                 .into_iter()
-                .filter(|it| find_anchor(it) != "backups")
+                .filter(|it| !matches!(find_anchor(it), "backups" | "certificate"))
                 .collect(),
             nodes: cluster.nodes,
         })
@@ -168,7 +172,7 @@ fn find_first_expiry(cluster: &ClusterReport) -> Option<Millis> {
     certificates.map(|certificate| certificate.expires_at).min()
 }
 
-fn list_ticks(cluster: &ClusterReport, now: Millis) -> Vec<Tick> {
+fn list_ticks(cluster: &ClusterReport, acme: &[CertificateView], now: Millis) -> Vec<Tick> {
     let is_well = |anchor| {
         !cluster
             .problems
@@ -191,7 +195,12 @@ fn list_ticks(cluster: &ClusterReport, now: Millis) -> Vec<Tick> {
             at: Some(DisplayTime::date_and_time(last.begun_at)),
         });
     }
-    if let Some(expires_at) = find_first_expiry(cluster).filter(|_| is_well("certificate")) {
+    let in_use = acme
+        .iter()
+        .filter(|it| it.health != CertificateHealth::Unused);
+    let expiries = in_use.filter_map(|it| it.expires_at);
+    let first_expiry = expiries.chain(find_first_expiry(cluster)).min();
+    if let Some(expires_at) = first_expiry.filter(|_| is_well("certificate")) {
         let days = (expires_at.saturating_sub(now) / DAY_MS)
             .max(0)
             .unsigned_abs();
@@ -210,13 +219,14 @@ fn find_anchor(problem: &ClusterFinding) -> &'static str {
         ("backup", "backups"),
         ("certificate", "certificate"),
         ("mail", "emails"),
+        ("upstream", "findings"),
     ];
     let part = parts.iter().find(|(word, _)| problem.kind.contains(word));
     part.map_or("nodes", |(_, anchor)| anchor)
 }
 
 impl Finding {
-    fn of_problem(problem: &ClusterFinding) -> Self {
+    pub fn of_problem(problem: &ClusterFinding) -> Self {
         Self {
             is_urgent: true,
             icon: "system",

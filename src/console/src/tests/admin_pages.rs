@@ -3,6 +3,7 @@
 use std::pin::Pin;
 use std::sync::Arc;
 
+use sojourn_base::config::Config;
 use sojourn_control::protocol::{
     BackupStatus, ClusterFinding, ClusterNodeDetails, ClusterReport, FinishedBackup, NodeResources,
     Role,
@@ -62,6 +63,14 @@ impl ClusterOverview for TroubledCluster {
             ..ClusterReport::default()
         };
         Box::pin(async { report })
+    }
+
+    fn check_upstream<'a>(
+        &'a self,
+        _: &'a Config,
+        _: &'a str,
+    ) -> Pin<Box<dyn Future<Output = Vec<ClusterFinding>> + Send + 'a>> {
+        Box::pin(async { Vec::new() })
     }
 }
 

@@ -10,7 +10,8 @@ use std::sync::{Arc, LazyLock};
 use hyper::{StatusCode, header};
 use parking_lot::Mutex;
 use regex_lite::Regex;
-use sojourn_control::protocol::ClusterReport;
+use sojourn_base::config::Config;
+use sojourn_control::protocol::{ClusterFinding, ClusterReport};
 use sojourn_web::layout::{Reader, error_page};
 use sojourn_web::test_browser::{ORIGIN, language, text};
 use sojourn_web::{HttpResponse, ProblemDetails, WebContext, WebSettings};
@@ -92,6 +93,17 @@ struct EmptyCluster;
 impl ClusterOverview for EmptyCluster {
     fn describe(&self) -> Pin<Box<dyn Future<Output = ClusterReport> + Send + '_>> {
         Box::pin(async { ClusterReport::default() })
+    }
+
+    /// Only the app `down` is unreachable.
+    fn check_upstream<'a>(
+        &'a self,
+        _: &'a Config,
+        app: &'a str,
+    ) -> Pin<Box<dyn Future<Output = Vec<ClusterFinding>> + Send + 'a>> {
+        let message = "the upstream http://10.0.0.5:8080 of the app down is unreachable from <one>";
+        let finding = ClusterFinding::new("upstream_unreachable", message, "start the service");
+        Box::pin(async move { Vec::from_iter((app == "down").then_some(finding)) })
     }
 }
 

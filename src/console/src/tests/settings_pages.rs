@@ -7,12 +7,13 @@ use sojourn_web::{WebContext, WebSettings};
 
 use super::album::{Album, path_of, with_console};
 
-const SECTIONS: [&str; 9] = [
+const SECTIONS: [&str; 10] = [
     "branding",
     "users",
     "sessions",
     "mail",
     "web",
+    "acme",
     "redis",
     "cluster",
     "providers",
@@ -60,6 +61,8 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
         ("admin-apps", "/admin/apps"),
         ("admin-app", "/admin/app?name=wiki&did=save"),
         ("admin-app-profile", "/admin/app?name=wiki&tab=profile"),
+        ("admin-app-upstream", "/admin/app?name=docs"),
+        ("admin-app-upstream-down", "/admin/app?name=down"),
         ("admin-app-redis", "/admin/app?name=shop&tab=connection"),
         ("admin-access-yes", "/admin/access?person=root@&url=wiki"),
         ("admin-access-no", "/admin/access?url=wiki.example.com/a"),
@@ -194,6 +197,15 @@ async fn fill(admin: &mut TestBrowser<'_>, album: &mut Album, context: &WebConte
     }
     let health = Target::parse("wiki.example.com/health").expect("parse the target");
     values.insert_rule(health, Policy::public());
+    for (key, value) in [
+        ("apps.docs.url", "https://docs.example.com"),
+        ("apps.docs.upstream", "http://127.0.0.1:8080"),
+        ("apps.down.url", "https://down.example.com"),
+        ("apps.down.upstream", "http://10.0.0.5:8080"),
+    ] {
+        values.insert(key.parse().expect("parse the key"), value);
+    }
+    values.insert("acme.accept_terms".parse().expect("parse the key"), true);
     values.insert("web.demo".parse().expect("parse the key"), false);
     let changed = context
         .identity
