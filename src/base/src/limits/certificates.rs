@@ -21,3 +21,12 @@ pub const RENEWAL_DIVISOR: u32 = 3;
 pub const URGENT_DIVISOR: u32 = 6;
 /// How long renewals may fail before `sojourn status` warns. Shorter outages need no operator.
 pub const FAILURES_TOLERATED_FOR: Duration = Duration::from_secs(86_400);
+/// The longest wait that a certificate authority can ask for. Let's Encrypt counts by the week.
+pub const ASKED_WAIT_MAX: Duration = Duration::from_secs(7 * 86_400);
+/// How long the leader waits for a validation, and then for the certificate. Other hosts wait
+/// meanwhile.
+pub const ORDER_STEP_TIMEOUT: Duration = Duration::from_secs(90);
+/// Most characters of an error that are stored. They come from the certificate authority.
+pub const ERROR_CHARS_MAX: usize = 500;
+/// Most connections of the redirect port. Each needs only one short response.
+pub const REDIRECT_CONNECTIONS_MAX: usize = 1_024;

@@ -15,7 +15,8 @@
 //! 3. `slots.rs` holds connections that have not authenticated yet, for example Redis clients
 //!    before `AUTH`. If all slots are taken, a new connection evicts the oldest one.
 //! 4. `tls.rs` loads the certificate for HTTPS and for Redis over TLS, and loads it again after
-//!    each renewal. The cluster port has its own mutual TLS in `raft::transport`.
+//!    each renewal. With ACME, `acceptor.rs` chooses one by name. The cluster port has its own mutual
+//!    TLS in `raft::transport`.
 //!
 //! # Decisions
 //!
@@ -30,12 +31,16 @@
 //!   the connections of many people. A proxy must enforce its own limits.
 //! - **No limit is a setting here.** The callers pass them in; most are constants in `limits`.
 
+mod acceptor;
 mod client_stream;
 pub mod connection_limit;
 mod port;
 pub mod slots;
 mod tls;
 
+pub use acceptor::{
+    AcmeAcceptor, CertificateSource, ChallengeLookup, HTTP_PROTOCOLS, PortAcceptor,
+};
 pub use client_stream::ClientStream;
 pub use connection_limit::{AddressPermit, PerAddressLimit};
 pub use port::Port;

@@ -51,16 +51,24 @@ pub fn load_tls(cert: &Path, key: &Path, protocols: &[&[u8]]) -> Result<PortTls>
         key: key.to_owned(),
         current: ArcSwap::from_pointee(pair),
     });
-    let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
-        .with_protocol_versions(&[&version::TLS13, &version::TLS12])
-        .map_err(|e| Error::internal("cannot set up TLS", e))?
-        .with_no_client_auth()
-        .with_cert_resolver(certificate.clone());
-    config.alpn_protocols = protocols.iter().map(|protocol| protocol.to_vec()).collect();
+    let config = server_config(certificate.clone(), protocols)?;
     Ok(PortTls {
         acceptor: TlsAcceptor::from(Arc::new(config)),
         certificate,
     })
+}
+
+pub(super) fn server_config(
+    certificates: Arc<dyn ResolvesServerCert>,
+    protocols: &[&[u8]],
+) -> Result<ServerConfig> {
+    let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        .with_protocol_versions(&[&version::TLS13, &version::TLS12])
+        .map_err(|e| Error::internal("cannot set up TLS", e))?
+        .with_no_client_auth()
+        .with_cert_resolver(certificates);
+    config.alpn_protocols = protocols.iter().map(|protocol| protocol.to_vec()).collect();
+    Ok(config)
 }
 
 /// Object identifiers in keys that `ring` cannot use, as DER (X.690, section 8.19).
