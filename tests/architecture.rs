@@ -72,6 +72,7 @@ const OWNED: &[(&str, &[&str])] = &[
     ("argon2", &["identity/src/users/passwords"]),
     // it only creates keys: its signatures take a time that depends on the key
     ("rsa", &["identity/src/authorization/oauth/signing_keys"]),
+    ("instant_acme", &["identity/src/certificates"]),
     ("bincode", &["store/src/state/codec"]),
     ("mlua", &["store/src/decide/redis/scripts"]),
     ("toml", &["base/src/config/settings_file"]),

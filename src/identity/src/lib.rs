@@ -13,6 +13,7 @@
 //! | `local` | [`LiveConfig`], [`Replica`], [`AccessControl`], [`Sealer`] |
 //! | `audit` | [`Recorder`], [`SecurityLog`] |
 //! | `users` | [`UserStore`], [`RateLimits`], [`Admins`] |
+//! | `certificates` | [`Certificates`] |
 //! | `sessions` | [`Tickets`], [`Sessions`] |
 //! | `email` | [`MailLinks`], [`Outbox`] |
 //! | `settings_store` | [`SettingsStore`] |
@@ -57,6 +58,7 @@ mod actor;
 mod audit;
 mod authentication;
 mod authorization;
+mod certificates;
 mod email;
 mod local;
 mod permission;
@@ -136,6 +138,7 @@ pub use authorization::oauth::{
     ValidAgent, WayBack,
 };
 pub use authorization::signed_identity::SignedIdentities;
+pub use certificates::{CertificateHealth, CertificateView, Certificates, temporary_certificate};
 pub use email::mail_link_purpose::MailLinkPurpose;
 pub use email::mail_links::{MailLinks, OldMailLink};
 pub use email::outbox::{

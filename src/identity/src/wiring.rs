@@ -28,6 +28,7 @@ use crate::authorization::keys::Keys;
 use crate::authorization::oauth::signing_keys::SigningKeyStore;
 use crate::authorization::oauth::{Agents, OAuth};
 use crate::authorization::signed_identity::SignedIdentities;
+use crate::certificates::Certificates;
 use crate::email::mail_links::MailLinks;
 use crate::email::outbox::Outbox;
 use crate::local::access_control::AccessControl;
@@ -70,6 +71,7 @@ pub struct Identity {
     pub rate_limits: Arc<RateLimits>,
     pub admins: Arc<Admins>,
     pub activity: Arc<Activity>,
+    pub certificates: Arc<Certificates>,
     pub tickets: Arc<Tickets>,
     pub sessions: Arc<Sessions>,
     pub mail_links: Arc<MailLinks>,
@@ -164,6 +166,15 @@ impl Identity {
             config: config.clone(),
             users: users.clone(),
             totals: Default::default(),
+        });
+        let certificates = Arc::new(Certificates {
+            state: state.clone(),
+            log: log.clone(),
+            http_client: http_client.clone(),
+            config: config.clone(),
+            recorder: recorder.clone(),
+            admins: admins.clone(),
+            cache: Default::default(),
         });
         let tickets = Arc::new(Tickets {
             issued: Default::default(),
@@ -421,6 +432,7 @@ impl Identity {
             rate_limits,
             admins,
             activity,
+            certificates,
             tickets,
             sessions,
             mail_links,

@@ -17,6 +17,7 @@ pub struct ResourceMonitor {
     data: PathBuf,
     has_backup_folder: bool,
     has_backup_command: bool,
+    uses_acme: bool,
     memory_limit: u64,
     certificates: Vec<Arc<PortCertificate>>,
 }
@@ -27,6 +28,7 @@ impl ResourceMonitor {
             data: config.data.clone(),
             has_backup_folder: config.backup.folder.is_some(),
             has_backup_command: config.backup.command.is_some(),
+            uses_acme: config.web.acme,
             memory_limit: memory_limit::find_own_limit(),
             certificates,
         }
@@ -54,6 +56,7 @@ impl ResourceMonitor {
                 }),
             has_backup_folder: self.has_backup_folder,
             has_backup_command: Some(self.has_backup_command),
+            uses_acme: self.uses_acme,
         }
     }
 }

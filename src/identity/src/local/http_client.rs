@@ -5,7 +5,7 @@
 //! to another server.
 //!
 //! Callers decide which URLs are allowed. These come from the settings, from operators, or from the
-//! discovery document of a configured issuer. A URL from a visitor goes only to
+//! documents of a configured issuer or certificate authority. A URL from a visitor goes only to
 //! [`HttpClient::get_public`], which cannot reach internal services.
 
 mod public_address;
@@ -18,8 +18,10 @@ use bytes::Bytes;
 use futures_util::future::{Either, select};
 use http_body_util::{BodyExt as _, Full, Limited};
 use hyper::client::conn::http1::handshake;
-use hyper::header::{ACCEPT, AUTHORIZATION, CONNECTION, CONTENT_TYPE, HOST, USER_AGENT};
-use hyper::{Method, Request, Uri, http};
+use hyper::header::{
+    ACCEPT, AUTHORIZATION, CONNECTION, CONTENT_TYPE, HOST, HeaderValue, USER_AGENT,
+};
+use hyper::{Method, Request, Response, Uri, http};
 use hyper_util::rt::TokioIo;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::DeserializeOwned;
@@ -62,6 +64,15 @@ enum Reach {
 pub(crate) struct HttpAnswer {
     pub status: u16,
     pub body: Bytes,
+}
+
+impl From<Response<Bytes>> for HttpAnswer {
+    fn from(response: Response<Bytes>) -> Self {
+        Self {
+            status: response.status().as_u16(),
+            body: response.into_body(),
+        }
+    }
 }
 
 impl HttpAnswer {
@@ -124,11 +135,9 @@ impl HttpClient {
         let request =
             build_request(Method::GET, &uri, None, String::new()).map_err(|e| e.to_string())?;
         let reach = Reach::Public { allows_loopback };
-        in_time(
-            &self.public_slots,
-            self.exchange(&uri, request, reach, bytes_max),
-        )
-        .await
+        in_time(&self.public_slots, self.exchange(request, reach, bytes_max))
+            .await
+            .map(HttpAnswer::from)
     }
 
     /// Sends a form.
@@ -155,21 +164,33 @@ impl HttpClient {
         let uri = parse_url(url)?;
         let request =
             build_request(method, &uri, authorization, form).map_err(|e| e.to_string())?;
+        self.send_request(request).await.map(HttpAnswer::from)
+    }
+
+    /// Sends any request with an absolute URL, and returns the response with its headers.
+    ///
+    /// # Errors
+    /// Why there is no response. The server may have received the request.
+    pub async fn send_request(
+        &self,
+        request: Request<Full<Bytes>>,
+    ) -> Result<Response<Bytes>, String> {
         let bytes_max = limits::openid::OUTGOING_ANSWER_BYTES_MAX;
         in_time(
             &self.slots,
-            self.exchange(&uri, request, Reach::Anywhere, bytes_max),
+            self.exchange(request, Reach::Anywhere, bytes_max),
         )
         .await
     }
 
     async fn exchange(
         &self,
-        uri: &Uri,
-        request: Request<Full<Bytes>>,
+        mut request: Request<Full<Bytes>>,
         reach: Reach,
         bytes_max: usize,
-    ) -> Result<HttpAnswer, String> {
+    ) -> Result<Response<Bytes>, String> {
+        let uri = request.uri().clone();
+        move_host_to_header(&mut request).map_err(|e| e.to_string())?;
         let is_https = match uri.scheme_str() {
             Some("https") => true,
             Some("http") => false,
@@ -206,8 +227,8 @@ fn parse_url(url: &str) -> Result<Uri, String> {
 /// Waits for one of the slots and then for the answer, within one time limit.
 async fn in_time(
     slots: &Semaphore,
-    exchange: impl Future<Output = Result<HttpAnswer, String>>,
-) -> Result<HttpAnswer, String> {
+    exchange: impl Future<Output = Result<Response<Bytes>, String>>,
+) -> Result<Response<Bytes>, String> {
     let answer = async {
         // never closed
         let _slot = slots.acquire().await;
@@ -238,16 +259,12 @@ fn build_request(
     form: String,
 ) -> http::Result<Request<Full<Bytes>>> {
     let has_form = method == Method::POST;
-    let host = uri.authority().map_or("", |authority| authority.as_str());
-    let target = uri.path_and_query().map_or("/", |target| target.as_str());
     let mut request = Request::builder()
         .method(method)
-        .uri(target)
-        .header(HOST, host)
+        .uri(uri)
         .header(ACCEPT, "application/json")
         // GitHub refuses requests without it
-        .header(USER_AGENT, "sojourn")
-        .header(CONNECTION, "close");
+        .header(USER_AGENT, "sojourn");
     if has_form {
         request = request.header(CONTENT_TYPE, "application/x-www-form-urlencoded");
     }
@@ -257,11 +274,23 @@ fn build_request(
     request.body(Full::new(Bytes::from(form)))
 }
 
+/// Gives a request with an absolute URL the form for a connection of its own.
+fn move_host_to_header(request: &mut Request<Full<Bytes>>) -> http::Result<()> {
+    let uri = request.uri().clone();
+    let host = uri.authority().map_or("", |authority| authority.as_str());
+    let target = uri.path_and_query().map_or("/", |target| target.as_str());
+    *request.uri_mut() = target.parse()?;
+    let headers = request.headers_mut();
+    headers.insert(HOST, host.parse()?);
+    headers.insert(CONNECTION, HeaderValue::from_static("close"));
+    Ok(())
+}
+
 async fn send_over<S>(
     stream: S,
     request: Request<Full<Bytes>>,
     bytes_max: usize,
-) -> Result<HttpAnswer, String>
+) -> Result<Response<Bytes>, String>
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
@@ -273,14 +302,12 @@ where
             .send_request(request)
             .await
             .map_err(|e| e.to_string())?;
-        let status = response.status().as_u16();
-        let body = Limited::new(response.into_body(), bytes_max)
-            .collect()
-            .await;
+        let (head, body) = response.into_parts();
+        let body = Limited::new(body, bytes_max).collect().await;
         let body = body
             .map_err(|e| format!("the answer cannot be read: {e}"))?
             .to_bytes();
-        Ok::<_, String>(HttpAnswer { status, body })
+        Ok::<_, String>(Response::from_parts(head, body))
     });
     // the connection moves the data, and may end before the answer was read
     match select(receive, pin!(connection)).await {

@@ -195,6 +195,8 @@ pub enum Event<'a> {
         uid: u32,
     },
     ActivityForgotten(Actor<'a>, UserId<'a>),
+    /// With the host.
+    CertificateRequested(Actor<'a>, &'a str),
 
     // what Sojourn changes by itself
     FirstAdminLinkMade,
@@ -203,6 +205,16 @@ pub enum Event<'a> {
     ProviderGroupsLapsed {
         user: UserId<'a>,
         provider: &'a str,
+    },
+    CertificateIssued {
+        host: &'a str,
+        expires_at: Millis,
+    },
+    CertificateFailed {
+        host: &'a str,
+        reason: &'a str,
+        /// Whether it is the first failure since the last success.
+        is_first: bool,
     },
 
     // refused credentials

@@ -1,5 +1,6 @@
 //! The line that each event writes. Log collectors depend on its message and its fields.
 
+use sojourn_base::clock::format_rfc3339;
 use sojourn_store::state::{Factor, UserChange};
 
 use super::event::{AccountChange, AgentGrant, Event};
@@ -102,6 +103,10 @@ impl Event<'_> {
             Self::OperatorCommand { uid, command, user, name } =>
                 info!(uid, command, user, name, "an operator gave a command"),
             Self::BackupMade { uid } => warn!(uid, "an operator made a backup"),
+            Self::CertificateRequested(actor, host) => info!(host, admin = actor.admin_id(), "a new certificate was requested"),
+            Self::CertificateIssued { host, expires_at } =>
+                info!(host, expires_at = format_rfc3339(expires_at), "a certificate was issued"),
+            Self::CertificateFailed { host, reason, .. } => warn!(host, reason, "an order of a certificate failed"),
             // each has another line
             Self::SessionBegun { .. } | Self::NodeCommand { .. } | Self::ActivityForgotten(..) => {}
 

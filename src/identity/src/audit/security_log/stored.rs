@@ -114,6 +114,11 @@ impl Event<'_> {
             Self::NodeCommand { uid, command, node } =>
                 by(Actor::Operator, Action::CommandRun).with(DetailKey::Command, command).with(DetailKey::Node, node).with(DetailKey::Uid, uid),
             Self::ActivityForgotten(actor, user) => by(actor, Action::ActivityForgotten).about(user),
+            Self::CertificateRequested(actor, host) => by(actor, Action::CertificateRequested).with(DetailKey::Host, host),
+            Self::CertificateIssued { host, expires_at } =>
+                by(Actor::System, Action::CertificateIssued).with(DetailKey::Host, host).with(DetailKey::ValidUntil, format_rfc3339(expires_at)),
+            Self::CertificateFailed { host, reason, is_first: true } =>
+                by(Actor::System, Action::CertificateFailed).with(DetailKey::Host, host).with(DetailKey::Reason, reason),
             Self::UpdatedByProvider(user) => by(Actor::System, Action::AccountChanged).about(user),
             Self::ProviderGroupsLapsed { user, provider } =>
                 by(Actor::System, Action::AccountChanged).about(user).with(DetailKey::Provider, provider),
@@ -144,6 +149,7 @@ impl Event<'_> {
             // nothing that an admin could see has changed
             | Self::SecondFactorRequired(..) | Self::Reauthenticated(..) | Self::ReauthenticatedByEmail(..)
             | Self::FirstAdminLinkMade | Self::PasswordRehashed(_) | Self::PasskeyCounterStalled { .. }
+            | Self::CertificateFailed { is_first: false, .. }
             // no account is known
             | Self::RedisAuthenticated(..) | Self::UnknownPasskeyRefused(_) | Self::MailedCodeRefused(..)
             | Self::ProviderAnswerRefused { .. } | Self::AppCredentialsRefused(_) | Self::ForgedCookie(_)

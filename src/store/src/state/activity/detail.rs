@@ -117,6 +117,8 @@ detail_keys! {
     Command = "command";
     Reason = "reason";
     Request = "request";
+    Host = "host";
+    ValidUntil = "valid_until";
     /// How many further details did not fit into the event.
     Omitted = "…";
 }

@@ -186,6 +186,9 @@ actions! {
     AccountAgentRevoked = "account.agent_revoked" in Accounts;
     AgentRevoked = "agent.revoked" in Changes;
     AgentUsed = "agent.used" in Visits;
+    CertificateIssued = "certificate.issued" in Changes;
+    CertificateFailed = "certificate.failed" in Changes;
+    CertificateRequested = "certificate.requested" in Changes;
 }
 
 impl Action {

@@ -1,0 +1,131 @@
+//! Account: the cluster's account at a CA, with one record for each directory URL.
+//!
+//! The first order creates it. If the CA no longer accepts it, the next attempt creates another.
+
+use bytes::Bytes;
+use instant_acme::{Account, Error as AcmeError, NewAccount};
+use serde::{Deserialize, Serialize};
+use serde_bytes::ByteBuf;
+use sojourn_base::config::AcmeConfig;
+use sojourn_base::error::Result;
+use sojourn_store::decide::{CompareAndSet, Op};
+use sojourn_store::state::{Key, codec};
+
+use super::Certificates;
+use super::authority::{Authority, Failure, problem_kind};
+use crate::local::sealed::{decrypt, encrypt};
+
+/// A frame: add new fields at the end.
+#[derive(Serialize, Deserialize)]
+struct AccountRecord {
+    url: String,
+    /// PKCS #8, encrypted with the data key.
+    sealed_key: ByteBuf,
+    /// What the CA was last told.
+    email: Option<String>,
+}
+
+pub(super) struct OpenAccount {
+    pub account: Account,
+    key: Key,
+    /// Of its record.
+    value: Bytes,
+}
+
+impl Certificates {
+    pub(super) async fn open_account(
+        &self,
+        acme: &AcmeConfig,
+        data_key: &[u8; 32],
+    ) -> Result<OpenAccount, Failure> {
+        let directory = acme.directory.to_string();
+        let key = Key::setting(&format!("acme_account:{directory}"));
+        let builder = Account::builder_with_http(Box::new(Authority {
+            http_client: self.http_client.clone(),
+            directory: acme.directory.clone(),
+            date: self.log.to_date(self.log.now()),
+        }));
+        let contact = acme.email.as_ref().map(|email| format!("mailto:{email}"));
+        let contact = contact.as_deref();
+        let stored = self.read_value(&key);
+        let known = stored
+            .clone()
+            .and_then(|value| Some((read_account(&value, &key, data_key)?, value)));
+        let (account, sealed_key) = match known {
+            Some(((record, private_key), value)) => {
+                let account = builder.from_parts(record.url, private_key.into(), directory);
+                let open = OpenAccount {
+                    account: account.await?,
+                    key: key.clone(),
+                    value,
+                };
+                if record.email == acme.email {
+                    return Ok(open);
+                }
+                let updated = open.account.update_contacts(contact.as_slice()).await;
+                self.forget_if_refused(&open, updated).await?;
+                (open.account, record.sealed_key)
+            }
+            None => {
+                let new = NewAccount {
+                    contact: contact.as_slice(),
+                    terms_of_service_agreed: acme.accepts_terms,
+                    only_return_existing: false,
+                };
+                let (account, credentials) = builder.create(&new, directory, None).await?;
+                let private_key = credentials.private_key().secret_pkcs8_der();
+                let sealed_key = encrypt(data_key, key.as_bytes(), private_key);
+                (account, sealed_key.into())
+            }
+        };
+        let value = Bytes::from(codec::encode(&AccountRecord {
+            url: account.id().to_owned(),
+            sealed_key,
+            email: acme.email.clone(),
+        }));
+        self.swap_account(&key, stored, Some(value.clone())).await?;
+        Ok(OpenAccount {
+            account,
+            key,
+            value,
+        })
+    }
+
+    /// Removes the account if `result` says that the CA has lost or deactivated it (RFC 8555, section
+    /// 7.3.6). Not for the result of a validation, which is also `unauthorized` if it fails.
+    pub(super) async fn forget_if_refused<T>(
+        &self,
+        open: &OpenAccount,
+        result: Result<T, AcmeError>,
+    ) -> Result<T, Failure> {
+        if let Err(AcmeError::Api(problem)) = &result
+            && ["accountDoesNotExist", "unauthorized"].contains(&problem_kind(problem))
+        {
+            self.swap_account(&open.key, Some(open.value.clone()), None)
+                .await?;
+            return Err(Failure::from(problem).with_hint("the next attempt creates a new account"));
+        }
+        Ok(result?)
+    }
+
+    async fn swap_account(
+        &self,
+        key: &Key,
+        expected: Option<Bytes>,
+        value: Option<Bytes>,
+    ) -> Result<()> {
+        let swap = CompareAndSet {
+            key: key.clone(),
+            expected,
+            value,
+        };
+        self.submit_swap(Op::CompareAndSet(swap)).await
+    }
+}
+
+/// The record and its private key; `None` if it was encrypted with a data key that is lost.
+fn read_account(value: &[u8], key: &Key, data_key: &[u8; 32]) -> Option<(AccountRecord, Vec<u8>)> {
+    let record: AccountRecord = codec::decode(value).ok()?;
+    let private_key = decrypt(data_key, key.as_bytes(), &record.sealed_key)?;
+    Some((record, private_key))
+}

@@ -1,0 +1,116 @@
+//! Certificates: those that the cluster obtains by ACME (RFC 8555), one for each host.
+//!
+//! Each host has a `record` in the log. The leader follows the `schedule` and places an `order` with
+//! its `account` at the certificate `authority` (CA). Every node presents what the records contain
+//! (`serving`), and operators see a `view` of them.
+//!
+//! # Decisions
+//! - **Every write has the condition that the record is unchanged,** and a leader writes before it
+//!   contacts the CA. So it displaces a former leader that still works on the same order.
+//! - **The wait after a failure is stored before the attempt.** Crashes and elections therefore cannot
+//!   exhaust the CA's rate limits. A crash before the order is stored costs that wait.
+//! - **Only a checked chain replaces a certificate.** Nothing else removes one before it expires.
+
+mod account;
+mod authority;
+mod order;
+mod record;
+mod schedule;
+mod serving;
+mod view;
+mod x509;
+
+use std::sync::Arc;
+
+use sojourn_base::error::{Error, Result};
+use sojourn_store::decide::Outcome;
+use sojourn_store::replicated_log::ReplicatedLog;
+use sojourn_store::state::{State, format};
+
+use self::record::RecordCache;
+pub use self::view::{CertificateHealth, CertificateView};
+pub use self::x509::temporary_certificate;
+use crate::actor::Actor;
+use crate::audit::recorder::Recorder;
+use crate::audit::security_log::event::Event;
+use crate::local::http_client::HttpClient;
+use crate::local::live_config::LiveConfig;
+use crate::permission::Permission;
+use crate::users::admins::Admins;
+
+/// How often a request for a renewal is repeated if the leader writes the same record.
+const RENEWAL_TRIES: usize = 4;
+
+/// Orders, stores and presents the certificates of the cluster's hosts.
+pub struct Certificates {
+    pub(crate) state: Arc<State>,
+    pub(crate) log: Arc<dyn ReplicatedLog>,
+    pub(crate) http_client: HttpClient,
+    pub(crate) config: Arc<LiveConfig>,
+    pub(crate) recorder: Arc<Recorder>,
+    pub(crate) admins: Arc<Admins>,
+    pub(crate) cache: RecordCache,
+}
+
+impl Certificates {
+    /// Has the leader order a certificate with a new key at once, and repeat that until it succeeds.
+    ///
+    /// It does not wait for the result, which [`Self::list`] shows once `is_ordering` is false.
+    ///
+    /// # Errors
+    /// Those of [`Actor::require`]. `Invalid` if the cluster orders no certificate for this host,
+    /// `Unavailable` until the cluster is upgraded, and those of the log.
+    pub async fn renew(&self, actor: Actor<'_>, host: &str) -> Result<()> {
+        actor.require(Permission::Manage, self.log.now())?;
+        self.log.needs(format::CERTIFICATES)?;
+        let host = host.to_ascii_lowercase();
+        for _ in 0..RENEWAL_TRIES {
+            self.log.refresh().await?;
+            self.check_wanted(&host)?;
+            // without it, the record would be read and written without its certificate
+            self.log.data_key().await?;
+            let stored = self.load(&host)?;
+            let event = Event::CertificateRequested(actor, &host);
+            let requested = stored.record.requested();
+            let op = self.replacement(&host, &stored, Some(requested))?;
+            let op = self.admins.guard_op(actor, op).await?;
+            if self.log.submit(self.recorder.with_event(op, event)).await? == Outcome::Done {
+                event.log();
+                return Ok(());
+            }
+        }
+        Err(Error::Unavailable(
+            "the certificate or your access has just changed".into(),
+        ))
+    }
+
+    fn check_wanted(&self, host: &str) -> Result<()> {
+        let wanted = self.wanted_hosts();
+        if wanted.iter().any(|known| known == host) {
+            return Ok(());
+        }
+        let message = if wanted.is_empty() {
+            "The cluster orders no certificates.\nhint: set web.acme and acme.accept_terms"
+        } else {
+            "The cluster orders no certificate for this host.\nhint: `sojourn certificate list` shows the hosts"
+        };
+        Err(Error::Invalid {
+            field: "host",
+            message: message.into(),
+        })
+    }
+
+    /// The hosts that need a certificate, that of `public_url` first.
+    fn wanted_hosts(&self) -> Vec<String> {
+        let config = self.config.load();
+        if !config.acme.accepts_terms {
+            return Vec::new();
+        }
+        let hosts = config.certificate_hosts().into_iter();
+        hosts.map(str::to_owned).collect()
+    }
+
+    fn directory(&self) -> String {
+        self.config.load().acme.directory.to_string()
+    }
+}
