@@ -2,8 +2,9 @@
 //! talk to them.
 //!
 //! [`TestNode`] is one node, [`TestCluster`] several that share their state, [`TestBrowser`] an
-//! HTTP client with cookies, [`TestMailbox`] a mail server, and [`TestFront`] a load balancer.
-//! Every node listens on free ports and has its own temporary data directory.
+//! HTTP client with cookies, [`TestMailbox`] a mail server, [`TestFront`] a load balancer, and
+//! [`Pebble`] a certificate authority. Every node listens on free ports and has its own temporary
+//! data directory.
 
 mod browser;
 mod cluster;
@@ -11,6 +12,7 @@ mod commands;
 mod forks;
 mod front;
 mod mailbox;
+mod pebble;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -31,6 +33,7 @@ pub use cluster::{TestCluster, free_address};
 use forks::ForkWatch;
 pub use front::TestFront;
 pub use mailbox::{ReceivedMail, TestMailbox};
+pub use pebble::Pebble;
 
 /// The wall clock when a test starts: a Sunday in September 2026.
 pub const START: i64 = 1_790_000_000_000;

@@ -45,6 +45,7 @@ plan_ci_tools() {
     need_server nginx nginx
     need_server caddy caddy
     need_server haproxy haproxy
+    need_server pebble pebble
     need redis-cli redis-tools
     command -v redis-server > /dev/null || plan link_redis_server "into $target/servers: a link named redis-server"
     need curl curl

@@ -1,0 +1,161 @@
+//! Pebble: the test CA of Let's Encrypt, and a DNS server for it, both on loopback.
+//!
+//! Every host name resolves to 127.0.0.1, and Pebble validates at one port that the test chooses.
+
+use std::fs;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
+
+use serde_json::json;
+use tempfile::TempDir;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
+use tokio_rustls::rustls::crypto::ring::default_provider;
+use tokio_rustls::rustls::pki_types::pem::PemObject as _;
+use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore};
+
+use super::{eventually, free_address};
+
+/// Both programs end when this is dropped.
+pub struct Pebble {
+    /// The value for `acme.directory`.
+    pub directory: String,
+    /// The value for `outbound.ca_file`: the certificate of Pebble's own port.
+    pub ca_file: PathBuf,
+    /// The root of the certificates that it issues, as PEM.
+    pub root_file: PathBuf,
+    address: SocketAddr,
+    dns_management: SocketAddr,
+    programs: Vec<Child>,
+    _dir: TempDir,
+}
+
+impl Pebble {
+    /// Of the certificates that it issues.
+    pub const LIFETIME_SECS: i64 = 90 * 86_400;
+
+    /// Starts a CA that connects to this port of 127.0.0.1 in the place of port 443.
+    pub async fn start(validation_port: u16) -> Self {
+        let dir = tempfile::tempdir().expect("create a directory");
+        let file = |name: &str| dir.path().join(name);
+        let own = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()])
+            .expect("create a certificate");
+        fs::write(file("cert.pem"), own.cert.pem()).expect("write the certificate");
+        fs::write(file("key.pem"), own.signing_key.serialize_pem()).expect("write the key");
+        let [address, management, dns_management] = [(); 3].map(|()| free_address());
+        // `free_address` occupies the UDP port on 127.0.0.1
+        let dns = format!("127.0.0.2:{}", free_address().port());
+        let config = json!({"pebble": {
+            "listenAddress": address,
+            "managementListenAddress": management,
+            "certificate": file("cert.pem"),
+            "privateKey": file("key.pem"),
+            "tlsPort": validation_port,
+            "certificateValidityPeriod": Self::LIFETIME_SECS,
+        }});
+        fs::write(file("pebble.json"), config.to_string()).expect("write the configuration");
+        let mut name_server = Command::new("pebble-challtestsrv");
+        name_server
+            .args(["-http01=", "-https01=", "-tlsalpn01=", "-defaultIPv6="])
+            .args(["-dns01", &dns, "-management", &dns_management.to_string()]);
+        let mut authority = Command::new("pebble");
+        authority
+            .args(["-strict", "-dnsserver", &dns, "-config"])
+            .arg(file("pebble.json"))
+            // by default, it does each of these at random
+            .env("PEBBLE_VA_NOSLEEP", "1")
+            .env("PEBBLE_WFE_NONCEREJECT", "0")
+            .env("PEBBLE_AUTHZREUSE", "0");
+        let mut pebble = Self {
+            directory: format!("https://{address}/dir"),
+            ca_file: file("cert.pem"),
+            root_file: file("root.pem"),
+            address,
+            dns_management,
+            programs: Vec::new(),
+            _dir: dir,
+        };
+        for mut command in [name_server, authority] {
+            let started = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn();
+            let program = started.expect("start Pebble; hint: .ci/run installs it");
+            pebble.programs.push(program);
+        }
+        for port in [address, management, dns_management] {
+            let listens = async || TcpStream::connect(port).await.is_ok();
+            eventually("Pebble listens", listens).await;
+        }
+        pebble.save_root(management).await;
+        pebble
+    }
+
+    async fn save_root(&self, management: SocketAddr) {
+        let mut stream = connect_trusting(&self.ca_file, management, "127.0.0.1")
+            .await
+            .expect("connect to Pebble");
+        let request = b"GET /roots/0 HTTP/1.0\r\nHost: pebble\r\n\r\n";
+        stream.write_all(request).await.expect("ask for the root");
+        let mut response = String::new();
+        let read = stream.read_to_string(&mut response).await;
+        read.expect("read the root");
+        let (_, pem) = response.split_once("\r\n\r\n").expect("find the body");
+        fs::write(&self.root_file, pem).expect("write the root");
+    }
+
+    /// A connection to its ACME server.
+    pub async fn connect(&self) -> std::io::Result<TlsStream<TcpStream>> {
+        connect_trusting(&self.ca_file, self.address, "127.0.0.1").await
+    }
+
+    /// Connects to a node like a browser that trusts only this CA.
+    pub async fn visit(
+        &self,
+        address: SocketAddr,
+        host: &str,
+    ) -> std::io::Result<TlsStream<TcpStream>> {
+        connect_trusting(&self.root_file, address, host).await
+    }
+
+    /// Lets a host resolve to another address of this machine.
+    pub async fn set_address(&self, host: &str, address: &str) {
+        let request = reqwest::Client::new()
+            .post(format!("http://{}/add-a", self.dns_management))
+            .json(&json!({"host": host, "addresses": [address]}));
+        let response = request.send().await.expect("reach the DNS server");
+        assert!(response.status().is_success(), "{response:?}");
+    }
+}
+
+impl Drop for Pebble {
+    fn drop(&mut self) {
+        for program in &mut self.programs {
+            // it may have ended by itself
+            let _ = program.kill();
+            let _ = program.wait();
+        }
+    }
+}
+
+async fn connect_trusting(
+    root: &Path,
+    address: SocketAddr,
+    host: &str,
+) -> std::io::Result<TlsStream<TcpStream>> {
+    let mut roots = RootCertStore::empty();
+    let root = CertificateDer::from_pem_file(root).expect("read the root");
+    roots.add(root).expect("trust the root");
+    let config = ClientConfig::builder_with_provider(Arc::new(default_provider()))
+        .with_safe_default_protocol_versions()
+        .expect("choose the versions of TLS")
+        .with_root_certificates(roots)
+        .with_no_client_auth();
+    let name = ServerName::try_from(host.to_owned()).expect("parse the host");
+    let stream = TcpStream::connect(address).await?;
+    TlsConnector::from(Arc::new(config))
+        .connect(name, stream)
+        .await
+}
