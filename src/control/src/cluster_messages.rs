@@ -63,6 +63,9 @@ pub struct NodeResources {
     /// Whether it has a command that copies them; `None` if its program does not report it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub has_backup_command: Option<bool>,
+    /// Whether it has `web.acme`. The leader orders certificates only while some node has.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub uses_acme: bool,
 }
 
 /// How long a certificate is valid.

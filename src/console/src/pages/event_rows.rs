@@ -233,6 +233,9 @@ fn choose_sentence(event: &ActivityView) -> (&'static str, String) {
         Action::SettingsChanged => plain(describe_settings_change(event)),
         Action::SettingsConfirmed => plain("{actor} confirmed a change of the settings"),
         Action::BackupMade => plain("{actor} made a backup"),
+        Action::CertificateIssued => fact("A certificate was issued for {it}", DetailKey::Host),
+        Action::CertificateFailed => fact("An order of a certificate for {it} failed", DetailKey::Host),
+        Action::CertificateRequested => fact("{actor} requested a new certificate for {it}", DetailKey::Host),
         Action::CommandRun => fact("{actor} ran {it}", DetailKey::Command),
         Action::ActivityForgotten => plain("{actor} erased what was recorded about a deleted person"),
     }
