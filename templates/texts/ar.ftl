@@ -732,6 +732,9 @@ proxy-ambiguous-title = طلب غير واضح
 proxy-ambiguous-advice = تحقّق من العنوان، أو ابدأ من الصفحة الرئيسية لهذا الموقع.
 proxy-ambiguous-host = لا يمكن مقارنة مضيف هذا العنوان بقاعدة وصول.
 proxy-ambiguous-path = مسار هذا العنوان يحتمل أكثر من تفسير، لذا رُفض الوصول.
+proxy-upstream-down = يتعذّر الوصول إلى { $app } حاليًا.
+proxy-upstream-busy = هناك طلبات كثيرة جدًا على { $app } حاليًا.
+proxy-upstream-slow = استغرق الرد من { $app } وقتًا طويلًا جدًا. ربما نُفّذ طلبك وربما لم يُنفَّذ.
 
 ## Error pages, and errors that any form can have.
 

@@ -705,6 +705,9 @@ proxy-ambiguous-title = Mehrdeutige Anfrage
 proxy-ambiguous-advice = Prüfen Sie die Adresse oder beginnen Sie auf der Startseite dieser Website.
 proxy-ambiguous-host = Der Host dieser Adresse lässt sich nicht mit einer Zugriffsregel abgleichen.
 proxy-ambiguous-path = Der Pfad dieser Adresse ist mehrdeutig, daher wird der Zugriff verweigert.
+proxy-upstream-down = { $app } ist gerade nicht erreichbar.
+proxy-upstream-busy = { $app } erhält gerade zu viele Anfragen.
+proxy-upstream-slow = { $app } hat zu lange für die Antwort gebraucht. Es ist unklar, ob Ihre Anfrage ausgeführt wurde.
 
 ## Error pages, and errors that any form can have.
 

@@ -751,6 +751,9 @@ proxy-ambiguous-title = Ambiguous request
 proxy-ambiguous-advice = Check the URL, or start from the home page of this site.
 proxy-ambiguous-host = The host of this URL cannot be compared with an access rule.
 proxy-ambiguous-path = The path of this URL is ambiguous, so access is denied.
+proxy-upstream-down = { $app } cannot be reached right now.
+proxy-upstream-busy = { $app } has too many requests right now.
+proxy-upstream-slow = { $app } took too long to answer. Your request may or may not have been carried out.
 
 ## Error pages, and errors that any form can have.
 

@@ -705,6 +705,9 @@ proxy-ambiguous-title = Solicitud ambigua
 proxy-ambiguous-advice = Revisa la dirección o empieza desde la página de inicio de este sitio.
 proxy-ambiguous-host = El host de esta dirección no se puede comparar con una regla de acceso.
 proxy-ambiguous-path = La ruta de esta dirección es ambigua, así que se deniega el acceso.
+proxy-upstream-down = No se puede conectar con { $app } en este momento.
+proxy-upstream-busy = { $app } tiene demasiadas solicitudes en este momento.
+proxy-upstream-slow = { $app } tardó demasiado en responder. Puede que tu solicitud se haya completado o puede que no.
 
 ## Error pages, and errors that any form can have.
 

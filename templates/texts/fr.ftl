@@ -705,6 +705,9 @@ proxy-ambiguous-title = Requête ambiguë
 proxy-ambiguous-advice = Vérifiez l’adresse ou repartez de la page d’accueil de ce site.
 proxy-ambiguous-host = L’hôte de cette adresse ne peut pas être comparé à une règle d’accès.
 proxy-ambiguous-path = Le chemin de cette adresse est ambigu, l’accès est donc refusé.
+proxy-upstream-down = { $app } est injoignable pour le moment.
+proxy-upstream-busy = { $app } reçoit trop de requêtes pour le moment.
+proxy-upstream-slow = { $app } a mis trop de temps à répondre. Impossible de savoir si votre requête a été exécutée.
 
 ## Error pages, and errors that any form can have.
 

@@ -705,6 +705,9 @@ proxy-ambiguous-title = Richiesta ambigua
 proxy-ambiguous-advice = Controlla l’indirizzo o riparti dalla pagina iniziale di questo sito.
 proxy-ambiguous-host = L’host di questo indirizzo non può essere confrontato con una regola di accesso.
 proxy-ambiguous-path = Il percorso di questo indirizzo è ambiguo, quindi l’accesso è negato.
+proxy-upstream-down = { $app } non è raggiungibile in questo momento.
+proxy-upstream-busy = { $app } sta ricevendo troppe richieste in questo momento.
+proxy-upstream-slow = { $app } ha impiegato troppo tempo a rispondere. La tua richiesta potrebbe essere stata eseguita oppure no.
 
 ## Error pages, and errors that any form can have.
 

@@ -701,6 +701,9 @@ proxy-ambiguous-title = あいまいなリクエスト
 proxy-ambiguous-advice = アドレスを確認するか、このサイトのホームページからやり直してください。
 proxy-ambiguous-host = このアドレスのホストは、アクセスルールと照合できません。
 proxy-ambiguous-path = このアドレスのパスがあいまいなため、アクセスは拒否されました。
+proxy-upstream-down = 現在、{ $app }に接続できません。
+proxy-upstream-busy = 現在、{ $app }へのリクエストが多すぎます。
+proxy-upstream-slow = { $app }の応答に時間がかかりすぎました。リクエストは実行された可能性も、実行されていない可能性もあります。
 
 ## Error pages, and errors that any form can have.
 

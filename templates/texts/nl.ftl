@@ -705,6 +705,9 @@ proxy-ambiguous-title = Dubbelzinnig verzoek
 proxy-ambiguous-advice = Controleer het adres of begin op de startpagina van deze site.
 proxy-ambiguous-host = De host van dit adres kan niet met een toegangsregel worden vergeleken.
 proxy-ambiguous-path = Het pad van dit adres is dubbelzinnig, dus de toegang is geweigerd.
+proxy-upstream-down = { $app } is op dit moment niet bereikbaar.
+proxy-upstream-busy = { $app } krijgt op dit moment te veel verzoeken.
+proxy-upstream-slow = { $app } deed te lang over het antwoord. Het is niet zeker of je verzoek is uitgevoerd.
 
 ## Error pages, and errors that any form can have.
 

@@ -715,6 +715,9 @@ proxy-ambiguous-title = Niejednoznaczne żądanie
 proxy-ambiguous-advice = Sprawdź adres lub zacznij od strony głównej tej witryny.
 proxy-ambiguous-host = Hosta z tego adresu nie da się porównać z regułą dostępu.
 proxy-ambiguous-path = Ścieżka w tym adresie jest niejednoznaczna, więc odmówiono dostępu.
+proxy-upstream-down = Aplikacja { $app } jest teraz nieosiągalna.
+proxy-upstream-busy = Aplikacja { $app } obsługuje teraz zbyt wiele żądań.
+proxy-upstream-slow = Aplikacja { $app } odpowiadała zbyt długo. Nie wiadomo, czy Twoje żądanie zostało wykonane.
 
 ## Error pages, and errors that any form can have.
 

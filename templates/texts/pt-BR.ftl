@@ -705,6 +705,9 @@ proxy-ambiguous-title = Solicitação ambígua
 proxy-ambiguous-advice = Verifique o endereço ou comece pela página inicial deste site.
 proxy-ambiguous-host = Não é possível comparar o host deste endereço com uma regra de acesso.
 proxy-ambiguous-path = O caminho deste endereço é ambíguo, por isso o acesso foi negado.
+proxy-upstream-down = Não é possível acessar { $app } no momento.
+proxy-upstream-busy = { $app } está recebendo solicitações demais no momento.
+proxy-upstream-slow = { $app } demorou demais para responder. Sua solicitação pode ou não ter sido realizada.
 
 ## Error pages, and errors that any form can have.
 

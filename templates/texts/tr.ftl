@@ -705,6 +705,9 @@ proxy-ambiguous-title = Belirsiz istek
 proxy-ambiguous-advice = Adresi kontrol edin veya bu sitenin ana sayfasından başlayın.
 proxy-ambiguous-host = Bu adresin ana makinesi bir erişim kuralıyla karşılaştırılamıyor.
 proxy-ambiguous-path = Bu adresin yolu belirsiz olduğu için erişim reddedildi.
+proxy-upstream-down = { $app } uygulamasına şu anda ulaşılamıyor.
+proxy-upstream-busy = { $app } uygulaması şu anda çok fazla istek alıyor.
+proxy-upstream-slow = { $app } uygulamasının yanıtı çok uzun sürdü. İsteğiniz yerine getirilmiş de olabilir, getirilmemiş de.
 
 ## Error pages, and errors that any form can have.
 

@@ -701,6 +701,9 @@ proxy-ambiguous-title = 请求有歧义
 proxy-ambiguous-advice = 请检查地址，或从本网站的首页开始。
 proxy-ambiguous-host = 此地址的主机无法与访问规则进行比对。
 proxy-ambiguous-path = 此地址的路径有歧义，因此访问被拒绝。
+proxy-upstream-down = 目前无法连接到 { $app }。
+proxy-upstream-busy = { $app } 目前的请求过多。
+proxy-upstream-slow = { $app } 响应超时。您的请求可能已执行，也可能未执行。
 
 ## Error pages, and errors that any form can have.
 

@@ -24,6 +24,7 @@ use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
 use ipnet::IpNet;
 use metrics::Gauge;
+use parking_lot::Mutex;
 use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_base::listen::{self, AcceptedConnection, PerAddressLimit, PortTls};
@@ -38,6 +39,7 @@ use super::http_limits::HttpLimits;
 use super::idle_timeout::{
     ConnectionActivity, HttpConnections, IdleTimeout, TrackedBody, TrackedStream,
 };
+use super::upstream::Tunnel;
 use super::{Handler, HandlerFactory, ResponseBody};
 
 /// How long the last accepted connections have to send their first request when the server stops.
@@ -221,7 +223,11 @@ impl ConnectionServer {
             is_tls: self.tls.is_some(),
         };
         let handler = (self.make_handler)(peer);
-        let service = connection_service(handler, activity.clone(), self.is_draining.clone());
+        let ending = Arc::new(ConnectionEnding {
+            is_draining: self.is_draining.clone(),
+            tunnel: Mutex::new(None),
+        });
+        let service = connection_service(handler, activity.clone(), ending.clone());
         let tls = self.tls.clone();
         let builder = self.builder.clone();
         let stopped = self.stopped.clone();
@@ -231,6 +237,7 @@ impl ConnectionServer {
                 activity,
                 limits,
                 stopped,
+                ending,
             };
             let Some(tls) = tls else {
                 return serve_connection(stream, &builder, service, triggers).await;
@@ -262,23 +269,32 @@ fn set_unacked_data_timeout(stream: &TcpStream, limit: Duration) {
 #[cfg(not(target_os = "linux"))]
 fn set_unacked_data_timeout(_: &TcpStream, _: Duration) {}
 
-/// Passes requests to the handler, and reports their progress to `activity`. Once `is_draining` is
-/// true, responses close their HTTP/1.1 connection.
+/// How a response can end HTTP/1.1 on its connection.
+struct ConnectionEnding {
+    /// If true, the next response closes the connection.
+    is_draining: Arc<AtomicBool>,
+    /// Runs after the response that has upgraded the connection.
+    tunnel: Mutex<Option<BoxFuture<'static, ()>>>,
+}
+
+/// Passes requests to the handler, and reports their progress to `activity`.
 fn connection_service(
     handler: Handler,
     activity: Arc<ConnectionActivity>,
-    is_draining: Arc<AtomicBool>,
+    ending: Arc<ConnectionEnding>,
 ) -> impl Service<Request<Incoming>, Response = TrackedResponse, Error = Infallible, Future: Send>
 + Send
 + 'static {
     service_fn(move |request: Request<Incoming>| {
         let active_request = activity.start_request(request.version());
         let is_http1 = request.version() < Version::HTTP_2;
-        let is_draining = is_draining.clone();
+        let ending = ending.clone();
         let response = handler(request);
         async move {
             let mut response = response.await;
-            if is_http1 && is_draining.load(Ordering::Relaxed) {
+            if let Some(tunnel) = Tunnel::take_from(&mut response) {
+                *ending.tunnel.lock() = Some(tunnel);
+            } else if is_http1 && ending.is_draining.load(Ordering::Relaxed) {
                 response
                     .headers_mut()
                     .insert(header::CONNECTION, HeaderValue::from_static("close"));
@@ -327,6 +343,7 @@ fn new_http_builder() -> Builder<TokioExecutor> {
         .timer(TokioTimer::new())
         .max_concurrent_streams(limits::STREAMS_MAX)
         .max_header_list_size(limits::HEADER_BYTES_MAX as u32)
+        .max_send_buf_size(limits::proxy::BUFFER_BYTES_MAX)
         .keep_alive_interval(limits::PING_INTERVAL)
         .keep_alive_timeout(limits::PING_INTERVAL);
     builder
@@ -337,9 +354,11 @@ struct CloseTriggers {
     activity: Arc<ConnectionActivity>,
     limits: HttpLimits,
     stopped: watch::Receiver<()>,
+    ending: Arc<ConnectionEnding>,
 }
 
-/// Serves one connection until it ends, exceeds a limit, or the listener stops.
+/// Serves one connection until it ends, exceeds a limit, or the listener stops. A tunnel counts as a
+/// running request then.
 async fn serve_connection<IO, S>(
     stream: IO,
     builder: &Builder<TokioExecutor>,
@@ -348,6 +367,7 @@ async fn serve_connection<IO, S>(
         activity,
         limits,
         mut stopped,
+        ending,
     }: CloseTriggers,
 ) where
     IO: AsyncRead + AsyncWrite + Unpin + Send + 'static,
@@ -356,8 +376,8 @@ async fn serve_connection<IO, S>(
         + 'static,
 {
     let io = TokioIo::new(TrackedStream::new(stream, activity.clone()));
-    let mut connection = pin!(builder.serve_connection(io, service));
-    let mut idle_timeout = pin!(IdleTimeout::new(activity, limits));
+    let mut connection = pin!(builder.serve_connection_with_upgrades(io, service));
+    let mut idle_timeout = pin!(IdleTimeout::new(activity.clone(), limits));
     let stop_signal = stopped.clone();
     let stopped = async {
         // an error means that the sender was dropped, which is the signal
@@ -368,7 +388,7 @@ async fn serve_connection<IO, S>(
     let mut stopped = pin!(stopped);
     let mut is_registered = false;
     let mut is_closing = false;
-    poll_fn(|cx: &mut Context<'_>| {
+    let is_finished = poll_fn(|cx: &mut Context<'_>| {
         // the first poll registers this task with the signal; after that a cheap check is enough
         if !is_closing && (!is_registered || stop_signal.has_changed().is_err()) {
             is_registered = true;
@@ -376,21 +396,30 @@ async fn serve_connection<IO, S>(
                 is_closing = true;
                 // read a request that has arrived: closing a socket with unread bytes would reset
                 // the connection
-                if connection.as_mut().poll(cx).is_ready() {
-                    return Poll::Ready(());
+                if let Poll::Ready(result) = connection.as_mut().poll(cx) {
+                    return Poll::Ready(result.is_ok());
                 }
                 connection.as_mut().graceful_shutdown();
             }
         }
         if let Poll::Ready(result) = connection.as_mut().poll(cx) {
-            if let Err(error) = result {
+            if let Err(error) = &result {
                 tracing::debug!(%error, "an HTTP connection ended with an error");
             }
-            return Poll::Ready(());
+            return Poll::Ready(result.is_ok());
         }
-        idle_timeout.as_mut().poll(cx)
+        idle_timeout.as_mut().poll(cx).map(|()| false)
     })
     .await;
+    let tunnel = ending.tunnel.lock().take();
+    if is_finished && let Some(tunnel) = tunnel {
+        activity.start_tunnel();
+        tokio::select! {
+            biased;
+            () = tunnel => {}
+            () = idle_timeout => {}
+        }
+    }
 }
 
 #[cfg(test)]

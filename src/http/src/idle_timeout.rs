@@ -9,7 +9,8 @@
 //! A request is in flight until its response is sent completely, because event streams last as long
 //! as their client reads. An HTTP/2 client can request something and then accept no data. Therefore
 //! a connection is closed when one of its responses makes no progress; earlier if the unsent
-//! responses of all connections use too much memory, or if another client needs the connection.
+//! responses of all connections use too much memory, or if another client needs the connection. A
+//! response that waits for its own next chunk has not stalled. A tunnel is idle while no byte passes.
 
 mod tracked_body;
 
@@ -44,13 +45,15 @@ pub struct ConnectionActivity {
     /// Bytes have arrived since the last request began or ended.
     has_received_bytes: AtomicBool,
     is_http2: AtomicBool,
+    /// The connection was upgraded, and has no more requests.
+    is_tunnel: AtomicBool,
     /// Since when no request is in flight, according to the last poll of the timer.
     idle_since: Mutex<Option<Instant>>,
     /// Unfinished responses by the period of their last progress: the current period and the one
     /// before.
     unfinished_responses: [AtomicUsize; 2],
     progress_period: AtomicUsize,
-    /// Total of response chunks that were sent.
+    /// Total of response chunks that were sent, and of reads and writes in a tunnel.
     chunks_sent: AtomicUsize,
     /// `chunks_sent` when [`HttpConnections`] last saw it change, and the time of that.
     last_chunks_sent: Mutex<Option<(usize, Instant)>>,
@@ -159,6 +162,17 @@ impl ConnectionActivity {
         ActiveRequest(self.clone())
     }
 
+    /// The connection leaves HTTP.
+    pub fn start_tunnel(&self) {
+        self.is_tunnel.store(true, Relaxed);
+    }
+
+    fn record_tunnel_traffic(&self) {
+        if self.is_tunnel.load(Relaxed) {
+            self.chunks_sent.fetch_add(1, Relaxed);
+        }
+    }
+
     /// Whether an HTTP/2 response made no progress since the last period. If not, starts the next
     /// period.
     fn has_stalled(&self) -> bool {
@@ -188,7 +202,10 @@ impl ConnectionActivity {
 
     fn phase(&self) -> ActivityPhase {
         let requests_started = self.requests_started.load(Relaxed);
-        if self.requests_in_flight.load(Relaxed) > 0 {
+        if self.is_tunnel.load(Relaxed) {
+            let chunks_sent = self.chunks_sent.load(Relaxed);
+            ActivityPhase::Tunnel { chunks_sent }
+        } else if self.requests_in_flight.load(Relaxed) > 0 {
             ActivityPhase::HandlingRequest { requests_started }
         } else if requests_started == 0
             || (self.has_received_bytes.load(Relaxed) && !self.is_http2.load(Relaxed))
@@ -230,6 +247,7 @@ enum ActivityPhase {
     HandlingRequest { requests_started: usize },
     ReadingHead { requests_started: usize },
     Idle { requests_started: usize },
+    Tunnel { chunks_sent: usize },
 }
 
 /// Ready when the connection exceeded a time limit or must close for another. Poll it after the
@@ -261,7 +279,9 @@ impl IdleTimeout {
         match self.phase {
             ActivityPhase::ReadingHead { .. } => self.phase_since + self.limits.head_timeout,
             ActivityPhase::HandlingRequest { .. } => self.phase_since + self.limits.stall_timeout,
-            ActivityPhase::Idle { .. } => self.phase_since + self.limits.idle_timeout,
+            ActivityPhase::Idle { .. } | ActivityPhase::Tunnel { .. } => {
+                self.phase_since + self.limits.idle_timeout
+            }
         }
     }
 }
@@ -271,7 +291,10 @@ impl Future for IdleTimeout {
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let phase = self.activity.phase();
-        let is_working = matches!(phase, ActivityPhase::HandlingRequest { .. });
+        let is_working = matches!(
+            phase,
+            ActivityPhase::HandlingRequest { .. } | ActivityPhase::Tunnel { .. }
+        );
         let is_evicted = self.activity.poll_eviction(cx).is_ready();
         if self.activity.is_closed.load(Relaxed) || (is_evicted && !is_working) {
             return Poll::Ready(());
@@ -325,6 +348,7 @@ impl<IO: AsyncRead + Unpin> AsyncRead for TrackedStream<IO> {
         let result = ready!(Pin::new(&mut self.stream).poll_read(cx, buf));
         if buf.filled().len() > before {
             self.activity.has_received_bytes.store(true, Relaxed);
+            self.activity.record_tunnel_traffic();
         }
         Poll::Ready(result)
     }
@@ -336,7 +360,9 @@ impl<IO: AsyncWrite + Unpin> AsyncWrite for TrackedStream<IO> {
         cx: &mut Context<'_>,
         buf: &[u8],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write(cx, buf)
+        let result = ready!(Pin::new(&mut self.stream).poll_write(cx, buf));
+        self.activity.record_tunnel_traffic();
+        Poll::Ready(result)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {

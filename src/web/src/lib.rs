@@ -30,6 +30,7 @@
 //! - programs: `api`;
 //! - OIDC clients: `oauth`, the OpenID Connect endpoints;
 //! - reverse proxies: `authz`, the forward auth endpoints;
+//! - every client of an app with an upstream: `proxy`, which takes over after step 1;
 //! - monitoring: `api/health`, and `server/metrics_listener`.
 //!
 //! The sender of a request has several types, each for one purpose:
@@ -68,6 +69,7 @@ pub(crate) mod demo;
 mod language;
 pub mod layout;
 pub mod oauth;
+mod proxy;
 mod readiness_probes;
 mod rendered_user;
 pub mod server;
@@ -93,6 +95,7 @@ use ipnet::IpNet;
 pub use layout::Page;
 use layout::branding::Branding;
 pub use layout::viewer::{Owner, Viewer};
+use proxy::{ProxiedAppSettings, ProxiedApps};
 pub use readiness_probes::ReadinessProbes;
 use rendered_user::SettingsVersion;
 pub use server::problem::ProblemDetails;
@@ -105,6 +108,7 @@ use sojourn_base::config::{AttributeConfig, Config, DemoPolicy, SignupPolicy};
 use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_base::logging::LogLimit;
+pub use sojourn_http::upstream::{UpstreamError, check_upstream};
 use sojourn_identity::{Event, Identity, Visitor};
 use sojourn_languages::Languages;
 use start::{AppTile, Service};
@@ -120,6 +124,7 @@ pub struct WebContext {
     /// Probes of `sojourn doctor` that reached the access check.
     pub doctor_log: Arc<DoctorLog>,
     pub readiness_probes: Arc<ReadinessProbes>,
+    proxied_apps: ProxiedApps,
     /// Warns once about access checks from an address that is not a trusted proxy.
     untrusted_proxy_warning: Once,
     forged_cookie_log_limit: LogLimit,
@@ -133,6 +138,7 @@ impl WebContext {
     pub fn new(identity: Arc<Identity>, settings: WebSettings) -> Self {
         Self {
             identity,
+            proxied_apps: ProxiedApps::default().with_settings(&settings.proxied_apps),
             settings,
             console_routes: Vec::new(),
             extensions: Extensions::new(),
@@ -151,6 +157,7 @@ impl WebContext {
             extensions: self.extensions.clone(),
             doctor_log: self.doctor_log.clone(),
             readiness_probes: self.readiness_probes.clone(),
+            proxied_apps: self.proxied_apps.with_settings(&settings.proxied_apps),
             ..Self::new(self.identity.clone(), settings)
         }
     }
@@ -310,6 +317,8 @@ pub struct WebSettings {
     pub services: Vec<Service>,
     /// Apps that it lists with a name, a logo or an address of their own.
     pub apps: Vec<AppTile>,
+    /// Apps behind the built-in proxy.
+    proxied_apps: Vec<ProxiedAppSettings>,
     /// Whether there is a demo, at `/demo`.
     pub has_demo: bool,
     /// Whether `/` shows the demo too. Otherwise it is the start page, with the apps.
@@ -411,6 +420,7 @@ impl WebSettings {
             languages: Languages::new(&config.languages),
             services: start::list_services(config),
             apps: config.apps.iter().filter_map(AppTile::new).collect(),
+            proxied_apps: ProxiedAppSettings::list(config),
             has_demo: config.web.demo == DemoPolicy::Always
                 || is_local && config.web.demo == DemoPolicy::Auto,
             has_demo_at_start: is_local

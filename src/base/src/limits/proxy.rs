@@ -16,3 +16,10 @@ pub const CONNECTIONS_SHARE_PERCENT: usize = 50;
 /// How often an open WebSocket or streamed response is checked again, and so how long it can
 /// outlive a sign-out.
 pub const RECHECK_INTERVAL: Duration = Duration::from_secs(30);
+/// How long an unused connection to an upstream stays open. The proxy must close it first, because a
+/// request that meets a closing connection is not repeated. Gunicorn closes after 2 seconds.
+pub const IDLE_TIMEOUT: Duration = Duration::from_secs(1);
+/// Bytes of a body that wait in each buffer on its way, and most bytes of a response head.
+pub const BUFFER_BYTES_MAX: usize = 64 << 10;
+/// How long the body of a refused request is read and discarded, so that its client gets the refusal.
+pub const DISCARD_TIMEOUT: Duration = Duration::from_secs(1);

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use futures_util::{FutureExt as _, stream};
 use http_body_util::{BodyExt as _, Full, StreamBody};
 use hyper::body::Frame;
+use tokio::io::AsyncWriteExt as _;
 
 use super::*;
 
@@ -55,6 +56,35 @@ async fn stalled_response_closes_its_connection() {
             .expect("close the connection")
     };
     tokio::select! { () = closed => {}, () = reading => {} }
+}
+
+#[tokio::test(start_paused = true)]
+async fn silent_stream_keeps_its_connection() {
+    let activity = Arc::new(ConnectionActivity::default());
+    let silence = stream::pending::<io::Result<Frame<Bytes>>>();
+    let request = activity.start_request(Version::HTTP_2);
+    let mut response = TrackedBody::new(StreamBody::new(silence), request);
+    assert!(response.frame().now_or_never().is_none());
+    let idle_timeout = IdleTimeout::new(activity, HttpLimits::default());
+    assert!(tokio::time::timeout(IDLE * 20, idle_timeout).await.is_err());
+}
+
+#[tokio::test(start_paused = true)]
+async fn tunnel_closes_only_without_traffic() {
+    let activity = Arc::new(ConnectionActivity::default());
+    let mut stream = TrackedStream::new(tokio::io::sink(), activity.clone());
+    activity.start_tunnel();
+    let limits = HttpLimits::default();
+    let mut idle_timeout = Box::pin(IdleTimeout::new(activity, limits));
+    let almost_idle = limits.idle_timeout - Duration::from_secs(1);
+    for _ in 0..3 {
+        let closed = tokio::time::timeout(almost_idle, &mut idle_timeout).await;
+        assert!(closed.is_err());
+        stream.write_all(b".").await.expect("write a byte");
+    }
+    let last_byte_at = Instant::now();
+    idle_timeout.await;
+    assert_eq!(last_byte_at.elapsed(), limits.idle_timeout);
 }
 
 fn response(activity: &Arc<ConnectionActivity>, bytes: usize) -> TrackedBody<Full<Bytes>> {

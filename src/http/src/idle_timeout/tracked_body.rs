@@ -4,7 +4,7 @@
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll};
 
 use bytes::Bytes;
 use hyper::body::{Body, Frame, SizeHint};
@@ -20,7 +20,8 @@ const COUNTED_CHUNK_BYTES_MIN: usize = 1 << 10;
 /// The body of a response. Its request stays in flight until the body is sent.
 pub struct TrackedBody<B> {
     body: B,
-    progress: ResponseProgress,
+    /// `None` while the body has no chunk to send, which is not the client's fault.
+    progress: Option<ResponseProgress>,
     reservation: UnsentReservation,
     _active_request: ActiveRequest,
 }
@@ -122,7 +123,7 @@ impl<B: Body> TrackedBody<B> {
         };
         Self {
             body,
-            progress: ResponseProgress::new(activity.clone()),
+            progress: Some(ResponseProgress::new(activity.clone())),
             reservation: UnsentReservation::new(activity.clone(), bytes),
             _active_request: active_request,
         }
@@ -137,9 +138,18 @@ impl<B: Body<Data = Bytes> + Unpin> Body for TrackedBody<B> {
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, B::Error>>> {
-        let frame = ready!(Pin::new(&mut self.body).poll_frame(cx));
-        self.progress.record_chunk();
-        let reservation = &mut self.reservation;
+        let Poll::Ready(frame) = Pin::new(&mut self.body).poll_frame(cx) else {
+            self.progress = None;
+            return Poll::Pending;
+        };
+        let Self {
+            progress,
+            reservation,
+            ..
+        } = &mut *self;
+        progress
+            .get_or_insert_with(|| ResponseProgress::new(reservation.activity.clone()))
+            .record_chunk();
         let count = |data: Bytes| {
             if data.len() < COUNTED_CHUNK_BYTES_MIN {
                 return data;

@@ -191,7 +191,7 @@ fn parse_method(text: &str) -> Result<&str, Ambiguity> {
 
 /// The host in lower case, without port and trailing dot: all these forms name the same machine.
 /// `None` for user names, empty labels and characters that browsers do not send.
-fn parse_host(text: &str) -> Option<Cow<'_, str>> {
+pub fn parse_host(text: &str) -> Option<Cow<'_, str>> {
     let (name, port) = match text.strip_prefix('[') {
         Some(rest) => {
             let (v6, port) = rest.split_once(']')?;

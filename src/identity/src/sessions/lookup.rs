@@ -41,6 +41,13 @@ enum FoundSession {
     UserNotCached(Session, String),
 }
 
+/// Whether a lookup extends the session.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Renewal {
+    IfDue,
+    Never,
+}
+
 impl Sessions {
     /// Finds the session and the user behind a request's cookies. May extend the session; creates
     /// nothing.
@@ -53,7 +60,19 @@ impl Sessions {
     ///
     /// # Errors
     /// `Unavailable` if this node cannot confirm that its data is current.
-    pub async fn identify_visitor(&self, cookies: &Cookies<'_>) -> Result<Visitor> {
+    pub fn identify_visitor(&self, cookies: &Cookies<'_>) -> impl Future<Output = Result<Visitor>> {
+        self.find_visitor(cookies, Renewal::IfDue)
+    }
+
+    /// Like [`identify_visitor`](Self::identify_visitor), but does not count as use of the session.
+    ///
+    /// # Errors
+    /// The same.
+    pub async fn peek_visitor(&self, cookies: &Cookies<'_>) -> Result<Visitor> {
+        self.find_visitor(cookies, Renewal::Never).await
+    }
+
+    async fn find_visitor(&self, cookies: &Cookies<'_>, renewal: Renewal) -> Result<Visitor> {
         let mut signed: SmallVec<[VerifiedCookie; 1]> = SmallVec::new();
         let mut has_forged_cookie = false;
         for raw in cookies.session.iter().take(SESSION_COOKIES_MAX) {
@@ -67,11 +86,11 @@ impl Sessions {
         }
         let visitor = match signed.len() {
             0 | 1 => match signed.pop() {
-                Some(cookie) => self.identify_by_cookie(cookie, cookies).await?,
+                Some(cookie) => self.identify_by_cookie(cookie, cookies, renewal).await?,
                 None => Visitor::default(),
             },
             // boxed because requests rarely carry several
-            _ => Box::pin(self.identify_by_cookies(signed, cookies)).await?,
+            _ => Box::pin(self.identify_by_cookies(signed, cookies, renewal)).await?,
         };
         Ok(Visitor {
             has_forged_cookie,
@@ -83,10 +102,11 @@ impl Sessions {
         &self,
         signed: SmallVec<[VerifiedCookie; 1]>,
         cookies: &Cookies<'_>,
+        renewal: Renewal,
     ) -> Result<Visitor> {
         let mut live_visitors = Vec::new();
         for cookie in signed {
-            let visitor = self.identify_by_cookie(cookie, cookies).await?;
+            let visitor = self.identify_by_cookie(cookie, cookies, renewal).await?;
             live_visitors.extend(Some(visitor).filter(|visitor| visitor.session.is_some()));
         }
         let found = find_only(&live_visitors, |visitor| visitor.has_account_cookie)
@@ -99,6 +119,7 @@ impl Sessions {
         &self,
         cookie: VerifiedCookie,
         cookies: &Cookies<'_>,
+        renewal: Renewal,
     ) -> Result<Visitor> {
         let VerifiedCookie { sid, is_outdated } = cookie;
         let now = self.log.now();
@@ -119,7 +140,7 @@ impl Sessions {
         if auth_method.is_some_and(|method| !is_claimed_by_app(method)) && row.is_none() {
             return Ok(Visitor::default());
         }
-        if meta.needs_touch(session.entry.deadline(), now) {
+        if renewal == Renewal::IfDue && meta.needs_touch(session.entry.deadline(), now) {
             self.touch_queue.push_session(&session.key);
         }
         let user = row.map(|row| row.user.clone());

@@ -3,7 +3,7 @@
 use hyper::StatusCode;
 use sojourn_base::error::Result;
 use sojourn_identity::access::AccessDecision;
-use sojourn_identity::apps::TryOutcome;
+use sojourn_identity::apps::{AppTry, TryOutcome};
 
 use super::check::Check;
 use super::credentials::Sender;
@@ -14,7 +14,8 @@ use crate::{HttpResponse, Request, WebContext, app_try};
 
 /// The answer for a try that has got a verdict. `None` for all other requests.
 pub(super) fn answer_verdict(check: &Check<'_>, verdict: &Verdict) -> Option<Result<HttpResponse>> {
-    if !check.original.has_try_mark() || !matches!(verdict.sender, Sender::Person(_)) {
+    let token = check.original.try_token()?;
+    if !matches!(verdict.sender, Sender::Person(_)) {
         return None;
     }
     let outcome = match verdict.decision {
@@ -31,7 +32,12 @@ pub(super) fn answer_verdict(check: &Check<'_>, verdict: &Verdict) -> Option<Res
         | AccessDecision::NotCovered => TryOutcome::Denied,
         AccessDecision::Ambiguous(_) => TryOutcome::BadRequest,
     };
-    answer(check.context, check.request, check.dialect, outcome, "")
+    let tried = check.context.identity.sealer.unseal_try(token)?;
+    Some(lead_back(
+        check.context,
+        &tried.with_outcome(outcome, ""),
+        check.dialect,
+    ))
 }
 
 /// The answer for a try with this outcome. `None` for all other requests.
@@ -43,9 +49,13 @@ pub(super) fn answer(
     detail: &str,
 ) -> Option<Result<HttpResponse>> {
     let tried = app_try::find_in_forward_auth(context, request)?.with_outcome(outcome, detail);
+    Some(lead_back(context, &tried, dialect))
+}
+
+fn lead_back(context: &WebContext, tried: &AppTry, dialect: ProxyDialect) -> Result<HttpResponse> {
     let status = match dialect {
         ProxyDialect::AuthRequest | ProxyDialect::OAuth2 => StatusCode::UNAUTHORIZED,
         ProxyDialect::ForwardAuth | ProxyDialect::Verify => StatusCode::FOUND,
     };
-    Some(app_try::return_from_proxy(context, &tried, status))
+    app_try::return_from_proxy(context, tried, status)
 }

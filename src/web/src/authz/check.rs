@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use hyper::header;
+use sojourn_base::clock::Millis;
 
 use super::dialect::ProxyDialect;
 use super::original_request::OriginalRequest;
@@ -15,6 +16,18 @@ pub(super) struct Check<'a> {
     /// The request that it asks about.
     pub original: OriginalRequest<'a>,
     pub dialect: ProxyDialect,
+    pub occasion: Occasion,
+}
+
+/// Why a check is made.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Occasion {
+    Request,
+    /// The response is still open. The session is not extended, and `max_age` applies to the time of the
+    /// request.
+    Recheck {
+        asked_at: Millis,
+    },
 }
 
 impl Check<'_> {

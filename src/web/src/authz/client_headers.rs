@@ -52,7 +52,7 @@ pub(super) fn read<'r>(
     let overrides = headers.iter().filter(|(name, _)| {
         METHOD_OVERRIDE_HEADERS
             .iter()
-            .any(|known| may_be_read_as(name, known))
+            .any(|known| is_spelling_of(name.as_str().as_bytes(), known))
     });
     Ok(ClientHeaders {
         method_overrides: overrides.map(|(_, value)| value.as_bytes()).collect(),
@@ -65,8 +65,7 @@ pub(super) fn read<'r>(
 
 /// Whether a service may take the header `name` for `known`. CGI, and therefore PHP and WSGI, does
 /// not distinguish hyphens from other special characters.
-fn may_be_read_as(name: &HeaderName, known: &str) -> bool {
-    let name = name.as_str().as_bytes();
+pub(crate) fn is_spelling_of(name: &[u8], known: &str) -> bool {
     let known = known.as_bytes();
     let is_same = |(a, b): (&u8, &u8)| a == b || (*b == b'-' && !a.is_ascii_alphanumeric());
     name.len() == known.len() && name.iter().zip(known).all(is_same)

@@ -10,7 +10,7 @@ use sojourn_identity::access::{Credential, Fit, ServiceRequest};
 use sojourn_identity::keys::ValidKey;
 use sojourn_identity::{Proof, Scopes, User, ValidAgent};
 
-use super::check::Check;
+use super::check::{Check, Occasion};
 use super::{other_domains, secrets};
 use crate::server::authenticate;
 use crate::{Request, WebContext};
@@ -86,7 +86,7 @@ pub(super) async fn identify(check: &Check<'_>) -> Result<Sender> {
     } else if secrets::has_key(request) {
         Box::pin(identify_key(context, request)).await
     } else {
-        let person = identify_person(context, request, Some(check.host())).await;
+        let person = identify_person(context, request, Some(check.host()), check.occasion).await;
         person.map(Sender::Person)
     }
 }
@@ -123,6 +123,7 @@ pub(super) async fn identify_person(
     context: &WebContext,
     request: &Request,
     host: Option<&str>,
+    occasion: Occasion,
 ) -> Result<Person> {
     let (user, credential, session) = if authenticate::has_sojourn_token(request) {
         match authenticate::verify_token(context, request, Scopes::PROFILE).await {
@@ -133,7 +134,14 @@ pub(super) async fn identify_person(
         let visitor = match host {
             // boxed, so that requests with the session cookie do not pay for its size
             Some(host) if other_domains::has_host_cookie(request, &context.settings, host) => {
-                Box::pin(other_domains::identify_visitor(context, request, host)).await?
+                Box::pin(other_domains::identify_visitor(
+                    context, request, host, occasion,
+                ))
+                .await?
+            }
+            _ if occasion != Occasion::Request => {
+                let cookies = request.cookies(&context.settings);
+                Box::pin(context.identity.sessions.peek_visitor(&cookies)).await?
             }
             _ => context.identify_visitor(request).await?,
         };

@@ -17,6 +17,7 @@ use sojourn_languages::Language;
 
 use crate::layout::TEMPLATE_ENVIRONMENT;
 use crate::layout::branding::PageBrand;
+use crate::layout::error_page::default_texts;
 use crate::server::response;
 use crate::signin::redirect::next_query;
 use crate::{HttpResponse, ProblemDetails, WebSettings};
@@ -170,6 +171,22 @@ pub fn proxy_drops_answer(host: &str) -> AccessDeniedPage {
         advice: text!("proxy-setup-advice"),
         ..cookies_missing(host)
     }
+}
+
+/// A problem as a page that any host can show.
+pub fn problem_response(
+    settings: &WebSettings,
+    language: &'static Language,
+    problem: &ProblemDetails,
+) -> HttpResponse {
+    let (title, _, advice) = default_texts(problem.status);
+    let page = AccessDeniedPage {
+        title,
+        explanation: problem.detail.clone().into_sentence(),
+        advice: advice.unwrap_or_else(|| text!("error-page-retry-soon")),
+        ..forbidden(Refused::default())
+    };
+    problem.with_headers(page_response(settings, language, problem.status, &page))
 }
 
 #[derive(Serialize)]

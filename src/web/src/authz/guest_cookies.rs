@@ -10,7 +10,7 @@ use crate::server::response;
 use crate::{HttpResponse, Request, WebSettings};
 
 /// The name of a guest's cookie, before the id of the link.
-fn name_prefix(settings: &WebSettings) -> &'static str {
+pub(super) fn name_prefix(settings: &WebSettings) -> &'static str {
     if settings.is_https {
         "__Host-sojourn-pass-"
     } else {

@@ -21,11 +21,12 @@ use crate::rendered_user::{RenderedUser, SettingsVersion};
 
 /// The headers that every service gets, in the order of their rendered values.
 const HEADER_NAMES: [HeaderName; 4] = [
-    HeaderName::from_static("remote-user"),
+    USER,
     HeaderName::from_static("remote-email"),
     HeaderName::from_static("remote-name"),
     HeaderName::from_static("remote-groups"),
 ];
+pub(super) const USER: HeaderName = HeaderName::from_static("remote-user");
 
 /// The equivalent headers of oauth2-proxy. It has none for the person's name.
 const OAUTH2_HEADER_NAMES: [HeaderName; 4] = [
@@ -79,7 +80,7 @@ impl IdentityHeaders {
         headers.insert(JWT, HeaderValue::from_static(""));
         // people choose their names freely, so a name could be another person's user name
         if dialect == ProxyDialect::OAuth2 && self.uses_usernames() {
-            headers.insert(OAUTH2_USERNAME, headers["remote-user"].clone());
+            headers.insert(OAUTH2_USERNAME, headers[USER].clone());
         }
     }
 

@@ -10,16 +10,17 @@
 //!
 //! A check has four steps. `original_request` reads what the proxy asks about, and `credentials` who
 //! sends it. `verdict` puts both to [`sojourn_identity::access::AccessRules::decide`], and `answer`
-//! writes the result in the proxy's dialect.
+//! writes the result in the proxy's dialect. `built_in` takes the same steps for our own proxy.
 
 mod allowed_users;
 mod answer;
 mod app_tries;
 mod arrival;
 pub(crate) mod arrival_url;
+pub(crate) mod built_in;
 mod challenge;
 mod check;
-mod client_headers;
+pub(crate) mod client_headers;
 mod credentials;
 pub mod denied_page;
 mod dialect;
@@ -33,12 +34,12 @@ pub mod original_request;
 pub(crate) mod other_domains;
 pub(crate) mod proxy_headers;
 mod referral;
-mod secrets;
+pub(crate) mod secrets;
 mod signed_identity;
 mod verdict;
 
 use answer::refuse_ambiguous;
-use check::Check;
+use check::{Check, Occasion};
 pub use client_headers::HEADERS_READ;
 pub use dialect::ProxyDialect;
 pub use doctor_log::DoctorLog;
@@ -182,20 +183,20 @@ async fn check_access(
         request,
         original,
         dialect,
+        occasion: Occasion::Request,
     };
-    if check.original.target().path() == Some(arrival_url::ARRIVAL_PATH) {
-        return Box::pin(arrival::receive(&check)).await;
-    }
-    let mut response = decide_and_answer(&check).await?;
+    let mut response = answer_check(&check).await?;
     if response.status().is_success() {
         secrets::copy_authorization(request, &mut response);
-    } else if response.status() == StatusCode::UNAUTHORIZED {
-        challenge::add(&check, &mut response);
     }
     Ok(response)
 }
 
-async fn decide_and_answer(check: &Check<'_>) -> Result<HttpResponse> {
+/// The answer to a check. Only one that lets the request pass has a status of 2xx.
+async fn answer_check(check: &Check<'_>) -> Result<HttpResponse> {
+    if check.original.target().path() == Some(arrival_url::ARRIVAL_PATH) {
+        return Box::pin(arrival::receive(check)).await;
+    }
     let sender = match credentials::identify(check).await {
         Err(Error::BadRequest(why) | Error::Forbidden(why)) => {
             let ambiguous = AmbiguousRequest::new(why);
@@ -207,8 +208,11 @@ async fn decide_and_answer(check: &Check<'_>) -> Result<HttpResponse> {
     if let Some(answer) = app_tries::answer_verdict(check, &verdict) {
         return answer;
     }
-    let response = answer::write(check, &verdict).await?;
+    let mut response = answer::write(check, &verdict).await?;
     verdict.record(check);
+    if response.status() == StatusCode::UNAUTHORIZED {
+        challenge::add(check, &mut response);
+    }
     Ok(response)
 }
 

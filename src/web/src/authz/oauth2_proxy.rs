@@ -12,6 +12,7 @@ use sojourn_base::limits;
 use utoipa::ToSchema;
 
 use super::answer::WAITS_FOR_APPROVAL;
+use super::check::Occasion;
 use super::credentials::identify_person;
 use super::denied_page;
 use super::original_request::{FORWARDED_HOST, FORWARDED_URI};
@@ -75,7 +76,9 @@ pub struct ProxyUserBody {
     (status = 403, description = "the account waits for approval"),
 ))]
 pub async fn userinfo(context: &WebContext, request: &Request) -> Result<HttpResponse> {
-    let user = identify_person(context, request, None).await?.user;
+    let user = identify_person(context, request, None, Occasion::Request)
+        .await?
+        .user;
     let user = user.ok_or(Error::NotSignedIn)?;
     if !user.approved {
         return Err(Error::Forbidden(WAITS_FOR_APPROVAL.into()));

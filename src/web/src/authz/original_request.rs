@@ -7,21 +7,21 @@
 //! may differ, because TLS may end in front of the proxy.
 
 use hyper::header::{self, HeaderMap, HeaderName};
-use sojourn_identity::access::{AccessTarget, ServiceRequest, is_same_host};
+use sojourn_identity::access::{AccessTarget, Ambiguity, ServiceRequest, is_same_host};
 
 use super::client_headers;
 use super::dialect::ProxyDialect;
 use super::doctor_log::MARK;
 use super::proxy_headers::{AmbiguousRequest, normalize_scheme, read_single_header, split_url};
-use crate::WebSettings;
 use crate::app_try::TRY_MARK;
+use crate::{Request, WebSettings};
 
 const ORIGINAL_URL: HeaderName = HeaderName::from_static("x-original-url");
 const ORIGINAL_URI: HeaderName = HeaderName::from_static("x-original-uri");
 pub(super) const ORIGINAL_METHOD: HeaderName = HeaderName::from_static("x-original-method");
 pub(super) const FORWARDED_URI: HeaderName = HeaderName::from_static("x-forwarded-uri");
 pub(crate) const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
-const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
+pub(crate) const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 const FORWARDED_METHOD: HeaderName = HeaderName::from_static("x-forwarded-method");
 
 /// The original request.
@@ -106,6 +106,28 @@ impl<'r> OriginalRequest<'r> {
         })
     }
 
+    /// Reads a request that came to the built-in proxy. No header can describe another one.
+    ///
+    /// # Errors
+    /// What is ambiguous.
+    pub(super) fn from_request(
+        request: &'r Request,
+        uri: &'r str,
+        is_websocket: bool,
+    ) -> Result<Self, AmbiguousRequest> {
+        let host = request.header(header::HOST).ok_or(Ambiguity::Host)?;
+        let method = Some(request.method.as_str());
+        let mut headers = client_headers::read(&request.headers, host)?;
+        headers.opens_websocket |= is_websocket;
+        Ok(Self {
+            asked: ServiceRequest::parse(host, uri, method, &headers)?,
+            method,
+            is_https: request.is_https,
+            host,
+            uri,
+        })
+    }
+
     pub fn target(&self) -> &AccessTarget<'r> {
         &self.asked.target
     }
@@ -156,9 +178,11 @@ impl<'r> OriginalRequest<'r> {
         self.uri.len() > MARK.len() && self.uri.contains(MARK)
     }
 
-    /// Whether an admin may have sent it, to see if the app is connected.
-    pub fn has_try_mark(&self) -> bool {
-        self.uri.contains(TRY_MARK)
+    /// The sealed try, if an admin may have sent the request to see if the app is connected.
+    pub fn try_token(&self) -> Option<&'r str> {
+        // `contains` is faster, and hardly any request has the mark
+        let marked = Some(self.uri).filter(|uri| uri.contains(TRY_MARK))?;
+        marked.rsplit_once(TRY_MARK).map(|(_, token)| token)
     }
 }
 

@@ -14,6 +14,7 @@ use sojourn_identity::access::AccessTarget;
 use sojourn_identity::{BindDigest, Cookies, Visitor};
 
 use super::arrival_url::{arrival_url, is_arrival_url, sign_in_url};
+use super::check::Occasion;
 use super::denied_page;
 use super::proxy_headers::split_url;
 use crate::server::response;
@@ -23,7 +24,7 @@ use crate::{HttpResponse, Request, Viewer, WebContext, WebSettings};
 /// Browsers send one cookie of each name. On plain http, other hosts of the domain can add some.
 const COOKIES_MAX: usize = 4;
 
-fn bind_cookie_name(settings: &WebSettings) -> &'static str {
+pub(super) fn bind_cookie_name(settings: &WebSettings) -> &'static str {
     if settings.is_https {
         "__Host-sojourn-bind"
     } else {
@@ -77,6 +78,7 @@ pub(super) async fn identify_visitor(
     context: &WebContext,
     request: &Request,
     host: &str,
+    occasion: Occasion,
 ) -> Result<Visitor> {
     let identity = &context.identity;
     let sent = request.cookies_named(host_cookie_name(&context.settings));
@@ -88,7 +90,10 @@ pub(super) async fn identify_visitor(
         session: session_cookies.iter().map(String::as_str).collect(),
         ..Cookies::default()
     };
-    identity.sessions.identify_visitor(&cookies).await
+    match occasion {
+        Occasion::Request => identity.sessions.identify_visitor(&cookies).await,
+        Occasion::Recheck { .. } => identity.sessions.peek_visitor(&cookies).await,
+    }
 }
 
 /// Whether the request has a host cookie that is meant to be read.

@@ -6,7 +6,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use hyper::header::{self, HeaderValue};
-use sojourn_identity::{AGENT_TOKEN_PREFIX, TokenKind, token_prefix_of};
+use sojourn_identity::{AGENT_TOKEN_PREFIX, TOKEN_PREFIX, TokenKind, token_prefix_of};
 
 use super::client_headers::KEY_HEADER;
 use crate::server::authenticate::read_token;
@@ -50,11 +50,26 @@ pub(super) fn copy_authorization(request: &Request, response: &mut HttpResponse)
     }
 }
 
-/// A secret of ours in `Authorization` or `Sojourn-Token`. Under another scheme, such as `token`, it
-/// opens nothing here, but is a secret all the same.
+/// Whether `Authorization` has one of our secrets, or a personal access token. The access token of an
+/// OIDC client is neither: it was issued for that service.
+pub(crate) fn has_own_token(value: &HeaderValue) -> bool {
+    let find_token = |text: &[u8]| {
+        text.trim_ascii()
+            .starts_with(TOKEN_PREFIX.as_bytes())
+            .then_some(())
+    };
+    find_any_secret(value).is_some() || find_in_any_scheme(value, find_token).is_some()
+}
+
+/// A secret of ours in `Authorization` or `Sojourn-Token`.
 fn find_any_secret(value: &HeaderValue) -> Option<String> {
+    find_in_any_scheme(value, read_secret)
+}
+
+/// Under another scheme, such as `token`, a secret opens nothing here, but is a secret all the same.
+fn find_in_any_scheme<T>(value: &HeaderValue, read: fn(&[u8]) -> Option<T>) -> Option<T> {
     let mut words = value.as_bytes().split(|it| b" \t=\",".contains(it));
-    read_authorization(value).or_else(|| words.find_map(read_secret))
+    read_authorization(value, read).or_else(|| words.find_map(read))
 }
 
 /// All keys of a request.
@@ -62,14 +77,14 @@ pub(super) fn list_keys(request: &Request) -> impl Iterator<Item = String> {
     let own = request.headers.get_all(KEY_HEADER).iter();
     let standard = request.headers.get_all(header::AUTHORIZATION).iter();
     own.filter_map(|value| read_secret(value.as_bytes()))
-        .chain(standard.filter_map(read_authorization))
+        .chain(standard.filter_map(|value| read_authorization(value, read_secret)))
 }
 
-fn read_authorization(value: &HeaderValue) -> Option<String> {
+fn read_authorization<T>(value: &HeaderValue, read: fn(&[u8]) -> Option<T>) -> Option<T> {
     let value = value.as_bytes();
     let (scheme, credentials) = value.split_at(value.iter().position(|byte| *byte == b' ')?);
     if scheme.eq_ignore_ascii_case(b"bearer") {
-        return read_secret(credentials);
+        return read(credentials);
     }
     if !scheme.eq_ignore_ascii_case(b"basic") {
         return None;
@@ -80,7 +95,7 @@ fn read_authorization(value: &HeaderValue) -> Option<String> {
         .next()?;
     let decoded = STANDARD_NO_PAD.decode(unpadded).ok()?;
     // the name can have any encoding, and `https://KEY@host` sends the key as the name
-    decoded.rsplit(|byte| *byte == b':').find_map(read_secret)
+    decoded.rsplit(|byte| *byte == b':').find_map(read)
 }
 
 /// A guest link's secret and an agent's token are no keys, but they must not reach the service either.

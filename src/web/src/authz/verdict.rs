@@ -5,7 +5,7 @@ use sojourn_identity::Event;
 use sojourn_identity::access::{AccessDecision, Caller, Subject};
 use sojourn_identity::activity::Way;
 
-use super::check::Check;
+use super::check::{Check, Occasion};
 use super::credentials::Sender;
 use super::dialect::ProxyDialect;
 use super::{allowed_users, guest_cookies};
@@ -39,7 +39,10 @@ impl Verdict {
                 credential: sender.credential(),
                 authentication: sender.authentication(),
                 address: check.address_for_rules(),
-                now: identity.now(),
+                now: match check.occasion {
+                    Occasion::Request => identity.now(),
+                    Occasion::Recheck { asked_at } => asked_at,
+                },
             },
             fit: sender.fit(asked),
             is_excluded: check.dialect == ProxyDialect::OAuth2

@@ -82,7 +82,7 @@ impl ErrorPage {
 }
 
 /// Title, what happened, and what to do.
-fn default_texts(status: StatusCode) -> (Text, Text, Option<Text>) {
+pub(crate) fn default_texts(status: StatusCode) -> (Text, Text, Option<Text>) {
     match status.as_u16() {
         400 => (
             text!("error-400-title"),
@@ -134,7 +134,7 @@ fn default_texts(status: StatusCode) -> (Text, Text, Option<Text>) {
             text!("error-431-explanation"),
             Some(text!("error-431-advice")),
         ),
-        503 => (
+        502 | 503 => (
             text!("error-503-title"),
             text!("error-503-explanation"),
             Some(text!("error-503-advice")),

@@ -5,8 +5,7 @@
 //! service's host for `…/mcp`, and its proxy passes that on. Clients follow no redirect to another
 //! origin there.
 
-use hyper::StatusCode;
-use hyper::header;
+use hyper::{Method, StatusCode, header};
 use serde_json::Value;
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::{AgentRegistration, OauthError};
@@ -59,9 +58,31 @@ fn find_proxied(context: &WebContext, request: &Request, path: &str) -> Option<V
     let host = request
         .header(FORWARDED_HOST)
         .or_else(|| request.header(header::HOST))?;
-    let is_https = settings.is_https || request.is_https;
+    find_on_host(context, request, host, path)
+}
+
+fn find_on_host(context: &WebContext, request: &Request, host: &str, path: &str) -> Option<Value> {
+    let is_https = context.settings.is_https || request.is_https;
     let url = format!("{}://{host}{path}", if is_https { "https" } else { "http" });
     context.identity.agents.resource_metadata(&url)
+}
+
+/// The answer on a host of the built-in proxy, if the request asks for the metadata of a resource that
+/// accepts agents. `None` leaves the path to the service.
+pub(crate) fn answer_on_proxied_host(
+    context: &WebContext,
+    request: &Request,
+) -> Option<HttpResponse> {
+    let rest = request.path.strip_prefix(METADATA_PATH);
+    let path = rest.filter(|rest| rest.is_empty() || rest.starts_with('/'))?;
+    let metadata = find_on_host(context, request, request.header(header::HOST)?, path)?;
+    let mut response = match request.method {
+        Method::GET | Method::HEAD => response::json(StatusCode::OK, &metadata).ok()?,
+        Method::OPTIONS => response::no_content(),
+        _ => return None,
+    };
+    response::add_cors_headers(response.headers_mut());
+    Some(response)
 }
 
 /// Registers an AI agent (RFC 7591). Nothing is stored.

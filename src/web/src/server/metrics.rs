@@ -5,6 +5,7 @@
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use hyper::StatusCode;
 use metrics::Gauge;
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
 use metrics_process::Collector;
@@ -18,8 +19,18 @@ const UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
 pub(super) const REQUESTS: &str = "sojourn_http_requests_total";
 pub(super) const DURATIONS: &str = "sojourn_http_request_seconds";
 pub(super) const ERRORS: &str = "sojourn_http_errors_total";
+pub(crate) const PROXY_REQUESTS: &str = "sojourn_proxy_requests_total";
 const CONNECTIONS: &str = "sojourn_http_connections";
 pub(super) const DROPPED_LOG_LINES: &str = "sojourn_log_lines_dropped_total";
+
+/// The values of the label `status`.
+pub(crate) const STATUS_CLASSES: [&str; 5] = ["1xx", "2xx", "3xx", "4xx", "5xx"];
+
+/// The index of a status in [`STATUS_CLASSES`].
+pub(crate) fn status_class(status: StatusCode) -> Option<usize> {
+    let class = usize::from(status.as_u16() / 100).checked_sub(1);
+    class.filter(|class| *class < STATUS_CLASSES.len())
+}
 
 /// The recorder of this process. The first call installs it.
 pub fn install_recorder() -> &'static PrometheusHandle {
@@ -37,6 +48,10 @@ pub fn install_recorder() -> &'static PrometheusHandle {
             tracing::warn!("another metrics recorder is already installed; /metrics will be empty");
         }
         metrics::describe_counter!(REQUESTS, "HTTP requests, by route and status class");
+        metrics::describe_counter!(
+            PROXY_REQUESTS,
+            "requests to the built-in proxy, by app and status class"
+        );
         metrics::describe_counter!(ERRORS, "HTTP responses with a 5xx status");
         metrics::counter!(ERRORS).increment(0);
         metrics::describe_histogram!(

@@ -6,6 +6,8 @@
 //! a guard against panics, errors, security headers, and metrics. The order matters: the body of a
 //! request that is refused anyway is never read.
 //!
+//! A request for the host of an app with an upstream goes to `proxy` instead, and meets no route.
+//!
 //! A client that wrote on one node reads its write on the next (`read_your_writes`). Until the node
 //! can serve, `starting` answers on the same port.
 
@@ -56,7 +58,7 @@ use warp::Filter as _;
 
 use super::account::confirm::ask_for_proof;
 use super::layout::Reader;
-use super::{HttpResponse, ProblemDetails, Request, WebContext, WebSettings};
+use super::{HttpResponse, ProblemDetails, Request, WebContext, WebSettings, proxy};
 
 /// The routes of the web listener, and what their handlers need.
 pub struct WebServer {
@@ -163,17 +165,20 @@ pub fn serve(
 }
 
 /// What all requests of one connection share.
-struct ConnectionContext {
+pub(crate) struct ConnectionContext {
     server: Arc<WebServer>,
     peer: HttpPeer,
 }
 
-type RawHttpRequest = hyper::Request<Incoming>;
+pub(crate) type RawHttpRequest = hyper::Request<Incoming>;
 
 type RequestBody = BoxStream<'static, Result<Bytes, warp::Error>>;
 
 fn connection_handler(connection: Arc<ConnectionContext>) -> Handler {
     Box::new(move |mut raw_request| {
+        if let Some(app) = connection.context().proxied_apps.find(&raw_request) {
+            return proxy::respond(connection.clone(), app.clone(), raw_request);
+        }
         normalize_target(&mut raw_request);
         // moved, not copied: warp only lends headers to filters, and a copy is a tenth of the cost
         // of an access check
@@ -224,7 +229,7 @@ fn chunks_of(
 /// an absolute target outranks `Host` (RFC 9112, section 3.2.2). A target without a path, which
 /// warp would take for an internal error, becomes an unsupported method (`CONNECT`) or an unknown
 /// path.
-fn normalize_target(request: &mut RawHttpRequest) {
+pub(crate) fn normalize_target(request: &mut RawHttpRequest) {
     let host = request
         .uri()
         .authority()
@@ -243,6 +248,11 @@ fn normalize_target(request: &mut RawHttpRequest) {
 }
 
 impl ConnectionContext {
+    /// The context with the current settings.
+    pub(crate) fn context(&self) -> Guard<Arc<WebContext>> {
+        self.server.context()
+    }
+
     async fn respond(&self, mut request: Request, body: RequestBody) -> HttpResponse {
         let started_at = Instant::now();
         let mut serves_other_hosts = false;
@@ -299,13 +309,7 @@ impl ConnectionContext {
         if is_cross_origin {
             response::add_cors_headers(response.headers_mut());
         }
-        if request.method == Method::HEAD {
-            let length = HeaderValue::from(response.body().len());
-            response
-                .headers_mut()
-                .insert(header::CONTENT_LENGTH, length);
-            *response.body_mut() = Bytes::new();
-        }
+        remove_body_for_head(&request, &mut response);
         metrics.record(response.status(), started_at.elapsed());
         response
     }
@@ -355,7 +359,7 @@ impl ConnectionContext {
     }
 
     /// The response to a request with too many header lines.
-    fn reject_oversized_head(&self) -> HttpResponse {
+    pub(crate) fn reject_oversized_head(&self) -> HttpResponse {
         let status = StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE;
         let mut response =
             ProblemDetails::new(status, "The request has too many headers.").to_json();
@@ -369,7 +373,7 @@ impl ConnectionContext {
 
     /// The request without its body, or `None` if it has too many header lines. These are dropped
     /// at once, not when the response gets its turn: thousands of such heads may arrive together.
-    fn take_head(&self, raw_request: &mut RawHttpRequest) -> Option<Request> {
+    pub(crate) fn take_head(&self, raw_request: &mut RawHttpRequest) -> Option<Request> {
         let trusted = &self.server.context().settings.trusted_proxies;
         let peer = self.peer.address.ip();
         let headers = std::mem::take(raw_request.headers_mut());
@@ -591,7 +595,7 @@ fn check_cookie_size(request: &Request) -> Result<(), ProblemDetails> {
 }
 
 /// Adjusts the headers of every response, after the security headers were added.
-fn add_common_headers(request: &Request, response: &mut HttpResponse) {
+pub(crate) fn add_common_headers(request: &Request, response: &mut HttpResponse) {
     response::allow_popup(response.headers_mut(), &request.path);
     if response.status() == StatusCode::UNAUTHORIZED {
         response
@@ -608,6 +612,16 @@ fn add_common_headers(request: &Request, response: &mut HttpResponse) {
         response
             .headers_mut()
             .insert(header::CONNECTION, HeaderValue::from_static("close"));
+    }
+}
+
+pub(crate) fn remove_body_for_head(request: &Request, response: &mut HttpResponse) {
+    if request.method == Method::HEAD {
+        let length = HeaderValue::from(response.body().len());
+        response
+            .headers_mut()
+            .insert(header::CONTENT_LENGTH, length);
+        *response.body_mut() = Bytes::new();
     }
 }
 

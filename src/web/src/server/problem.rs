@@ -177,7 +177,7 @@ impl ProblemDetails {
         }
     }
 
-    fn with_headers(&self, mut response: HttpResponse) -> HttpResponse {
+    pub(crate) fn with_headers(&self, mut response: HttpResponse) -> HttpResponse {
         if let Some(challenge) = &self.challenge {
             response
                 .headers_mut()

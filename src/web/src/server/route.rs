@@ -20,7 +20,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use sojourn_base::error::Result;
 
 use super::form::{PlusSign, percent_decode};
-use super::metrics::{DURATIONS, ERRORS, REQUESTS, install_recorder};
+use super::metrics::{DURATIONS, ERRORS, REQUESTS, STATUS_CLASSES, install_recorder, status_class};
 use super::request::is_unsafe;
 use crate::signin::redirect::redirect_to_sign_in;
 use crate::{HttpResponse, Request, WebContext};
@@ -322,7 +322,7 @@ pub struct Endpoint {
 pub struct RouteMetrics {
     method: &'static str,
     route: &'static str,
-    requests_by_status: [OnceLock<Counter>; 5],
+    requests_by_status: [OnceLock<Counter>; STATUS_CLASSES.len()],
     duration_secs: OnceLock<Histogram>,
 }
 
@@ -341,14 +341,10 @@ impl RouteMetrics {
 
     /// Counts one response.
     pub fn record(&self, status: StatusCode, duration: Duration) {
-        const CLASSES: [&str; 5] = ["1xx", "2xx", "3xx", "4xx", "5xx"];
-        let class = usize::from(status.as_u16() / 100).wrapping_sub(1);
-        if let (Some(name), Some(counter)) =
-            (CLASSES.get(class), self.requests_by_status.get(class))
-        {
-            counter
+        if let Some(class) = status_class(status) {
+            self.requests_by_status[class]
                 .get_or_init(|| {
-                    metrics::counter!(REQUESTS, "method" => self.method, "route" => self.route, "status" => *name)
+                    metrics::counter!(REQUESTS, "method" => self.method, "route" => self.route, "status" => STATUS_CLASSES[class])
                 })
                 .increment(1);
         }

@@ -3,6 +3,9 @@
 //! `/healthz` says that the process lives, so that nothing restarts a node that reads a long log or
 //! waits for others. Everything else is refused with the reason, and its connection closes. The
 //! limits of `sojourn-http` apply here, too, and no body is read.
+//!
+//! The node has not read the cluster's apps yet, so any host but that of `public_url` may belong to one.
+//! Such a host gets the page of the built-in proxy, and no HSTS.
 
 use std::sync::Arc;
 
@@ -10,10 +13,13 @@ use hyper::header::{self, HeaderValue};
 use hyper::{Method, Request, StatusCode, Version};
 use sojourn_base::text::text;
 use sojourn_http::{Handler, HttpListener, complete_body, serve_listener};
+use sojourn_identity::access::is_same_host;
 
 use super::metrics::open_connections_gauge;
 use super::{problem, response};
+use crate::authz::denied_page::problem_response;
 use crate::layout::Reader;
+use crate::proxy::requested_hosts;
 use crate::{HttpResponse, WebSettings};
 
 /// Answers on `port` until `stop` is ready. `reason` says why the node is not ready.
@@ -36,7 +42,11 @@ fn refusing_handler(
 ) -> Handler {
     Box::new(move |request| {
         let mut response = respond(&request, &settings, &reason());
-        response::add_security_headers(response.headers_mut(), &settings);
+        if is_for_own_host(&request, &settings) {
+            response::add_security_headers(response.headers_mut(), &settings);
+        } else {
+            response::add_content_headers(response.headers_mut(), &settings);
+        }
         if request.version() < Version::HTTP_2 {
             // the next request on this connection should reach the node when it is ready
             response
@@ -48,8 +58,10 @@ fn refusing_handler(
 }
 
 fn respond<B>(request: &Request<B>, settings: &WebSettings, reason: &str) -> HttpResponse {
-    if request.uri().path() == "/healthz" && matches!(*request.method(), Method::GET | Method::HEAD)
-    {
+    let is_for_app = requested_hosts(request)
+        .any(|host| settings.proxied_apps.iter().any(|app| app.host == host));
+    let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
+    if request.uri().path() == "/healthz" && is_read && !is_for_app {
         return response::text(StatusCode::OK, "ok");
     }
     let problem = problem::ProblemDetails::unavailable(text!("error-starting", reason = reason));
@@ -64,10 +76,18 @@ fn respond<B>(request: &Request<B>, settings: &WebSettings, reason: &str) -> Htt
         let languages = &settings.languages;
         let asked = languages.negotiate(header(header::ACCEPT_LANGUAGE));
         let language = asked.unwrap_or_else(|| languages.default_language());
-        problem.to_page(settings, Reader::in_language(language))
+        if is_for_own_host(request, settings) {
+            problem.to_page(settings, Reader::in_language(language))
+        } else {
+            problem_response(settings, language, &problem)
+        }
     } else {
         problem.to_json()
     }
+}
+
+fn is_for_own_host<B>(request: &Request<B>, settings: &WebSettings) -> bool {
+    requested_hosts(request).all(|host| is_same_host(&host, settings.host()))
 }
 
 #[cfg(test)]

@@ -1,0 +1,87 @@
+//! Errors: why an upstream cannot be reached, and why a request to it has no response.
+//!
+//! The messages are for operators, and may contain the upstream's address.
+
+use std::error::Error as _;
+use std::fmt;
+use std::net::{IpAddr, SocketAddr};
+
+/// Why a node has no connection to an upstream.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum UpstreamError {
+    /// `proxy.networks` is empty.
+    ProxyOff,
+    OutsideNetworks(IpAddr),
+    /// A link-local or unspecified address, which no setting allows.
+    ReservedAddress(IpAddr),
+    OwnPort(SocketAddr),
+    /// The node may connect, but cannot. Has the cause.
+    Unreachable(String),
+}
+
+impl UpstreamError {
+    /// Whether the node does not even try to connect.
+    pub fn is_refusal(&self) -> bool {
+        !matches!(self, Self::Unreachable(_))
+    }
+
+    /// What the operator can do.
+    pub fn hint(&self) -> &'static str {
+        match self {
+            Self::ProxyOff | Self::OutsideNetworks(_) => {
+                "add the upstream's IP address to proxy.networks in the node's configuration file, and restart the node"
+            }
+            Self::ReservedAddress(_) => "use another IP address of the service, such as 127.0.0.1",
+            Self::OwnPort(_) => "use the port on which the service listens",
+            Self::Unreachable(_) => {
+                "start the service, and check the scheme, host and port of the upstream"
+            }
+        }
+    }
+}
+
+impl fmt::Display for UpstreamError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::ProxyOff => write!(f, "the proxy is off, because proxy.networks is empty"),
+            Self::OutsideNetworks(ip) => write!(f, "{ip} is not in proxy.networks"),
+            Self::ReservedAddress(ip) => write!(f, "{ip} is a link-local or unspecified address"),
+            Self::OwnPort(address) => write!(f, "{address} is a port of Sojourn itself"),
+            Self::Unreachable(cause) => f.write_str(cause),
+        }
+    }
+}
+
+/// Why a request has no response from its upstream.
+#[derive(Debug)]
+pub enum ForwardError {
+    /// Nothing was sent.
+    NotConnected(UpstreamError),
+    /// The connection closed, or the response is not valid. Has the cause.
+    BadResponse(String),
+    /// The upstream has neither taken a part of the request nor answered for too long.
+    NoResponse,
+    /// The client's body is malformed or incomplete.
+    BadRequestBody,
+    /// Access was revoked, or cannot be confirmed any more.
+    Revoked,
+}
+
+impl From<UpstreamError> for ForwardError {
+    fn from(error: UpstreamError) -> Self {
+        Self::NotConnected(error)
+    }
+}
+
+impl From<hyper::Error> for ForwardError {
+    fn from(error: hyper::Error) -> Self {
+        // for hyper, the user is whoever supplies the request and its body
+        if error.is_user() {
+            return Self::BadRequestBody;
+        }
+        Self::BadResponse(match error.source() {
+            Some(source) => format!("{error}: {source}"),
+            None => error.to_string(),
+        })
+    }
+}

@@ -1,0 +1,142 @@
+//! Built-in: puts a request of the built-in proxy to the same check as forward auth.
+//!
+//! The request describes itself, so no proxy has to be trusted. Its client gets the answers that Caddy
+//! would pass on.
+
+use hyper::StatusCode;
+use hyper::header::{self, HeaderMap, HeaderValue};
+use hyper::http::uri::PathAndQuery;
+use sojourn_base::clock::Millis;
+use sojourn_base::error::Result;
+use sojourn_identity::access::AccessDecision;
+
+use super::check::{Check, Occasion};
+use super::dialect::ProxyDialect;
+use super::doctor_log::MARK;
+use super::identity_headers::USER;
+use super::original_request::{FORWARDED_URI, OriginalRequest};
+use super::proxy_headers::AmbiguousRequest;
+use super::verdict::Verdict;
+use super::{answer, answer_check, credentials, guest_cookies, other_domains};
+use crate::server::read_your_writes::may_miss_write;
+use crate::server::request::FORWARDED_FOR;
+use crate::{HttpResponse, Request, WebContext, WebSettings};
+
+/// A request to the host of an app with an upstream.
+pub(crate) struct ProxiedRequest {
+    /// It has one `Host`.
+    pub head: Request,
+    /// Path and query: what is checked, and what the upstream receives.
+    pub target: PathAndQuery,
+    pub is_websocket: bool,
+}
+
+pub(crate) enum Admission {
+    /// With the identity headers for the upstream.
+    Allowed(HeaderMap, Admitted),
+    /// The client gets this response instead.
+    Answered(HttpResponse),
+}
+
+/// What a later check compares with.
+pub(crate) struct Admitted {
+    at: Millis,
+    /// `None` if the upstream was told of no user.
+    remote_user: Option<HeaderValue>,
+}
+
+impl ProxiedRequest {
+    /// # Errors
+    /// `Unavailable` if this node cannot confirm that its data is current.
+    pub async fn admit(&self, context: &WebContext) -> Result<Admission> {
+        let at = context.identity.now();
+        let check = self.prepare_check(context, Occasion::Request);
+        if self.target.as_str().contains(MARK) {
+            self.record_doctor_probe(context, check.is_ok());
+        }
+        let check = match check {
+            Ok(check) => check,
+            Err(ambiguous) => {
+                let refusal = answer::refuse_ambiguous(context, &self.head, ambiguous);
+                return Ok(Admission::Answered(refusal));
+            }
+        };
+        if may_miss_write(context, &self.head) {
+            Box::pin(context.identity.replica.catch_up()).await?;
+        }
+        let response = answer_check(&check).await?;
+        if response.status() != StatusCode::OK {
+            return Ok(Admission::Answered(response));
+        }
+        let headers = response.into_parts().0.headers;
+        let remote_user = headers.get(USER).filter(|it| !it.is_empty()).cloned();
+        Ok(Admission::Allowed(headers, Admitted { at, remote_user }))
+    }
+
+    /// Whether the request would still pass, and as the user whom the upstream was told of. Records
+    /// no visit, and does not extend the session.
+    ///
+    /// # Errors
+    /// As for [`admit`](Self::admit).
+    pub async fn recheck(&self, context: &WebContext, admitted: &Admitted) -> Result<bool> {
+        let occasion = Occasion::Recheck {
+            asked_at: admitted.at,
+        };
+        let Ok(check) = self.prepare_check(context, occasion) else {
+            return Ok(false);
+        };
+        let sender = credentials::identify(&check).await?;
+        let verdict = Verdict::reach(&check, sender).await?;
+        let Some(remote_user) = &admitted.remote_user else {
+            return Ok(verdict.passes());
+        };
+        let mut headers = HeaderMap::new();
+        let identity_headers = &context.settings.identity_headers;
+        identity_headers.insert(&mut headers, verdict.sender.user(), check.dialect);
+        Ok(verdict.decision == AccessDecision::Pass && headers.get(USER) == Some(remote_user))
+    }
+
+    fn prepare_check<'a>(
+        &'a self,
+        context: &'a WebContext,
+        occasion: Occasion,
+    ) -> Result<Check<'a>, AmbiguousRequest> {
+        let uri = self.target.as_str();
+        Ok(Check {
+            context,
+            request: &self.head,
+            original: OriginalRequest::from_request(&self.head, uri, self.is_websocket)?,
+            dialect: ProxyDialect::ForwardAuth,
+            occasion,
+        })
+    }
+
+    /// Records only what the check reads, in the words of forward auth.
+    fn record_doctor_probe(&self, context: &WebContext, is_unambiguous: bool) {
+        let mut headers = HeaderMap::new();
+        for name in [header::HOST, FORWARDED_FOR] {
+            for value in self.head.headers.get_all(&name) {
+                headers.append(&name, value.clone());
+            }
+        }
+        if let Ok(uri) = HeaderValue::from_str(self.target.as_str()) {
+            headers.insert(FORWARDED_URI, uri);
+        }
+        let request = Request {
+            headers,
+            ..self.head.clone()
+        };
+        if is_unambiguous {
+            context.doctor_log.record(&request);
+        } else {
+            context.doctor_log.record_refused(&request);
+        }
+    }
+}
+
+/// Whether a cookie of this name belongs to the check, and not to the service on whose host it is.
+pub(crate) fn is_own_cookie(name: &[u8], settings: &WebSettings) -> bool {
+    name == other_domains::host_cookie_name(settings).as_bytes()
+        || name == other_domains::bind_cookie_name(settings).as_bytes()
+        || name.starts_with(guest_cookies::name_prefix(settings).as_bytes())
+}

@@ -1,0 +1,174 @@
+//! Proxy: the built-in reverse proxy. It serves every request for the host of an app with an upstream.
+//!
+//! `apps` selects the app by the host, before any routing: on that host, the app's scripts would share
+//! an origin with our pages. `authz/built_in` decides like forward auth. `headers` cleans the request,
+//! `sojourn_http::upstream` sends it, and `failure` explains a missing response. While the response or a
+//! WebSocket is open, `visit` holds its permits and checks it again.
+//!
+//! The limits and the security headers of our own routes do not apply to what is passed on.
+
+mod apps;
+mod failure;
+mod headers;
+mod visit;
+
+use std::sync::Arc;
+
+pub(crate) use apps::{ProxiedApp, ProxiedAppSettings, ProxiedApps, requested_hosts};
+use failure::Failure;
+use futures_util::future::BoxFuture;
+use http_body_util::{BodyExt as _, Limited};
+use hyper::body::{Body as _, Incoming};
+use hyper::header::{self, HeaderMap};
+use hyper::http::uri::PathAndQuery;
+use hyper::{Method, StatusCode};
+use sojourn_base::error::Error;
+use sojourn_base::limits;
+use sojourn_http::upstream::asks_for_websocket;
+use sojourn_http::{ResponseBody, complete_body};
+use sojourn_identity::access::is_same_host;
+use tokio::time::timeout;
+use visit::Visit;
+
+use crate::authz::built_in::{Admission, Admitted, ProxiedRequest};
+use crate::oauth::agents::answer_on_proxied_host;
+use crate::server::{self, ConnectionContext, RawHttpRequest, response};
+use crate::{HttpResponse, ProblemDetails, Request, WebContext};
+
+type ProxyResponse = hyper::Response<ResponseBody>;
+
+/// Responds to a request for the host of `app`.
+pub(crate) fn respond(
+    connection: Arc<ConnectionContext>,
+    app: Arc<ProxiedApp>,
+    raw_request: RawHttpRequest,
+) -> BoxFuture<'static, ProxyResponse> {
+    Box::pin(async move {
+        let response = check_and_forward(connection, &app, raw_request).await;
+        app.count_response(response.status());
+        response
+    })
+}
+
+async fn check_and_forward(
+    connection: Arc<ConnectionContext>,
+    app: &Arc<ProxiedApp>,
+    mut raw_request: RawHttpRequest,
+) -> ProxyResponse {
+    let malformed = check_form(&raw_request).err();
+    let is_websocket = asks_for_websocket(&raw_request);
+    server::normalize_target(&mut raw_request);
+    let Some(head) = connection.take_head(&mut raw_request) else {
+        return connection.reject_oversized_head().map(complete_body);
+    };
+    let target = raw_request.uri().path_and_query().cloned();
+    let request = ProxiedRequest {
+        head,
+        target: target.unwrap_or_else(|| PathAndQuery::from_static("*")),
+        is_websocket,
+    };
+    let context = connection.context();
+    let admission = match malformed {
+        Some(problem) => Err(problem.to_json()),
+        None => admit(&context, app, &request).await,
+    };
+    let permitted = admission.and_then(|admission| match app.reserve() {
+        Some(permits) => Ok((admission, permits)),
+        None => Err(Failure::Busy.report(&context, app, &request.head)),
+    });
+    let ((identity, admitted), permits) = match permitted {
+        Ok(permitted) => permitted,
+        Err(answer) => {
+            Box::pin(discard_body(&request.head, raw_request.into_body())).await;
+            return finish_own(&context, &request.head, answer);
+        }
+    };
+    *raw_request.headers_mut() = headers::for_upstream(&request.head, identity, &context.settings);
+    *raw_request.uri_mut() = request.target.clone().into();
+    // the upstream may take minutes, and the settings may change meanwhile
+    drop(context);
+    let visit = Arc::new(Visit {
+        connection,
+        app: app.clone(),
+        request,
+        admitted,
+        _permits: permits,
+    });
+    let forwarded = app
+        .upstream
+        .forward(raw_request, is_websocket, visit.clone());
+    let forwarded = forwarded.await;
+    let (context, head) = (visit.connection.context(), &visit.request.head);
+    match forwarded {
+        Ok(mut response) => {
+            headers::clean_response(response.headers_mut(), &context.settings);
+            response
+        }
+        Err(error) => {
+            let answer = Failure::Forwarding(error).report(&context, app, head);
+            finish_own(&context, head, answer)
+        }
+    }
+}
+
+/// Refuses a request that the proxy and the upstream could understand differently.
+fn check_form(request: &RawHttpRequest) -> Result<(), ProblemDetails> {
+    if request.method() == Method::CONNECT {
+        let detail = "This server opens no tunnels with CONNECT.";
+        return Err(ProblemDetails::new(StatusCode::BAD_REQUEST, detail));
+    }
+    let mut hosts = request.headers().get_all(header::HOST).iter();
+    let is_clear = match (request.uri().authority(), hosts.next(), hosts.next()) {
+        (_, _, Some(_)) => false,
+        (Some(authority), Some(host), None) => {
+            let host = host.to_str();
+            host.is_ok_and(|host| is_same_host(host, authority.as_str()))
+        }
+        (None, _, None) | (_, None, None) => true,
+    };
+    if is_clear {
+        return Ok(());
+    }
+    let detail = "The request must name its host in one Host header, which agrees with its target.";
+    Err(ProblemDetails::new(StatusCode::BAD_REQUEST, detail))
+}
+
+/// The identity headers of a request that may pass, or else the response to it.
+async fn admit(
+    context: &WebContext,
+    app: &ProxiedApp,
+    request: &ProxiedRequest,
+) -> Result<(HeaderMap, Admitted), HttpResponse> {
+    if let Some(metadata) = answer_on_proxied_host(context, &request.head) {
+        return Err(metadata);
+    }
+    let admission = timeout(limits::REQUEST_TIMEOUT, request.admit(context)).await;
+    let error = match admission {
+        Ok(Ok(Admission::Allowed(identity, admitted))) => return Ok((identity, admitted)),
+        Ok(Ok(Admission::Answered(response))) => return Err(response),
+        Ok(Err(error)) => error,
+        Err(_) => Error::Unavailable("the access check takes too long".into()),
+    };
+    Err(Failure::Check(error).report(context, app, &request.head))
+}
+
+/// Reads the body of a refused request for a moment. Closing a connection with unread bytes resets it,
+/// and the client could lose the response.
+async fn discard_body(request: &Request, body: Incoming) {
+    // reading would ask this client to send its body
+    if body.is_end_stream() || request.headers.contains_key(header::EXPECT) {
+        return;
+    }
+    let mut body = Limited::new(body, limits::DISCARDED_BODY_BYTES_MAX as usize);
+    let discard = async { while let Some(Ok(_)) = body.frame().await {} };
+    // hyper closes the connection if more is left
+    let _ = timeout(limits::proxy::DISCARD_TIMEOUT, discard).await;
+}
+
+/// Completes a response that Sojourn itself gives on the app's host.
+fn finish_own(context: &WebContext, request: &Request, mut answer: HttpResponse) -> ProxyResponse {
+    response::add_content_headers(answer.headers_mut(), &context.settings);
+    server::add_common_headers(request, &mut answer);
+    server::remove_body_for_head(request, &mut answer);
+    answer.map(complete_body)
+}
