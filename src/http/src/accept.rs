@@ -27,13 +27,12 @@ use metrics::Gauge;
 use parking_lot::Mutex;
 use sojourn_base::error::Result;
 use sojourn_base::limits;
-use sojourn_base::listen::{self, AcceptedConnection, PerAddressLimit, PortTls};
+use sojourn_base::listen::{self, AcceptedConnection, PerAddressLimit, PortAcceptor, PortTls};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
-use tokio_rustls::TlsAcceptor;
 
 use super::http_limits::HttpLimits;
 use super::idle_timeout::{
@@ -48,7 +47,7 @@ const FIRST_REQUEST_WAIT: Duration = Duration::from_millis(50);
 /// A bound socket, and how to serve its connections.
 pub struct HttpListener {
     pub listener: TcpListener,
-    pub tls: Option<TlsAcceptor>,
+    pub tls: Option<PortAcceptor>,
     pub limits: HttpLimits,
     /// Networks whose connections are not counted by address.
     pub exempt_networks: Vec<IpNet>,
@@ -84,7 +83,7 @@ pub struct HttpPeer {
 /// # Errors
 /// `Internal`, with a hint, if a file cannot be read or the key does not belong to the certificate.
 pub fn load_tls(cert: &Path, key: &Path) -> Result<PortTls> {
-    listen::load_tls(cert, key, &[b"h2", b"http/1.1"])
+    listen::load_tls(cert, key, listen::HTTP_PROTOCOLS)
 }
 
 /// Before an idle connection is closed, a request that is already on its way has this long to
@@ -194,7 +193,7 @@ async fn accept_until_stop(
 /// What all connections of a listener share.
 struct ConnectionServer {
     make_handler: HandlerFactory,
-    tls: Option<TlsAcceptor>,
+    tls: Option<PortAcceptor>,
     limits: HttpLimits,
     per_address_limit: Arc<PerAddressLimit>,
     open_connections: Gauge,
@@ -247,7 +246,8 @@ impl ConnectionServer {
                 () = triggers.activity.wait_until_evicted() => return,
             };
             match handshake {
-                Ok(Ok(stream)) => serve_connection(stream, &builder, service, triggers).await,
+                Ok(Ok(Some(stream))) => serve_connection(stream, &builder, service, triggers).await,
+                Ok(Ok(None)) => tracing::debug!(%address, "answered an ACME challenge"),
                 // debug: any port scanner causes these
                 Ok(Err(error)) => tracing::debug!(%address, %error, "TLS handshake failed"),
                 Err(_) => tracing::debug!(%address, "TLS handshake timed out"),

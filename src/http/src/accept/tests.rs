@@ -448,11 +448,8 @@ fn certificate() -> (tempfile::TempDir, rcgen::Certificate) {
 }
 
 async fn listening_tls(dir: &Path) -> SocketAddr {
-    let tls = Some(
-        load_tls(&dir.join("cert.pem"), &dir.join("key.pem"))
-            .unwrap()
-            .acceptor,
-    );
+    let files = load_tls(&dir.join("cert.pem"), &dir.join("key.pem")).unwrap();
+    let tls = Some(PortAcceptor::Files(files.acceptor));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let port = HttpListener {
