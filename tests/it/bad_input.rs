@@ -119,6 +119,7 @@ pub const ROUTES: &[(&str, &[&str], bool)] = &[
     ("/admin/changes/undo", &["GET", "POST"], true),
     ("/admin/changes/confirm", &["POST"], true),
     ("/admin/system", &["GET"], true),
+    ("/admin/system/renew", &["POST"], true),
     ("/admin/users/x", &["GET", "POST"], true),
     ("/admin/people", &["GET"], true),
     ("/admin/people/ask", &["POST"], true),

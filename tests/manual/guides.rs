@@ -1,10 +1,12 @@
 //! Runs the shell blocks of the quick start and the production guide against real nodes.
+//! The guide for one server needs Pebble and Chromium, so `tests/it/process/one_server.rs` runs it.
 //!
 //! Words after `sh` in a block's info string say how to run it:
 //!
 //! - `on=node1,node2`: on these machines, one after the other. A machine is a temporary directory,
 //!   and its shell keeps its variables from block to block.
 //! - `prints=TOKEN`: the output replaces `PASTE_TOKEN` in later blocks.
+//! - `serves=8080`: the block starts a server in the background, which ends with the test.
 //! - `needs=systemd`: the block is skipped, because a test cannot expect what it needs. If it
 //!   starts or stops a node, the test does that in its place.
 //!
@@ -38,6 +40,7 @@ const NEEDS: [&str; 6] = ["caddy", "cargo", "nginx", "npm", "root", "systemd"];
 struct Block {
     machines: Vec<String>,
     prints: Option<String>,
+    serves: Option<u16>,
     skipped: bool,
     script: String,
 }
@@ -47,6 +50,7 @@ impl Block {
         let mut block = Self {
             machines: vec![WORKSTATION.to_owned()],
             prints: None,
+            serves: None,
             skipped: false,
             script: script.to_owned(),
         };
@@ -54,6 +58,9 @@ impl Block {
             match word.split_once('=') {
                 Some(("on", names)) => block.machines = names.split(',').map(Into::into).collect(),
                 Some(("prints", name)) => block.prints = Some(name.to_owned()),
+                Some(("serves", port)) => {
+                    block.serves = Some(port.parse().expect("parse the port"))
+                }
                 Some(("needs", what)) if NEEDS.contains(&what) => block.skipped = true,
                 _ => panic!("unknown word `{word}` in the info string of:\n{script}"),
             }
@@ -77,10 +84,10 @@ fn fenced_blocks(text: &str, language: &str) -> Vec<(String, String)> {
         .collect()
 }
 
-/// A running node, which is killed when it is dropped.
-struct Node(Child);
+/// A running node or other server, which is killed when it is dropped.
+struct Process(Child);
 
-impl Drop for Node {
+impl Drop for Process {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
@@ -92,7 +99,8 @@ struct Machine {
     root: PathBuf,
     /// Variables for the node and for commands. They keep both away from an installed Sojourn.
     environment: Vec<(&'static str, String)>,
-    node: Option<Node>,
+    node: Option<Process>,
+    services: Vec<Process>,
 }
 
 impl Machine {
@@ -134,7 +142,7 @@ impl Machine {
         }
         command.stdout(log.try_clone().expect("share the log"));
         command.stderr(log);
-        let mut node = Node(command.spawn().expect("start the node"));
+        let mut node = Process(command.spawn().expect("start the node"));
 
         let deadline = Instant::now() + TIMEOUT;
         while !self.shell("sojourn healthcheck").status.success() {
@@ -147,6 +155,21 @@ impl Machine {
             thread::sleep(Duration::from_millis(50));
         }
         self.node = Some(node);
+    }
+
+    /// Runs one command that ends with `&`, and waits until it listens.
+    fn start_service(&mut self, script: &str, port: u16) {
+        let script = script.trim_end().strip_suffix('&').expect("find the &");
+        let mut command = self.command("bash");
+        command.args(["-c", &format!("exec {script}")]);
+        command.stdout(Stdio::null()).stderr(Stdio::null());
+        let service = Process(command.spawn().expect("start the service"));
+        self.services.push(service);
+        let deadline = Instant::now() + TIMEOUT;
+        while TcpStream::connect(("127.0.0.1", port)).is_err() {
+            assert!(Instant::now() < deadline, "nothing listens: {script}");
+            thread::sleep(Duration::from_millis(50));
+        }
     }
 
     /// Stops the node with SIGTERM, as systemd does.
@@ -268,6 +291,7 @@ impl Reader {
             root,
             environment,
             node: None,
+            services: Vec::new(),
         }
     }
 
@@ -301,6 +325,14 @@ impl Reader {
             for machine in &block.machines {
                 if block.skipped {
                     self.machine(machine).stand_in_for(&block.script);
+                    continue;
+                }
+                if let Some(in_guide) = block.serves {
+                    let port = self.port(in_guide);
+                    let script = block
+                        .script
+                        .replace(&in_guide.to_string(), &port.to_string());
+                    self.machine(machine).start_service(&script, port);
                     continue;
                 }
                 let output = self.run(machine, &block.script);
@@ -348,18 +380,24 @@ fn quick_start_works_as_written() {
         "curl -fsS -b target/cookies http://localhost:3000/profile",
     );
     assert_eq!(profile["first_name"], "Ada");
-    let access = reader.run(
-        WORKSTATION,
-        "sojourn settings check wiki --user ada@example.com || true",
-    );
-    assert!(access.starts_with("denied"), "{access}");
 
-    // The example app would authenticate with these variables.
-    let introspection = reader.json(
-        WORKSTATION,
-        "curl -fsS -u $OIDC_CLIENT_ID:$OIDC_CLIENT_SECRET -d token=x $OIDC_ISSUER/oauth/introspect",
-    );
-    assert_eq!(introspection["active"], false);
+    // The admin is in staff, Ada is not, and a stranger must sign in.
+    for (cookies, status, text) in [
+        ("admin", "200", "Hello from behind Sojourn"),
+        ("target/cookies", "403", "Not allowed"),
+        ("stranger", "200", "Sign in"),
+    ] {
+        let page = reader.run(
+            WORKSTATION,
+            &format!(
+                "curl -sSL -b {cookies} -H 'Accept: text/html' -w '%{{http_code}}' http://site.localhost:3000/"
+            ),
+        );
+        assert!(
+            page.ends_with(status) && page.contains(text),
+            "{cookies}: {page}"
+        );
+    }
 }
 
 #[test]
@@ -369,6 +407,13 @@ fn local_examples_work_as_written() {
     reader.follow("docs/start/quick-start.md");
     reader.follow("docs/start/local-examples.md");
     reader.run(WORKSTATION, "sojourn status");
+
+    // The example app would authenticate with these variables.
+    let introspection = reader.json(
+        WORKSTATION,
+        "curl -fsS -u $OIDC_CLIENT_ID:$OIDC_CLIENT_SECRET -d token=x $OIDC_ISSUER/oauth/introspect",
+    );
+    assert_eq!(introspection["active"], false);
 
     // What nginx would ask, for Ada.
     let headers = reader.run(

@@ -3,13 +3,13 @@
 
 use std::collections::HashSet;
 
-use hyper::Method;
+use hyper::{Method, StatusCode};
 use regex_lite::Regex;
-use sojourn_web::WebSettings;
 use sojourn_web::authz::denied_page;
 use sojourn_web::layout::assets;
 use sojourn_web::test_browser::{context, language, text};
 use sojourn_web::test_pages::{DEMO_STYLESHEET, continues_after_proof};
+use sojourn_web::{ProblemDetails, WebSettings};
 
 use album::{pages, with_console};
 
@@ -476,6 +476,13 @@ fn write_pages_for_review() {
         std::fs::write(dir.join(format!("refused-{name}.html")), text(&response))
             .expect("write the page");
     }
+    let down = sojourn_base::text::text!("proxy-upstream-down", app = "Wiki");
+    let response = denied_page::problem_response(
+        &WebSettings::with_public_url("http://localhost:3000"),
+        language(),
+        &ProblemDetails::new(StatusCode::BAD_GATEWAY, down),
+    );
+    std::fs::write(dir.join("upstream-down.html"), text(&response)).expect("write the page");
 }
 
 #[tokio::test]

@@ -350,6 +350,7 @@ async fn check_pages_of_others(pages: &mut PageCheck, node: &TestNode, mailbox: 
             ("admin-rule-conditions", "/admin/access/rule?door=POST%20shop.example.com"),
             ("admin-check-conditions", "/admin/access?person=ada@example.com&url=shop.example.com&method=POST&from=192.0.2.1"),
             ("admin-settings", "/admin/settings"),
+            ("admin-https", "/admin/settings/acme"),
             ("admin-branding", "/admin/settings/branding"),
             ("admin-invite", "/admin/invite"),
             ("admin-invitations", "/admin/invitations"),

@@ -100,6 +100,24 @@ impl Chromium {
             .await
     }
 
+    /// Opens a browser that connects to this address for all hosts below example.com, and trusts the
+    /// certificates whose chain has this key. `key_digest` is the SHA-256 of the key, in Base64.
+    pub async fn browser_with_https(
+        &self,
+        url: &str,
+        address: SocketAddr,
+        key_digest: &str,
+    ) -> BrowserWindow {
+        let hosts = format!("--host-resolver-rules=MAP *.example.com {address}, MAP * ~NOTFOUND");
+        let trusted = format!("--ignore-certificate-errors-spki-list={key_digest}");
+        self.launch(
+            url,
+            JavaScript::On,
+            &[&hosts, &trusted, "--no-proxy-server"],
+        )
+        .await
+    }
+
     async fn launch(&self, url: &str, scripts: JavaScript, flags: &[&str]) -> BrowserWindow {
         let profile = tempfile::tempdir_in(self.profiles.path())
             .expect("create a temporary directory")

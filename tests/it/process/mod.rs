@@ -1,6 +1,6 @@
 //! Process: tests of the compiled program, run as one or several processes.
 //!
-//! - One node: `stop` and `kills` end it; `commands`, `credentials`, `first_admin` and
+//! - One node: `stop` and `kills` end it; `commands`, `credentials`, `first_admin`, `init` and
 //!   `import_redis` use the command line; `audit` reads the security log, and `activity` the
 //!   audit log; `backups`, `damage` and
 //!   `private` check its files.
@@ -8,6 +8,7 @@
 //!   `partitions`, `disk`, `files` and `flood` inject faults; `rolling` restarts nodes behind nginx,
 //!   and `mixed` upgrades them.
 //! - `alerts`: what Prometheus learns of each problem.
+//! - `one_server`: the guide to automatic HTTPS, with Pebble and Chromium.
 //! - `proxies`: forward-auth with real proxies and services.
 //! - Shared parts: `clients`, `load`, `observer`, `seeded_rng`, `site`.
 
@@ -27,10 +28,12 @@ mod flood;
 mod founder;
 mod growing;
 mod import_redis;
+mod init;
 mod kills;
 mod load;
 mod mixed;
 mod observer;
+mod one_server;
 mod output;
 mod partitions;
 mod paused;

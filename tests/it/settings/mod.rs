@@ -4,6 +4,7 @@
 //! that running nodes follow, and `things` has groups and apps. `accidents` has changes that could open
 //! a service by accident, `reports` what operators and admins are told about access, and `versioned` a file
 //! that is kept in version control. `console` and `connecting` check what the admin pages answer.
+//! `upstreams` sets up apps behind the built-in proxy.
 
 mod accidents;
 mod api;
@@ -15,6 +16,7 @@ mod live;
 mod pages;
 mod reports;
 mod things;
+mod upstreams;
 mod versioned;
 
 use reqwest::header::LOCATION;

@@ -1,7 +1,7 @@
 //! Metrics: the reference of `/metrics`, from the `HELP` and `TYPE` lines of a node.
 //!
 //! The source code says which metrics exist, and the test waits until the node has reported them all.
-//! Gauges that a new single node may lack are always described from the source, so that the page does
+//! Metrics that a new single node may lack are always described from the source, so that the page does
 //! not depend on the machine or the moment.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,8 +23,19 @@ curl http://127.0.0.1:3002/metrics
 ```
 ";
 
-/// Gauges that are not always present: name, labels, and when they are.
-const CONDITIONAL: [(&str, &[&str], &str); 7] = [
+/// Metrics that are not always present: name, labels, and when they are.
+const CONDITIONAL: [(&str, &[&str], &str); 10] = [
+    (
+        "sojourn_acme_certificate_expires_timestamp_seconds",
+        &["host"],
+        "on a node with `web.acme`, once the host has a certificate",
+    ),
+    (
+        "sojourn_proxy_requests_total",
+        &["app", "status"],
+        "after a request for an app with an upstream",
+    ),
+    ("sojourn_upstream_up", &["app"], "if an app has an upstream"),
     ("sojourn_backup_last_bytes", &[], "after a scheduled backup"),
     (
         "sojourn_backup_last_timestamp_seconds",
@@ -59,9 +70,10 @@ const CONDITIONAL: [(&str, &[&str], &str); 7] = [
 ];
 
 /// Sections, and how the names of their metrics begin after `sojourn_`. The first match wins.
-const SECTIONS: [(&str, &[&str]); 8] = [
+const SECTIONS: [(&str, &[&str]); 9] = [
     ("Users and sessions", &["accounts", "sessions", "signins_"]),
     ("HTTP", &["http_"]),
+    ("Built-in proxy and ACME", &["proxy_", "upstream_", "acme_"]),
     ("Redis port", &["redis_"]),
     ("Email", &["mail"]),
     ("Backups", &["backup_"]),
@@ -95,8 +107,10 @@ pub fn generate() -> String {
     let source = read_source();
     let mut metrics = scrape_all(&find_names(&source));
     for (name, labels, condition) in CONDITIONAL {
+        let is_counter = name.ends_with("_total");
+        let kind = if is_counter { "counter" } else { "gauge" };
         let metric = Metric {
-            kind: "gauge".to_owned(),
+            kind: kind.to_owned(),
             help: find_help(&source, name),
             labels: labels
                 .iter()

@@ -11,6 +11,7 @@ use super::*;
 mod access;
 mod attributes;
 mod branding;
+mod hosts;
 mod printed;
 mod providers;
 

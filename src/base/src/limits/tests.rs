@@ -126,6 +126,30 @@ fn readme_lists_the_limits() {
             format!("{drain} s to finish;"),
         ),
         (
+            "time to connect to an upstream",
+            format!("{} s;", secs(proxy::CONNECT_TIMEOUT)),
+        ),
+        (
+            "time from the end of a request to its response",
+            format!("{} min;", secs(proxy::RESPONSE_TIMEOUT) / 60),
+        ),
+        (
+            "open requests",
+            format!(
+                "{} for one app, and {} %",
+                thousands(proxy::REQUESTS_PER_APP_MAX),
+                proxy::CONNECTIONS_SHARE_PERCENT
+            ),
+        ),
+        (
+            "time until an open WebSocket or stream is checked again",
+            format!("{} s |", secs(proxy::RECHECK_INTERVAL)),
+        ),
+        (
+            "hosts with a certificate from ACME",
+            format!("{} |", certificates::HOSTS_MAX),
+        ),
+        (
             "data of one session",
             format!("{} |", kib(SESSION_VALUE_BYTES_MAX)),
         ),

@@ -415,3 +415,44 @@ fn own_rule_of_a_client_takes_over_conditions() {
         assert_eq!(world.rule(client), json!({"factor": 2}), "{client}");
     }
 }
+
+#[test]
+fn new_upstream_reports_who_can_reach_it() {
+    let mut world = World::with(json!({
+        "apps.wiki": {"url": "https://a.org", "groups": ["staff"]},
+        "access.POST a.org/hook": {"public": true},
+        "access.a.org/team": {"groups": ["staff"]},
+    }));
+    for upstream in ["http://10.0.0.5", "http://10.0.0.5:81"] {
+        let lines = world.change(json!({"apps.wiki.upstream": upstream}));
+        let open =
+            format!("the upstream {upstream} is now open to members of staff (before: nobody)");
+        assert_eq!(lines[0], open);
+        let hook = format!("the upstream POST {upstream}/hook is now open to any");
+        assert!(lines[1].starts_with(&hook), "{lines:?}");
+        assert_eq!(lines.len(), 2, "{lines:?}");
+    }
+    assert!(world.change(json!({"apps.wiki.upstream": null})).is_empty());
+}
+
+#[test]
+fn shared_upstream_reports_gains_at_other_app() {
+    let mut world = World::with(json!({
+        "apps.wiki": {"url": "https://a.org", "upstream": "http://127.0.0.1:81", "groups": ["staff"]},
+        "access.a.org/admin": {"groups": ["ops"]},
+        "apps.copy": {"url": "https://b.org", "groups": ["staff"]},
+    }));
+    assert_eq!(
+        world.change(json!({"apps.copy.upstream": "http://localhost:81"})),
+        [
+            "the upstream http://localhost:81 is now open to members of staff (before: nobody)",
+            "a.org/admin is now open to members of staff (before: members of ops)",
+        ]
+    );
+    // also when only a rule changes later
+    let lines = world.change(json!({"apps.copy.groups": []}));
+    let opened = "the app wiki is now open to every approved user (before: members of staff)";
+    assert!(lines.iter().any(|line| line == opened), "{lines:?}");
+    let lines = world.change(json!({"apps.copy.upstream": "http://localhost:82"}));
+    assert_eq!(lines.len(), 1, "another port is another server: {lines:?}");
+}

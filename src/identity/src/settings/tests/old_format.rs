@@ -90,3 +90,40 @@ async fn options_of_rules_wait_for_the_upgrade() {
         }
     }
 }
+
+#[tokio::test]
+async fn upstreams_and_acme_wait_for_the_upgrade() {
+    let (identity, log) = Identity::with_in_memory_log();
+    log.set_format(format::UPSTREAMS - 1);
+    let settings = &identity.settings;
+    settings.found_settings().await.expect("store the settings");
+    let app = json!({"url": "https://wiki.example.com", "upstream": "http://10.0.0.5"});
+    let changes = [
+        ("apps.wiki", app),
+        ("acme.accept_terms", json!(true)),
+        ("acme.email", json!("ops@example.com")),
+        ("acme.directory", json!("https://ca.example.com/dir")),
+    ];
+    for is_upgraded in [false, true] {
+        log.set_format(format::UPSTREAMS - u32::from(!is_upgraded));
+        for (key, value) in changes.clone() {
+            let mut values = SettingValues::default();
+            let parsed = key.parse().expect("parse the key");
+            values.enter(parsed, value).expect("enter the value");
+            let change = settings.change_settings(Actor::Operator, values.into());
+            match change.await {
+                Ok(_) => assert!(is_upgraded, "{key}"),
+                Err(error) => {
+                    let is_gate = error
+                        .to_string()
+                        .contains("every node runs the new version");
+                    assert!(is_gate && !is_upgraded, "{key}: {error}");
+                }
+            }
+        }
+        // an older command cannot read an unknown key
+        let shown = settings.show_settings().await.expect("show the settings");
+        let mut keys = shown.values.iter().map(|it| it.key.to_string());
+        assert_eq!(keys.any(|key| key.starts_with("acme.")), is_upgraded);
+    }
+}

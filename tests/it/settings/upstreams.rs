@@ -1,0 +1,180 @@
+//! Upstreams: how operators and admins put an app behind the built-in proxy, and what they are told.
+
+use std::net::TcpListener;
+
+use super::*;
+use crate::harness::free_address;
+
+const NETWORKS: (&str, &str) = ("proxy.networks", "127.0.0.1");
+
+/// A port that accepts connections, and its URL.
+fn service() -> (TcpListener, String) {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("bind a port");
+    let address = listener.local_addr().expect("read the address");
+    (listener, format!("http://{address}"))
+}
+
+fn add_wiki(upstream: &str) -> String {
+    format!("app add wiki --url https://{WIKI} --upstream {upstream} --allow staff")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn commands_set_show_and_remove_an_upstream() {
+    let node = TestNode::with(&[NETWORKS]).await;
+    let (_service, upstream) = service();
+    let said = warnings_of(&node, &add_wiki(&upstream)).await;
+    let opened = format!("the upstream {upstream} is now open to members of staff");
+    assert_has(
+        &said,
+        &[&opened, "point the DNS records of wiki.example.com"],
+    );
+    assert!(
+        !said.contains("doctor") && !said.contains("unreachable"),
+        "{said}"
+    );
+    assert_eq!(
+        json_of(&node, &["app", "list"]).await[0]["upstream"],
+        upstream
+    );
+    for command in ["app list", "app show wiki", "settings show"] {
+        assert_has(&run(&node, command).await, &[&upstream]);
+    }
+    assert_has(&run(&node, "status").await, &["all is well"]);
+
+    let path = ["app", "set", "wiki", "--url", "https://wiki.example.com/a"];
+    assert_has(&node.refused(&path).await, &["without a path"]);
+    let networks = ["settings", "set", "proxy.networks=10.0.0.0/8"];
+    assert_has(&node.refused(&networks).await, &["proxy.networks"]);
+    node.done(&["app", "set", "wiki", "--upstream", ""]).await;
+    assert!(json_of(&node, &["app", "list"]).await[0]["upstream"].is_null());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn unreachable_upstream_warns_and_is_a_problem() {
+    let node = TestNode::with(&[NETWORKS]).await;
+    let down = format!("http://{}", free_address());
+    let message = format!("the upstream {down} of the app wiki is unreachable from");
+    assert_has(&warnings_of(&node, &add_wiki(&down)).await, &[&message]);
+    let report = json_of(&node, &["status"]).await;
+    assert_eq!(report["problems"][0]["kind"], "upstream_unreachable");
+    assert_eq!(run(&node, "healthcheck").await, "ready\n");
+
+    let outside = "settings set apps.wiki.upstream=http://127.0.0.2:8080";
+    let said = warnings_of(&node, outside).await;
+    assert_has(&said, &["127.0.0.2 is not in proxy.networks"]);
+    let (_service, upstream) = service();
+    run(&node, &format!("app set wiki --upstream {upstream}")).await;
+    assert_has(&run(&node, "status").await, &["all is well"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn command_warns_for_another_node() {
+    let mut cluster = TestCluster::with(2, &[NETWORKS]).await;
+    cluster.nodes[1].unset(NETWORKS.0);
+    cluster.nodes[1].set("cluster.name", "edge");
+    cluster.nodes[1].restart().await;
+    let node = &cluster.nodes[0];
+    wait_for_status(node, "all is well").await;
+    let (_service, upstream) = service();
+    let said = warnings_of(node, &add_wiki(&upstream)).await;
+    assert_has(&said, &["the built-in proxy is off on edge\n"]);
+    assert_has(
+        &run(node, "status").await,
+        &["note: the app wiki has an upstream"],
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn console_asks_and_shows_the_dns_step() {
+    const NEW: &str = "/admin/apps/new";
+    let node = TestNode::with(&[NETWORKS]).await;
+    let mut admin = admin(&node).await;
+    let (_service, upstream) = service();
+    let form = |upstream| {
+        [
+            ("kind", "proxy"),
+            ("title", "Wiki"),
+            ("url", "https://wiki.example.com"),
+            ("upstream", upstream),
+            ("groups", "staff"),
+        ]
+    };
+    let page = refused(&mut admin, NEW, &form("10.0.0.5/a")).await;
+    assert_has(
+        &page,
+        &[r#"id="app-upstream-error""#, r#"value="10.0.0.5/a""#],
+    );
+    let asked = admin.form(NEW, &form(&upstream)).await.text().await;
+    let asked = words(&asked.expect("read the page"));
+    assert_has(
+        &asked,
+        &[&format!("The upstream {upstream}"), "Members of staff"],
+    );
+    let page = words(&save(&mut admin, NEW, &form(&upstream)).await);
+    let reached = format!("Sojourn can connect to {upstream}.");
+    assert_has(
+        &page,
+        &[&reached, "Give wiki.example.com the same DNS records"],
+    );
+    assert!(!page.contains("nginx"), "{page}");
+
+    let down = format!("http://{}", free_address());
+    let change = [("name", "wiki"), ("upstream", &down)];
+    save(&mut admin, "/admin/app/connection", &change).await;
+    for path in ["/admin/app?name=wiki", "/admin/system"] {
+        assert_has(&read(&mut admin, path).await, &[&down, "is unreachable"]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn auditor_only_reads_upstreams_and_certificates() {
+    let node = TestNode::with(&[NETWORKS]).await;
+    let (_service, upstream) = service();
+    run(&node, &add_wiki(&upstream)).await;
+    node.add_account("eve@example.com").await;
+    run(&node, "user role eve@example.com auditor").await;
+    let mut auditor = node.person_again("eve@example.com").await;
+    let page = read(&mut auditor, "/admin/app?name=wiki&tab=connection").await;
+    assert_has(&page, &[&upstream]);
+    let fields = [("name", "wiki"), ("upstream", ""), ("host", WIKI)];
+    for path in ["/admin/app/connection", "/admin/system/renew"] {
+        assert_eq!(auditor.form(path, &fields).await.status(), 403, "{path}");
+    }
+    assert_eq!(value(&node, "apps.wiki.upstream").await, upstream);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn api_reports_gains_and_warns() {
+    let node = TestNode::start().await;
+    admin(&node).await;
+    let token = run(
+        &node,
+        &format!("token add {ADMIN} --name ci --scope settings"),
+    )
+    .await;
+    let (_service, upstream) = service();
+    let body = json!({"settings": {"url": "https://wiki.example.com", "upstream": upstream}});
+    let request = node.visitor().request(Method::PATCH, "/api/v1/apps/wiki");
+    let response = request.bearer_auth(token.trim()).json(&body).send().await;
+    let changed = response.expect("send the change").json::<Value>().await;
+    let changed = changed.expect("read the answer");
+    assert_eq!(
+        changed["app"]["settings"]["upstream"], upstream,
+        "{changed}"
+    );
+    let change = &changed["change"];
+    assert_eq!(
+        change["access"][0]["target"],
+        format!("upstream:{upstream}")
+    );
+    assert_has(&change["warnings"].to_string(), &["proxy is off"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn certificate_commands_explain_that_acme_is_off() {
+    let node = TestNode::start().await;
+    assert_eq!(json_of(&node, &["certificate", "list"]).await, json!([]));
+    assert_has(&warnings_of(&node, "certificate list").await, &["web.acme"]);
+    let refusal = node.refused(&["certificate", "renew", WIKI]).await;
+    assert_has(&refusal, &["no running node has web.acme"]);
+}
