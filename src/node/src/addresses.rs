@@ -15,6 +15,7 @@ use tokio::net::{TcpListener, TcpSocket};
 /// The addresses of all servers.
 pub struct BoundAddresses {
     pub web: TcpSocket,
+    pub redirect: Option<TcpSocket>,
     pub redis: Option<Port>,
     pub sentinel: Option<Port>,
     pub metrics: Option<TcpListener>,
@@ -27,8 +28,10 @@ impl BoundAddresses {
     /// # Errors
     /// An address cannot be used; names the setting.
     pub async fn bind(config: &Config) -> Result<Self> {
+        let bind_redirect = |address| bind_socket("web.redirect_listen", address);
         Ok(Self {
             web: bind_socket("web.listen", config.web.listen)?,
+            redirect: config.web.redirect_listen.map(bind_redirect).transpose()?,
             redis: bind_port("redis.listen", config.redis.listen.as_ref())?,
             sentinel: bind_port(
                 "redis.sentinel_listen",
@@ -97,12 +100,21 @@ fn bind_error(setting: &str, address: impl Display, e: &std::io::Error) -> Error
         }
         ErrorKind::AddrInUse => "another program uses this address",
         ErrorKind::AddrNotAvailable => "this machine does not have this address",
-        ErrorKind::PermissionDenied => "ports below 1024 need root or CAP_NET_BIND_SERVICE",
+        ErrorKind::PermissionDenied => &privileged_port_hint(),
         _ => "the system refuses this address",
     };
     Error::Internal(format!(
         "cannot listen on {address}: {e}\nhint: {hint}; choose another with {setting}"
     ))
+}
+
+fn privileged_port_hint() -> String {
+    let program = std::env::current_exe().unwrap_or_else(|_| "/usr/bin/sojourn".into());
+    format!(
+        "ports below 1024 need root or CAP_NET_BIND_SERVICE: under systemd, add \
+         AmbientCapabilities=CAP_NET_BIND_SERVICE to the unit; otherwise run `sudo setcap cap_net_bind_service=+ep {}`",
+        program.display()
+    )
 }
 
 async fn bind_optional(setting: &str, address: Option<SocketAddr>) -> Result<Option<TcpListener>> {
@@ -128,4 +140,24 @@ pub fn with_advertised_address(
         None => listener.local_addr().map_err(address_error)?.to_string(),
     };
     Ok((listener, address))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn denied_port_names_the_remedy() {
+        let denied = ErrorKind::PermissionDenied.into();
+        let error = bind_error("web.redirect_listen", "0.0.0.0:80", &denied).to_string();
+        let program = std::env::current_exe().expect("find the program");
+        for part in [
+            "cannot listen on 0.0.0.0:80",
+            "AmbientCapabilities=CAP_NET_BIND_SERVICE",
+            &format!("setcap cap_net_bind_service=+ep {}`", program.display()),
+            "web.redirect_listen",
+        ] {
+            assert!(error.contains(part), "{part}: {error}");
+        }
+    }
 }

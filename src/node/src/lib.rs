@@ -18,8 +18,9 @@
 //! # While it runs
 //! `backups` makes scheduled backups. `commands` executes what arrives at the control socket, and
 //! logs each command that changes who has access. `status` watches the cluster for operators.
-//! `redis_topology` tells the Sentinel port which node to name. The servers for browsers and apps
-//! need nothing else from this crate.
+//! `redis_topology` tells the Sentinel port which node to name. On the leader, `certificates` places
+//! the orders of ACME. `redirect` sends plain HTTP to HTTPS. The servers for browsers and apps need
+//! nothing else from this crate.
 //!
 //! # Stop
 //! The servers close before the log, so that accepted requests can still commit and each session's
@@ -36,6 +37,7 @@
 
 mod addresses;
 mod backups;
+mod certificates;
 mod commands;
 mod data_dir;
 mod disk_room;
@@ -44,6 +46,7 @@ mod joining;
 pub mod memory_limit;
 mod ports;
 pub mod private_file;
+mod redirect;
 mod redis_endpoints;
 mod redis_topology;
 mod resources;
@@ -101,6 +104,8 @@ const CONNECTION_NOTICE: Duration = Duration::from_millis(200);
 pub struct RunningNode {
     /// The HTTP server's address, with the actual port.
     pub web: SocketAddr,
+    /// The address that redirects to HTTPS, if enabled.
+    pub redirect: Option<SocketAddr>,
     /// The address of the metrics, if enabled.
     pub metrics: Option<SocketAddr>,
     /// The Redis server's address, if enabled.
@@ -262,6 +267,7 @@ async fn bind_and_open(
     raft::check_format(&config.data)?;
     let BoundAddresses {
         web,
+        redirect,
         redis,
         sentinel,
         metrics,
@@ -280,15 +286,17 @@ async fn bind_and_open(
     }
     let control = ControlServer::open(&config.data)?;
     let mut servers = StartingServers::open(control, &progress);
-    servers.answer_on_http(&web, tls.as_ref(), &config)?;
     let ports = Ports {
         web,
         tls,
+        acme: certificates::new_acceptor(&config)?,
+        redirect,
         redis,
         sentinel,
         redis_tls,
         metrics,
     };
+    servers.answer_on_http(&ports.web, ports.web_acceptor(), &config)?;
     let startup = Startup {
         config,
         directory,
@@ -367,6 +375,9 @@ impl Startup {
             // the node would serve by its file, with the rules that the cluster has just refused
             check_own_access(&config)?;
         }
+        if let Some(acceptor) = &ports.acme {
+            acceptor.set_source(identity.certificates.clone());
+        }
         let keyspace = Arc::new(Keyspace::open(
             state.clone(),
             log.clone(),
@@ -380,6 +391,7 @@ impl Startup {
         };
         let mut node = RunningNode {
             web: ports.web.local_addr().map_err(address_error)?,
+            redirect: None,
             metrics: ports
                 .metrics
                 .as_ref()
@@ -405,6 +417,7 @@ impl Startup {
         let doctor_log = node.open_ports(&config, ports, keyspace, servers)?;
         node.run_until_stop(keeper.run());
         node.run_until_stop(identity.recorder.clone().run());
+        node.start_certificates(&config);
         let backup_maker = BackupMaker::new(log.clone(), &config);
         node.start_backups(backup_maker.clone());
         servers.commands.open(ControlService {

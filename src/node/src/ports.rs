@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use sojourn_base::config::Config;
 use sojourn_base::error::Result;
-use sojourn_base::listen::{Port, PortTls, wait_for_stop};
+use sojourn_base::listen::{AcmeAcceptor, Port, PortAcceptor, PortTls, wait_for_stop};
 use sojourn_http::HttpListener;
 use sojourn_mail::MailSettings;
 use sojourn_redis::keyspace::Keyspace;
@@ -19,23 +19,36 @@ use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
-use super::addresses::{open_port, start_listening};
+use super::addresses::{address_error, open_port, start_listening};
 use super::backups::BackupMaker;
 use super::commands::cluster;
 use super::redis_endpoints::RedisEndpoints;
 use super::starting::StartingServers;
 use super::status::{self, StatusNote};
-use super::{RunningNode, redis_topology, staleness_limits};
+use super::{RunningNode, certificates, redirect, redis_topology, staleness_limits};
 
 /// What the servers need: their sockets, and the settings that were checked before the start.
 pub struct Ports {
     pub web: TcpSocket,
+    /// The certificate files of the HTTP port.
     pub tls: Option<PortTls>,
+    /// In their place, with `web.acme`.
+    pub acme: Option<AcmeAcceptor>,
+    pub redirect: Option<TcpSocket>,
     pub redis: Option<Port>,
     pub sentinel: Option<Port>,
     /// Also for the Sentinel port.
     pub redis_tls: Option<PortTls>,
     pub metrics: Option<TcpListener>,
+}
+
+impl Ports {
+    /// `None` for plain HTTP.
+    pub fn web_acceptor(&self) -> Option<PortAcceptor> {
+        let files = self.tls.as_ref().map(|tls| tls.acceptor.clone());
+        let acme = self.acme.clone().map(PortAcceptor::Acme);
+        files.map(PortAcceptor::Files).or(acme)
+    }
 }
 
 impl RunningNode {
@@ -54,9 +67,11 @@ impl RunningNode {
         sojourn_web::server::metrics::install_recorder();
         sojourn_identity::describe_sign_ins();
         self.measure_people();
+        self.watch_hosts();
         self.follow_staleness();
         self.start_mail();
         self.start_openid_tasks();
+        let web_acceptor = ports.web_acceptor();
         if let Some(port) = ports.redis {
             let tls = ports
                 .redis_tls
@@ -73,8 +88,36 @@ impl RunningNode {
             self.run_until_stop(keyspace.run_leader_tasks());
         }
         self.open_metrics(ports.metrics);
+        if let Some(socket) = ports.redirect {
+            self.open_redirect(config, socket)?;
+        }
+        if let Some(tls) = ports.tls {
+            self.reload_after_renewals("HTTP", tls);
+        }
         starting.release_http();
-        self.open_web(config, ports.web, ports.tls)
+        self.open_web(config, ports.web, web_acceptor)
+    }
+
+    fn open_redirect(&mut self, config: &Config, socket: TcpSocket) -> Result<()> {
+        let listener = start_listening("web.redirect_listen", socket)?;
+        self.redirect = Some(listener.local_addr().map_err(address_error)?);
+        let mut port = HttpListener::plain(listener);
+        port.exempt_networks
+            .extend_from_slice(&config.web.trusted_proxies);
+        let stop = Box::pin(wait_for_stop(self.stop_signal.subscribe()));
+        self.servers
+            .spawn(redirect::serve(port, self.identity.config.clone(), stop));
+        Ok(())
+    }
+
+    /// Starts the task that orders certificates. The HTTP port must be open, because the CA connects
+    /// to it.
+    pub(super) fn start_certificates(&mut self, config: &Config) {
+        let service = self.identity.certificates.clone();
+        if config.web.acme {
+            certificates::log_missing(&service, config, self.first_admin_link.is_some());
+        }
+        self.run_until_stop(certificates::run(service, self.log.clone()));
     }
 
     /// Starts the HTTP server. Returns its record of `sojourn doctor` probes.
@@ -82,10 +125,10 @@ impl RunningNode {
         &mut self,
         config: &Config,
         socket: TcpSocket,
-        tls: Option<PortTls>,
+        tls: Option<PortAcceptor>,
     ) -> Result<Arc<DoctorLog>> {
         let listener = HttpListener {
-            tls: tls.map(|tls| self.reload_after_renewals("HTTP", tls)),
+            tls,
             is_draining: self.is_draining.clone(),
             ..HttpListener::plain(start_listening("web.listen", socket)?)
         };
@@ -139,6 +182,10 @@ impl RunningNode {
         let stop = wait_for_stop(self.stop_signal.subscribe());
         self.servers
             .spawn(status::measure_people(self.identity.clone(), stop));
+    }
+
+    fn watch_hosts(&mut self) {
+        self.run_until_stop(status::watch_hosts(self.identity.clone(), &self.log));
     }
 
     /// Starts the task that makes backups.

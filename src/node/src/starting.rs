@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use sojourn_base::config::Config;
 use sojourn_base::error::{Error, Result};
-use sojourn_base::listen::{BACKLOG, PortTls, wait_for_stop};
+use sojourn_base::listen::{BACKLOG, PortAcceptor, wait_for_stop};
 use sojourn_control::protocol::{
     ClusterRequest, ControlRequest, ControlResponse, Health, MAJORITY_LOST, NodeRequest,
 };
@@ -139,14 +139,13 @@ impl StartingServers {
     pub fn answer_on_http(
         &mut self,
         web: &TcpSocket,
-        tls: Option<&PortTls>,
+        tls: Option<PortAcceptor>,
         config: &Config,
     ) -> Result<()> {
         // a second handle, so that the server of the ready node can take over without closing the
         // port
         let socket =
             socket2::Socket::from(web.as_fd().try_clone_to_owned().map_err(address_error)?);
-        let tls = tls.map(|tls| tls.acceptor.clone());
         let config = config.clone();
         let progress = self.commands.progress.clone();
         let reason = move || progress.borrow().description.clone();
