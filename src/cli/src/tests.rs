@@ -150,6 +150,7 @@ impl ControlHandler for StubCommandHandler {
         let answer = match request {
             ControlRequest::Settings(_)
             | ControlRequest::Group(_)
+            | ControlRequest::Certificate(_)
             | ControlRequest::Activity(_) => {
                 unreachable!("tests/it has these")
             }

@@ -354,7 +354,7 @@ fn open_ports_without_tls_cause_a_warning() {
     let open = "[web]\nlisten = \"0.0.0.0:3000\"\n[redis]\nlisten = \"[::]:6379\"\npassword = \"long enough a password\"";
     insta::assert_snapshot!(warnings(open).join("\n"), @r#"
     web.listen = "0.0.0.0:3000" is open to other machines without TLS
-      hint: set web.tls_cert and web.tls_key; behind a proxy with TLS, set public_url to its https URL and add the proxy to web.trusted_proxies
+      hint: set web.acme, or web.tls_cert and web.tls_key; behind a proxy with TLS, set public_url to its https URL and add the proxy to web.trusted_proxies
     redis.listen = "[::]:6379" is open to other machines without TLS
       hint: set redis.tls_cert and redis.tls_key, or listen on 127.0.0.1
     "#);
@@ -553,7 +553,9 @@ fn secrets_are_never_printed() {
 fn every_setting_of_the_schema_is_read() {
     let source = concat!(
         include_str!("assemble.rs"),
+        include_str!("acme.rs"),
         include_str!("activity.rs"),
+        include_str!("proxy.rs"),
         include_str!("languages.rs")
     );
     for setting in Setting::all().filter(|it| !it.kind().is_collection()) {

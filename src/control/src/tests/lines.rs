@@ -723,6 +723,7 @@ fn unknown_requests_of_each_area_are_recognized() {
         "app_explode",
         "token_explode",
         "cluster_explode",
+        "certificate_explode",
     ] {
         let line = format!(r#"{{"ask":"{name}","loud":true}}"#);
         let error = serde_json::from_str::<ControlRequest>(&line).expect_err("read the request");

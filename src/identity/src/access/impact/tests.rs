@@ -428,7 +428,7 @@ fn new_upstream_reports_who_can_reach_it() {
         let open =
             format!("the upstream {upstream} is now open to members of staff (before: nobody)");
         assert_eq!(lines[0], open);
-        let hook = format!("the upstream POST {upstream}/hook is now open to any");
+        let hook = format!("the upstream POST {upstream}/hook is now open to everyone");
         assert!(lines[1].starts_with(&hook), "{lines:?}");
         assert_eq!(lines.len(), 2, "{lines:?}");
     }
