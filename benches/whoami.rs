@@ -12,18 +12,14 @@ mod kit;
 use std::net::SocketAddr;
 
 use kit::child;
-use kit::figures::median;
-use kit::load::{self, HttpLoad, LoadMeasurement, LoadUser};
+use kit::contender::{self, CONNECTIONS, Contender};
+use kit::load::{self, LoadUser};
 use kit::node::{self, Node, ScratchDir};
 use kit::oauth2_proxy::{self, Oauth2Proxy};
 use kit::redis::{self, Redis, RedisPersistence};
 use kit::script::{self, NodeScript};
-use kit::table::{Table, TargetBound, print_target, print_title, thousands};
+use kit::table::{TargetBound, print_target, print_title};
 
-/// `ROUNDS=1` gives a quick result.
-const ROUNDS: usize = 5;
-const ROUND_MILLIS: u64 = 1_500;
-const CONNECTIONS: usize = 32;
 /// Headers with which a proxy describes the original request.
 const PROXY_HEADERS: &str = "\
 x-forwarded-method: GET\r\nx-forwarded-proto: https\r\nx-forwarded-host: app.example.com\r\n\
@@ -86,46 +82,6 @@ fn express_users(express: SocketAddr) -> Vec<LoadUser> {
     (0..CONNECTIONS).map(signed_in).collect()
 }
 
-/// A server with its load and its results.
-struct Contender {
-    name: &'static str,
-    load: HttpLoad,
-    rounds: Vec<LoadMeasurement>,
-}
-
-impl Contender {
-    fn new(name: &'static str, address: SocketAddr, users: Vec<LoadUser>) -> Self {
-        let load = HttpLoad {
-            address,
-            users,
-            connections: CONNECTIONS,
-            millis: ROUND_MILLIS,
-        };
-        Self {
-            name,
-            load,
-            rounds: Vec::new(),
-        }
-    }
-
-    fn row(&self) -> [String; 4] {
-        let of = |value: fn(&LoadMeasurement) -> f64| median(self.rounds.iter().map(value));
-        let ms = |us: f64| format!("{:.2} ms", us / 1_000.0);
-        [
-            self.name.to_owned(),
-            thousands(of(|f| f.per_second)),
-            ms(of(|f| f.p50_us)),
-            ms(of(|f| f.p99_us)),
-        ]
-    }
-
-    /// The median of a figure, relative to the same round of a peer.
-    fn ratio(&self, peer: &Self, value: fn(&LoadMeasurement) -> f64) -> f64 {
-        let rounds = self.rounds.iter().zip(&peer.rounds);
-        median(rounds.map(|(ours, peer)| value(ours) / value(peer)))
-    }
-}
-
 fn measure() {
     print_title("whoami: forward-auth checks, compared with oauth2-proxy and Express");
     let scratch = ScratchDir::new("whoami");
@@ -135,7 +91,7 @@ fn measure() {
     ];
     let node = Node::with(&scratch.path("node"), &settings);
     let mut contenders = vec![Contender::new("node", node.address, node_users(&node))];
-    let oauth2_proxy = Oauth2Proxy::start(&scratch.path("oauth2-proxy"));
+    let oauth2_proxy = Oauth2Proxy::start(&scratch.path("oauth2-proxy"), &[]);
     match &oauth2_proxy {
         Some(proxy) => {
             let user = load_user(proxy.address, "/oauth2/auth", &proxy.sign_in());
@@ -156,20 +112,7 @@ fn measure() {
         None if redis.is_none() => println!("{}", redis::MISSING),
         None => println!("{}", script::MISSING),
     }
-    let count = contenders.len();
-    for round in 0..kit::rounds(ROUNDS) {
-        // another one begins each time, because the first run can affect the next
-        for place in 0..count {
-            let contender = &mut contenders[(round + place) % count];
-            let measurement = contender.load.run();
-            contender.rounds.push(measurement);
-        }
-    }
-    let mut table = Table::new(&["checks", "per second", "p50", "p99"]);
-    for contender in &contenders {
-        table.row(contender.row());
-    }
-    table.print();
+    contender::compare("checks", &mut contenders);
     let [ours, peers @ ..] = contenders.as_slice() else {
         return;
     };

@@ -9,7 +9,9 @@
 
 pub mod child;
 pub mod cluster;
+pub mod contender;
 pub mod etcd;
+pub mod example_proxy;
 pub mod figures;
 pub mod fill;
 pub mod load;

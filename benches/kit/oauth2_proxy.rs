@@ -26,7 +26,7 @@ pub struct Oauth2Proxy {
 
 impl Oauth2Proxy {
     /// Starts it in `dir`, without log lines for requests; `None` if it is not installed.
-    pub fn start(dir: &Path) -> Option<Self> {
+    pub fn start(dir: &Path, flags: &[&str]) -> Option<Self> {
         std::fs::create_dir_all(dir).expect("create a directory");
         let passwords = dir.join("passwords");
         std::fs::write(&passwords, PASSWORD_FILE).expect("write the password file");
@@ -39,6 +39,7 @@ impl Oauth2Proxy {
             .args(["--cookie-secure=false", "--set-xauthrequest"])
             .args(["--reverse-proxy", "--request-logging=false"])
             .args(["--auth-logging=false", "--standard-logging=false"])
+            .args(flags)
             .arg("--htpasswd-file")
             .arg(&passwords)
             .stdin(Stdio::null())
