@@ -1,6 +1,6 @@
 //! Proxies: forward-auth with real nginx and Caddy in front of real services. `balancers` puts
 //! proxies in front of three nodes, and `domains` shares a sign-in between root domains. `agents` runs
-//! MCP clients.
+//! MCP clients. `built_in` has Sojourn's own proxy.
 //!
 //! The proxies run with the files in `cluster/examples`, in which the tests change only addresses
 //! and paths. The services are an echo server, WSGI, PHP and Node, because each reads headers
@@ -8,6 +8,7 @@
 
 mod agents;
 mod balancers;
+mod built_in;
 mod credentials;
 mod domains;
 mod front;

@@ -78,13 +78,15 @@ fn allow_agents(setup: &NodeSetup) {
     ]);
 }
 
-async fn check_clients(proxy: ExampleProxy) {
+/// `None` is the built-in proxy.
+async fn check_clients(proxy: Option<ExampleProxy>) {
     let documents = DocumentServer::start().await;
     let front = TestFront::start().await;
     let setups = [(); 3].map(|()| {
         place()
             .with("SOJOURN_PUBLIC_URL", &front.url)
             .with("SOJOURN_OUTBOUND_CA_FILE", documents.ca_file())
+            .with("SOJOURN_PROXY_NETWORKS", "127.0.0.1")
     });
     let service = free_address();
     let _server = Script::start(clients::command(&format!(
@@ -104,11 +106,24 @@ async fn check_clients(proxy: ExampleProxy) {
         TcpStream::connect(&service).is_ok()
     });
     let sojourn = front.url.replace("http://localhost", "127.0.0.1");
-    let proxy = proxy.start(&sojourn, &service, &["127.0.0.1"]);
-    let url = format!("{}/mcp", proxy.url);
+    let proxy = proxy.map(|proxy| proxy.start(&sojourn, &service, &["127.0.0.1"]));
+    let origin = match &proxy {
+        Some(proxy) => proxy.url.clone(),
+        None => {
+            // a follower, which outlives the leader
+            let follower = setups.iter().position(|it| !leads(it));
+            let follower = follower.expect("find a follower");
+            let origin = nodes[follower].url.clone();
+            let upstream = format!("apps.tools.upstream=http://{service}");
+            let url = format!("apps.tools.url={origin}");
+            setups[follower].done(&["settings", "set", &url, &upstream]);
+            origin
+        }
+    };
+    let url = format!("{origin}/mcp");
 
     let path = "/.well-known/oauth-protected-resource/mcp";
-    let metadata = body(TestBrowser::at(&proxy.url).get(path).await).await;
+    let metadata = body(TestBrowser::at(&origin).get(path).await).await;
     assert_eq!(metadata["resource"], url);
 
     let mut agents = Vec::new();
@@ -147,13 +162,15 @@ async fn check_clients(proxy: ExampleProxy) {
         );
     }
 
-    let mut ada = ada.at_url(&nodes[0].url);
+    // the built-in proxy has taken the host 127.0.0.1
+    let pages_of = |node: &NodeProcess| node.url.replace("127.0.0.1", "localhost");
+    let mut ada = ada.at_url(&pages_of(&nodes[0]));
     for path in revocation_paths(&mut ada).await {
         ada.form(&path, &[]).await;
     }
     // with Ada's cookie, the other node catches up before it answers
     assert!(
-        revocation_paths(&mut ada.at_url(&nodes[1].url))
+        revocation_paths(&mut ada.at_url(&pages_of(&nodes[1])))
             .await
             .is_empty()
     );
@@ -170,19 +187,25 @@ async fn check_clients(proxy: ExampleProxy) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs reverse proxies and real clients (.ci/run)"]
 async fn mcp_clients_work_behind_nginx() {
-    check_clients(ExampleProxy::Nginx).await;
+    check_clients(Some(ExampleProxy::Nginx)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs Caddy and real clients (tests/all)"]
 async fn mcp_clients_work_behind_caddy() {
-    check_clients(ExampleProxy::Caddy).await;
+    check_clients(Some(ExampleProxy::Caddy)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs Traefik (tests/all)"]
 async fn mcp_clients_work_behind_traefik() {
-    check_clients(ExampleProxy::Traefik).await;
+    check_clients(Some(ExampleProxy::Traefik)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs real clients (tests/all)"]
+async fn mcp_clients_work_behind_the_built_in_proxy() {
+    check_clients(None).await;
 }
 
 /// The memory that the node has allocated and used, without the pages of its program.

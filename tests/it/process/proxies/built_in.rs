@@ -1,0 +1,195 @@
+//! Built-in: Sojourn's own proxy as a process, with `sojourn doctor`, Chromium and large bodies.
+
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
+use tokio::io::{AsyncReadExt as _, copy, repeat, sink};
+
+use super::super::cluster::{free_address, place};
+use crate::browser::SUBMIT;
+use crate::browser::chromium::Chromium;
+use crate::harness::{PASSWORD, eventually};
+use crate::program::{NodeProcess, NodeSetup};
+use crate::proxy::wire::{ManualService, Wire};
+
+const PUBLIC: &str = "[[access]]\nhost = \"127.0.0.1\"\npublic = true\n";
+
+/// Starts a node whose proxy serves `host`. Returns the app's URL, too.
+fn start(
+    setup: NodeSetup,
+    host: &str,
+    upstream: &str,
+    rules: &str,
+) -> (NodeSetup, NodeProcess, String) {
+    let address = free_address();
+    let url = format!("http://{}", address.replace("127.0.0.1", host));
+    let setup = setup
+        .with("SOJOURN_WEB_LISTEN", &address)
+        .with("SOJOURN_WEB_TRUSTED_PROXIES", "")
+        .with("SOJOURN_PROXY_NETWORKS", "127.0.0.1");
+    let file = format!("[apps.app]\nurl = \"{url}\"\nupstream = \"{upstream}\"\n{rules}");
+    std::fs::write(setup.file("sojourn.toml"), file).expect("write the file");
+    let node = setup.start();
+    (setup, node, url)
+}
+
+async fn begin(url: &str, method: &str, length: u64) -> Wire {
+    let mut client = Wire::connect(url).await;
+    let head =
+        format!("{method} / HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: {length}\r\n\r\n");
+    client.write(head).await;
+    client
+}
+
+#[test]
+fn doctor_accepts_the_built_in_proxy() {
+    let address = free_address();
+    let (setup, _node, url) = start(place(), "127.0.0.1", &format!("http://{address}"), PUBLIC);
+    let report = setup.done(&["doctor", &url, "--upstream", &address]);
+    for part in [
+        "Remote_User",
+        "X-Original-URL",
+        "can serve other domains",
+        "saw 127.0.0.1",
+    ] {
+        assert!(report.contains(part), "{report}");
+    }
+    assert!(
+        !report.contains("GOT THROUGH") && !report.contains("not seen"),
+        "{report}"
+    );
+}
+
+#[tokio::test]
+async fn apps_get_half_of_the_connections() {
+    let service = ManualService::start().await;
+    // this leaves 64 connections for HTTP
+    let setup = place().inside(&["/bin/sh", "-c", "ulimit -n 256 && exec \"$@\"", "sh"]);
+    let (_setup, node, url) = start(setup, "127.0.0.1", &service.url, PUBLIC);
+    let mut open = Vec::new();
+    for _ in 0..32 {
+        open.push((begin(&url, "GET", 0).await, service.request().await));
+    }
+    assert_eq!(begin(&url, "GET", 0).await.head().await.subject(), "503");
+    let probe = node.visitor().request(reqwest::Method::GET, "/readyz");
+    let response = probe.header("host", "localhost").send().await;
+    assert_eq!(response.expect("send the request").status(), 200);
+}
+
+/// The most memory that the node has had.
+fn peak_kib(node: &NodeProcess) -> u64 {
+    let status = std::fs::read_to_string(format!("/proc/{}/status", node.id()));
+    let status = status.expect("read the status of the process");
+    let line = status.lines().find_map(|it| it.strip_prefix("VmHWM:"));
+    let kib = line.and_then(|it| it.split_whitespace().next()?.parse().ok());
+    kib.expect("read the size")
+}
+
+/// Sends `length` bytes to a reader that begins only after the sender was stuck.
+async fn pour(from: &mut Wire, to: &mut Wire, length: u64) {
+    let mut zeros = tokio::io::BufReader::with_capacity(1 << 18, repeat(0).take(length));
+    let mut sending = std::pin::pin!(tokio::io::copy_buf(&mut zeros, &mut from.0));
+    let stuck = tokio::time::timeout(Duration::from_secs(2), &mut sending).await;
+    assert!(stuck.is_err(), "the proxy took the body without a reader");
+    let (mut body, mut sink) = ((&mut to.0).take(length), sink());
+    let (sent, received) = tokio::join!(sending, copy(&mut body, &mut sink));
+    assert_eq!((sent.ok(), received.ok()), (Some(length), Some(length)));
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn large_bodies_and_slow_readers_leave_memory_flat() {
+    let service = ManualService::start().await;
+    let (_setup, node, url) = start(place(), "127.0.0.1", &service.url, PUBLIC);
+    let (upload, download) = (2 << 30, 256 << 20);
+    let mut client = begin(&url, "PUT", upload).await;
+    let (mut upstream, _) = service.request().await;
+    let before = peak_kib(&node);
+    pour(&mut client, &mut upstream, upload).await;
+    upstream
+        .write(format!(
+            "HTTP/1.1 200 OK\r\nContent-Length: {download}\r\n\r\n"
+        ))
+        .await;
+    assert_eq!(client.head().await.subject(), "200");
+    pour(&mut upstream, &mut client, download).await;
+    let growth = peak_kib(&node) - before;
+    println!("memory grew by {growth} KiB");
+    assert!(growth < 16 << 10, "memory grew by {growth} KiB");
+}
+
+const PAGE: &str = "<link rel=icon href=data:,><p id=state>connecting</p><script>\
+    const socket = new WebSocket(`ws://${location.host}/live`);\
+    socket.onmessage = (event) => { state.textContent = event.data; };\
+    socket.onclose = () => { state.textContent = 'closed'; };</script>";
+
+/// Serves the page, or greets the user on a WebSocket (RFC 6455, section 4.2.2) and keeps it open.
+async fn serve_page_or_socket(mut wire: Wire) {
+    let Some(head) = wire.try_head().await else {
+        return;
+    };
+    let response = match head.values("sec-websocket-key").pop() {
+        Some(key) => {
+            let key = format!("{key}258EAFA5-E914-47DA-95CA-C5AB0DC85B11");
+            let accept = BASE64_STANDARD.encode(digest(&SHA1_FOR_LEGACY_USE_ONLY, key.as_bytes()));
+            let upgrade = "HTTP/1.1 101 Switching\r\nConnection: Upgrade\r\nUpgrade: websocket";
+            let email = head.values("remote-email").concat();
+            let head = format!("{upgrade}\r\nSec-WebSocket-Accept: {accept}\r\n\r\n");
+            [
+                head.as_bytes(),
+                &[0x81, email.len() as u8],
+                email.as_bytes(),
+            ]
+            .concat()
+        }
+        None => {
+            let head = "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Type: text/html";
+            format!("{head}\r\nContent-Length: {}\r\n\r\n{PAGE}", PAGE.len()).into_bytes()
+        }
+    };
+    wire.write(response).await;
+    wire.rest().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Chromium (.ci/run)"]
+async fn websocket_in_chromium_closes_after_sign_out() {
+    let ada = "ada@example.com";
+    let service = ManualService::start().await;
+    let (setup, node, url) = start(place(), "app.localhost", &service.url, "");
+    tokio::spawn(async move {
+        loop {
+            tokio::spawn(serve_page_or_socket(service.accept().await));
+        }
+    });
+    let added = setup.run_with(
+        &["user", "add", ada, "--password-stdin"],
+        PASSWORD.as_bytes(),
+    );
+    assert_eq!(added.status, 0, "{}", added.err);
+    let chromium = Chromium::start().await;
+    let browser = chromium.browser_with_example_hosts(&node.url).await;
+    browser.open_url(&url).await;
+    browser.fill("#signin-email", ada).await;
+    browser.fill("#signin-password", PASSWORD).await;
+    browser.press(SUBMIT).await;
+    if browser.count("a[href*='app.localhost']").await > 0 {
+        // declines the offer of a passkey
+        browser.press("a[href*='app.localhost']").await;
+    }
+    eventually("the socket greets", async || {
+        browser.text("#state").await == ada
+    })
+    .await;
+    setup.done(&["session", "revoke", "--user", ada]);
+    let is_closed = async {
+        while browser.text("#state").await != "closed" {
+            tokio::time::sleep(Duration::from_millis(250)).await;
+        }
+    };
+    let closed = tokio::time::timeout(crate::program::PATIENCE, is_closed).await;
+    closed.expect("wait for the next check");
+    browser.close().await;
+}
