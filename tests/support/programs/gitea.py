@@ -1,17 +1,23 @@
-"""Gitea, behind nginx and as an app of OpenID Connect. Each person must get an account under their user name."""
+"""Gitea, behind nginx and the built-in proxy, and as an app of OpenID Connect.
 
+Each person must get an account under their user name.
+"""
+
+import os
 import re
 import shutil
 
 import settings
 from browser import Browser
 from checks import expect, expect_equal, expect_page
-from node import PEOPLE, Node
+from node import ADA, PEOPLE, Node
 from proxies import start_nginx
 
 VERSION = "1.25.5"
 BEHIND_NGINX = "Gitea behind nginx"
 BY_OPENID = "Gitea with OIDC"
+BEHIND_SOJOURN = "Gitea behind the built-in proxy"
+PUSHED_BYTES = 200 << 20
 
 # Gitea joins these sections with those of the same name in the manual's settings
 SELF_CONTAINED = """
@@ -37,6 +43,7 @@ def check_behind_nginx_and_by_openid(stage, checks):
     node = Node(stage, [nginx_port], settings.block(BEHIND_NGINX, "toml"))
     _check_behind_nginx(stage, checks, node, Gitea(stage, "gitea-behind-nginx", binary, commands), nginx_port)
     _check_by_openid(checks, node, Gitea(stage, "gitea-by-openid", binary, commands))
+    _check_behind_sojourn(stage, checks, node, Gitea(stage, "gitea-behind-sojourn", binary, commands))
 
 
 def _check_behind_nginx(stage, checks, node, gitea, nginx_port):
@@ -52,6 +59,36 @@ def _check_behind_nginx(stage, checks, node, gitea, nginx_port):
             expect_page(page, f"{url}/user/settings")
             expect_equal(_signed_in_as(page), person.username)
     _check_accounts(checks, BEHIND_NGINX, gitea)
+
+
+def _check_behind_sojourn(stage, checks, node, gitea):
+    # the node's own pages are on the host localhost
+    url = f"http://{node.address}"
+    replacements = {"https://app.example.com": url, "9000": gitea.port}
+    push_to_create = "\n[repository]\nENABLE_PUSH_CREATE_USER = true\n"
+    gitea.configure(settings.substitute(settings.block(BEHIND_NGINX, "ini"), replacements) + push_to_create)
+    gitea.start()
+    node.run("app", "add", "git", "--url", url, "--upstream", f"http://127.0.0.1:{gitea.port}")
+    node.run("settings", "allow", "127.0.0.1", "--everyone", "--keys")
+
+    with checks.that(f"{BEHIND_SOJOURN}: {ADA.email} enters as {ADA.username}"):
+        page = node.sign_in(Browser(), f"{url}/user/settings", ADA)
+        expect_page(page, f"{url}/user/settings")
+        expect_equal(_signed_in_as(page), ADA.username)
+
+    with checks.that(f"{BEHIND_SOJOURN}: Git pushes and clones {PUSHED_BYTES >> 20} MiB with a key"):
+        key = node.run("token", "add", ADA.email, "--name", "git", "--only", "127.0.0.1")
+        remote = f"http://ada:{key}@{node.address}/{ADA.username}/large.git"
+        home = stage.home("git")
+        home.write(".gitconfig", f"[user]\nname = Ada\nemail = {ADA.email}\n[core]\ncompression = 0\n")
+        content = os.urandom(PUSHED_BYTES)
+        (home.folder / "large").write_bytes(content)
+        home.run("git", "init", "--initial-branch=main")
+        home.run("git", "add", "large")
+        home.run("git", "commit", "--message=large")
+        home.run("git", "push", remote, "main")
+        home.run("git", "clone", "--branch=main", remote, "clone")
+        expect((home.folder / "clone/large").read_bytes() == content, "the clone has another file")
 
 
 def _check_by_openid(checks, node, gitea):

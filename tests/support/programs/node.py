@@ -40,6 +40,7 @@ class Node:
             public_url = "{self.url}"
             cluster.listen = ""
             metrics.listen = ""
+            proxy.networks = ["127.0.0.1"]
             {web_settings}
             listen = "{self.address}"
             trusted_proxies = ["127.0.0.1"]
@@ -48,6 +49,10 @@ class Node:
         )
         self._home.start(self._binary, "serve", until=lambda: Browser().send(f"{self.url}/readyz").status == 200)
         self._import_people()
+
+    def run(self, *arguments):
+        """Runs a command of `sojourn`, and returns its output."""
+        return self._home.run(self._binary, *arguments).strip()
 
     def add_app(self, arguments):
         """Runs `sojourn app add`, and returns the client secret."""
