@@ -10,16 +10,19 @@ use sojourn_base::hex;
 use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{AppRecord, OauthClient};
 
+/// What is stored about an app like any other setting.
+const ORDINARY_VALUES: [Member; 5] = [
+    Member::AppTitle,
+    Member::AppDescription,
+    Member::AppUrl,
+    Member::AppUpstream,
+    Member::AppLogo,
+];
+
 /// Whether an app's record has this value.
 pub fn is_in_app_record(key: &ValueKey) -> bool {
-    let is_profile = |it| {
-        matches!(
-            it,
-            Member::AppTitle | Member::AppDescription | Member::AppUrl | Member::AppLogo
-        )
-    };
     key.member()
-        .is_some_and(|it| it.place() == Collection::Apps && !is_profile(it))
+        .is_some_and(|it| it.place() == Collection::Apps && !ORDINARY_VALUES.contains(&it))
 }
 
 /// Replaces the values of an app by those of its record.
