@@ -96,6 +96,10 @@ async fn lost_group_or_upstream_closes_a_websocket() {
     let (node, ada) = site(&service.url).await;
     let mut for_staff = Socket::open(&node, &ada, &service, "/live").await;
     let mut public = Socket::open(&node, &ada, &service, "/open").await;
+    node.done(&["user", "groups", ADA, "staff", "brewers"])
+        .await;
+    skip_timers(30).await;
+    public.expect_open().await;
     node.done(&["user", "groups", ADA, "brewers"]).await;
     skip_timers(30).await;
     for_staff.expect_closed().await;

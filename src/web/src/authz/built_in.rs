@@ -13,7 +13,7 @@ use sojourn_identity::access::AccessDecision;
 use super::check::{Check, Occasion};
 use super::dialect::ProxyDialect;
 use super::doctor_log::MARK;
-use super::identity_headers::USER;
+use super::identity_headers::{GROUPS, USER};
 use super::original_request::{FORWARDED_URI, OriginalRequest};
 use super::proxy_headers::AmbiguousRequest;
 use super::verdict::Verdict;
@@ -43,6 +43,27 @@ pub(crate) struct Admitted {
     at: Millis,
     /// `None` if the upstream was told of no user.
     remote_user: Option<HeaderValue>,
+    remote_groups: Option<HeaderValue>,
+}
+
+impl Admitted {
+    pub fn is_anonymous(&self) -> bool {
+        self.remote_user.is_none()
+    }
+
+    /// Whether these identity headers name the same user, with all groups that the upstream was told of.
+    fn is_confirmed_by(&self, headers: &HeaderMap) -> bool {
+        let is_member = |told| list_groups(headers.get(GROUPS)).any(|group| group == told);
+        headers.get(USER) == self.remote_user.as_ref()
+            && list_groups(self.remote_groups.as_ref()).all(is_member)
+    }
+}
+
+fn list_groups(header: Option<&HeaderValue>) -> impl Iterator<Item = &[u8]> {
+    let names = header.map_or(&[][..], HeaderValue::as_bytes);
+    names
+        .split(|byte| *byte == b',')
+        .filter(|it| !it.is_empty())
 }
 
 impl ProxiedRequest {
@@ -69,8 +90,12 @@ impl ProxiedRequest {
             return Ok(Admission::Answered(response));
         }
         let headers = response.into_parts().0.headers;
-        let remote_user = headers.get(USER).filter(|it| !it.is_empty()).cloned();
-        Ok(Admission::Allowed(headers, Admitted { at, remote_user }))
+        let admitted = Admitted {
+            at,
+            remote_user: headers.get(USER).filter(|it| !it.is_empty()).cloned(),
+            remote_groups: headers.get(GROUPS).cloned(),
+        };
+        Ok(Admission::Allowed(headers, admitted))
     }
 
     /// Whether the request would still pass, and as the user whom the upstream was told of. Records
@@ -87,13 +112,13 @@ impl ProxiedRequest {
         };
         let sender = credentials::identify(&check).await?;
         let verdict = Verdict::reach(&check, sender).await?;
-        let Some(remote_user) = &admitted.remote_user else {
+        if admitted.is_anonymous() {
             return Ok(verdict.passes());
-        };
+        }
         let mut headers = HeaderMap::new();
         let identity_headers = &context.settings.identity_headers;
         identity_headers.insert(&mut headers, verdict.sender.user(), check.dialect);
-        Ok(verdict.decision == AccessDecision::Pass && headers.get(USER) == Some(remote_user))
+        Ok(verdict.decision == AccessDecision::Pass && admitted.is_confirmed_by(&headers))
     }
 
     fn prepare_check<'a>(

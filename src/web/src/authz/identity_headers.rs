@@ -24,9 +24,10 @@ const HEADER_NAMES: [HeaderName; 4] = [
     USER,
     HeaderName::from_static("remote-email"),
     HeaderName::from_static("remote-name"),
-    HeaderName::from_static("remote-groups"),
+    GROUPS,
 ];
 pub(super) const USER: HeaderName = HeaderName::from_static("remote-user");
+pub(super) const GROUPS: HeaderName = HeaderName::from_static("remote-groups");
 
 /// The equivalent headers of oauth2-proxy. It has none for the person's name.
 const OAUTH2_HEADER_NAMES: [HeaderName; 4] = [
