@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use arc_swap::{ArcSwap, Guard};
-use sojourn_base::config::{Config, MfaPolicy, SettingsProblem};
+use sojourn_base::config::{Config, MfaPolicy, ProxyRoute, SettingsProblem};
 use sojourn_base::random;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{Key, State, User, format};
@@ -77,6 +77,13 @@ impl LiveConfig {
     /// The settings in effect on this node.
     pub fn snapshot(&self) -> Arc<Config> {
         self.load().config.clone()
+    }
+
+    /// Whether the app with this name is behind the built-in proxy, with this host and upstream.
+    pub fn has_route(&self, app: &str, route: &ProxyRoute) -> bool {
+        let apps = &self.load().apps;
+        let found = apps.binary_search_by_key(&app, |it| it.name.as_str());
+        found.is_ok_and(|at| apps[at].route.as_ref() == Some(route))
     }
 
     pub(crate) fn session_key(&self, sid: &str) -> Key {

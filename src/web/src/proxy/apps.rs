@@ -11,7 +11,7 @@ use std::time::Duration;
 use hyper::http::uri::Authority;
 use hyper::{StatusCode, header};
 use metrics::Counter;
-use sojourn_base::config::Config;
+use sojourn_base::config::{Config, ProxyRoute};
 use sojourn_base::limits::proxy::{CONNECTIONS_SHARE_PERCENT, REQUESTS_PER_APP_MAX};
 use sojourn_base::logging::LogLimit;
 use sojourn_http::HttpLimits;
@@ -19,6 +19,7 @@ use sojourn_http::upstream::{Connector, Upstream};
 use sojourn_identity::access::parse_host;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use crate::WebContext;
 use crate::server::metrics::{PROXY_REQUESTS, STATUS_CLASSES, install_recorder, status_class};
 
 /// How often the failures of one app are logged.
@@ -32,6 +33,7 @@ pub(crate) struct ProxiedAppSettings {
     pub title: String,
     /// As access rules name it.
     pub host: String,
+    route: ProxyRoute,
     connector: Connector,
 }
 
@@ -43,6 +45,7 @@ impl ProxiedAppSettings {
                 name: app.name.clone(),
                 title: title.unwrap_or(&app.name).clone(),
                 host: parse_host(route.origin.host())?.into_owned(),
+                route: route.clone(),
                 connector: Connector::new(config, &route.upstream),
             })
         });
@@ -68,6 +71,14 @@ impl ProxiedApp {
     pub(super) fn reserve(&self) -> Option<RequestPermits> {
         let own = self.own_permits.clone().try_acquire_owned().ok()?;
         Some([own, self.node_permits.clone().try_acquire_owned().ok()?])
+    }
+
+    /// Whether the app still has this host and upstream. Ask after an access check: a host that has lost
+    /// its app may have lost its rules too, and be open to every user.
+    pub(super) fn is_current(&self, context: &WebContext) -> bool {
+        // the table of apps is replaced later than the rules
+        let config = &context.identity.config;
+        config.has_route(&self.settings.name, &self.settings.route)
     }
 
     pub(super) fn count_response(&self, status: StatusCode) {
@@ -132,12 +143,6 @@ impl ProxiedApps {
             return None;
         }
         requested_hosts(request).find_map(|host| self.by_host.get(&*host))
-    }
-
-    /// Whether the host of `app` still leads to the same upstream.
-    pub(super) fn has_route_of(&self, app: &ProxiedApp) -> bool {
-        let current = self.by_host.get(&app.settings.host);
-        current.is_some_and(|it| it.settings.connector.origin() == app.settings.connector.origin())
     }
 }
 

@@ -144,6 +144,9 @@ async fn admit(
     }
     let admission = timeout(limits::REQUEST_TIMEOUT, request.admit(context)).await;
     let error = match admission {
+        Ok(Ok(Admission::Allowed(..))) if !app.is_current(context) => {
+            Error::Unavailable("the settings of the app have just changed".into())
+        }
         Ok(Ok(Admission::Allowed(identity, admitted))) => return Ok((identity, admitted)),
         Ok(Ok(Admission::Answered(response))) => return Err(response),
         Ok(Err(error)) => error,

@@ -25,13 +25,9 @@ impl Access for Visit {
     fn is_still_allowed(self: Arc<Self>) -> BoxFuture<'static, bool> {
         Box::pin(async move {
             let context = self.connection.context();
-            // a host that has lost its app may have lost its rules too, and be open to every user
-            if !context.proxied_apps.has_route_of(&self.app) {
-                return false;
-            }
             let recheck = self.request.recheck(&context, &self.admitted);
             let outcome = timeout(limits::REQUEST_TIMEOUT, recheck).await;
-            matches!(outcome, Ok(Ok(true)))
+            matches!(outcome, Ok(Ok(true))) && self.app.is_current(&context)
         })
     }
 }
