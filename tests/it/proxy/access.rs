@@ -94,6 +94,23 @@ async fn own_pages_never_answer_on_a_proxied_host() {
     assert!(service.take().is_empty());
 }
 
+/// That proxy would take the upstream's 200 for a permission.
+#[tokio::test]
+async fn checks_of_an_outer_proxy_are_refused() {
+    let service = EchoService::start().await;
+    let (_node, ada) = site_with(&service.url, &[("web.trusted_proxies", "127.0.0.1")]).await;
+    for request in [
+        get(&ada, "/api/authz/ext-authz/admin"),
+        get(&ada, "/api/authz/forward-auth").header("x-forwarded-uri", "/admin"),
+        get(&ada, "/oauth2/auth").header("x-original-uri", "/admin"),
+        get(&ada, "/api/verify").header("x-original-url", "http://wiki.example.com/admin"),
+    ] {
+        assert_eq!(status(request).await, 403);
+    }
+    assert!(service.take().is_empty());
+    assert_eq!(status(get(&ada, "/oauth2/auth")).await, 200);
+}
+
 #[tokio::test]
 async fn service_gets_the_identity_but_no_credentials() {
     let service = EchoService::start().await;

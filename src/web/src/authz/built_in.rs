@@ -14,7 +14,7 @@ use super::check::{Check, Occasion};
 use super::dialect::ProxyDialect;
 use super::doctor_log::MARK;
 use super::identity_headers::{GROUPS, USER};
-use super::original_request::{FORWARDED_URI, OriginalRequest};
+use super::original_request::{FORWARDED_URI, ORIGINAL_URI, ORIGINAL_URL, OriginalRequest};
 use super::proxy_headers::AmbiguousRequest;
 use super::verdict::Verdict;
 use super::{answer, answer_check, credentials, guest_cookies, other_domains};
@@ -119,6 +119,16 @@ impl ProxiedRequest {
         let identity_headers = &context.settings.identity_headers;
         identity_headers.insert(&mut headers, verdict.sender.user(), check.dialect);
         Ok(verdict.decision == AccessDecision::Pass && admitted.is_confirmed_by(&headers))
+    }
+
+    /// Whether a request to a path of forward auth may be about another request. Services have paths such
+    /// as `/oauth2/auth`, too, but these get no such headers.
+    pub fn may_describe_another(&self) -> bool {
+        let has_header = |name| self.head.headers.contains_key(name);
+        self.head.path.starts_with("/api/authz/")
+            || [FORWARDED_URI, ORIGINAL_URI, ORIGINAL_URL]
+                .iter()
+                .any(has_header)
     }
 
     fn prepare_check<'a>(

@@ -16,8 +16,8 @@ use super::proxy_headers::{AmbiguousRequest, normalize_scheme, read_single_heade
 use crate::app_try::TRY_MARK;
 use crate::{Request, WebSettings};
 
-const ORIGINAL_URL: HeaderName = HeaderName::from_static("x-original-url");
-const ORIGINAL_URI: HeaderName = HeaderName::from_static("x-original-uri");
+pub(super) const ORIGINAL_URL: HeaderName = HeaderName::from_static("x-original-url");
+pub(super) const ORIGINAL_URI: HeaderName = HeaderName::from_static("x-original-uri");
 pub(super) const ORIGINAL_METHOD: HeaderName = HeaderName::from_static("x-original-method");
 pub(super) const FORWARDED_URI: HeaderName = HeaderName::from_static("x-forwarded-uri");
 pub(crate) const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");

@@ -68,7 +68,8 @@ async fn check_and_forward(
         is_websocket,
     };
     let context = connection.context();
-    let admission = match malformed {
+    let problem = malformed.or_else(|| refuse_forward_auth(&connection, &request));
+    let admission = match problem {
         Some(problem) => Err(problem.to_json()),
         None => admit(&context, app, &request).await,
     };
@@ -131,6 +132,17 @@ fn check_form(request: &RawHttpRequest) -> Result<(), ProblemDetails> {
     }
     let detail = "The request must name its host in one Host header, which agrees with its target.";
     Err(ProblemDetails::new(StatusCode::BAD_REQUEST, detail))
+}
+
+/// Envoy, Caddy and nginx may send their access checks with the app's host. They would take a 200 of the
+/// upstream for a permission. Sojourn cannot answer either, because the app's scripts could ask, too.
+fn refuse_forward_auth(
+    connection: &ConnectionContext,
+    request: &ProxiedRequest,
+) -> Option<ProblemDetails> {
+    let is_check = connection.is_for_auth_check(&request.head) && request.may_describe_another();
+    let detail = "This host is behind the built-in proxy. Hint for the operator: remove forward auth                   from the proxy in front, or remove the app's upstream.";
+    is_check.then(|| ProblemDetails::new(StatusCode::FORBIDDEN, detail))
 }
 
 /// The identity headers of a request that may pass, or else the response to it.
