@@ -1,7 +1,7 @@
 //! Failures: upstreams that are refused, down, silent or overloaded.
 
 use futures_util::FutureExt as _;
-use sojourn_base::limits::proxy::REQUESTS_PER_APP_MAX;
+use sojourn_base::limits::proxy::{ANONYMOUS_REQUESTS_PER_ADDRESS_MAX, REQUESTS_PER_APP_MAX};
 
 use super::*;
 use crate::harness::free_address;
@@ -111,6 +111,23 @@ async fn slow_upstream_blocks_neither_sign_in_nor_other_apps() {
     let (client, (mut upstream, _)) = open.pop().expect("find a request");
     drop(client);
     upstream.rest().await;
+    let _client = begin(&node, &ada, "GET /next", "").await;
+    assert_eq!(service.request().await.1.subject(), "/next");
+}
+
+#[tokio::test]
+async fn stranger_cannot_take_all_requests_of_an_app() {
+    // also raises the limit of open files
+    free_address();
+    let service = ManualService::start().await;
+    let (node, ada) = site(&service.url).await;
+    let stranger = node.visitor();
+    let mut open = Vec::new();
+    for _ in 0..ANONYMOUS_REQUESTS_PER_ADDRESS_MAX {
+        let client = begin(&node, &stranger, "GET /open", "").await;
+        open.push((client, service.request().await));
+    }
+    assert_eq!(status(get(&stranger, "/open")).await, 503);
     let _client = begin(&node, &ada, "GET /next", "").await;
     assert_eq!(service.request().await.1.subject(), "/next");
 }

@@ -10,6 +10,8 @@ pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(300);
 /// Most open requests for one app, so that a slow upstream leaves room for the others.
 pub const REQUESTS_PER_APP_MAX: usize = 1_000;
+/// Most of these that one IP address may have without a sign-in, so that a stranger cannot take them all.
+pub const ANONYMOUS_REQUESTS_PER_ADDRESS_MAX: usize = REQUESTS_PER_APP_MAX / 4;
 /// The share of a node's connection limit that the requests for all apps may use. The rest keeps
 /// sign-in working.
 pub const CONNECTIONS_SHARE_PERCENT: usize = 50;

@@ -5,6 +5,7 @@
 
 use std::borrow::Cow;
 use std::collections::HashMap;
+use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -12,7 +13,10 @@ use hyper::http::uri::Authority;
 use hyper::{StatusCode, header};
 use metrics::Counter;
 use sojourn_base::config::{Config, ProxyRoute};
-use sojourn_base::limits::proxy::{CONNECTIONS_SHARE_PERCENT, REQUESTS_PER_APP_MAX};
+use sojourn_base::limits::proxy::{
+    ANONYMOUS_REQUESTS_PER_ADDRESS_MAX, CONNECTIONS_SHARE_PERCENT, REQUESTS_PER_APP_MAX,
+};
+use sojourn_base::listen::{AddressPermit, PerAddressLimit};
 use sojourn_base::logging::LogLimit;
 use sojourn_http::HttpLimits;
 use sojourn_http::upstream::{Connector, Upstream};
@@ -57,20 +61,51 @@ pub(crate) struct ProxiedApp {
     pub(super) settings: ProxiedAppSettings,
     pub(super) upstream: Upstream,
     pub(super) failure_log_limit: LogLimit,
-    own_permits: Arc<Semaphore>,
+    limits: AppLimits,
     /// Shared by all apps.
     node_permits: Arc<Semaphore>,
     responses_by_class: [OnceLock<Counter>; STATUS_CLASSES.len()],
 }
 
-/// Counts as an open request, for its app and for the node.
-pub(super) type RequestPermits = [OwnedSemaphorePermit; 2];
+#[derive(Clone)]
+struct AppLimits {
+    requests: Arc<Semaphore>,
+    anonymous_requests: Arc<PerAddressLimit>,
+}
+
+impl Default for AppLimits {
+    fn default() -> Self {
+        let hint = "if it is a proxy, add it to web.trusted_proxies";
+        Self {
+            requests: Arc::new(Semaphore::new(REQUESTS_PER_APP_MAX)),
+            anonymous_requests: PerAddressLimit::new(
+                ANONYMOUS_REQUESTS_PER_ADDRESS_MAX,
+                Vec::new(),
+                hint,
+            ),
+        }
+    }
+}
+
+/// An open request holds these against the limits.
+pub(super) struct RequestPermits {
+    _of_address: Option<AddressPermit>,
+    _of_app: OwnedSemaphorePermit,
+    _of_node: OwnedSemaphorePermit,
+}
 
 impl ProxiedApp {
-    /// `None` if the app or the node has too many open requests.
-    pub(super) fn reserve(&self) -> Option<RequestPermits> {
-        let own = self.own_permits.clone().try_acquire_owned().ok()?;
-        Some([own, self.node_permits.clone().try_acquire_owned().ok()?])
+    /// `None` if the app or the node has too many open requests, or the `stranger` at this IP address.
+    pub(super) fn reserve(&self, stranger: Option<IpAddr>) -> Option<RequestPermits> {
+        let of_address = match stranger {
+            Some(address) => Some(self.limits.anonymous_requests.acquire(address)?),
+            None => None,
+        };
+        Some(RequestPermits {
+            _of_address: of_address,
+            _of_app: self.limits.requests.clone().try_acquire_owned().ok()?,
+            _of_node: self.node_permits.clone().try_acquire_owned().ok()?,
+        })
     }
 
     /// Whether the app still has this host and upstream. Ask after an access check: a host that has lost
@@ -117,15 +152,12 @@ impl ProxiedApps {
     /// The table of these apps, with the limits of this one.
     pub fn with_settings(&self, apps: &[ProxiedAppSettings]) -> Self {
         let by_host = apps.iter().map(|settings| {
-            let own_permits = match self.by_host.get(&settings.host) {
-                Some(earlier) => earlier.own_permits.clone(),
-                None => Arc::new(Semaphore::new(REQUESTS_PER_APP_MAX)),
-            };
+            let earlier = self.by_host.get(&settings.host);
             let app = ProxiedApp {
                 settings: settings.clone(),
                 upstream: Upstream::new(settings.connector.clone()),
                 failure_log_limit: LogLimit::new(FAILURE_LOG_INTERVAL),
-                own_permits,
+                limits: earlier.map(|it| it.limits.clone()).unwrap_or_default(),
                 node_permits: self.node_permits.clone(),
                 responses_by_class: Default::default(),
             };

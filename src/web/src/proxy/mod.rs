@@ -73,11 +73,16 @@ async fn check_and_forward(
         Some(problem) => Err(problem.to_json()),
         None => admit(&context, app, &request).await,
     };
-    let permitted = admission.and_then(|admission| match app.reserve() {
-        Some(permits) => Ok((admission, permits)),
-        None => Err(Failure::Busy.report(&context, app, &request.head)),
+    let permitted = admission.and_then(|(identity, admitted)| {
+        let stranger = admitted
+            .is_anonymous()
+            .then_some(request.head.client_address);
+        match app.reserve(stranger) {
+            Some(permits) => Ok((identity, admitted, permits)),
+            None => Err(Failure::Busy.report(&context, app, &request.head)),
+        }
     });
-    let ((identity, admitted), permits) = match permitted {
+    let (identity, admitted, permits) = match permitted {
         Ok(permitted) => permitted,
         Err(answer) => {
             Box::pin(discard_body(&request.head, raw_request.into_body())).await;
