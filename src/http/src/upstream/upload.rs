@@ -49,7 +49,7 @@ pub(super) fn prepare(request: Request<Incoming>) -> (Request<Upload>, UploadPro
         Some(length) => _ = headers.insert(header::CONTENT_LENGTH, length.into()),
         None => _ = headers.insert(header::TRANSFER_ENCODING, CHUNKED),
     }
-    if has_body && matches!(head.method, Method::GET | Method::HEAD) {
+    if has_body && !expects_body {
         // a server that ignores this body would take it for the next request
         headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
     }
