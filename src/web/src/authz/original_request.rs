@@ -14,6 +14,7 @@ use super::dialect::ProxyDialect;
 use super::doctor_log::MARK;
 use super::proxy_headers::{AmbiguousRequest, normalize_scheme, read_single_header, split_url};
 use crate::app_try::TRY_MARK;
+use crate::server::request::FORWARDED_PROTO;
 use crate::{Request, WebSettings};
 
 pub(super) const ORIGINAL_URL: HeaderName = HeaderName::from_static("x-original-url");
@@ -21,7 +22,6 @@ pub(super) const ORIGINAL_URI: HeaderName = HeaderName::from_static("x-original-
 pub(super) const ORIGINAL_METHOD: HeaderName = HeaderName::from_static("x-original-method");
 pub(super) const FORWARDED_URI: HeaderName = HeaderName::from_static("x-forwarded-uri");
 pub(crate) const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
-pub(crate) const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 const FORWARDED_METHOD: HeaderName = HeaderName::from_static("x-forwarded-method");
 
 /// The original request.

@@ -8,9 +8,9 @@ use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
 
 use crate::authz::built_in::is_own_cookie;
 use crate::authz::client_headers::is_spelling_of;
-use crate::authz::original_request::{FORWARDED_HOST, FORWARDED_PROTO};
+use crate::authz::original_request::FORWARDED_HOST;
 use crate::authz::secrets::has_own_token;
-use crate::server::request::FORWARDED_FOR;
+use crate::server::request::{FORWARDED_FOR, FORWARDED_PROTO};
 use crate::{Request, WebSettings};
 
 /// These concern only one connection (RFC 9110, section 7.6.1). Trailers are dropped.

@@ -59,7 +59,12 @@ async fn check_and_forward(
     let is_websocket = asks_for_websocket(&raw_request);
     server::normalize_target(&mut raw_request);
     let Some(head) = connection.take_head(&mut raw_request) else {
-        return connection.reject_oversized_head().map(complete_body);
+        let mut refusal = connection.reject_oversized_head();
+        // only the app may decide this for its host
+        refusal
+            .headers_mut()
+            .remove(header::STRICT_TRANSPORT_SECURITY);
+        return refusal.map(complete_body);
     };
     let target = raw_request.uri().path_and_query().cloned();
     let request = ProxiedRequest {

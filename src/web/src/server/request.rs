@@ -33,7 +33,7 @@ const USER_AGENT_CHARS_MAX: usize = 256;
 /// Fields that are checkboxes in forms and booleans in JSON.
 const CHECKBOX_FIELDS: [&str; 1] = ["remember"];
 pub(crate) const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
-const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
+pub(crate) const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 /// Maximum number of entries that are read.
 const HOPS_MAX: usize = 32;
