@@ -135,7 +135,8 @@ pub(super) fn compare_pages<'a>(
             .all(|it| it.name == earlier.name || !it.sites().contains(&site))
     };
     let takes_all_paths = old.host() != new.host() && was_alone();
-    if earlier.is_client() && !takes_all_paths {
+    let is_proxied = app.route.is_some();
+    if earlier.is_client() && !takes_all_paths && !is_proxied {
         return Vec::new();
     }
     let (mut paths, mut methods) = (BTreeSet::new(), BTreeSet::from([OTHER_METHOD]));
@@ -171,7 +172,8 @@ pub(super) fn compare_pages<'a>(
             &after.rules,
         ));
     }
-    if app.wanted.is_some() || app.is_client() || earlier.is_client() {
+    let is_guarded_by_sign_in = (app.is_client() || earlier.is_client()) && !is_proxied;
+    if app.wanted.is_some() || is_guarded_by_sign_in {
         let start = before.rules.rule_on(old).audience();
         comparisons.retain(|it| start.exceeds(&it.before) && it.before != Audience::nobody());
     }

@@ -127,10 +127,17 @@ impl<'a> Expansion<'a> {
         site.map(Target::from)
     }
 
+    /// Whether a rule of the app's own can replace that for this host. The built-in proxy reads only the latter.
+    fn can_do_without(&self, app: &AppConfig, site: &Site) -> bool {
+        let proxied = app.route.as_ref().map(|route| route.origin.host());
+        let is_proxied = matches!(site, Site::Host(host) if proxied == Some(host.as_str()));
+        self.own_target(app).is_some() && !is_proxied
+    }
+
     /// Whether the rule for this host is about this app only.
     fn is_identified_by(&self, app: &AppConfig, site: &Site) -> bool {
         self.tenants.get(site) == Some(&1)
-            && !(site.is_loopback() && self.own_target(app).is_some())
+            && !(site.is_loopback() && self.can_do_without(app, site))
     }
 
     /// Copies the rules of an app's old host to each new one that has none. Public rules and
@@ -161,7 +168,7 @@ impl<'a> Expansion<'a> {
             }
             // a client can get a rule of its own instead, and the rest of the host stays closed
             let limit =
-                policy_of_site(site, self.values).filter(|_| self.own_target(app).is_some());
+                policy_of_site(site, self.values).filter(|_| self.can_do_without(app, site));
             let opens_host = |rule: &AccessRule| {
                 let is_wider = |limit: &Policy| {
                     Audience::from(&rule.policy.people()).exceeds(&(&limit.people()).into())
@@ -221,7 +228,7 @@ impl<'a> Expansion<'a> {
                         .policy_at(&target)
                         .is_some_and(|it| it.people() != *wanted);
             let is_alone = self.is_identified_by(app, &site);
-            if can_have_own && (is_taken || !is_alone) {
+            if self.can_do_without(app, &site) && (is_taken || !is_alone) {
                 is_complete &= !is_newcomer;
             } else if is_taken {
                 let message = text!("refusal-app-shared-host", host = site.to_string());

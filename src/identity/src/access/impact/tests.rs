@@ -436,6 +436,24 @@ fn new_upstream_reports_who_can_reach_it() {
 }
 
 #[test]
+fn proxied_client_never_relies_on_its_own_rule() {
+    let wiki = json!({
+        "url": "https://a.org",
+        "upstream": "http://10.0.0.5",
+        "callbacks": ["https://a.org/back"],
+        "groups": ["staff"],
+    });
+    let mut world = World::with(json!({"apps.wiki": wiki, "access.b.org": {"groups": ["all"]}}));
+    let moved = json!({"apps.wiki.url": "https://b.org"});
+    let with_groups = json!({"apps.wiki.url": "https://b.org", "apps.wiki.groups": ["staff"]});
+    for change in [moved, with_groups] {
+        assert!(world.try_change(change.clone()).is_err(), "{change}");
+    }
+    world.change(json!({"apps.wiki.url": "https://c.org"}));
+    assert_eq!(world.rule("c.org"), json!({"groups": ["staff"]}));
+}
+
+#[test]
 fn shared_upstream_reports_gains_at_other_app() {
     let mut world = World::with(json!({
         "apps.wiki": {"url": "https://a.org", "upstream": "http://127.0.0.1:81", "groups": ["staff"]},
