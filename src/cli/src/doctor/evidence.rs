@@ -202,6 +202,10 @@ impl ProbeEvidence<'_> {
                 ProbeOutcome::GotThrough("to the service, without a sign-in check".into())
             }
             0 => ProbeOutcome::Stopped("the proxy closed the connection".into()),
+            // the built-in proxy leaves all other hosts to these pages
+            303 if self.upstream.is_some() && response.text.contains("location: /login") => {
+                ProbeOutcome::Stopped("Sojourn's own pages answered".into())
+            }
             // the proxy may have asked a node on another machine
             301..=303 | 307 | 308 | 401 | 403 => {
                 ProbeOutcome::Unseen("the proxy did not ask the node on this machine".into())
