@@ -37,7 +37,9 @@ const FOR_DEVELOPERS: &[&str] = &[
     "src/web/src/authz/referral.rs",
     "src/web/src/authz/original_request.rs",
     "src/web/src/authz/proxy_headers.rs",
-    // `settings check`
+    "src/web/src/proxy/",
+    // `certificate renew` and `settings check`
+    "src/identity/src/certificates/mod.rs",
     "src/identity/src/settings/explain.rs",
     "src/identity/src/settings/explain_credentials.rs",
     // the audit log

@@ -177,7 +177,7 @@ mod tests {
             "Request refused"
         );
         assert_eq!(
-            english(&default_texts(StatusCode::BAD_GATEWAY).0),
+            english(&default_texts(StatusCode::INSUFFICIENT_STORAGE).0),
             "Server error"
         );
     }

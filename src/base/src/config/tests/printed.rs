@@ -19,7 +19,7 @@ fn every_setting_is_printed_with_meaning_and_default() {
     # attributes = {}
     # user groups: [groups.NAME] with description, members (default: {})
     # groups = {}
-    # apps: [apps.NAME] with title, description, url, logo, and groups (who has access); for OIDC: callbacks, logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens; for the Redis port: prefixes, may_sign_in, share; for both: secret or secret_file (default: {})
+    # apps: [apps.NAME] with title, description, url, logo, and groups (who has access); for the built-in proxy: upstream; for OIDC: callbacks, logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens; for the Redis port: prefixes, may_sign_in, share; for both: secret or secret_file (default: {})
     # apps = {}
     # your own wording for single texts of pages and emails: [texts.NAME] with a key for each language, such as en or de; NAME is the id of the text (default: {})
     # texts = {}
@@ -35,10 +35,26 @@ fn every_setting_is_printed_with_meaning_and_default() {
     tls_cert = ""
     # PEM file with the private key of the certificate (default: "")
     tls_key = ""
+    # whether the HTTP port uses TLS with certificates that the cluster obtains by ACME, in place of tls_cert and tls_key (default: false)
+    acme = false
+    # listen address that redirects plain HTTP to HTTPS, usually on port 80; empty: off (default: "")
+    redirect_listen = ""
     # session demo page; auto: at /demo if public_url is on localhost, and at / until the first app; true: also at /demo on other hosts; false: off (default: "auto")
     demo = "auto"
     # what services behind a reverse proxy receive in the Remote-User header; username falls back to the id for users without a user name (default: "id")
     remote_user = "id"
+
+    [acme]
+    # whether you accept the terms of service of the certificate authority; web.acme needs it (default: false)
+    accept_terms = false
+    # email address at which the certificate authority can contact you (default: "")
+    email = ""
+    # URL of the ACME directory of the certificate authority; by default, Let's Encrypt (default: "https://acme-v02.api.letsencrypt.org/directory")
+    directory = "https://acme-v02.api.letsencrypt.org/directory"
+
+    [proxy]
+    # networks in which the upstreams of apps may be; empty: the built-in reverse proxy is off (default: [])
+    networks = []
 
     [cluster]
     # listen address for traffic between nodes; empty: off, for a single node (default: "127.0.0.1:3001")
