@@ -90,6 +90,12 @@ impl AppConfig {
             .collect()
     }
 
+    /// Whether the built-in proxy serves it at this site. That reads only the rules of the host.
+    pub fn is_proxied_at(&self, site: &Site) -> bool {
+        let proxied = self.route.as_ref().map(|route| route.origin.host());
+        matches!(site, Site::Host(host) if proxied == Some(host.as_str()))
+    }
+
     /// A rule with its `groups` for each of its hosts. The cluster knows more: which other apps are there,
     /// and which wildcard rules these would outrank.
     pub fn implied_rules(&self) -> impl Iterator<Item = AccessRule> {

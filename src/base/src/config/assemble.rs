@@ -140,10 +140,10 @@ pub(super) fn read_rules_of_file(
     let is_shared =
         |rule: &AccessRule| sites.iter().filter(|it| **it == rule.target.site).count() > 1;
     for app in apps {
-        rules.extend(
-            app.implied_rules()
-                .filter(|rule| !(app.is_client() && is_shared(rule))),
-        );
+        let is_needed = |rule: &AccessRule| {
+            !app.is_client() || !is_shared(rule) || app.is_proxied_at(&rule.target.site)
+        };
+        rules.extend(app.implied_rules().filter(is_needed));
     }
     // otherwise their numbers would be wrong
     if problems.len() == problems_before {

@@ -126,3 +126,14 @@ fn certificates_are_for_a_hundred_dns_names() {
     );
     assert!(warned.contains("10.0.0.9\" has no DNS name"), "{warned}");
 }
+
+#[test]
+fn proxied_client_keeps_the_rule_of_a_shared_host() {
+    let client =
+        |name| format!("[apps.{name}]\ncallbacks = ['https://a.example/{name}']\npublic = true\n");
+    let wiki = "url = 'https://a.example'\nupstream = 'http://10.0.0.5'\ngroups = ['staff']\n";
+    let file = [&client("wiki"), wiki, &client("shop")].concat();
+    let rules = settings_fixture(&file).load().access;
+    let groups = rules.iter().flat_map(|rule| rule.policy.groups());
+    assert_eq!(Vec::from_iter(groups), ["staff"]);
+}

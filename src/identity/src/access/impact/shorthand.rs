@@ -127,11 +127,9 @@ impl<'a> Expansion<'a> {
         site.map(Target::from)
     }
 
-    /// Whether a rule of the app's own can replace that for this host. The built-in proxy reads only the latter.
+    /// Whether a rule of the app's own can replace that for this host.
     fn can_do_without(&self, app: &AppConfig, site: &Site) -> bool {
-        let proxied = app.route.as_ref().map(|route| route.origin.host());
-        let is_proxied = matches!(site, Site::Host(host) if proxied == Some(host.as_str()));
-        self.own_target(app).is_some() && !is_proxied
+        self.own_target(app).is_some() && !app.is_proxied_at(site)
     }
 
     /// Whether the rule for this host is about this app only.
