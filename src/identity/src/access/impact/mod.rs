@@ -132,6 +132,7 @@ fn assess_rules(
             }
             _ => {}
         }
+        upstreams::check_own_rule(app, &before, &after)?;
     }
     let changed = list_rules(&keys).chain(list_rules(&added)).collect();
     let mut report = report::compare(&before, &after, &changed);

@@ -454,6 +454,35 @@ fn proxied_client_never_relies_on_its_own_rule() {
 }
 
 #[test]
+fn host_of_a_proxied_client_is_as_strict_as_its_own_rule() {
+    let mut world = World::with(json!({
+        "apps.wiki": {"url": "https://a.org", "callbacks": ["https://a.org/back"]},
+        "access.app:wiki": {"groups": ["staff"], "factor": 2},
+    }));
+    let with_upstream =
+        |rule: Json| json!({"apps.wiki.upstream": "http://10.0.0.5", "access.a.org": rule});
+    for rule in [
+        Json::Null,
+        json!({"groups": ["staff"]}),
+        json!({"factor": 2}),
+    ] {
+        let refused = world.try_change(with_upstream(rule.clone()));
+        assert!(refused.is_err(), "{rule}");
+    }
+    world.clone().change(with_upstream(json!({"public": true})));
+    world.change(with_upstream(
+        json!({"groups": ["staff"], "factor": 2, "keys": true}),
+    ));
+    for change in [
+        json!({"access.a.org": null}),
+        json!({"access.app:wiki": {"groups": ["ops"], "factor": 2}}),
+    ] {
+        assert!(world.try_change(change.clone()).is_err(), "{change}");
+    }
+    world.change(json!({"apps.wiki.groups": ["ops"]}));
+}
+
+#[test]
 fn shared_upstream_reports_gains_at_other_app() {
     let mut world = World::with(json!({
         "apps.wiki": {"url": "https://a.org", "upstream": "http://127.0.0.1:81", "groups": ["staff"]},

@@ -5,10 +5,12 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_base::config::{AppConfig, Origin, ProxyRoute, is_at_or_below};
+use sojourn_base::config::{AppConfig, Origin, ProxyRoute, Site, is_at_or_below};
+use sojourn_base::error::{Error, Result};
 
 use super::Snapshot;
 use super::comparison::{AccessChange, OTHER_METHOD, UPSTREAM_PREFIX};
+use super::conditions::with_conditions_of;
 use crate::access::{AccessTarget, Audience};
 
 /// Who may send a method to a path at the host of an app, if that is more people than before.
@@ -53,6 +55,46 @@ pub(super) fn compare<'a>(before: &'a Snapshot<'a>, after: &'a Snapshot<'a>) -> 
         }
     }
     changes
+}
+
+/// Refuses a change after which an OIDC client's own rule would only seem to protect its upstream.
+pub(super) fn check_own_rule(
+    app: &AppConfig,
+    before: &Snapshot<'_>,
+    after: &Snapshot<'_>,
+) -> Result<()> {
+    let Some(host) = find_laxer_host(app, after) else {
+        return Ok(());
+    };
+    let earlier = before.app(&app.name);
+    if earlier.and_then(|it| find_laxer_host(it, before)) == Some(host) {
+        return Ok(());
+    }
+    let name = &app.name;
+    let message = format!(
+        "the built-in proxy reads only the rule for {host}, which would admit more than the rule \
+         app:{name}\nhint: give the rule for {host} the same groups and conditions, or make it public \
+         if the app's own sign-in protects all its pages"
+    );
+    Err(Error::Invalid {
+        field: "upstream",
+        message: message.into(),
+    })
+}
+
+/// The proxied host of an app, if its start page lacks a restriction of the app's own rule. A public one
+/// leaves the sign-in to the app.
+fn find_laxer_host<'a>(app: &'a AppConfig, snapshot: &Snapshot<'_>) -> Option<&'a str> {
+    let host = app.route.as_ref()?.origin.host();
+    let own = snapshot
+        .values
+        .policy_at(&Site::of_app(&app.name)?.into())?;
+    let admitted = audience_at(snapshot, host, "", OTHER_METHOD);
+    let options = admitted.options()?;
+    let lacks_conditions = with_conditions_of(options.clone(), &own.options()) != options;
+    let admits_others = admitted.people().exceeds(&Audience::from(&own.people()));
+    let is_guarded = !admitted.to_view().public && admitted != Audience::nobody();
+    (is_guarded && (admits_others || lacks_conditions)).then_some(host)
 }
 
 /// Probes the host of `route` at each path and method that a rule for one of the `hosts` names.
