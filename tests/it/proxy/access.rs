@@ -78,7 +78,7 @@ async fn own_pages_never_answer_on_a_proxied_host() {
     let service = EchoService::start().await;
     let (_node, ada) = site(&service.url).await;
     let (_off, other_ada) = site_with(&service.url, &[("proxy.networks", "")]).await;
-    let paths = "/login /healthz /api/v1/session /api/authz/forward-auth /.well-known/oauth-protected-resource";
+    let paths = "/login /healthz /api/v1/session /api/verify /.well-known/oauth-protected-resource";
     for path in paths.split(' ') {
         for host in [WIKI, "WIKI.example.com.:8443"] {
             let request =
@@ -98,7 +98,7 @@ async fn own_pages_never_answer_on_a_proxied_host() {
 #[tokio::test]
 async fn checks_of_an_outer_proxy_are_refused() {
     let service = EchoService::start().await;
-    let (_node, ada) = site_with(&service.url, &[("web.trusted_proxies", "127.0.0.1")]).await;
+    let (_node, ada) = site(&service.url).await;
     for request in [
         get(&ada, "/api/authz/ext-authz/admin"),
         get(&ada, "/api/authz/forward-auth").header("x-forwarded-uri", "/admin"),

@@ -121,8 +121,8 @@ impl ProxiedRequest {
         Ok(verdict.decision == AccessDecision::Pass && admitted.is_confirmed_by(&headers))
     }
 
-    /// Whether a request to a path of forward auth may be about another request. Services have paths such
-    /// as `/oauth2/auth`, too, but these get no such headers.
+    /// Whether the request may be a proxy's question about another one. Services have paths such as
+    /// `/oauth2/auth`, too, but these get no such headers.
     pub fn may_describe_another(&self) -> bool {
         let has_header = |name| self.head.headers.contains_key(name);
         self.head.path.starts_with("/api/authz/")

@@ -150,8 +150,9 @@ fn refuse_forward_auth(
     connection: &ConnectionContext,
     request: &ProxiedRequest,
 ) -> Option<ProblemDetails> {
-    let is_check = connection.is_for_auth_check(&request.head) && request.may_describe_another();
-    let detail = "This host is behind the built-in proxy. Hint for the operator: remove forward auth                   from the proxy in front, or remove the app's upstream.";
+    let is_check = request.may_describe_another() && connection.is_for_auth_check(&request.head);
+    let detail = "This host is behind the built-in proxy. Hint for the operator: remove forward auth \
+                  from the proxy in front, or remove the app's upstream.";
     is_check.then(|| ProblemDetails::new(StatusCode::FORBIDDEN, detail))
 }
 

@@ -358,14 +358,12 @@ impl ConnectionContext {
         .await
     }
 
-    /// Whether a trusted proxy sends the request, to a path of forward auth.
+    /// Whether the request has a path of forward auth.
     pub(crate) fn is_for_auth_check(&self, request: &Request) -> bool {
-        let trusted = &self.context().settings.trusted_proxies;
-        request::is_trusted_proxy(request.peer_address, trusted)
-            && matches!(
-                self.server.routes.find(&request.method, &request.path),
-                RouteMatch::Endpoint(endpoint, _) if endpoint.route.kind == RouteKind::AuthCheck
-            )
+        matches!(
+            self.server.routes.find(&request.method, &request.path),
+            RouteMatch::Endpoint(endpoint, _) if endpoint.route.kind == RouteKind::AuthCheck
+        )
     }
 
     /// The response to a request with too many header lines.
