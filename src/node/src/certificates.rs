@@ -71,10 +71,16 @@ async fn do_what_is_due(certificates: &Certificates, log: &RaftLog) -> Result<()
     let Some(host) = certificates.find_due_host()? else {
         return Ok(());
     };
+    let leader = log.current_leader();
     if !does_any_node_use_acme(log).await || !log.is_leader() {
         return Ok(());
     }
-    certificates.attempt(&host).await
+    tokio::select! {
+        biased;
+        // it continues the order, and the CA lets only one node finalize it
+        () = log.wait_for_other_leader(leader) => Ok(()),
+        result = certificates.attempt(&host) => result,
+    }
 }
 
 async fn does_any_node_use_acme(log: &RaftLog) -> bool {

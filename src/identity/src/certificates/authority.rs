@@ -82,6 +82,8 @@ impl From<&Problem> for Failure {
                 "externalAccountRequired" => Some("choose another CA with acme.directory"),
                 _ => None,
             },
+            // the second: a former leader has just finalized the order
+            is_temporary: ["badNonce", "orderNotReady"].contains(&kind),
             ..Self::lasting(&format!("the CA reports: {detail} ({kind})"))
         }
     }
@@ -169,7 +171,7 @@ impl Authority {
     }
 }
 
-pub(super) fn check_url(directory: &Uri, url: &Uri) -> Result<(), Failure> {
+fn check_url(directory: &Uri, url: &Uri) -> Result<(), Failure> {
     let hosts = url.host().zip(directory.host());
     let is_own_host = hosts.is_some_and(|(host, own)| host.eq_ignore_ascii_case(own));
     if is_own_host && url.scheme_str() == Some("https") {
@@ -188,7 +190,7 @@ fn describe_refusal(status: StatusCode, body: &[u8]) -> Failure {
 }
 
 /// The header has seconds or a date (RFC 9110, section 10.2.3).
-pub(super) fn read_retry_after(headers: &HeaderMap, date: Millis) -> Option<Duration> {
+fn read_retry_after(headers: &HeaderMap, date: Millis) -> Option<Duration> {
     let text = headers.get(RETRY_AFTER)?.to_str().ok()?.trim();
     let wait = match text.parse() {
         Ok(secs) => Duration::from_secs(secs),
