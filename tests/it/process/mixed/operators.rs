@@ -94,6 +94,11 @@ const COMMANDS: &[&str] = &[
     "settings allow shared-NAME.example.org --everyone --keys --passes",
     "token add NAME@example.com --name photos --only shared-NAME.example.org",
     "pass add NAME@example.com https://shared-NAME.example.org/a --uses 2",
+    // no node has `proxy.networks` or `web.acme`, so none connects to these URLs
+    "app set NAME --url https://upstream-NAME.example.com --upstream http://127.0.0.1:8080",
+    "settings set acme.directory=https://localhost/NAME acme.email=NAME@example.com acme.accept_terms=true",
+    "certificate list",
+    "settings unset acme.accept_terms",
     "app list",
     "app rotate NAME",
     "app remove NAME",
@@ -118,6 +123,10 @@ const OTHER_COMMANDS: &[&str] = &[
     "settings confirm",
     // is `settings apply --replace --dry-run`, with status 1 for a difference
     "settings diff",
+    // only writes a file
+    "init",
+    // needs a certificate authority
+    "certificate renew",
     // need a Redis server and a proxy
     "import",
     "doctor",
