@@ -33,7 +33,7 @@ pub use cluster::{TestCluster, free_address};
 use forks::ForkWatch;
 pub use front::TestFront;
 pub use mailbox::{ReceivedMail, TestMailbox};
-pub use pebble::Pebble;
+pub use pebble::{Pebble, connect_trusting};
 
 /// The wall clock when a test starts: a Sunday in September 2026.
 pub const START: i64 = 1_790_000_000_000;

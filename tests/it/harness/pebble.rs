@@ -27,9 +27,12 @@ pub struct Pebble {
     pub directory: String,
     /// The value for `outbound.ca_file`: the certificate of Pebble's own port.
     pub ca_file: PathBuf,
+    /// The key of that certificate.
+    pub key_file: PathBuf,
     /// The root of the certificates that it issues, as PEM.
     pub root_file: PathBuf,
-    address: SocketAddr,
+    /// Of its ACME server.
+    pub address: SocketAddr,
     dns_management: SocketAddr,
     programs: Vec<Child>,
     _dir: TempDir,
@@ -74,6 +77,7 @@ impl Pebble {
         let mut pebble = Self {
             directory: format!("https://{address}/dir"),
             ca_file: file("cert.pem"),
+            key_file: file("key.pem"),
             root_file: file("root.pem"),
             address,
             dns_management,
@@ -106,11 +110,6 @@ impl Pebble {
         fs::write(&self.root_file, pem).expect("write the root");
     }
 
-    /// A connection to its ACME server.
-    pub async fn connect(&self) -> std::io::Result<TlsStream<TcpStream>> {
-        connect_trusting(&self.ca_file, self.address, "127.0.0.1").await
-    }
-
     /// Connects to a node like a browser that trusts only this CA.
     pub async fn visit(
         &self,
@@ -120,13 +119,15 @@ impl Pebble {
         connect_trusting(&self.root_file, address, host).await
     }
 
-    /// Lets a host resolve to another address of this machine.
+    /// Lets a host resolve only to this address of this machine.
     pub async fn set_address(&self, host: &str, address: &str) {
-        let request = reqwest::Client::new()
-            .post(format!("http://{}/add-a", self.dns_management))
-            .json(&json!({"host": host, "addresses": [address]}));
-        let response = request.send().await.expect("reach the DNS server");
-        assert!(response.status().is_success(), "{response:?}");
+        for action in ["clear-a", "add-a"] {
+            let request = reqwest::Client::new()
+                .post(format!("http://{}/{action}", self.dns_management))
+                .json(&json!({"host": host, "addresses": [address]}));
+            let response = request.send().await.expect("reach the DNS server");
+            assert!(response.status().is_success(), "{response:?}");
+        }
     }
 }
 
@@ -140,7 +141,8 @@ impl Drop for Pebble {
     }
 }
 
-async fn connect_trusting(
+/// Connects with TLS, and trusts only the certificate in the file `root`.
+pub async fn connect_trusting(
     root: &Path,
     address: SocketAddr,
     host: &str,

@@ -125,3 +125,56 @@ impl Renewal {
         self.is_running && self.order.is_some()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    const CA: &str = "https://ca.example/dir";
+    const HOUR: Millis = 3_600_000;
+
+    fn issued_at(now: Millis, lifetime: Millis) -> HostRecord {
+        HostRecord::default().succeeded(Issued {
+            directory: CA.to_owned(),
+            not_before: now,
+            not_after: now + lifetime,
+            received_at: now,
+            ..Issued::default()
+        })
+    }
+
+    proptest! {
+        #[test]
+        fn renewal_is_due_after_two_thirds(third in HOUR..3_000 * HOUR, epoch in -HOUR / 2..HOUR) {
+            let record = issued_at(HOUR, 3 * third);
+            prop_assert_eq!(record.due_at(CA, epoch), HOUR + 2 * third + epoch);
+            prop_assert_eq!(record.due_at("https://other.example/dir", epoch), AT_ONCE);
+        }
+
+        /// Each attempt crashes or fails, before or after its order is stored.
+        #[test]
+        fn no_history_orders_five_times_an_hour(history in prop::collection::vec((any::<bool>(), 0..3_usize), 5..40)) {
+            let mut record = issued_at(0, 3 * HOUR);
+            let mut now = 0;
+            let mut ordered_at = Vec::new();
+            for (stores_order, end) in history {
+                now = record.due_at(CA, 0).max(now);
+                record = record.begun(CA, now);
+                if record.pending_order().is_none() {
+                    ordered_at.push(now);
+                }
+                if stores_order {
+                    record = record.ordered(PendingOrder::default());
+                }
+                let failures = [Failure::temporary("down"), Failure::lasting("refused")];
+                if let Some(failure) = failures.get(end) {
+                    record = record.failed(failure, now);
+                }
+                prop_assert!(record.issued.is_some());
+            }
+            prop_assert!(ordered_at.windows(5).all(|it| it[4] - it[0] > HOUR), "{ordered_at:?}");
+        }
+    }
+}

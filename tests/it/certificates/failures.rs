@@ -1,0 +1,154 @@
+//! Failures: a CA that is down or responds wrongly, and wrong DNS records. None removes a certificate.
+
+use std::io::ErrorKind;
+use std::net::TcpListener;
+
+use serde_json::json;
+use sojourn_control::protocol::CertificateHealth;
+
+use super::relay::{ANY, DIRECTORY, DOWNLOAD, FINALIZE, Fault, NEW_ACCOUNT, NEW_ORDER};
+use super::tls_client::{is_temporary, presented};
+use super::{DAY, HOUR, ID, MINUTE, Site, WIKI};
+
+fn problem(status: u16, kind: &str, headers: &[(&str, &str)]) -> Fault {
+    let kind = format!("urn:ietf:params:acme:error:{kind}");
+    let body = json!({"type": kind, "detail": "as \u{1b}[31mtested", "status": status});
+    Fault::reply(status, headers, body.to_string())
+}
+
+fn self_signed(host: &str) -> Fault {
+    let made = rcgen::generate_simple_self_signed([host.to_owned()]);
+    Fault::reply(200, &[], made.expect("create a certificate").cert.pem())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Pebble (.ci/run)"]
+async fn stopped_ca_leaves_certificate_and_status_warns() {
+    let mut site = Site::start().await;
+    let old = site.served(ID).await;
+    site.relay.inject(ANY, Fault::Down);
+    let due_at = site.settled(ID).await.next_attempt_at;
+    site.pass_until(due_at.expect("find the next attempt"));
+    for wait in [MINUTE, 5 * MINUTE, 30 * MINUTE, 2 * HOUR, 2 * HOUR] {
+        assert_eq!(site.next_wait(ID).await, wait);
+        site.node.pass(wait);
+    }
+    let view = site.settled(ID).await;
+    assert_eq!((view.health, view.failures), (CertificateHealth::Valid, 6));
+    let error = view.last_error.as_deref().expect("find the error");
+    assert!(error.starts_with("the CA cannot be reached"), "{error}");
+    site.node.restart().await;
+    assert_eq!(site.settled(ID).await, view, "a restart ends the wait");
+    site.expect_status(&[], &[]).await;
+
+    site.node.pass(DAY);
+    site.expect_status(&[], &["certificate_renewal_fails"])
+        .await;
+    site.node.pass(14 * DAY);
+    site.expect_status(&["certificate_not_renewed"], &[]).await;
+    assert_eq!(site.settled(ID).await.health, CertificateHealth::Expiring);
+    assert_eq!(site.served(ID).await, old);
+
+    site.relay.repair();
+    site.node.pass(2 * HOUR);
+    assert_ne!(site.issued(ID).await, old);
+    site.expect_events(&["issued", "failed", "issued"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Pebble (.ci/run)"]
+async fn host_with_wrong_dns_blocks_no_other() {
+    const BLOG: &str = "blog.example.test";
+    let site = Site::start().await;
+    site.pebble.set_address(BLOG, "127.0.0.3").await;
+    site.add_app("blog", BLOG).await;
+    site.add_app("wiki", WIKI).await;
+    site.issued(WIKI).await;
+    let error = site.settled(BLOG).await.last_error;
+    let error = error.expect("find the error");
+    assert!(error.contains("hint: check all addresses"), "{error}");
+    assert!(is_temporary(&presented(site.https, BLOG).await));
+    site.expect_status(&["certificate_missing"], &[]).await;
+
+    site.pebble.set_address(BLOG, "127.0.0.1").await;
+    site.node.pass(MINUTE);
+    site.issued(BLOG).await;
+    site.expect_status(&[], &[]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Pebble (.ci/run)"]
+async fn wrong_responses_never_replace_the_certificate() {
+    let site = Site::start().await;
+    let old = site.served(ID).await;
+    let bystander = TcpListener::bind("127.0.0.1:0").expect("bind a port");
+    let port = bystander.local_addr().expect("read the address").port();
+    let directory_at = |origin: &str| {
+        let url = format!("{origin}:{port}/");
+        let urls = json!({"newNonce": url, "newAccount": url, "newOrder": url});
+        Fault::reply(200, &[], urls.to_string())
+    };
+    let page = Fault::reply(200, &[], "<html>");
+    for (path, fault, cause) in [
+        (DIRECTORY, page.clone(), "is not valid ACME"),
+        (DIRECTORY, directory_at("http://127.0.0.1"), "is not https"),
+        (DIRECTORY, directory_at("https://localhost"), "on the host"),
+        (FINALIZE, problem(400, "badCSR", &[]), "tested (badCSR)"),
+        (DOWNLOAD, page, "cannot be read"),
+        (DOWNLOAD, self_signed(WIKI), "is for another host"),
+        (DOWNLOAD, self_signed(ID), "is for another key"),
+    ] {
+        site.relay.inject(path, fault);
+        let message = site.node.refused(&["certificate", "renew", ID]).await;
+        assert!(message.contains(cause), "{cause}: {message}");
+        let stored = site.settled(ID).await.last_error;
+        assert!(stored.is_some_and(|it| !it.contains('\u{1b}')));
+        assert_eq!(site.served(ID).await, old, "{cause}");
+    }
+    bystander.set_nonblocking(true).expect("stop blocking");
+    let contact = bystander.accept().map(|(_, from)| from);
+    assert_eq!(contact.map_err(|e| e.kind()), Err(ErrorKind::WouldBlock));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Pebble (.ci/run)"]
+async fn leader_stays_within_the_rate_limits() {
+    let mut site = Site::prepare().await;
+    let limited = |secs| problem(429, "rateLimited", &[("retry-after", secs)]);
+    site.relay.inject(NEW_ORDER, limited("10800"));
+    site.node.restart().await;
+    assert_eq!(site.next_wait(ID).await, 3 * HOUR);
+    site.relay
+        .inject(NEW_ORDER, limited("18446744073709551615"));
+    site.node.pass(3 * HOUR);
+    assert_eq!(site.next_wait(ID).await, 7 * DAY);
+
+    // the CA has issued the certificate, so a second order would count twice
+    site.relay.inject(DOWNLOAD, Fault::reply(503, &[], ""));
+    site.node.pass(7 * DAY);
+    assert_eq!(site.next_wait(ID).await, 30 * MINUTE);
+    site.relay.repair();
+    site.node.pass(30 * MINUTE);
+    site.issued(ID).await;
+    assert_eq!(site.relay.count(NEW_ORDER), 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Pebble (.ci/run)"]
+async fn account_that_the_ca_lost_is_replaced() {
+    let site = Site::start().await;
+    let lost = problem(400, "accountDoesNotExist", &[]);
+    site.relay.inject(NEW_ORDER, lost);
+    let message = site.node.refused(&["certificate", "renew", ID]).await;
+    assert!(message.contains("creates a new account"), "{message}");
+    site.relay.repair();
+    site.node.pass(MINUTE);
+    site.issued(ID).await;
+    assert_eq!(site.relay.count(NEW_ACCOUNT), 2);
+
+    // a new email address needs none
+    let change = ["settings", "set", "acme.email=ops@example.com"];
+    site.node.done(&change).await;
+    site.node.done(&["certificate", "renew", ID]).await;
+    assert_eq!(site.relay.count(NEW_ACCOUNT), 2);
+}
