@@ -23,6 +23,8 @@ use sojourn_web::server::metrics::open_connections_gauge;
 
 const UPSTREAM_ROLE: &str = "upstream";
 const HOST: &str = "app.example.com";
+/// Forward auth cannot guard a host that has an upstream.
+const PROXIED_HOST: &str = "wiki.example.com";
 const BODY: &[u8] = &[b'a'; 1 << 10];
 
 fn main() {
@@ -67,10 +69,10 @@ fn run_upstream() {
 }
 
 /// A proxy at this address, and a user for each of these cookies.
-fn contender(name: &'static str, address: SocketAddr, cookies: &[String]) -> Contender {
+fn contender(name: &'static str, host: &str, address: SocketAddr, cookies: &[String]) -> Contender {
     let user = |cookie: &String| {
         let headers =
-            format!("host: {HOST}\r\nuser-agent: bench\r\naccept: */*\r\ncookie: {cookie}");
+            format!("host: {host}\r\nuser-agent: bench\r\naccept: */*\r\ncookie: {cookie}");
         let request = format!("GET /beers?page=2 HTTP/1.1\r\n{headers}\r\n\r\n");
         let (user, head) = LoadUser::of_request(address, request);
         assert!(
@@ -88,7 +90,8 @@ fn measure() {
     let mut upstream_process = BenchProcess::start(UPSTREAM_ROLE, &());
     let upstream: SocketAddr = upstream_process.receive();
     let file = scratch.path("sojourn.toml").display().to_string();
-    let app = format!("[apps.app]\nurl = \"http://{HOST}\"\nupstream = \"http://{upstream}\"\n");
+    let app =
+        format!("[apps.app]\nurl = \"http://{PROXIED_HOST}\"\nupstream = \"http://{upstream}\"\n");
     std::fs::write(&file, app).expect("write the settings");
     let settings = [
         ("SOJOURN_CONFIG", file.as_str()),
@@ -103,12 +106,17 @@ fn measure() {
         node::sign_in(node.address, &email)
     };
     let cookies: Vec<String> = (0..contender::CONNECTIONS).map(sign_in).collect();
-    let mut contenders = vec![contender("built-in proxy", node.address, &cookies)];
+    let mut contenders = vec![contender(
+        "built-in proxy",
+        PROXIED_HOST,
+        node.address,
+        &cookies,
+    )];
     let nginx = ExampleProxy::nginx(&scratch.path("nginx"), node.address, upstream);
     let caddy = ExampleProxy::caddy(&scratch.path("caddy"), node.address, upstream);
     for (name, proxy) in [("nginx", &nginx), ("Caddy", &caddy)] {
         match proxy {
-            Some(proxy) => contenders.push(contender(name, proxy.address, &cookies)),
+            Some(proxy) => contenders.push(contender(name, HOST, proxy.address, &cookies)),
             None => println!(
                 "  no {name} on the PATH\n  hint: tests/all installs it in target/servers/bin\n"
             ),
@@ -117,9 +125,12 @@ fn measure() {
     let flags = ["--upstream", &format!("http://{upstream}")];
     let oauth2_proxy = Oauth2Proxy::start(&scratch.path("oauth2-proxy"), &flags);
     match &oauth2_proxy {
-        Some(proxy) => {
-            contenders.push(contender("oauth2-proxy", proxy.address, &[proxy.sign_in()]))
-        }
+        Some(proxy) => contenders.push(contender(
+            "oauth2-proxy",
+            HOST,
+            proxy.address,
+            &[proxy.sign_in()],
+        )),
         None => println!("{}", oauth2_proxy::MISSING),
     }
     contender::compare("requests", &mut contenders);
