@@ -14,6 +14,7 @@ mod visit;
 
 use std::sync::Arc;
 
+use apps::RequestPermits;
 pub(crate) use apps::{ProxiedApp, ProxiedAppSettings, ProxiedApps, requested_hosts};
 use failure::Failure;
 use futures_util::future::BoxFuture;
@@ -74,19 +75,10 @@ async fn check_and_forward(
     };
     let context = connection.context();
     let problem = malformed.or_else(|| refuse_forward_auth(&connection, &request));
-    let admission = match problem {
+    let permitted = match problem {
         Some(problem) => Err(problem.to_json()),
         None => admit(&context, app, &request).await,
     };
-    let permitted = admission.and_then(|(identity, admitted)| {
-        let stranger = admitted
-            .is_anonymous()
-            .then_some(request.head.client_address);
-        match app.reserve(stranger) {
-            Some(permits) => Ok((identity, admitted, permits)),
-            None => Err(Failure::Busy.report(&context, app, &request.head)),
-        }
-    });
     let (identity, admitted, permits) = match permitted {
         Ok(permitted) => permitted,
         Err(answer) => {
@@ -156,26 +148,33 @@ fn refuse_forward_auth(
     is_check.then(|| ProblemDetails::new(StatusCode::FORBIDDEN, detail))
 }
 
-/// The identity headers of a request that may pass, or else the response to it.
+/// The identity headers and the permits of a request that may pass, or else the response to it.
 async fn admit(
     context: &WebContext,
     app: &ProxiedApp,
     request: &ProxiedRequest,
-) -> Result<(HeaderMap, Admitted), HttpResponse> {
-    if let Some(metadata) = answer_on_proxied_host(context, &request.head) {
+) -> Result<(HeaderMap, Admitted, RequestPermits), HttpResponse> {
+    let head = &request.head;
+    if let Some(metadata) = answer_on_proxied_host(context, head) {
         return Err(metadata);
     }
-    let admission = timeout(limits::REQUEST_TIMEOUT, request.admit(context)).await;
-    let error = match admission {
+    let unavailable = |why: &str| Failure::Check(Error::Unavailable(why.into()));
+    let failure = match timeout(limits::REQUEST_TIMEOUT, request.admit(context)).await {
         Ok(Ok(Admission::Allowed(..))) if !app.is_current(context) => {
-            Error::Unavailable("the settings of the app have just changed".into())
+            unavailable("the settings of the app have just changed")
         }
-        Ok(Ok(Admission::Allowed(identity, admitted))) => return Ok((identity, admitted)),
+        Ok(Ok(Admission::Allowed(identity, admitted))) => {
+            let stranger = admitted.is_anonymous().then_some(head.client_address);
+            match app.reserve(stranger) {
+                Some(permits) => return Ok((identity, admitted, permits)),
+                None => Failure::Busy,
+            }
+        }
         Ok(Ok(Admission::Answered(response))) => return Err(response),
-        Ok(Err(error)) => error,
-        Err(_) => Error::Unavailable("the access check takes too long".into()),
+        Ok(Err(error)) => Failure::Check(error),
+        Err(_) => unavailable("the access check takes too long"),
     };
-    Err(Failure::Check(error).report(context, app, &request.head))
+    Err(failure.report(context, app, head))
 }
 
 /// Reads the body of a refused request for a moment. Closing a connection with unread bytes resets it,
