@@ -73,6 +73,7 @@ const OWNED: &[(&str, &[&str])] = &[
     // it only creates keys: its signatures take a time that depends on the key
     ("rsa", &["identity/src/authorization/oauth/signing_keys"]),
     ("instant_acme", &["identity/src/certificates"]),
+    ("ldap3", &["identity/src/ldap/connection"]),
     ("bincode", &["store/src/state/codec"]),
     ("mlua", &["store/src/decide/redis/scripts"]),
     ("toml", &["base/src/config/settings_file"]),

@@ -159,6 +159,24 @@ groups:
           summary: "A node cannot connect to the upstream of an app, so its visitors get an error page."
           action: "`sojourn status` names the app and the cause. Start the service, or correct the upstream or proxy.networks."
 
+      - alert: SojournLdapSyncFailed
+        expr: max by (job) (sojourn_problem{kind="ldap_sync_failed"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The LDAP directory cannot be read, so people who leave keep their sessions, and directory passwords may not work."
+          action: "`sojourn status` names the cause. Fix it, then run `sojourn ldap sync`."
+
+      - alert: SojournLdapSyncHeld
+        expr: max by (job) (sojourn_problem{kind="ldap_sync_held"}) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A sync with the LDAP directory found no users, or would take access from many, so nothing is synced."
+          action: "Check the changes with `sojourn ldap sync --dry-run`. Correct the filters, or run `sojourn ldap sync --confirm`."
+
       - alert: SojournBackupFailed
         expr: max by (job) (sojourn_problem{kind="backup_failed"}) == 1
         for: 5m

@@ -81,6 +81,7 @@ signin-no-match = { $has_usernames ->
    *[false] كلمة المرور لا تتوافق مع هذا البريد الإلكتروني. تحقّق منهما، أو عيّن كلمة مرور جديدة.
 }
 signin-passkey-refused = لم يُقبل مفتاح المرور هذا. ربما أُزيل من حسابك. حاول مرة أخرى، أو سجّل الدخول بكلمة المرور.
+signin-directory-down = يتعذّر الوصول إلى دليل مؤسستك الآن. إذا كان حسابك منه، فحاول مرة أخرى لاحقًا.
 signin-passkey-unconfirmed = لم يتم تأكيد مفتاح المرور هذا بعد. سجّل الدخول بطريقة أخرى، ثم افتح الرابط في رسالة البريد الإلكتروني الخاصة به.
 signin-provider-unproved = لا يؤكد { $provider } عنوان بريدك الإلكتروني.
 signin-connect-provider = { $can_sign_up ->
@@ -434,6 +435,7 @@ security-password-disconnects = ويؤدي ذلك أيضًا إلى إلغاء �
 security-password-removes = ويؤدي ذلك أيضًا إلى إزالة ما لا يزال ينتظر التأكيد بالبريد.
 security-password-keeps = تبقى مفاتيح المرور الأخرى: أزِل أي مفتاح مرور لا تعرفه.
 security-password-current = كلمة المرور الحالية
+security-password-in-directory = كلمة مرورك هي المسجّلة في دليل مؤسستك. غيّرها هناك.
 security-password-new = كلمة المرور الجديدة
 security-password-change = تغيير كلمة المرور
 security-password-set = تعيين كلمة المرور
@@ -498,6 +500,7 @@ account-profile-save-names = حفظ الاسم
 account-profile-details = التفاصيل
 account-profile-username-hint = يمكنك تسجيل الدخول به.
 account-profile-fixed = يمكن للمسؤول تغيير هذا.
+account-profile-in-directory = يأتي اسمك وعنوان بريدك الإلكتروني من دليل مؤسستك. غيّرهما هناك.
 account-profile-save-details = حفظ التفاصيل
 
 account-email = عنوان البريد الإلكتروني
@@ -1004,6 +1007,7 @@ refusal-provider-other-user = بدأ مستخدم آخر عملية الربط �
 refusal-provider-only-way = هذا الحساب هو طريقتك الوحيدة لتسجيل الدخول. عيّن كلمة مرور أو أضف مفتاح مرور أولًا.
 refusal-provider-taken = سبق أن ربط مستخدم آخر هذا الحساب.
 refusal-providers-full = لقد ربطت حسابات كثيرة جدًا. أزِل أحدها أولًا.
+refusal-directory-account = يُدار هذا الحساب في دليل مؤسستك. لا يمكن تغيير كلمة مروره أو اسمه أو عنوان بريده الإلكتروني أو إزالته إلا هناك.
 refusal-admins-only = هذه الصفحة مخصصة للمسؤولين.
 refusal-role-lacks-permission = لا يسمح دورك بذلك. تواصل مع المسؤول.
 refusal-account-has-role = يمكن للمسؤولين فقط تعديل حساب له دور.

@@ -70,6 +70,7 @@ signin-no-match = { $has_usernames ->
    *[false] E-Mail-Adresse und Passwort passen nicht zusammen. Prüfen Sie beides oder legen Sie ein neues Passwort fest.
 }
 signin-passkey-refused = Dieser Passkey wurde nicht akzeptiert. Möglicherweise wurde er aus Ihrem Konto entfernt. Versuchen Sie es erneut oder melden Sie sich mit Ihrem Passwort an.
+signin-directory-down = Das Verzeichnis Ihrer Organisation ist gerade nicht erreichbar. Wenn Ihr Konto von dort stammt, versuchen Sie es später erneut.
 signin-passkey-unconfirmed = Dieser Passkey ist noch nicht bestätigt. Melden Sie sich auf andere Weise an und öffnen Sie dann den Link in der E-Mail zu diesem Passkey.
 signin-provider-unproved = { $provider } bestätigt Ihre E-Mail-Adresse nicht.
 signin-connect-provider = { $can_sign_up ->
@@ -419,6 +420,7 @@ security-password-disconnects = Außerdem wird die Verknüpfung mit Ihren extern
 security-password-removes = Außerdem wird entfernt, was noch nicht per E-Mail bestätigt ist.
 security-password-keeps = Ihre anderen Passkeys bleiben erhalten: Entfernen Sie alle, die Sie nicht kennen.
 security-password-current = Aktuelles Passwort
+security-password-in-directory = Es gilt Ihr Passwort aus dem Verzeichnis Ihrer Organisation. Ändern Sie es dort.
 security-password-new = Neues Passwort
 security-password-change = Passwort ändern
 security-password-set = Passwort festlegen
@@ -479,6 +481,7 @@ account-profile-save-names = Namen speichern
 account-profile-details = Angaben
 account-profile-username-hint = Sie können sich damit anmelden.
 account-profile-fixed = Ein Administrator kann das ändern.
+account-profile-in-directory = Ihr Name und Ihre E-Mail-Adresse stammen aus dem Verzeichnis Ihrer Organisation. Ändern Sie sie dort.
 account-profile-save-details = Angaben speichern
 
 account-email = E-Mail-Adresse
@@ -913,6 +916,7 @@ refusal-provider-other-user = Diese Verknüpfung wurde von einem anderen Benutze
 refusal-provider-only-way = Dieses Konto ist Ihre einzige Anmeldemethode. Legen Sie zuerst ein Passwort fest oder fügen Sie einen Passkey hinzu.
 refusal-provider-taken = Ein anderer Benutzer hat dieses Konto bereits verknüpft.
 refusal-providers-full = Sie haben zu viele Konten verknüpft. Entfernen Sie zuerst eines.
+refusal-directory-account = Dieses Konto wird im Verzeichnis Ihrer Organisation verwaltet. Passwort, Name und E-Mail-Adresse lassen sich nur dort ändern, und nur dort lässt es sich entfernen.
 refusal-admins-only = Diese Seite ist nur für Administratoren.
 refusal-role-lacks-permission = Ihre Rolle erlaubt das nicht. Wenden Sie sich an einen Administrator.
 refusal-account-has-role = Nur Administratoren können ein Konto ändern, das eine Rolle hat.

@@ -71,6 +71,7 @@ signin-no-match = { $has_usernames ->
    *[false] The email address and password don't match. Check both, or set a new password.
 }
 signin-passkey-refused = This passkey was not accepted. It may have been removed from your account. Try again, or sign in with your password.
+signin-directory-down = Your organization's directory cannot be reached right now. If your account comes from there, try again later.
 signin-passkey-unconfirmed = This passkey is not confirmed yet. Sign in another way, and then open the link in the email about it.
 signin-provider-unproved = { $provider } does not confirm your email address.
 signin-connect-provider = { $can_sign_up ->
@@ -420,6 +421,7 @@ security-password-disconnects = It also disconnects your external accounts. You 
 security-password-removes = It also removes sign-in methods that you have not yet confirmed by email.
 security-password-keeps = Your other passkeys stay: remove any that you do not know.
 security-password-current = Current password
+security-password-in-directory = Your password is the one in your organization's directory. Change it there.
 security-password-new = New password
 security-password-change = Change password
 security-password-set = Set password
@@ -480,6 +482,7 @@ account-profile-save-names = Save name
 account-profile-details = Details
 account-profile-username-hint = You can sign in with it.
 account-profile-fixed = An administrator can change this.
+account-profile-in-directory = Your name and email address come from your organization's directory. Change them there.
 account-profile-save-details = Save details
 
 account-email = Email address
@@ -962,6 +965,7 @@ refusal-provider-other-user = This connection was started by another user. Pleas
 refusal-provider-only-way = This account is your only way to sign in. Set a password or add a passkey first.
 refusal-provider-taken = Another user has already connected this account.
 refusal-providers-full = You have connected too many accounts. Remove one first.
+refusal-directory-account = This account is managed in your organization's directory. Its password, name and email address can only be changed there, and only there can it be removed.
 refusal-admins-only = This page is for administrators.
 refusal-role-lacks-permission = Your role does not allow this. Ask an admin.
 refusal-account-has-role = Only admins can change an account that has a role.

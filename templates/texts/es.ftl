@@ -70,6 +70,7 @@ signin-no-match = { $has_usernames ->
    *[false] El correo y la contraseña no coinciden. Revisa ambos o establece una contraseña nueva.
 }
 signin-passkey-refused = No se aceptó esta llave de acceso. Puede que se haya quitado de tu cuenta. Vuelve a intentarlo o inicia sesión con tu contraseña.
+signin-directory-down = No se puede acceder al directorio de tu organización en este momento. Si tu cuenta proviene de allí, inténtalo más tarde.
 signin-passkey-unconfirmed = Esta llave de acceso aún no está confirmada. Inicia sesión de otra forma y luego abre el enlace del correo que recibiste sobre ella.
 signin-provider-unproved = { $provider } no confirma tu dirección de correo.
 signin-connect-provider = { $can_sign_up ->
@@ -419,6 +420,7 @@ security-password-disconnects = También se desvincularán tus cuentas externas.
 security-password-removes = También se quitará lo que siga pendiente de confirmar por correo.
 security-password-keeps = Tus otras llaves de acceso se conservan: quita las que no reconozcas.
 security-password-current = Contraseña actual
+security-password-in-directory = Tu contraseña es la del directorio de tu organización. Cámbiala allí.
 security-password-new = Contraseña nueva
 security-password-change = Cambiar contraseña
 security-password-set = Establecer contraseña
@@ -479,6 +481,7 @@ account-profile-save-names = Guardar nombre
 account-profile-details = Datos
 account-profile-username-hint = Te sirve para iniciar sesión.
 account-profile-fixed = Un administrador puede cambiar este dato.
+account-profile-in-directory = Tu nombre y tu dirección de correo provienen del directorio de tu organización. Cámbialos allí.
 account-profile-save-details = Guardar datos
 
 account-email = Correo electrónico
@@ -913,6 +916,7 @@ refusal-provider-other-user = Otra persona inició esta vinculación. Empieza de
 refusal-provider-only-way = Esta cuenta es tu único método de inicio de sesión. Primero establece una contraseña o agrega una llave de acceso.
 refusal-provider-taken = Otra persona ya vinculó esta cuenta.
 refusal-providers-full = Tienes demasiadas cuentas vinculadas. Primero quita una.
+refusal-directory-account = Esta cuenta se administra en el directorio de tu organización. Solo allí se pueden cambiar su contraseña, su nombre y su dirección de correo, y solo allí se puede quitar.
 refusal-admins-only = Esta página es para administradores.
 refusal-role-lacks-permission = Tu rol no permite hacer esto. Consulta a un administrador.
 refusal-account-has-role = Solo los administradores pueden modificar una cuenta que tiene un rol.

@@ -70,6 +70,7 @@ signin-no-match = { $has_usernames ->
    *[false] L’adresse e-mail et le mot de passe ne correspondent pas. Vérifiez-les ou définissez un nouveau mot de passe.
 }
 signin-passkey-refused = Cette clé d’accès n’a pas été acceptée. Elle a peut-être été supprimée de votre compte. Réessayez ou connectez-vous avec votre mot de passe.
+signin-directory-down = L’annuaire de votre organisation est injoignable pour le moment. Si votre compte en provient, réessayez plus tard.
 signin-passkey-unconfirmed = Cette clé d’accès n’est pas encore confirmée. Connectez-vous d’une autre façon, puis ouvrez le lien de l’e-mail reçu à son sujet.
 signin-provider-unproved = { $provider } ne confirme pas votre adresse e-mail.
 signin-connect-provider = { $can_sign_up ->
@@ -419,6 +420,7 @@ security-password-disconnects = Cela dissocie aussi vos comptes externes. Vous p
 security-password-removes = Cela supprime aussi ce qui attend encore une confirmation par e-mail.
 security-password-keeps = Vos autres clés d’accès sont conservées : supprimez celles que vous ne reconnaissez pas.
 security-password-current = Mot de passe actuel
+security-password-in-directory = Votre mot de passe est celui de l’annuaire de votre organisation. Modifiez-le dans cet annuaire.
 security-password-new = Nouveau mot de passe
 security-password-change = Modifier le mot de passe
 security-password-set = Définir le mot de passe
@@ -479,6 +481,7 @@ account-profile-save-names = Enregistrer le nom
 account-profile-details = Informations
 account-profile-username-hint = Il vous permet de vous connecter.
 account-profile-fixed = Un administrateur peut modifier cette information.
+account-profile-in-directory = Votre nom et votre adresse e-mail proviennent de l’annuaire de votre organisation. Modifiez-les dans cet annuaire.
 account-profile-save-details = Enregistrer les informations
 
 account-email = Adresse e-mail
@@ -913,6 +916,7 @@ refusal-provider-other-user = Cette association a été lancée par une autre pe
 refusal-provider-only-way = Ce compte est votre seule méthode de connexion. Définissez d’abord un mot de passe ou ajoutez une clé d’accès.
 refusal-provider-taken = Une autre personne a déjà associé ce compte.
 refusal-providers-full = Vous avez associé trop de comptes. Supprimez-en d’abord un.
+refusal-directory-account = Ce compte est géré dans l’annuaire de votre organisation. C’est uniquement là que son mot de passe, son nom et son adresse e-mail peuvent être modifiés, et qu’il peut être supprimé.
 refusal-admins-only = Cette page est réservée aux administrateurs.
 refusal-role-lacks-permission = Votre rôle ne le permet pas. Contactez un administrateur.
 refusal-account-has-role = Seuls les administrateurs peuvent modifier un compte qui a un rôle.

@@ -70,6 +70,7 @@ signin-no-match = { $has_usernames ->
    *[false] Email e password non corrispondono. Controllale entrambe o imposta una nuova password.
 }
 signin-passkey-refused = Questa passkey non è stata accettata. Potrebbe essere stata rimossa dal tuo account. Riprova o accedi con la password.
+signin-directory-down = La directory della tua organizzazione al momento non è raggiungibile. Se il tuo account proviene da lì, riprova più tardi.
 signin-passkey-unconfirmed = Questa passkey non è ancora confermata. Accedi in un altro modo, poi apri il link nell’email che la riguarda.
 signin-provider-unproved = { $provider } non conferma il tuo indirizzo email.
 signin-connect-provider = { $can_sign_up ->
@@ -419,6 +420,7 @@ security-password-disconnects = Vengono anche scollegati i tuoi account esterni.
 security-password-removes = Viene anche rimosso ciò che attende ancora la conferma via email.
 security-password-keeps = Le altre tue passkey restano: rimuovi quelle che non riconosci.
 security-password-current = Password attuale
+security-password-in-directory = La tua password è quella della directory della tua organizzazione. Modificala lì.
 security-password-new = Nuova password
 security-password-change = Cambia password
 security-password-set = Imposta password
@@ -479,6 +481,7 @@ account-profile-save-names = Salva nome
 account-profile-details = Dati
 account-profile-username-hint = Puoi usarlo per accedere.
 account-profile-fixed = Un amministratore può modificare questo dato.
+account-profile-in-directory = Il tuo nome e il tuo indirizzo email provengono dalla directory della tua organizzazione. Modificali lì.
 account-profile-save-details = Salva dati
 
 account-email = Indirizzo email
@@ -913,6 +916,7 @@ refusal-provider-other-user = Questo collegamento è stato avviato da un’altra
 refusal-provider-only-way = Questo account è il tuo unico metodo di accesso. Prima imposta una password o aggiungi una passkey.
 refusal-provider-taken = Un’altra persona ha già collegato questo account.
 refusal-providers-full = Hai collegato troppi account. Prima rimuovine uno.
+refusal-directory-account = Questo account è gestito nella directory della tua organizzazione. Solo lì si possono modificare password, nome e indirizzo email, e solo lì può essere rimosso.
 refusal-admins-only = Questa pagina è riservata agli amministratori.
 refusal-role-lacks-permission = Il tuo ruolo non lo consente. Rivolgiti a un amministratore.
 refusal-account-has-role = Solo gli amministratori possono modificare un account che ha un ruolo.

@@ -69,6 +69,7 @@ signin-no-match = { $has_usernames ->
    *[false] メールアドレスとパスワードが一致しません。両方を確認するか、新しいパスワードを設定してください。
 }
 signin-passkey-refused = このパスキーは受け付けられませんでした。アカウントから削除された可能性があります。もう一度試すか、パスワードでログインしてください。
+signin-directory-down = 現在、組織のディレクトリに接続できません。ディレクトリのアカウントをお使いの場合は、しばらくしてからもう一度お試しください。
 signin-passkey-unconfirmed = このパスキーはまだ確認されていません。別の方法でログインしてから、このパスキーについてのメールにあるリンクを開いてください。
 signin-provider-unproved = { $provider }では、メールアドレスが確認済みになっていません。
 signin-connect-provider = { $can_sign_up ->
@@ -417,6 +418,7 @@ security-password-disconnects = 外部アカウントの連携も解除されま
 security-password-removes = メールでの確認待ちのものも削除されます。
 security-password-keeps = 他のパスキーは残ります。心当たりのないものは削除してください。
 security-password-current = 現在のパスワード
+security-password-in-directory = パスワードは組織のディレクトリのものです。変更はディレクトリで行ってください。
 security-password-new = 新しいパスワード
 security-password-change = パスワードを変更
 security-password-set = パスワードを設定
@@ -476,6 +478,7 @@ account-profile-save-names = 名前を保存
 account-profile-details = 詳細情報
 account-profile-username-hint = ログインに使えます。
 account-profile-fixed = この項目は管理者が変更できます。
+account-profile-in-directory = 名前とメールアドレスは組織のディレクトリから取得されます。変更はディレクトリで行ってください。
 account-profile-save-details = 詳細情報を保存
 
 account-email = メールアドレス
@@ -907,6 +910,7 @@ refusal-provider-other-user = この連携は別のユーザーが開始した�
 refusal-provider-only-way = このアカウントが唯一のログイン方法です。先にパスワードを設定するか、パスキーを追加してください。
 refusal-provider-taken = このアカウントは、すでに別のユーザーが連携しています。
 refusal-providers-full = 連携しているアカウントが多すぎます。先にどれかを削除してください。
+refusal-directory-account = このアカウントは組織のディレクトリで管理されています。パスワード、名前、メールアドレスの変更とアカウントの削除は、ディレクトリでのみ行えます。
 refusal-admins-only = このページは管理者用です。
 refusal-role-lacks-permission = 現在のロールでは、この操作はできません。管理者にお問い合わせください。
 refusal-account-has-role = ロールを持つアカウントを変更できるのは管理者だけです。

@@ -70,6 +70,7 @@ signin-no-match = { $has_usernames ->
    *[false] E-mailadres en wachtwoord horen niet bij elkaar. Controleer beide of stel een nieuw wachtwoord in.
 }
 signin-passkey-refused = Deze toegangssleutel is niet geaccepteerd. Misschien is hij uit je account verwijderd. Probeer het opnieuw of log in met je wachtwoord.
+signin-directory-down = De directory van je organisatie is nu niet bereikbaar. Komt je account daarvandaan, probeer het dan later opnieuw.
 signin-passkey-unconfirmed = Deze toegangssleutel is nog niet bevestigd. Log op een andere manier in en open daarna de link in de e-mail over deze toegangssleutel.
 signin-provider-unproved = { $provider } bevestigt je e-mailadres niet.
 signin-connect-provider = { $can_sign_up ->
@@ -419,6 +420,7 @@ security-password-disconnects = Ook worden je externe accounts ontkoppeld. Je ku
 security-password-removes = Ook wordt verwijderd wat nog niet per e-mail is bevestigd.
 security-password-keeps = Je andere toegangssleutels blijven behouden: verwijder elke toegangssleutel die je niet kent.
 security-password-current = Huidig wachtwoord
+security-password-in-directory = Je wachtwoord is dat uit de directory van je organisatie. Wijzig het daar.
 security-password-new = Nieuw wachtwoord
 security-password-change = Wachtwoord wijzigen
 security-password-set = Wachtwoord instellen
@@ -479,6 +481,7 @@ account-profile-save-names = Namen opslaan
 account-profile-details = Gegevens
 account-profile-username-hint = Je kunt ermee inloggen.
 account-profile-fixed = Een beheerder kan dit wijzigen.
+account-profile-in-directory = Je naam en e-mailadres komen uit de directory van je organisatie. Wijzig ze daar.
 account-profile-save-details = Gegevens opslaan
 
 account-email = E-mailadres
@@ -913,6 +916,7 @@ refusal-provider-other-user = Deze koppeling is door een andere gebruiker gestar
 refusal-provider-only-way = Dit account is je enige inlogmethode. Stel eerst een wachtwoord in of voeg een toegangssleutel toe.
 refusal-provider-taken = Een andere gebruiker heeft dit account al gekoppeld.
 refusal-providers-full = Je hebt te veel accounts gekoppeld. Verwijder er eerst een.
+refusal-directory-account = Dit account wordt beheerd in de directory van je organisatie. Alleen daar kun je het wachtwoord, de naam en het e-mailadres wijzigen of het account verwijderen.
 refusal-admins-only = Deze pagina is voor beheerders.
 refusal-role-lacks-permission = Je rol staat dit niet toe. Vraag het een beheerder.
 refusal-account-has-role = Alleen beheerders kunnen een account met een rol wijzigen.

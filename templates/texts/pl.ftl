@@ -72,6 +72,7 @@ signin-no-match = { $has_usernames ->
    *[false] Adres e-mail i hasło nie pasują do siebie. Sprawdź je lub ustaw nowe hasło.
 }
 signin-passkey-refused = Ten klucz dostępu nie został przyjęty. Być może usunięto go z Twojego konta. Spróbuj ponownie lub zaloguj się hasłem.
+signin-directory-down = Katalog Twojej organizacji jest teraz niedostępny. Jeśli Twoje konto pochodzi z niego, spróbuj ponownie później.
 signin-passkey-unconfirmed = Ten klucz dostępu nie jest jeszcze potwierdzony. Zaloguj się w inny sposób, a potem otwórz link z e-maila o tym kluczu.
 signin-provider-unproved = { $provider } nie potwierdza Twojego adresu e-mail.
 signin-connect-provider = { $can_sign_up ->
@@ -423,6 +424,7 @@ security-password-disconnects = Odłączy to także Twoje konta zewnętrzne. Pot
 security-password-removes = Usunięte zostanie też to, co czeka na potwierdzenie e-mailem.
 security-password-keeps = Twoje pozostałe klucze dostępu zostaną zachowane: usuń te, których nie rozpoznajesz.
 security-password-current = Obecne hasło
+security-password-in-directory = Obowiązuje Twoje hasło z katalogu Twojej organizacji. Zmień je tam.
 security-password-new = Nowe hasło
 security-password-change = Zmień hasło
 security-password-set = Ustaw hasło
@@ -485,6 +487,7 @@ account-profile-save-names = Zapisz imię i nazwisko
 account-profile-details = Dane
 account-profile-username-hint = Możesz się nią logować.
 account-profile-fixed = Może to zmienić administrator.
+account-profile-in-directory = Twoje imię, nazwisko i adres e-mail pochodzą z katalogu Twojej organizacji. Zmień je tam.
 account-profile-save-details = Zapisz dane
 
 account-email = Adres e-mail
@@ -927,6 +930,7 @@ refusal-provider-other-user = To łączenie kont rozpoczął inny użytkownik. Z
 refusal-provider-only-way = To konto jest Twoją jedyną metodą logowania. Najpierw ustaw hasło lub dodaj klucz dostępu.
 refusal-provider-taken = Inny użytkownik połączył już to konto.
 refusal-providers-full = Masz za dużo połączonych kont. Najpierw usuń jedno z nich.
+refusal-directory-account = Tym kontem zarządza katalog Twojej organizacji. Tylko tam można zmienić jego hasło, imię, nazwisko i adres e-mail lub je usunąć.
 refusal-admins-only = Ta strona jest dla administratorów.
 refusal-role-lacks-permission = Twoja rola na to nie pozwala. Poproś administratora.
 refusal-account-has-role = Konto, które ma rolę, mogą zmieniać tylko administratorzy.

@@ -70,6 +70,7 @@ signin-no-match = { $has_usernames ->
    *[false] O e-mail e a senha não conferem. Verifique os dois ou defina uma nova senha.
 }
 signin-passkey-refused = Esta chave de acesso não foi aceita. Ela pode ter sido removida da sua conta. Tente novamente ou entre com sua senha.
+signin-directory-down = Não é possível acessar o diretório da sua organização no momento. Se a sua conta vem de lá, tente novamente mais tarde.
 signin-passkey-unconfirmed = Esta chave de acesso ainda não foi confirmada. Entre de outra forma e depois abra o link do e-mail sobre ela.
 signin-provider-unproved = { $provider } não confirma seu endereço de e-mail.
 signin-connect-provider = { $can_sign_up ->
@@ -419,6 +420,7 @@ security-password-disconnects = Isso também desconecta suas contas externas. Vo
 security-password-removes = Isso também remove o que ainda aguarda confirmação por e-mail.
 security-password-keeps = Suas outras chaves de acesso são mantidas: remova as que você não reconhecer.
 security-password-current = Senha atual
+security-password-in-directory = Sua senha é a do diretório da sua organização. Altere-a lá.
 security-password-new = Nova senha
 security-password-change = Alterar senha
 security-password-set = Definir senha
@@ -479,6 +481,7 @@ account-profile-save-names = Salvar nome
 account-profile-details = Informações
 account-profile-username-hint = Você pode usá-lo para entrar.
 account-profile-fixed = A administração pode alterar isto.
+account-profile-in-directory = Seu nome e seu endereço de e-mail vêm do diretório da sua organização. Altere-os lá.
 account-profile-save-details = Salvar informações
 
 account-email = Endereço de e-mail
@@ -913,6 +916,7 @@ refusal-provider-other-user = Esta conexão foi iniciada por outra pessoa. Comec
 refusal-provider-only-way = Esta conta é seu único método de login. Primeiro defina uma senha ou adicione uma chave de acesso.
 refusal-provider-taken = Outra pessoa já conectou esta conta.
 refusal-providers-full = Você conectou contas demais. Primeiro remova uma.
+refusal-directory-account = Esta conta é gerenciada no diretório da sua organização. Só lá é possível alterar a senha, o nome e o endereço de e-mail, ou remover a conta.
 refusal-admins-only = Esta página é só para admins.
 refusal-role-lacks-permission = Sua função não permite isso. Fale com a administração.
 refusal-account-has-role = Só admins podem alterar uma conta que tem uma função.

@@ -70,6 +70,7 @@ signin-no-match = { $has_usernames ->
    *[false] E-posta ve şifre eşleşmiyor. İkisini de kontrol edin veya yeni bir şifre belirleyin.
 }
 signin-passkey-refused = Bu geçiş anahtarı kabul edilmedi. Hesabınızdan kaldırılmış olabilir. Tekrar deneyin veya şifrenizle oturum açın.
+signin-directory-down = Kuruluşunuzun dizinine şu anda ulaşılamıyor. Hesabınız oradan geliyorsa daha sonra tekrar deneyin.
 signin-passkey-unconfirmed = Bu geçiş anahtarı henüz doğrulanmadı. Başka bir yöntemle oturum açın, ardından ilgili e-postadaki bağlantıyı açın.
 signin-provider-unproved = { $provider }, e-posta adresinizi doğrulamıyor.
 signin-connect-provider = { $can_sign_up ->
@@ -419,6 +420,7 @@ security-password-disconnects = Harici hesaplarınızın bağlantısı da kesili
 security-password-removes = Hâlâ e-postayla doğrulanmayı bekleyen yöntemler de kaldırılır.
 security-password-keeps = Diğer geçiş anahtarlarınız korunur: tanımadıklarınızı kaldırın.
 security-password-current = Mevcut şifre
+security-password-in-directory = Şifreniz, kuruluşunuzun dizinindeki şifredir. Şifrenizi orada değiştirin.
 security-password-new = Yeni şifre
 security-password-change = Şifreyi değiştir
 security-password-set = Şifreyi belirle
@@ -479,6 +481,7 @@ account-profile-save-names = Adı kaydet
 account-profile-details = Bilgiler
 account-profile-username-hint = Bununla oturum açabilirsiniz.
 account-profile-fixed = Bunu bir yönetici değiştirebilir.
+account-profile-in-directory = Adınız ve e-posta adresiniz kuruluşunuzun dizininden gelir. Bunları orada değiştirin.
 account-profile-save-details = Bilgileri kaydet
 
 account-email = E-posta adresi
@@ -913,6 +916,7 @@ refusal-provider-other-user = Bu bağlama işlemini başka bir kullanıcı başl
 refusal-provider-only-way = Bu hesap, tek oturum açma yönteminiz. Önce bir şifre belirleyin veya geçiş anahtarı ekleyin.
 refusal-provider-taken = Bu hesabı başka bir kullanıcı zaten bağlamış.
 refusal-providers-full = Çok fazla hesap bağladınız. Önce birini kaldırın.
+refusal-directory-account = Bu hesap kuruluşunuzun dizininde yönetilir. Şifresi, adı ve e-posta adresi yalnızca orada değiştirilebilir ve hesap yalnızca oradan kaldırılabilir.
 refusal-admins-only = Bu sayfa yöneticiler içindir.
 refusal-role-lacks-permission = Rolünüz buna izin vermiyor. Bir yöneticiye başvurun.
 refusal-account-has-role = Rolü olan bir hesabı yalnızca yöneticiler değiştirebilir.

@@ -69,6 +69,7 @@ signin-no-match = { $has_usernames ->
    *[false] 邮箱与密码不匹配。请检查这两项，或设置新密码。
 }
 signin-passkey-refused = 此通行密钥未通过验证，可能已从您的账号中移除。请重试或使用密码登录。
+signin-directory-down = 目前无法连接到您所在组织的目录。如果您的账号来自该目录，请稍后重试。
 signin-passkey-unconfirmed = 此通行密钥尚未确认。请先用其他方式登录，再打开相关邮件中的链接。
 signin-provider-unproved = { $provider } 未确认您的邮箱地址。
 signin-connect-provider = { $can_sign_up ->
@@ -417,6 +418,7 @@ security-password-disconnects = 这也会解除与第三方账号的关联。之
 security-password-removes = 这也会移除仍在等待邮件确认的验证方式。
 security-password-keeps = 您的其他通行密钥会保留：请移除所有您不认识的通行密钥。
 security-password-current = 当前密码
+security-password-in-directory = 您的密码即您所在组织目录中的密码。请在该目录中更改。
 security-password-new = 新密码
 security-password-change = 更改密码
 security-password-set = 设置密码
@@ -476,6 +478,7 @@ account-profile-save-names = 保存姓名
 account-profile-details = 详细信息
 account-profile-username-hint = 可用于登录。
 account-profile-fixed = 管理员可以更改此项。
+account-profile-in-directory = 您的姓名和电子邮件地址来自您所在组织的目录。请在该目录中更改。
 account-profile-save-details = 保存详细信息
 
 account-email = 邮箱地址
@@ -907,6 +910,7 @@ refusal-provider-other-user = 此次关联是由其他用户发起的。请重�
 refusal-provider-only-way = 此账号是您唯一的登录方式。请先设置密码或添加通行密钥。
 refusal-provider-taken = 其他用户已关联此账号。
 refusal-providers-full = 您关联的账号过多。请先移除一个。
+refusal-directory-account = 此账号由您所在组织的目录管理。只能在该目录中更改其密码、姓名和电子邮件地址，或移除此账号。
 refusal-admins-only = 此页面仅供管理员使用。
 refusal-role-lacks-permission = 您的角色不允许此操作。请联系管理员。
 refusal-account-has-role = 只有管理员才能更改拥有角色的账号。

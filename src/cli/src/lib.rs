@@ -11,7 +11,7 @@
 //!    directory, so the configuration that starts a node also locates it. If no node is specified,
 //!    commands use the one that systemd runs (`installed_node`).
 //! 3. `status`, `user`, `session`, `group`, `app`, `token`, `pass`, `certificate`, `settings`,
-//!    `cluster`, `import`, `backup`
+//!    `ldap`, `cluster`, `import`, `backup`
 //!    and `healthcheck` connect to the control socket of the node and send [`ControlRequest`]s.
 //! 4. `output` prints the answer as a table or as JSON. `failure` prints an error with a hint, and
 //!    chooses the exit status.
@@ -60,6 +60,7 @@ mod group;
 mod hints;
 mod init;
 mod installed_node;
+mod ldap;
 mod output;
 mod pass;
 mod password_input;
@@ -204,6 +205,9 @@ Exit status: 0 healthy, 1 there is a problem or no node answers.")]
     /// Manage the certificates that the cluster obtains by ACME: list, renew
     #[command(subcommand, after_help = "Example:\n  sojourn certificate list")]
     Certificate(certificate::CertificateCommand),
+    /// Sync with LDAP or Active Directory, and link accounts to its entries: sync, link
+    #[command(subcommand, after_help = "Example:\n  sojourn ldap sync --dry-run")]
+    Ldap(ldap::LdapCommand),
     /// Search, export or follow the audit log: sign-ins, visits, refusals and changes
     #[command(after_help = "\
 Examples:
@@ -346,6 +350,7 @@ impl Cli {
             Some(Command::Serve(serve)) => serve::run(&common, &serve),
             Some(Command::Init(init)) => init.run(&common, out),
             Some(Command::Certificate(command)) => command.run(&common, out),
+            Some(Command::Ldap(command)) => command.run(&common, out),
             Some(Command::Status(status)) => status.run(&common, out),
             Some(Command::User(command)) => command.run(&common, out),
             Some(Command::Session(command)) => command.run(&common, out),

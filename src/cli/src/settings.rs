@@ -2,14 +2,14 @@
 //!
 //! Each change prints the earlier values and its number, by which it can be undone.
 
-use std::io::Write;
+use std::io::{IsTerminal as _, Write};
 use std::path::{Path, PathBuf};
 
 use clap::{ArgGroup, Args, Subcommand};
 use serde_json::Value as Json;
 use sojourn_base::config::{
-    Policy, SettingValues, Settings, SettingsProblem, SettingsProblems, SettingsSources, Target,
-    Value, ValueKey,
+    Policy, Setting, SettingValues, Settings, SettingsProblem, SettingsProblems, SettingsSources,
+    Target, Value, ValueKey,
 };
 use sojourn_control::SettingsRequest;
 use sojourn_control::protocol::{
@@ -18,6 +18,7 @@ use sojourn_control::protocol::{
 
 use super::access_check::CheckArgs;
 use super::change_output::{describe, describe_change, print_change, print_values};
+use super::confirmation::confirm;
 use super::output::{self, format_time, replace_control_chars};
 use super::password_input::read_secret_lines;
 use super::rule_flags::RuleFlags;
@@ -153,6 +154,9 @@ pub(super) struct ChangeOptions {
     /// Check the change and print it, but do not make it
     #[arg(long)]
     dry_run: bool,
+    /// Do not ask before the LDAP directory is removed
+    #[arg(long)]
+    yes: bool,
     /// Print JSON
     #[arg(long)]
     json: bool,
@@ -237,6 +241,7 @@ impl SettingsCommand {
             Self::Undo { number, json } => {
                 let options = ChangeOptions {
                     dry_run: false,
+                    yes: false,
                     json,
                 };
                 return options.submit(common, SettingsRequest::Undo { revision: number }, out);
@@ -261,6 +266,9 @@ impl ChangeOptions {
         request: SettingsRequest,
         out: &mut dyn Write,
     ) -> Result<(), Failure> {
+        if !self.dry_run && !self.yes {
+            confirm_directory_removal(common, &request)?;
+        }
         let change: SettingsChange = common.call_node(request)?;
         if self.json {
             output::print_json(out, &change)?;
@@ -272,6 +280,34 @@ impl ChangeOptions {
         }
         Ok(())
     }
+}
+
+/// Asks if a request would remove the directory. Nobody would notice at once: its accounts stay enabled.
+fn confirm_directory_removal(
+    common: &CommonArgs,
+    request: &SettingsRequest,
+) -> Result<(), Failure> {
+    let is_removal =
+        |(key, value): (&ValueKey, &Value)| key.setting() == Setting::Providers && value.is_unset();
+    let mut dry_run = request.clone();
+    match &mut dry_run {
+        SettingsRequest::Change(edit) if edit.values.iter().any(is_removal) => {
+            edit.is_dry_run = true
+        }
+        SettingsRequest::Apply(file) if file.replaces_all => file.is_dry_run = true,
+        _ => return Ok(()),
+    }
+    let change: SettingsChange = common.call_node(dry_run)?;
+    let mut access = change.access.iter();
+    let Some(removal) = access.find(|it| it.directory().is_some_and(|(_, place)| place.is_none()))
+    else {
+        return Ok(());
+    };
+    if std::io::stdin().is_terminal() && confirm(&format!("{removal}. Remove it?"))? {
+        return Ok(());
+    }
+    let hint = "to remove the directory, add --yes";
+    Err(Failure::because("nothing was changed", removal, hint))
 }
 
 impl SetArgs {
@@ -357,7 +393,7 @@ fn choose_file(
     })
 }
 
-fn read_file(path: &Path, replaces_all: bool) -> Result<SettingValues, Failure> {
+pub(super) fn read_file(path: &Path, replaces_all: bool) -> Result<SettingValues, Failure> {
     let settings = Settings::merge(&SettingsSources::from_process(Some(path.to_owned())))?;
     let own = settings.to_own_values()?;
     if replaces_all && !own.has_file() {

@@ -31,7 +31,7 @@ const TEMPLATES: &[(&str, &str)] = templates_in![
     // apps, access, settings and system
     "settings-parts.html", "field-parts.html", "system-parts.html", "app-list.html", "app-new.html",
     "app-page.html", "app-connect.html", "access.html", "access-rule.html", "access-consent.html",
-    "settings.html", "mail-settings.html", "settings-changes.html", "system.html",
+    "settings.html", "mail-settings.html", "settings-changes.html", "system.html", "directory.html",
 ];
 
 static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {

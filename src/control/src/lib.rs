@@ -46,8 +46,8 @@ use tokio::sync::watch;
 pub use client::{BackupProgress, ControlClient, ControlError, find_owner};
 pub use protocol::{
     ActivityRequest, AppRequest, BackupScope, CertificateRequest, ClusterRequest, ControlRequest,
-    ControlResponse, GroupRequest, NodeRequest, SessionRequest, SettingsRequest, TokenRequest,
-    UserRequest,
+    ControlResponse, GroupRequest, LdapRequest, NodeRequest, SessionRequest, SettingsRequest,
+    TokenRequest, UserRequest,
 };
 pub use server::ControlServer;
 pub use socket_path::SOCKET_NAME;

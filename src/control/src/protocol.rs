@@ -13,6 +13,7 @@ pub use sojourn_base::locale::Locale;
 pub use sojourn_identity::activity::{ActivityPage, ActivityQuery, ActivityView, CSV_HEADER};
 pub use sojourn_identity::apps::{OauthChange, OauthDetails};
 pub use sojourn_identity::keys::{GuestLinkRequest, KeyRequest};
+pub use sojourn_identity::ldap::{LdapAction, LdapReport};
 pub use sojourn_identity::passwords::{ExportedHash, HASH_SCHEMES};
 pub use sojourn_identity::settings::{
     AccessCheck, AccessQuestion, AppChange, AppView, AskedCredential, ChangedApp, ChosenFile,
@@ -39,7 +40,7 @@ pub use super::cluster_messages::{
 };
 pub use super::requests::{
     ActivityRequest, AppRequest, BackupScope, CertificateRequest, ClusterRequest, ControlRequest,
-    NodeRequest, SessionRequest, TokenRequest, UserRequest,
+    LdapRequest, NodeRequest, SessionRequest, TokenRequest, UserRequest,
 };
 pub use super::settings_messages::{GroupRequest, SettingsRequest};
 
@@ -153,6 +154,7 @@ pub enum ControlResponse {
     AppChanged(Box<ChangedApp>),
     Activity(ActivityPage),
     Certificates(Vec<CertificateView>),
+    Ldap(LdapReport),
 }
 
 /// The node answered, but not what the command expects.
@@ -221,6 +223,7 @@ answers! {
     Vec<AppView> { ControlResponse::AppViews(apps) => apps, }
     ActivityPage { ControlResponse::Activity(page) => page, }
     Vec<CertificateView> { ControlResponse::Certificates(certificates) => certificates, }
+    LdapReport { ControlResponse::Ldap(report) => report, }
     ChangedApp { ControlResponse::AppChanged(changed) => *changed, }
 }
 

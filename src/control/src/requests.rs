@@ -7,6 +7,7 @@
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
+use sojourn_base::config::SettingValues;
 use sojourn_identity::PeopleFilter;
 use sojourn_identity::activity::ActivityQuery;
 
@@ -29,6 +30,7 @@ pub enum ControlRequest {
     Group(GroupRequest),
     Activity(ActivityRequest),
     Certificate(CertificateRequest),
+    Ldap(LdapRequest),
 }
 
 /// `untagged` would not tell what is wrong with a request, nor that its name is unknown.
@@ -48,6 +50,7 @@ impl<'de> Deserialize<'de> for ControlRequest {
             "group" => GroupRequest::deserialize(request).map(Self::Group),
             "activity" => ActivityRequest::deserialize(request).map(Self::Activity),
             "certificate" => CertificateRequest::deserialize(request).map(Self::Certificate),
+            "ldap" => LdapRequest::deserialize(request).map(Self::Ldap),
             // refuses what nobody knows
             _ => NodeRequest::deserialize(request).map(Self::Node),
         };
@@ -350,6 +353,20 @@ pub enum CertificateRequest {
     Renew { host: String },
 }
 
+/// Requests about the LDAP directory. Response: `Ldap`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "ask")]
+pub enum LdapRequest {
+    #[serde(rename = "ldap_sync")]
+    Sync { is_confirmed: bool },
+    /// Writes nothing. Without the values of a file, it uses the cluster's settings.
+    #[serde(rename = "ldap_preview")]
+    Preview { file: Option<SettingValues> },
+    /// Links the accounts with these email addresses or user names.
+    #[serde(rename = "ldap_link")]
+    Link { emails: Vec<String> },
+}
+
 /// Lets callers pass a request of an area.
 macro_rules! areas {
     ($($area:ident($request:ty))*) => {$(
@@ -372,4 +389,5 @@ areas! {
     Group(GroupRequest)
     Activity(ActivityRequest)
     Certificate(CertificateRequest)
+    Ldap(LdapRequest)
 }

@@ -17,12 +17,14 @@
 //! | `sessions` | [`Tickets`], [`Sessions`] |
 //! | `email` | [`MailLinks`], [`Outbox`] |
 //! | `settings_store` | [`SettingsStore`] |
+//! | `ldap` | [`ldap::Ldap`] |
 //! | `authorization` | [`Apps`], [`AccessTokens`], [`keys::Keys`], [`SigningKeyStore`], [`SignedIdentities`], [`OAuth`] |
 //! | `authentication` | [`ProviderTokens`], [`SessionRenewal`], [`Factors`], [`SignIn`], [`Providers`] |
 //! | `account_changes` | [`Invitations`], [`Accounts`], [`Administration`], [`AccountImport`] |
 //! | `settings` | [`Settings`] |
 //!
 //! [`Activity`] is in `audit`, but comes after `users`, because it looks up the people in events.
+//! [`ldap::LdapSync`] comes after `account_changes`.
 //!
 //! Decisions are pure functions beside the services: [`access`] for a request, `access::impact` for a
 //! change of the settings, [`restore`] for a backup. Four types are shared by all: [`Actor`],
@@ -60,6 +62,7 @@ mod authentication;
 mod authorization;
 mod certificates;
 mod email;
+pub mod ldap;
 mod local;
 mod permission;
 mod sessions;

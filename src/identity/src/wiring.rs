@@ -6,6 +6,7 @@ use arc_swap::ArcSwap;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::Config;
 use sojourn_base::error::Result;
+use sojourn_base::limits;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::State;
 use tokio::sync::Semaphore;
@@ -31,6 +32,7 @@ use crate::authorization::signed_identity::SignedIdentities;
 use crate::certificates::Certificates;
 use crate::email::mail_links::MailLinks;
 use crate::email::outbox::Outbox;
+use crate::ldap::{Ldap, LdapSync};
 use crate::local::access_control::AccessControl;
 use crate::local::http_client::HttpClient;
 use crate::local::live_config::{ActiveSettings, LiveConfig};
@@ -77,6 +79,7 @@ pub struct Identity {
     pub mail_links: Arc<MailLinks>,
     pub outbox: Arc<Outbox>,
     pub settings_store: Arc<SettingsStore>,
+    pub ldap: Arc<Ldap>,
     pub apps: Arc<Apps>,
     pub tokens: Arc<AccessTokens>,
     pub keys: Arc<Keys>,
@@ -93,6 +96,7 @@ pub struct Identity {
     pub accounts: Arc<Accounts>,
     pub administration: Arc<Administration>,
     pub import: Arc<AccountImport>,
+    pub ldap_sync: Arc<LdapSync>,
     pub settings: Arc<Settings>,
 }
 
@@ -224,6 +228,15 @@ impl Identity {
             stored_settings: Default::default(),
             settings_turn: Semaphore::new(1),
         });
+        let ldap = Arc::new(Ldap {
+            state: state.clone(),
+            log: log.clone(),
+            http_client: http_client.clone(),
+            config: config.clone(),
+            users: users.clone(),
+            sign_in_slots: Semaphore::new(limits::ldap::SIGN_INS_MAX),
+            last_contact: Default::default(),
+        });
         let apps = Arc::new(Apps {
             state: state.clone(),
             log: log.clone(),
@@ -330,6 +343,7 @@ impl Identity {
             users: users.clone(),
             rate_limits: rate_limits.clone(),
             outbox: outbox.clone(),
+            ldap: ldap.clone(),
             provider_tokens: provider_tokens.clone(),
             renewal: renewal.clone(),
             factors: factors.clone(),
@@ -343,6 +357,7 @@ impl Identity {
             users: users.clone(),
             rate_limits: rate_limits.clone(),
             outbox: outbox.clone(),
+            ldap: ldap.clone(),
             provider_tokens: provider_tokens.clone(),
             renewal: renewal.clone(),
             factors: factors.clone(),
@@ -370,6 +385,7 @@ impl Identity {
             sessions: sessions.clone(),
             mail_links: mail_links.clone(),
             outbox: outbox.clone(),
+            ldap: ldap.clone(),
             tokens: tokens.clone(),
             renewal: renewal.clone(),
             factors: factors.clone(),
@@ -387,6 +403,7 @@ impl Identity {
             admins: admins.clone(),
             sessions: sessions.clone(),
             outbox: outbox.clone(),
+            ldap: ldap.clone(),
             tokens: tokens.clone(),
             factors: factors.clone(),
             providers: providers.clone(),
@@ -405,6 +422,19 @@ impl Identity {
             accounts: accounts.clone(),
             administration: administration.clone(),
         });
+        let ldap_sync = Arc::new(LdapSync {
+            state: state.clone(),
+            log: log.clone(),
+            config: config.clone(),
+            recorder: recorder.clone(),
+            security_log: security_log.clone(),
+            users: users.clone(),
+            admins: admins.clone(),
+            settings_store: settings_store.clone(),
+            ldap: ldap.clone(),
+            invitations: invitations.clone(),
+            turn: Semaphore::new(1),
+        });
         let settings = Arc::new(Settings {
             state: state.clone(),
             log: log.clone(),
@@ -418,6 +448,7 @@ impl Identity {
             invitations: invitations.clone(),
             accounts: accounts.clone(),
             administration: administration.clone(),
+            ldap_sync: ldap_sync.clone(),
             settings_listeners: Default::default(),
         });
         Ok(Self {
@@ -438,6 +469,7 @@ impl Identity {
             mail_links,
             outbox,
             settings_store,
+            ldap,
             apps,
             tokens,
             keys,
@@ -454,6 +486,7 @@ impl Identity {
             accounts,
             administration,
             import,
+            ldap_sync,
             settings,
         })
     }

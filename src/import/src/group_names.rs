@@ -5,8 +5,9 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use sojourn_identity::ldap::distinguished_name::{self, first_value, normalize};
+
 use super::column_names::quote_all;
-use super::ldif::distinguished_name::{self, first_value, normalize};
 use super::record::Value;
 use super::{FileError, group_lists};
 

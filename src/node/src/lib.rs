@@ -417,6 +417,7 @@ impl Startup {
         let doctor_log = node.open_ports(&config, ports, keyspace, servers)?;
         node.run_until_stop(keeper.run());
         node.run_until_stop(identity.recorder.clone().run());
+        node.start_ldap_sync();
         node.start_certificates(&config);
         let backup_maker = BackupMaker::new(log.clone(), &config);
         node.start_backups(backup_maker.clone());

@@ -241,6 +241,12 @@ impl RunningNode {
             .spawn(self.identity.administration.clone().run_duties(stop()));
     }
 
+    pub(super) fn start_ldap_sync(&mut self) {
+        let stop = wait_for_stop(self.stop_signal.subscribe());
+        self.servers
+            .spawn(self.identity.ldap_sync.clone().run(stop));
+    }
+
     fn open_redis(
         &mut self,
         config: &Config,

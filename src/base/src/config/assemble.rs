@@ -13,6 +13,7 @@ use super::branding::{self, BrandingConfig};
 use super::groups::check_group;
 use super::kind::Collection;
 use super::languages::read_languages;
+use super::ldap::read_ldap;
 use super::listen_address::{ListenAddress, parse_address};
 use super::mail::{self, MailConfig};
 use super::problem::SettingsProblem;
@@ -97,6 +98,7 @@ impl Config {
             public_url: read.parsed(Setting::PublicUrl, origin::parse_origin),
             access: read.values.to_rules(),
             providers: providers.into_iter().flatten().collect(),
+            ldap: read_ldap(read),
             web: read_web(read, &apps),
             apps,
             acme: read_acme(read),

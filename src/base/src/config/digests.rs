@@ -55,7 +55,8 @@ impl Config {
             languages: _,
             // agents are refused until the cluster has settings
             agents: _,
-            // certificates and upstreams wait for a later format
+            // the directory, certificates and upstreams wait for a later format
+            ldap: _,
             acme: _,
             proxy: _,
             is_public_url_derived,

@@ -7,6 +7,7 @@
 
 use hyper::Uri;
 
+use super::kind::Collection;
 use super::origin::{check_host_name, parse_server_url};
 use super::schema::Member;
 use super::secret::Secret;
@@ -89,13 +90,18 @@ impl ProviderKind {
     }
 }
 
-/// `None` if the table has a problem.
+/// `None` if the table has a problem, or is a directory.
 pub(super) fn read_provider(table: &mut TableReader<'_, '_>) -> Option<ProviderConfig> {
     let problems_before = table.settings.problems.len();
-    check_name(table);
     let word = table.choice(Member::ProviderKind);
-    let named = ProviderKind::NAMES.into_iter().find(|it| it.0 == word);
-    let kind = named.map_or(ProviderKind::Oidc, |it| it.1);
+    let (_, kind) = ProviderKind::NAMES.into_iter().find(|it| it.0 == word)?;
+    check_name(table);
+    let mut members = Collection::Providers.members();
+    if let Some(member) = members.find(|it| it.is_only_for_ldap() && table.get(*it).is_some()) {
+        let hint = "write kind = \"active-directory\" or kind = \"ldap\"";
+        table.refuse(member, "is only for a directory", hint);
+        return None;
+    }
     let label = table.line(Member::ProviderLabel, LABEL_CHARS_MAX);
     let default_label = || kind.default_label().unwrap_or(table.name).to_owned();
     let provider = ProviderConfig {
@@ -129,7 +135,7 @@ pub(super) fn read_provider(table: &mut TableReader<'_, '_>) -> Option<ProviderC
     (table.settings.problems.len() == problems_before).then_some(provider)
 }
 
-fn check_name(table: &mut TableReader<'_, '_>) {
+pub(super) fn check_name(table: &mut TableReader<'_, '_>) {
     let name = table.name;
     let is_allowed = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
     let is_valid = name.bytes().all(is_allowed)

@@ -100,7 +100,9 @@ schema! {
     Providers = "providers" in Cluster: Tables(Collection::Providers), {},
         "external identity providers for SSO: [providers.NAME] with kind (google, microsoft, \
          gitlab, keycloak, github or oidc), issuer, client_id, client_secret, scopes, label, \
-         allowed_domains, groups_claim, trust_email, keep_tokens";
+         allowed_domains, groups_claim, trust_email, keep_tokens; for a directory: kind (active-directory or ldap), \
+         urls, bind_dn, bind_password, base_dn, user_filter, group_filter, id_attribute, username_attribute, \
+         allow_plaintext, trust_email";
     Attributes = "attributes" in Cluster: Tables(Collection::Attributes), {},
         "custom account fields, such as a department: [attributes.NAME] with label, claim, type, header, \
          editable";
@@ -266,8 +268,9 @@ schema! {
     enum Member in Collection;
 
     // no name of a provider's member is the end of another one, so that variables are unambiguous
-    ProviderKind = "kind" in Providers: Choice(&["oidc", "google", "microsoft", "gitlab", "keycloak", "github"]), "oidc",
-        "type of the identity provider; oidc: any OpenID Connect issuer";
+    ProviderKind = "kind" in Providers:
+        Choice(&["oidc", "google", "microsoft", "gitlab", "keycloak", "github", "active-directory", "ldap"]), "oidc",
+        "type of the identity provider; oidc: any OpenID Connect issuer; ldap: OpenLDAP, lldap and similar directories";
     ProviderIssuer = "issuer" in Providers: Text, "", "issuer URL; empty: the public service of this kind of provider";
     ProviderClientId = "client_id" in Providers: Text, "", "client ID of Sojourn at the provider";
     ProviderSecret = "client_secret" in Providers: ClientSecret, "", "client secret of Sojourn at the provider";
@@ -279,9 +282,21 @@ schema! {
         "the claim that contains the user's groups; empty: none";
     ProviderTrustEmail = "trust_email" in Providers: Boolean, false,
         "whether to link existing accounts by email address without asking the user to sign in first; only for your \
-         organization's own issuer";
+         organization's own issuer or directory";
     ProviderKeepTokens = "keep_tokens" in Providers: Boolean, false,
         "whether the provider's access token is kept for apps";
+    LdapUrls = "urls" in Providers: List, [], "servers of the directory, such as ldaps://dc1.example.com";
+    LdapBindDn = "bind_dn" in Providers: Text, "", "account with which Sojourn reads the directory";
+    LdapBindPassword = "bind_password" in Providers: ClientSecret, "", "password of bind_dn";
+    LdapBaseDn = "base_dn" in Providers: Text, "", "entry below which users and groups are searched";
+    LdapUserFilter = "user_filter" in Providers: Text, "", "LDAP filter that users must match; empty: all users";
+    LdapGroupFilter = "group_filter" in Providers: Text, "", "LDAP filter that groups must match; empty: all groups";
+    LdapIdAttribute = "id_attribute" in Providers: Text, "",
+        "attribute that identifies a user and is never reused; empty: objectGUID or entryUUID";
+    LdapUsernameAttribute = "username_attribute" in Providers: Text, "",
+        "attribute with the user name; empty: sAMAccountName or uid";
+    LdapAllowPlaintext = "allow_plaintext" in Providers: Boolean, false,
+        "whether urls may begin with ldap://, which sends passwords unencrypted";
     AttributeLabel = "label" in Attributes: Text, "", "label shown on pages";
     AttributeClaim = "claim" in Attributes: Text, "",
         "OIDC claim in which apps with the profile scope receive the value; empty: none";

@@ -16,6 +16,7 @@ use super::attributes::AttributeConfig;
 use super::backup::BackupConfig;
 use super::branding::BrandingConfig;
 use super::languages::LanguageConfig;
+use super::ldap::LdapConfig;
 use super::listen_address::ListenAddress;
 use super::mail::MailConfig;
 use super::origin::Origin;
@@ -33,6 +34,8 @@ pub struct Config {
     pub public_url: Origin,
     pub access: Vec<AccessRule>,
     pub providers: Vec<ProviderConfig>,
+    /// The directory, which is not among the `providers`.
+    pub ldap: Option<LdapConfig>,
     /// Sorted by name.
     pub apps: Vec<AppConfig>,
     pub web: WebConfig,

@@ -121,13 +121,20 @@ impl ValueKey {
     /// If this is a provider's server or the secret that is sent there: the keys of both. They change
     /// together, or the secret could reach a server that it was not meant for.
     pub fn server_with_secret(&self) -> Option<[Self; 3]> {
-        let unit = [
+        let of_issuer = [
             Member::ProviderKind,
             Member::ProviderIssuer,
             Member::ProviderSecret,
         ];
-        let is_part = unit.contains(&self.member()?);
-        is_part.then(|| unit.map(|member| member.of(self.name())))
+        let of_directory = [
+            Member::LdapUrls,
+            Member::LdapBindDn,
+            Member::LdapBindPassword,
+        ];
+        let own = self.member()?;
+        let mut units = [of_issuer, of_directory].into_iter();
+        let unit = units.find(|unit| unit.contains(&own))?;
+        Some(unit.map(|member| member.of(self.name())))
     }
 
     /// The name of the value's field in a form.

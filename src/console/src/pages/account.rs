@@ -72,6 +72,7 @@ pub struct AccountPage {
     access: Vec<AccessRow>,
     sends_mail: bool,
     has_password: bool,
+    is_in_directory: bool,
     factors: Vec<AccountFactorRow>,
     providers: Vec<ProviderRow>,
     sessions: Vec<AccountSessionRow>,
@@ -199,6 +200,7 @@ impl AccountPage {
                 .collect(),
             sends_mail: identity.outbox.is_enabled(),
             has_password: !account.password_scheme.is_empty(),
+            is_in_directory: identity.ldap.manages(&account.id).await?,
             factors: overview
                 .factors
                 .into_iter()

@@ -52,6 +52,8 @@ pub(super) struct ConsentPage {
     /// How many places are not shown.
     more: usize,
     opens: bool,
+    /// The directory whose users would be let in.
+    directory: Option<String>,
     /// Today's approved people who gain access anywhere, and who lose it.
     gains: u64,
     losses: u64,
@@ -92,10 +94,17 @@ impl ConsentPage {
                 (Some(name), ..) => app_title(&config, name).to_owned(),
                 (_, Some(callback), _) => format!("AI agents at {callback}"),
                 (.., Some(url)) => format!("The upstream {url}"),
-                (None, None, None) => change.target.clone(),
+                (None, None, None) => match change.directory() {
+                    Some((_, Some(place))) => place.to_owned(),
+                    Some((name, None)) => format!("The directory {name}"),
+                    None => change.target.clone(),
+                },
             },
             before: describe_at(change, &change.before),
-            after: describe_at(change, &change.after),
+            after: match change.directory() {
+                Some((_, None)) => "Its accounts become local ones without a password".to_owned(),
+                _ => describe_at(change, &change.after),
+            },
             opens: change.opens,
             becomes_public: change.opens && change.after.public,
             changes_options: change.opens && change.before.options != change.after.options,
@@ -107,6 +116,9 @@ impl ConsentPage {
             places: changes.iter().take(PLACES_SHOWN_MAX).map(row).collect(),
             more: changes.len().saturating_sub(PLACES_SHOWN_MAX),
             opens: !opened.is_empty(),
+            directory: opened
+                .iter()
+                .find_map(|it| Some(it.directory()?.0.to_owned())),
             gains: census.count_gains(changes),
             losses: census.count_losses(changes),
             action: admin.request.path.clone(),

@@ -214,6 +214,8 @@ fn choose_sentence(event: &ActivityView) -> (&'static str, String) {
         Action::UserDisabled if event.way == Way::System => plain("The account of {user} expired"),
         Action::UserDisabled => plain("{actor} disabled {user}"),
         Action::UserEnabled => plain("{actor} enabled {user}"),
+        Action::UserLinked => plain("The account of {user} was linked to its entry in the directory"),
+        Action::UserPasswordSet if event.way == Way::Directory => plain("The password of {user} changed in the directory"),
         Action::UserPasswordSet => plain("{actor} set the password of {user}"),
         Action::UserLinkMade => plain("{actor} made a recovery link for {user}"),
         Action::UserFactorsReset => plain("{actor} reset the second factors of {user}"),
@@ -236,6 +238,8 @@ fn choose_sentence(event: &ActivityView) -> (&'static str, String) {
         Action::CertificateIssued => fact("A certificate was issued for {it}", DetailKey::Host),
         Action::CertificateFailed => fact("An order of a certificate for {it} failed", DetailKey::Host),
         Action::CertificateRequested => fact("{actor} requested a new certificate for {it}", DetailKey::Host),
+        Action::LdapSyncFailed => plain("A sync with the directory failed"),
+        Action::LdapSyncHeld => plain("A sync with the directory was held"),
         Action::CommandRun => fact("{actor} ran {it}", DetailKey::Command),
         Action::ActivityForgotten => plain("{actor} erased what was recorded about a deleted person"),
     }
@@ -302,6 +306,7 @@ fn fill(pattern: &str, subject: &str, event: &ActivityView, config: &Config) -> 
     let nobody = match event.way {
         Way::Command => "An operator",
         Way::File => "A configuration file",
+        Way::Directory => "The directory",
         Way::System | Way::Own | Way::Page | Way::Api | Way::Proxy | Way::Oidc => "Sojourn",
     };
     let parts = pattern.split(['{', '}']).filter(|part| !part.is_empty());
@@ -323,7 +328,7 @@ fn fill(pattern: &str, subject: &str, event: &ActivityView, config: &Config) -> 
 
 fn describe_way(event: &ActivityView) -> String {
     let way = match event.way {
-        Way::Own | Way::System => "",
+        Way::Own | Way::System | Way::Directory => "",
         Way::Page => "admin page",
         Way::Api => "API",
         Way::Command => "command",
@@ -338,6 +343,7 @@ fn describe_way(event: &ActivityView) -> String {
             event.detail(DetailKey::Reason),
             if event.count > 1 { &times } else { "" },
         ],
+        Action::LdapSyncFailed | Action::LdapSyncHeld => [event.detail(DetailKey::Reason), ""],
         Action::SignedIn => [&*methods, event.detail(DetailKey::Device)],
         _ => [way, ""],
     };

@@ -6,7 +6,7 @@
 //! such changes. They are rendered in a `settings_frame`, and build their forms from `value_fields`
 //! and `logo`. Before a change gives more people access, `consent` asks for confirmation. The three
 //! modules `*_words` keep the keys of the configuration file off these pages. `system` shows the nodes
-//! and the `certificates`.
+//! and the `certificates`, and `directory` the sync with LDAP.
 //!
 //! They are open to admins who hold the account cookie. Changes also require recent authentication;
 //! the server prompts for it. Forms carry an account's id in a field, because an imported id may
@@ -32,6 +32,7 @@ mod changes;
 mod chart;
 mod connection_help;
 mod consent;
+mod directory;
 mod event_rows;
 mod group_choices;
 mod group_members;
@@ -72,6 +73,7 @@ use access_check::ACCESS_PATH;
 use app::APPS_PATH;
 use apps::NEW_APP_PATH;
 use changes::CHANGES_PATH;
+use directory::DIRECTORY_PATH;
 use groups::GROUPS_PATH;
 use section::SETTINGS_PATH;
 
@@ -125,6 +127,9 @@ pub(super) fn routes() -> Vec<Route> {
         GET "/admin/settings/{section}" => settings::show_section(read_all);
         POST "/admin/settings/{section}" => settings::save_section(manage) from SETTINGS_PATH;
         POST "/admin/settings/{section}/remove" => settings::remove_table(manage) from SETTINGS_PATH;
+        GET DIRECTORY_PATH => directory::show(read_all);
+        POST DIRECTORY_PATH => directory::submit(manage) from DIRECTORY_PATH;
+        POST "/admin/directory/sync" => directory::sync(manage) from DIRECTORY_PATH;
         POST "/admin/logo/remove" => logo::remove(manage) from SETTINGS_PATH;
         GET CHANGES_PATH => changes::show_changes(read_all);
         GET "/admin/changes/undo" => changes::ask_before_undo(manage);

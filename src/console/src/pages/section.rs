@@ -116,7 +116,9 @@ impl Section {
     /// Its values; for a collection, those of the table with this name.
     pub fn keys(self, table: &str) -> Vec<ValueKey> {
         if let Some(collection) = self.collection() {
-            return collection.of(table).members().collect();
+            // a directory has a page of its own
+            let members = collection.members().filter(|it| !it.is_only_for_ldap());
+            return members.map(|member| member.of(table)).collect();
         }
         let keys = ValueKey::all_settings().filter(|key| Self::of(key) == Some(self));
         let mut keys: Vec<ValueKey> = keys.collect();
@@ -130,7 +132,7 @@ impl Section {
             href: section.href(),
             title: section.title(),
             count: match section.collection() {
-                Some(Collection::Providers) => config.providers.len(),
+                Some(Collection::Providers) => config.providers.len() + config.ldap.iter().count(),
                 Some(Collection::Attributes) => config.users.attributes.len(),
                 Some(Collection::Groups | Collection::Apps | Collection::Texts) | None => 0,
             },

@@ -9,9 +9,11 @@ use sojourn_identity::Actor;
 use sojourn_identity::settings::{SettingsEdit, SettingsView};
 use sojourn_web::layout::FormError;
 use sojourn_web::server::form::Form;
+use sojourn_web::server::response;
 use sojourn_web::{HttpResponse, Page, WebContext};
 
 use super::consent::Asking;
+use super::directory::DIRECTORY_PATH;
 use super::logo_form::LogoField;
 use super::mail_settings;
 use super::problem_words::reword_problem;
@@ -38,7 +40,12 @@ pub async fn show_section(context: &WebContext, admin: &Admin<'_>) -> Result<Htt
         return mail_settings::show(context, admin).await;
     }
     let query = admin.request.parse_query()?;
-    let page = SectionPage::load(context, admin, section, query.text("name")?).await?;
+    let name = query.text("name")?;
+    let directory = context.identity.ldap.directory();
+    if section == Section::Providers && directory.is_some_and(|it| it.name == name) {
+        return response::redirect(DIRECTORY_PATH);
+    }
+    let page = SectionPage::load(context, admin, section, name).await?;
     if page.frame.can_edit && (page.fields.asks_for_secret() || !page.logos.is_empty()) {
         // now, and not after a secret was typed or a file was chosen
         admin.require_recent_proof(context.identity.now())?;
@@ -104,6 +111,8 @@ pub(super) struct SectionPage {
     name: String,
     adds_table: bool,
     new_name: String,
+    /// Whether it lists providers, and none of them is a directory.
+    offers_directory: bool,
     /// What a provider must know of this site.
     callback: Option<String>,
     pub fields: ValueFields,
@@ -152,6 +161,8 @@ impl SectionPage {
             name: name.to_owned(),
             adds_table: collection.is_some() && name.is_empty(),
             new_name: String::new(),
+            offers_directory: section == Section::Providers
+                && context.identity.ldap.directory().is_none(),
             callback: (section == Section::Providers)
                 .then(|| format!("{public_url}/auth/{in_callback}/callback")),
             logos: if section == Section::Branding {
@@ -160,7 +171,8 @@ impl SectionPage {
                 Vec::new()
             },
             can_lock_out: keys.iter().any(ValueKey::can_lock_out),
-            fields: ValueFields::new(keys.into_iter(), |key| settings.value_of(key)),
+            fields: ValueFields::new(keys.into_iter(), |key| settings.value_of(key))
+                .with_kinds(false),
             form_error: None,
         })
     }

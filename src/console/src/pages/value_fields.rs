@@ -5,7 +5,9 @@
 
 use serde::Serialize;
 use serde_json::Value as Json;
-use sojourn_base::config::{HIDDEN_VALUE, Setting, SettingValues, ValueKey, ValueKind};
+use sojourn_base::config::{
+    HIDDEN_VALUE, LdapKind, Member, Setting, SettingValues, ValueKey, ValueKind,
+};
 use sojourn_base::error::Result;
 use sojourn_identity::settings::invalid_setting;
 use sojourn_web::server::form::Form;
@@ -122,6 +124,17 @@ impl ValueFields {
             ValueField::new(key, &value)
         };
         Self(keys.filter_map(field).collect())
+    }
+
+    /// Offers only the kinds of a directory, or only those of other identity providers.
+    pub fn with_kinds(mut self, of_directory: bool) -> Self {
+        let is_kind = |it: &&mut ValueField| it.key.member() == Some(Member::ProviderKind);
+        for field in self.0.iter_mut().filter(is_kind) {
+            field
+                .choices
+                .retain(|(kind, _)| LdapKind::find(kind).is_some() == of_directory);
+        }
+        self
     }
 
     pub fn names(&self) -> Vec<&'static str> {

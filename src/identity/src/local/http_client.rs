@@ -111,6 +111,11 @@ impl HttpClient {
         })
     }
 
+    /// The same trusted authorities, for another protocol.
+    pub fn tls_config(&self) -> Arc<ClientConfig> {
+        self.tls.config().clone()
+    }
+
     /// Sends a `GET` request. `authorization` is the value of this header.
     ///
     /// # Errors

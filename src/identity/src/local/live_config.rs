@@ -8,10 +8,11 @@ use arc_swap::{ArcSwap, Guard};
 use sojourn_base::config::{Config, MfaPolicy, ProxyRoute, SettingsProblem};
 use sojourn_base::random;
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{Key, State, User, format};
+use sojourn_store::state::{Key, ProviderAccount, State, User, format};
 
 use crate::access::AccessRules;
 use crate::authentication::providers::list::ProviderList;
+use crate::ldap::issuer_of;
 use crate::local::cookie::Signer;
 use crate::local::http_client::HttpClient;
 use crate::permission::is_privileged;
@@ -49,6 +50,13 @@ impl ActiveSettings {
             source: None,
             problems: Vec::new(),
         }
+    }
+
+    /// Whether one of these accounts is at a provider or a directory that the settings still have.
+    pub fn serves_any(&self, accounts: &[ProviderAccount]) -> bool {
+        let issuer = self.config.ldap.as_ref().map(issuer_of);
+        let is_in_directory = |it: &ProviderAccount| Some(&it.issuer) == issuer.as_ref();
+        self.providers.serves_any(accounts) || accounts.iter().any(is_in_directory)
     }
 }
 

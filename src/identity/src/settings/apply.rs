@@ -56,8 +56,11 @@ impl Settings {
                 change = plan_removals(&before.values, named, last);
             }
             // the file's secret is meant for the file's server, also if that is a default
-            for name in named.names_with(Member::ProviderSecret) {
-                let server = Member::ProviderSecret.of(name).server_with_secret();
+            for secret in named
+                .keys()
+                .filter(|key| key.kind().is_secret() && named.sets(key))
+            {
+                let server = secret.server_with_secret();
                 server
                     .into_iter()
                     .flatten()
@@ -128,7 +131,9 @@ fn select_variables(own: &OwnValues, named: &SettingValues) -> SettingValues {
             || named.contains(&key.table())
             || is_variable(&key.table())
             || key.server_with_secret().is_some()
-                && is_variable(&Member::ProviderClientId.of(key.name()));
+                && [Member::ProviderClientId, Member::LdapUrls]
+                    .iter()
+                    .any(|it| is_variable(&it.of(key.name())));
         is_variable(key) && has_table
     })
 }

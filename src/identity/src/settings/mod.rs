@@ -34,6 +34,7 @@ mod explain_conditions;
 mod explain_credentials;
 mod groups;
 mod last_start;
+mod ldap_preview;
 mod listed_members;
 mod merge;
 mod offer;
@@ -74,6 +75,7 @@ use crate::account_changes::administration::Administration;
 use crate::account_changes::invitations::Invitations;
 use crate::actor::Actor;
 use crate::authorization::oauth::signing_keys::SigningKeyStore;
+use crate::ldap::LdapSync;
 use crate::local::http_client::HttpClient;
 use crate::local::live_config::LiveConfig;
 use crate::permission::Permission;
@@ -133,6 +135,7 @@ pub struct Settings {
     pub(crate) invitations: Arc<Invitations>,
     pub(crate) accounts: Arc<Accounts>,
     pub(crate) administration: Arc<Administration>,
+    pub(crate) ldap_sync: Arc<LdapSync>,
     /// Also held while settings are activated, so that listeners get them in order.
     pub(crate) settings_listeners: Mutex<Vec<SettingsListener>>,
 }

@@ -114,7 +114,7 @@ impl From<Actor<'_>> for ChangeWay {
             Way::Command => Self::Command,
             Way::Own | Way::Page | Way::Proxy | Way::Oidc => Self::Page,
             Way::Api => Self::Api,
-            Way::System => Self::Timeout,
+            Way::System | Way::Directory => Self::Timeout,
         }
     }
 }

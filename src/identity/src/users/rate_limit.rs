@@ -415,7 +415,11 @@ impl<'a> DeviceAccount<'a> {
     pub(crate) fn of(row: &'a UserRow) -> Self {
         Self {
             email: &row.user.email,
-            password_hash: &row.password_hash,
+            // the password of an account from a directory has only a stamp here
+            password_hash: match row.password_hash.as_str() {
+                "" => &row.user.password_stamp,
+                hash => hash,
+            },
         }
     }
 }

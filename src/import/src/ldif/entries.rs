@@ -5,8 +5,8 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use sojourn_identity::ldap::distinguished_name::normalize;
 
-use super::distinguished_name::normalize;
 use crate::record::{self, Value, Values};
 use crate::text::{Line, Text};
 use crate::{FileError, RECORD_BYTES_MAX};

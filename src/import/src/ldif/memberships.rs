@@ -6,7 +6,8 @@
 
 use std::hash::{BuildHasher, RandomState};
 
-use super::distinguished_name::{first_value, normalize};
+use sojourn_identity::ldap::distinguished_name::{first_value, normalize};
+
 use super::entries::{self, Entry, Member};
 use crate::FileError;
 use crate::text::Text;

@@ -5,7 +5,6 @@
 
 pub mod attributes;
 pub mod csvde;
-pub mod distinguished_name;
 mod entries;
 mod memberships;
 
@@ -15,9 +14,9 @@ use super::record::{Record, Step, Value, Values, texts};
 use super::tally::Tally;
 use super::text::TextFile;
 use attributes::NAMES;
-use distinguished_name::is_below;
 use entries::Entry;
 use memberships::Memberships;
+use sojourn_identity::ldap::distinguished_name::is_below;
 
 /// Classes of people, beside those whose names end in `person`.
 const PERSON_CLASSES: &str = "user posixaccount account";

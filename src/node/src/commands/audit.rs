@@ -7,8 +7,8 @@ use sojourn_control::protocol::Expiry;
 use sojourn_control::protocol::{GroupChange, Invitation};
 use sojourn_control::{
     ActivityRequest, AppRequest, CertificateRequest, ClusterRequest, ControlRequest,
-    ControlResponse, GroupRequest, NodeRequest, SessionRequest, SettingsRequest, TokenRequest,
-    UserRequest,
+    ControlResponse, GroupRequest, LdapRequest, NodeRequest, SessionRequest, SettingsRequest,
+    TokenRequest, UserRequest,
 };
 use sojourn_identity::{Event, Identity, Role};
 
@@ -38,6 +38,7 @@ impl AuditEntry {
             ControlRequest::Cluster(request) => Self::for_cluster(request),
             ControlRequest::Settings(request) => Self::for_settings(request),
             ControlRequest::Group(request) => Self::for_group(request),
+            ControlRequest::Ldap(request) => Self::for_ldap(request),
             ControlRequest::Certificate(CertificateRequest::List) => None,
             ControlRequest::Certificate(CertificateRequest::Renew { host }) => Some(Self {
                 name: Some(host.clone()),
@@ -50,6 +51,20 @@ impl AuditEntry {
         }?;
         entry.find_user(identity).await;
         Some(entry)
+    }
+
+    /// The events of the changes name the directory, so the audit log also needs the operator's decisions.
+    fn for_ldap(request: &LdapRequest) -> Option<Self> {
+        match request {
+            LdapRequest::Preview { .. } => None,
+            LdapRequest::Sync {
+                is_confirmed: false,
+            } => Some(Self::command("ldap sync")),
+            LdapRequest::Sync { is_confirmed: true } => {
+                Some(Self::nodes("ldap sync --confirm", None))
+            }
+            LdapRequest::Link { .. } => Some(Self::nodes("ldap link", None)),
+        }
     }
 
     fn for_node(request: &NodeRequest) -> Option<Self> {

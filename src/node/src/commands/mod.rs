@@ -10,6 +10,7 @@ mod app;
 mod audit;
 mod certificate;
 pub mod cluster;
+mod ldap;
 mod node;
 mod session;
 mod settings;
@@ -64,6 +65,7 @@ impl ControlService {
             ControlRequest::Certificate(request) => {
                 certificate::execute(&self.identity, &self.log, request).await
             }
+            ControlRequest::Ldap(request) => ldap::execute(&self.identity, request).await,
             ControlRequest::Group(request) => {
                 settings::execute_group(&self.identity, request).await
             }

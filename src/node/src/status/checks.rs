@@ -11,6 +11,7 @@ use sojourn_control::protocol::{ClusterFinding, ClusterNodeDetails, MAJORITY_LOS
 use super::ClusterFacts;
 use super::certificate_checks::{check_failing_renewals, check_pending_certificates};
 use super::finding::{Check, Finding};
+use super::ldap_checks::{check_conflicts, check_local_admin};
 use super::resource_checks::{
     RESOURCE_CHECKS, check_backup_commands, check_backups_are_configured,
 };
@@ -37,7 +38,7 @@ const CLUSTER_CHECKS: [Check; 7] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 9] = [
+const NOTE_CHECKS: [Check; 11] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
@@ -47,6 +48,8 @@ const NOTE_CHECKS: [Check; 9] = [
     ("certificate_renewal_fails", check_failing_renewals),
     ("certificate_pending", check_pending_certificates),
     ("proxy_off", check_proxy_off),
+    ("ldap_conflicts", check_conflicts),
+    ("ldap_no_local_admin", check_local_admin),
 ];
 
 /// Runs all checks. Returns the problems and the notes.
@@ -308,6 +311,7 @@ pub mod tests {
             certificates: Default::default(),
             upgrade,
             mails: OutboxSummary::default(),
+            ldap: None,
             backup: None,
             dropped_events: Vec::new(),
             now: 0,

@@ -156,6 +156,15 @@ fn measure(facts: &ClusterFacts) -> Vec<GaugeValue> {
             flag(facts.mails.outage.is_some()),
         ),
         (
+            "sojourn_ldap_last_sync_timestamp_seconds",
+            "when the last complete sync with the directory began",
+            facts
+                .ldap
+                .as_ref()
+                .and_then(|it| it.status.completed_at)
+                .map(|at| seconds(at + facts.date - facts.now)),
+        ),
+        (
             "sojourn_backup_last_timestamp_seconds",
             "when the last scheduled backup began",
             last_backup.map(|last| seconds(last.begun_at)),

@@ -14,6 +14,7 @@ mod certificate_checks;
 mod checks;
 mod finding;
 mod hosts;
+mod ldap_checks;
 mod metrics;
 mod notes;
 mod resource_checks;
@@ -36,6 +37,7 @@ use sojourn_store::replicated_log::ReplicatedLog as _;
 use super::backups::duty;
 use certificate_checks::CertificatesNote;
 pub use hosts::watch_hosts;
+use ldap_checks::LdapFacts;
 pub use metrics::measure_people;
 pub use notes::StatusNote;
 use self_report::SelfReport;
@@ -65,6 +67,7 @@ struct ClusterFacts {
     certificates: CertificatesNote,
     upgrade: UpgradeStatus,
     mails: OutboxSummary,
+    ldap: Option<LdapFacts>,
     backup: Option<BackupStatus>,
     /// What the audit log has dropped lately.
     dropped_events: Vec<DroppedEvents>,
@@ -110,6 +113,7 @@ impl ClusterFacts {
             certificates,
             upgrade,
             mails: OutboxSummary::of_state(log.state(), log.now()),
+            ldap: LdapFacts::collect(log.state()).await,
             backup: duty::read(log.state()),
             dropped_events,
             now: log.now(),

@@ -8,6 +8,7 @@ use sojourn_control::protocol::{CertificateValidity, ClusterNodeDetails};
 use super::ClusterFacts;
 use super::certificate_checks::{check_missing_certificates, check_unrenewed_certificates};
 use super::finding::{Check, DAY_MS, Finding, HOUR_MS, describe_time};
+use super::ldap_checks::{check_failed_sync, check_held_sync};
 use super::upstream_checks::{UPSTREAM_UNREACHABLE, check_upstreams};
 use crate::backups::duty;
 
@@ -33,7 +34,7 @@ const BACKUP_LATE_MS_MAX: i64 = HOUR_MS;
 /// How old the last backup may be. There is at least one a day, so two were missed by then.
 const BACKUP_AGE_MS_MAX: i64 = 2 * DAY_MS;
 
-pub const RESOURCE_CHECKS: [Check; 12] = [
+pub const RESOURCE_CHECKS: [Check; 14] = [
     ("disk_low", check_disks),
     ("memory_low", check_memory),
     ("store_full", check_entries),
@@ -46,6 +47,8 @@ pub const RESOURCE_CHECKS: [Check; 12] = [
     ("backup_old", check_backup_age),
     ("backup_not_copied", check_backup_copies),
     ("mails_fail", check_mails),
+    ("ldap_sync_failed", check_failed_sync),
+    ("ldap_sync_held", check_held_sync),
 ];
 
 /// Reports each node for which `describe` has a message.

@@ -83,6 +83,8 @@ pub const DROPPED_EVENTS: u32 = 10;
 pub const UPSTREAMS: u32 = 10;
 /// The settings name an ACME certificate authority. The log contains its account and certificates.
 pub const CERTIFICATES: u32 = 10;
+/// The settings name an LDAP directory. The log contains what syncs with it change, and their events.
+pub const LDAP_SOURCE: u32 = 10;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

@@ -65,6 +65,16 @@ pub fn list_of_user(c: &Connection, user: &str) -> rusqlite::Result<Vec<Provider
         .collect()
 }
 
+/// The accounts whose issuers begin with this scheme and a colon.
+pub fn list_of_scheme(c: &Connection, scheme: &str) -> rusqlite::Result<Vec<ProviderAccount>> {
+    // `;` follows `:`
+    const SQL: &str =
+        "SELECT * FROM provider_accounts WHERE issuer >= ?1 || ':' AND issuer < ?1 || ';'";
+    c.prepare_cached(SQL)?
+        .query_map([scheme], ProviderAccount::read)?
+        .collect()
+}
+
 /// Links an account to its user, unless it is linked to another one, or the user has `max` accounts
 /// already.
 pub fn link(c: &Connection, new: &ProviderAccount, max: u32) -> rusqlite::Result<UserOutcome> {

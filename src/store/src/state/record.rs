@@ -310,6 +310,16 @@ pub enum UserChange {
     /// Like `RecordAll`, but applies `ForgetActivity` to the events whose accounts were forgotten while
     /// they waited.
     RecordQueued(Vec<Framed<ActivityEvent>>),
+    /// Changes nothing; `Conflict` unless the stored user [is the same](User::is_same_for_sync) as this
+    /// one. It guards the changes that follow it in `Together`.
+    RequireUnchanged(Box<Framed<User>>),
+    /// Stores what a sync with an LDAP directory remembers. Clearing `disabled_by_sync` enables the
+    /// account, and keeps its expiry date.
+    SetSyncState {
+        user: String,
+        password_stamp: String,
+        disabled_by_sync: bool,
+    },
 }
 
 impl UserChange {
@@ -350,6 +360,7 @@ impl UserChange {
             | Self::SetProviderGroups { .. }
             | Self::AddLinkedUser { .. }
             | Self::UnlinkAllProviders { .. } => format::OPENID,
+            Self::Create { user, .. } if !user.password_stamp.is_empty() => format::LDAP_SOURCE,
             Self::Create { user, .. } if !user.language.is_empty() => format::LANGUAGES,
             Self::Edit { edit, .. } if edit.language.is_some() => format::LANGUAGES,
             Self::Create { user, .. } if user.expires_at.is_some() => format::ACTIVITY,
@@ -377,6 +388,7 @@ impl UserChange {
             }
             Self::AddKey { .. } => format::CONDITIONS,
             Self::RecordQueued(_) => format::LASTING_ERASURE,
+            Self::RequireUnchanged(_) | Self::SetSyncState { .. } => format::LDAP_SOURCE,
         }
     }
 
@@ -480,6 +492,8 @@ impl fmt::Debug for UserChange {
             Self::ForgetActivity { .. } => "ForgetActivity",
             Self::AddKey { .. } => "AddKey",
             Self::RecordQueued(_) => "RecordQueued",
+            Self::RequireUnchanged(_) => "RequireUnchanged",
+            Self::SetSyncState { .. } => "SetSyncState",
         })
     }
 }

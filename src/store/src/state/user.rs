@@ -39,6 +39,10 @@ pub struct User {
     pub language: String,
     /// Whether the user chose that language. Only then does it apply to pages in every browser.
     pub has_chosen_language: bool,
+    /// When the password last changed in the user's LDAP directory, as the directory writes it.
+    pub password_stamp: String,
+    /// Whether only a sync with that directory has disabled the account, so that a sync may enable it.
+    pub disabled_by_sync: bool,
     /// A value that another module caches with this user. It is not stored.
     #[serde(skip)]
     pub extension: UserExtension,
@@ -48,6 +52,24 @@ impl User {
     /// Whether the account is still enabled, although its expiry date has come.
     pub fn is_due_to_expire(&self, now: Millis) -> bool {
         !self.disabled && self.expires_at.is_some_and(|date| date <= now)
+    }
+
+    /// Whether both are equal in all that a sync with an LDAP directory depends on. Log entries are
+    /// applied by this rule, so it must never change.
+    ///
+    /// What people edit themselves is left out, so that they cannot keep a sync from disabling them.
+    pub fn is_same_for_sync(&self, other: &Self) -> bool {
+        self.email == other.email
+            && self.verified == other.verified
+            && self.approved == other.approved
+            && self.admin == other.admin
+            && self.role == other.role
+            && self.disabled == other.disabled
+            && self.disabled_by_sync == other.disabled_by_sync
+            && self.expires_at == other.expires_at
+            && self.password_stamp == other.password_stamp
+            && self.username == other.username
+            && self.groups == other.groups
     }
 }
 

@@ -52,6 +52,7 @@ pub fn apply(c: &Connection, change: &UserChange) -> rusqlite::Result<UserOutcom
             }
             done_or_not_found(update_user(c, user, |user, _| {
                 user.disabled = *disabled;
+                user.disabled_by_sync = false;
                 user.expires_at = user.expires_at.filter(|_| *disabled);
             })?)
         }
@@ -195,6 +196,19 @@ pub fn apply(c: &Connection, change: &UserChange) -> rusqlite::Result<UserOutcom
         UserChange::RequireExpired { user, now } => {
             done_or_conflict(find_user(c, user)?.is_some_and(|row| row.user.is_due_to_expire(*now)))
         }
+        UserChange::RequireUnchanged(planned) => {
+            let stored = find_user(c, &planned.id)?;
+            done_or_conflict(stored.is_some_and(|row| row.user.is_same_for_sync(planned)))
+        }
+        UserChange::SetSyncState {
+            user,
+            password_stamp,
+            disabled_by_sync,
+        } => done_or_not_found(update_user(c, user, |user, _| {
+            user.password_stamp.clone_from(password_stamp);
+            user.disabled = *disabled_by_sync || user.disabled && !user.disabled_by_sync;
+            user.disabled_by_sync = *disabled_by_sync;
+        })?),
         UserChange::Record { event, change } => {
             let affected = change.as_deref().map_or_else(Vec::new, affected_users);
             activity::record(c, event, change.as_deref(), &affected, apply)
@@ -290,6 +304,7 @@ pub fn affected_users(change: &UserChange) -> Vec<&String> {
         | UserChange::DemandSecondStep { user, .. }
         | UserChange::Edit { user, .. }
         | UserChange::SetRole { user, .. }
+        | UserChange::SetSyncState { user, .. }
         | UserChange::Delete { user } => vec![user],
         UserChange::AddFactor { factor, .. } => vec![&factor.user],
         UserChange::AddLinkedUser { user, .. } => vec![&user.id],
@@ -306,6 +321,7 @@ pub fn affected_users(change: &UserChange) -> Vec<&String> {
         | UserChange::ReserveId { .. }
         | UserChange::RequireNoRole { .. }
         | UserChange::RequireExpired { .. }
+        | UserChange::RequireUnchanged(_)
         | UserChange::RecordAll(_)
         | UserChange::RecordQueued(_)
         | UserChange::TrimActivity { .. }

@@ -420,6 +420,11 @@ impl Users {
         self.read(|c| provider_rows::list_of_user(c, user))
     }
 
+    /// The accounts at all providers whose issuers begin with this scheme and a colon.
+    pub fn provider_accounts_at(&self, scheme: &str) -> io::Result<Vec<ProviderAccount>> {
+        self.read(|c| provider_rows::list_of_scheme(c, scheme))
+    }
+
     /// Deletes all tokens without the log. Only for a state that no log feeds yet, such as a
     /// restored one.
     pub fn remove_tokens(&self) -> io::Result<()> {

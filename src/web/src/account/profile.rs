@@ -33,7 +33,7 @@ fn find_notice(did: &str) -> Option<Text> {
 /// `GET /account`. Query: `did` (a notice); the fields of [`Profile`] (entered before a new
 /// sign-in).
 pub async fn show_profile(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
-    let mut page = ProfilePage::load(context, owner);
+    let mut page = ProfilePage::load(context, owner).await?;
     page.notice = find_notice(owner.request.parse_query()?.text("did")?);
     let queries = owner.request.parse_query()?;
     if Profile::FIELDS.iter().any(|field| queries.has_field(field)) {
@@ -59,7 +59,7 @@ pub async fn save_names(context: &WebContext, owner: &Owner<'_>) -> Result<HttpR
                     };
                     Ok(ProfilePage {
                         names,
-                        ..ProfilePage::load(context, owner)
+                        ..ProfilePage::load(context, owner).await?
                     })
                 })
                 .await
@@ -83,7 +83,7 @@ pub async fn save_attributes(context: &WebContext, owner: &Owner<'_>) -> Result<
                 .refuse(error, &[], async |form_error| {
                     let mut texts = owner.user.attributes.clone();
                     texts.extend(entered);
-                    let mut page = ProfilePage::load(context, owner);
+                    let mut page = ProfilePage::load(context, owner).await?;
                     page.details.attributes = AttributeField::list(defined, &texts);
                     page.details.form_error = form_error;
                     Ok(page)
@@ -115,7 +115,7 @@ pub async fn change_email(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
         Err(error) => {
             owner
                 .refuse(error, &["email"], async |form_error| {
-                    let mut page = ProfilePage::load(context, owner);
+                    let mut page = ProfilePage::load(context, owner).await?;
                     page.email.value = email.to_owned();
                     page.email.form_error = form_error;
                     Ok(page)
@@ -148,7 +148,7 @@ pub async fn delete_account(context: &WebContext, owner: &Owner<'_>) -> Result<H
                 .refuse(error, &[], async |delete_error| {
                     Ok(ProfilePage {
                         delete_error,
-                        ..ProfilePage::load(context, owner)
+                        ..ProfilePage::load(context, owner).await?
                     })
                 })
                 .await
@@ -171,6 +171,8 @@ impl Page for DeletedPage {
 /// What the page shows besides the viewer.
 #[derive(Debug, Clone, Serialize)]
 pub struct ProfilePage {
+    /// Whether the LDAP directory has the name and the email address.
+    pub is_in_directory: bool,
     pub since: DisplayTime,
     pub notice: Option<Text>,
     pub names: NameForm,
@@ -211,8 +213,9 @@ pub struct EmailForm {
 
 impl ProfilePage {
     /// The page without notices and errors.
-    fn load(context: &WebContext, owner: &Owner<'_>) -> Self {
-        Self {
+    async fn load(context: &WebContext, owner: &Owner<'_>) -> Result<Self> {
+        Ok(Self {
+            is_in_directory: context.identity.ldap.manages(&owner.user.id).await?,
             since: DisplayTime::date(owner.user.created_at),
             notice: None,
             names: NameForm {
@@ -235,7 +238,7 @@ impl ProfilePage {
             },
             chosen_language: find_chosen_language(owner),
             delete_error: None,
-        }
+        })
     }
 }
 

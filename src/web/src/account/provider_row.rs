@@ -29,12 +29,15 @@ impl ProviderRow {
     }
 }
 
-/// The accounts at providers that belong to the visitor's account.
+/// The accounts at providers that the visitor has connected, and can remove. Their entry in the directory is none.
 pub(super) async fn list_rows(context: &WebContext, visitor: &Visitor) -> Result<Vec<ProviderRow>> {
     let accounts = context
         .identity
         .providers
         .list_provider_accounts(visitor)
         .await?;
-    Ok(accounts.into_iter().map(ProviderRow::of).collect())
+    let directory = context.identity.ldap.directory().map(|it| it.name);
+    let accounts = accounts.into_iter();
+    let connected = accounts.filter(|it| Some(&it.provider) != directory.as_ref());
+    Ok(connected.map(ProviderRow::of).collect())
 }

@@ -47,6 +47,8 @@ pub struct SecurityPage {
     /// The error in a form that changes factors or accounts at providers.
     pub factor_error: Option<FormError>,
     pub has_password: bool,
+    /// Whether the LDAP directory has the password.
+    pub is_in_directory: bool,
     pub password_hint: Text,
     pub password_error: Option<FormError>,
     /// Where the person must first prove who they are, to change the password; `None` if that was
@@ -69,6 +71,11 @@ impl SecurityPage {
             second_step: context.identity.factors.find_second_step(visitor).await?,
             allows_optional_passkeys: context.identity.factors.allows_optional_passkeys(),
             has_password: context.identity.accounts.has_password(visitor).await?,
+            is_in_directory: context
+                .identity
+                .ldap
+                .manages(&visitor.require_account_cookie()?.0.id)
+                .await?,
             password_hint: password_hint(&context.settings),
             provider_accounts: list_rows(context, visitor).await?,
             providers: context.identity.providers.provider_buttons(),

@@ -267,6 +267,8 @@ pub struct SignInPage {
     pub has_usernames: bool,
     /// Whether the address or the password is wrong.
     pub is_refused: bool,
+    /// Whether every refusal says that the LDAP directory does not answer, whoever tried.
+    pub is_directory_down: bool,
     pub form_error: Option<FormError>,
     pub notice: Option<Text>,
 }
@@ -322,6 +324,7 @@ impl SignInPage {
                 is_address_unproved: link.is_address_unproved,
             }),
             has_recovery: identity.outbox.is_enabled(),
+            is_directory_down: identity.ldap.is_down(),
             // if in doubt, the field accepts both
             has_usernames: identity.users.has_usernames().await.unwrap_or(true),
             ..Self::new(next, settings)

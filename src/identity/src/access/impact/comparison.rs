@@ -20,11 +20,15 @@ pub(super) const AGENT_PREFIX: &str = "agent:";
 /// Begins the target of a change that is about the upstream of an app.
 pub(super) const UPSTREAM_PREFIX: &str = "upstream:";
 
+/// Begins the target of a change that is about the LDAP directory.
+pub(super) const DIRECTORY_PREFIX: &str = "directory:";
+
 /// A place where a change lets other people in than before.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AccessChange {
     /// As the key of a rule names it, `app:NAME` for the entry to an app, `agent:URL` for a callback of AI agents,
-    /// or `upstream:URL` for a server behind the built-in proxy.
+    /// `upstream:URL` for a server behind the built-in proxy, `directory:NAME PLACE` for what the users of a
+    /// directory can open, or `directory:NAME` for its removal.
     #[schema(example = "POST wiki.example.com/admin")]
     pub target: String,
     /// Whether somebody can pass who could not.
@@ -46,6 +50,12 @@ impl AccessChange {
         self.target.strip_prefix(UPSTREAM_PREFIX)
     }
 
+    /// The name of the directory, and the place that its users can open; no place if it is removed.
+    pub fn directory(&self) -> Option<(&str, Option<&str>)> {
+        let mut parts = self.target.strip_prefix(DIRECTORY_PREFIX)?.splitn(2, ' ');
+        Some((parts.next()?, parts.next()))
+    }
+
     /// The callback, if this is about one of `agents.callbacks`.
     pub fn agent_callback(&self) -> Option<&str> {
         self.target.strip_prefix(AGENT_PREFIX)
@@ -61,6 +71,19 @@ impl fmt::Display for AccessChange {
                 "lose their access for good: after an undo, users must allow them again"
             };
             return write!(f, "AI agents with the callback {callback} {effect}");
+        }
+        if let Some((name, place)) = self.directory() {
+            return match place {
+                Some(place) => write!(
+                    f,
+                    "users of the directory {name} can open {place} (open to {})",
+                    self.after
+                ),
+                None => write!(
+                    f,
+                    "the accounts of the directory {name} become local ones without a password, and nothing disables those who leave"
+                ),
+            };
         }
         match (self.app(), self.upstream()) {
             (Some(name), _) => write!(f, "the app {name}")?,

@@ -12,12 +12,13 @@
 //! `shorthand` only proposes rules. What they do is checked afterwards, with the code that decides real
 //! requests: `apps` compares who may enter each app, and `report` who may open each host and path. So a
 //! rule that is proposed wrongly causes a refusal, not an open service. `agents` adds the callbacks of AI
-//! agents to the report, and `upstreams` the servers behind the built-in proxy.
+//! agents to the report, `upstreams` the servers behind the built-in proxy, and `directory` the users from LDAP.
 
 mod agents;
 mod apps;
 mod comparison;
 mod conditions;
+mod directory;
 mod report;
 mod shorthand;
 #[cfg(test)]
@@ -95,6 +96,7 @@ pub fn assess(
     report
         .changes
         .extend(agents::compare_callbacks(before, after));
+    report.changes.extend(directory::compare(before, after));
     report.changes.sort_by_key(|change| !change.opens);
     Ok(report)
 }

@@ -120,6 +120,7 @@ impl Accounts {
     /// `NotFound` if no account has the address; `Invalid` if it is malformed.
     pub async fn create_password_link(&self, address: &str) -> Result<OneTimeLink> {
         let row = self.users.require_account(address).await?;
+        self.ldap.check_is_local(&row.user.id).await?;
         let usage = LinkUse::SetPassword(row.user.id.clone());
         let NewLink { link, change } = self.new_link(usage, None);
         let op = Op::ChangeUser { change, end: None };
@@ -198,6 +199,12 @@ impl Accounts {
             .read_fresh(find)
             .await?
             .ok_or(Error::NotFound("link"))?;
+        // the account may have been linked to its entry since
+        if let LinkUse::SetPassword(user) = &found
+            && self.ldap.manages(user).await?
+        {
+            return Err(Error::NotFound("link"));
+        }
         self.admins
             .find_role_conditions(&read_role(token)?)
             .await

@@ -30,6 +30,7 @@ use crate::authentication::signin::SignIn;
 use crate::authorization::access_tokens::AccessTokens;
 use crate::email::mail_links::MailLinks;
 use crate::email::outbox::Outbox;
+use crate::ldap::Ldap;
 use crate::local::live_config::LiveConfig;
 use crate::local::uuid_v7::new_uuid;
 use crate::sessions::Sessions;
@@ -65,6 +66,7 @@ pub struct Accounts {
     pub(crate) sessions: Arc<Sessions>,
     pub(crate) mail_links: Arc<MailLinks>,
     pub(crate) outbox: Arc<Outbox>,
+    pub(crate) ldap: Arc<Ldap>,
     pub(crate) tokens: Arc<AccessTokens>,
     pub(crate) renewal: Arc<SessionRenewal>,
     pub(crate) factors: Arc<Factors>,
@@ -169,6 +171,7 @@ impl Accounts {
     /// As for [`Visitor::require_account_cookie`]; `Invalid`.
     pub async fn set_profile(&self, visitor: &Visitor, profile: &Profile) -> Result<Arc<User>> {
         let (user, _) = visitor.require_account_cookie()?;
+        self.ldap.check_is_local(&user.id).await?;
         let change = UserChange::SetNames {
             user: user.id.clone(),
             profile: profile.try_map(person_name::normalize)?,

@@ -89,6 +89,7 @@ impl Accounts {
             let asked = self.request_email_verification(visitor, asker);
             return asked.await.map(EmailChange::MailSent);
         }
+        self.ldap.check_is_local(&user.id).await?;
         self.factors.check_beyond_password(user, session).await?;
         if self.outbox.is_enabled() {
             self.check_may_move_address(user, session).await?;
@@ -149,7 +150,7 @@ impl Accounts {
         Err(Error::Conflict(why))
     }
 
-    /// Whether the visitor's account has a password.
+    /// Whether the visitor's account has a password, here or in the directory.
     ///
     /// # Errors
     /// As for [`Visitor::require_account_cookie`].
@@ -160,7 +161,7 @@ impl Accounts {
             .find_by_id(user.id.clone())
             .await?
             .ok_or(Error::NotSignedIn)?;
-        Ok(!row.password_hash.is_empty())
+        Ok(!row.password_hash.is_empty() || self.ldap.manages(&user.id).await?)
     }
 
     /// Deletes the visitor's account with all of its sessions.
@@ -169,6 +170,8 @@ impl Accounts {
     /// As for [`Visitor::require_recent_proof`]; `Conflict` for the only admin.
     pub async fn delete_own_account(&self, visitor: &Visitor) -> Result<()> {
         let (user, session) = visitor.require_recent_proof(self.log.now())?;
+        // the next sync would add it again, without its factors and its expiry date
+        self.ldap.check_is_local(&user.id).await?;
         let change = UserChange::Delete {
             user: user.id.clone(),
         };

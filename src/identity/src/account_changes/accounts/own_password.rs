@@ -44,6 +44,7 @@ impl Accounts {
         client: &Client,
     ) -> Result<SessionGrant> {
         let (user, _) = visitor.require_account_cookie()?;
+        self.ldap.check_is_local(&user.id).await?;
         let has_password = self.has_password(visitor).await?;
         if request.new.is_empty() || has_password && request.current.is_empty() {
             return Err(Error::BadRequest(text!("refusal-fields-missing")));

@@ -158,7 +158,9 @@ impl Accounts {
         // the owner of an earlier address must not get the account
         let is_recoverable =
             |row: &Arc<UserRow>| !row.user.disabled && row.user.email == link.content.email;
-        row.filter(is_recoverable).ok_or(Error::NotFound("link"))
+        let row = row.filter(is_recoverable).ok_or(Error::NotFound("link"))?;
+        self.ldap.check_is_local(&row.user.id).await?;
+        Ok(row)
     }
 
     /// Replaces an account that a stranger may have created. Returns the id of the new one.

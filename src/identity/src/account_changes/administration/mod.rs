@@ -37,6 +37,7 @@ use crate::authentication::factors::Factors;
 use crate::authentication::providers::Providers;
 use crate::authorization::access_tokens::AccessTokens;
 use crate::email::outbox::{MailKind, Outbox};
+use crate::ldap::Ldap;
 use crate::local::live_config::LiveConfig;
 use crate::permission::Permission;
 use crate::sessions::Sessions;
@@ -68,6 +69,7 @@ pub struct Administration {
     pub(crate) admins: Arc<Admins>,
     pub(crate) sessions: Arc<Sessions>,
     pub(crate) outbox: Arc<Outbox>,
+    pub(crate) ldap: Arc<Ldap>,
     pub(crate) tokens: Arc<AccessTokens>,
     pub(crate) factors: Arc<Factors>,
     pub(crate) providers: Arc<Providers>,
@@ -341,6 +343,7 @@ impl Administration {
         let row = self.require_user(id).await?;
         let user = &row.user;
         check_is_enabled(user)?;
+        self.ldap.check_is_local(id).await?;
         let change = AccountChange::SendRecoveryLink;
         if self.outbox.is_enabled() {
             self.outbox.queue_recovery_as_admin(actor, user).await?;

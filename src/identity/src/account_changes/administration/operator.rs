@@ -204,6 +204,7 @@ impl Administration {
     pub async fn mail_recovery_link(&self, address: &str) -> Result<MailDelivery> {
         let row = self.users.require_account(address).await?;
         check_is_enabled(&row.user)?;
+        self.ldap.check_is_local(&row.user.id).await?;
         if !self.outbox.is_enabled() {
             let hint = "set mail.smtp, or print the link and hand it over";
             return Err(Error::Conflict(
@@ -278,6 +279,7 @@ impl Administration {
     /// `NotFound`, `Invalid`.
     pub async fn set_account_password(&self, address: &str, password: &str) -> Result<()> {
         let row = self.users.require_account(address).await?;
+        self.ldap.check_is_local(&row.user.id).await?;
         self.accounts.check_password(password, &row.user.email)?;
         let hash = self
             .hash_pool

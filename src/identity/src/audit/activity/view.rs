@@ -135,7 +135,7 @@ impl<'a> Names<'a> {
         let user = self.find(&event.user, event.id)?;
         let actor = match event.way {
             Way::Own | Way::Proxy | Way::Oidc => user.clone(),
-            Way::Page | Way::Api | Way::Command | Way::File | Way::System => {
+            Way::Page | Way::Api | Way::Command | Way::File | Way::System | Way::Directory => {
                 self.find(&event.actor, event.id)?
             }
         };

@@ -11,7 +11,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::limits::ACTIVITY_NEW_ACCOUNT_MS;
 use sojourn_base::listen::connection_limit::{client_network, site_network};
 use sojourn_store::state::User;
-use sojourn_store::state::activity::{ActivityEvent, ActivityKind};
+use sojourn_store::state::activity::{ActivityEvent, ActivityKind, Way};
 
 use crate::audit::security_log::stored::is_anonymous;
 use crate::permission::is_privileged;
@@ -19,7 +19,7 @@ use crate::permission::is_privileged;
 /// The source of an event, as hashes. Their key is random, so nobody can pose as another source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Source {
-    /// An established account. Operators and Sojourn itself together are one, too.
+    /// An established account. Operators and Sojourn itself together are one, and so is the directory.
     Single(u64),
     Newcomer(u64),
     /// An IPv6 /48 and its /64, or an IPv4 address twice.
@@ -30,7 +30,7 @@ impl Source {
     /// `is_newcomer` tells whether the account that the event is about is one.
     pub fn of(event: &ActivityEvent, is_newcomer: bool, hasher: &RandomState) -> Self {
         if event.action.kind() == ActivityKind::Changes {
-            return Self::Single(hasher.hash_one(&event.actor));
+            return Self::Single(hasher.hash_one((&event.actor, event.way == Way::Directory)));
         }
         if is_anonymous(event) {
             let address = event.address.parse::<IpAddr>().ok();

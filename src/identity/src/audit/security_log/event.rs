@@ -14,6 +14,7 @@ use crate::access::{AccessDecision, AppAccess};
 use crate::account_changes::administration::action::AdminAction;
 use crate::actor::Actor;
 use crate::email::mail_link_purpose::MailLinkPurpose;
+use crate::ldap::LdapAction;
 use crate::settings_store::record::SettingsRevision;
 
 type UserId<'a> = &'a str;
@@ -202,6 +203,19 @@ pub enum Event<'a> {
     FirstAdminLinkMade,
     PasswordRehashed(UserId<'a>),
     UpdatedByProvider(UserId<'a>),
+    ChangedByDirectory {
+        user: UserId<'a>,
+        provider: &'a str,
+        action: LdapAction,
+    },
+    LdapSyncFailed {
+        provider: &'a str,
+        reason: &'a str,
+    },
+    LdapSyncHeld {
+        provider: &'a str,
+        reason: &'a str,
+    },
     ProviderGroupsLapsed {
         user: UserId<'a>,
         provider: &'a str,

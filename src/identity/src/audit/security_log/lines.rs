@@ -112,6 +112,10 @@ impl Event<'_> {
 
             Self::AccountsImported { .. } | Self::InvitedByImport(..) | Self::FirstAdminLinkMade
             | Self::PasswordRehashed(_) | Self::UpdatedByProvider(_) => {}
+            Self::ChangedByDirectory { user, provider, action } =>
+                info!(user, provider, what = action.name(), "the directory changed an account"),
+            Self::LdapSyncFailed { provider, reason } => warn!(provider, reason, "a sync with the directory failed"),
+            Self::LdapSyncHeld { provider, reason } => warn!(provider, reason, "a sync with the directory was held"),
             Self::ProviderGroupsLapsed { user, provider } => info!(user, provider, "the groups of a provider have lapsed"),
 
             Self::SignInRefused(user, address) => warn!(user, %address, "a sign-in was refused"),

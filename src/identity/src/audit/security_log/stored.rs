@@ -14,6 +14,7 @@ use crate::access::{AccessDecision, AppAccess};
 use crate::account_changes::administration::action::AdminAction;
 use crate::actor::Actor;
 use crate::authentication::factors::factor_type::FactorType;
+use crate::ldap::LdapAction;
 
 // stored events are recognised by these three, so their wording stays
 const SIGN_IN_REFUSED: &str = "wrong password, or the account cannot sign in";
@@ -120,6 +121,9 @@ impl Event<'_> {
             Self::CertificateFailed { host, reason, is_first: true } =>
                 by(Actor::System, Action::CertificateFailed).with(DetailKey::Host, host).with(DetailKey::Reason, reason),
             Self::UpdatedByProvider(user) => by(Actor::System, Action::AccountChanged).about(user),
+            Self::ChangedByDirectory { user, provider, action } => by_directory(action.to_stored(), provider).about(user),
+            Self::LdapSyncFailed { provider, reason } => by_directory(Action::LdapSyncFailed, provider).with(DetailKey::Reason, reason),
+            Self::LdapSyncHeld { provider, reason } => by_directory(Action::LdapSyncHeld, provider).with(DetailKey::Reason, reason),
             Self::ProviderGroupsLapsed { user, provider } =>
                 by(Actor::System, Action::AccountChanged).about(user).with(DetailKey::Provider, provider),
 
@@ -183,6 +187,19 @@ impl AccountChange {
             Self::Action(AdminAction::Enable) => Action::UserEnabled,
             Self::Action(AdminAction::ResetFactors) => Action::UserFactorsReset,
             Self::Action(AdminAction::Delete) => Action::UserDeleted,
+        }
+    }
+}
+
+impl LdapAction {
+    fn to_stored(self) -> Action {
+        match self {
+            Self::Add => Action::UserAdded,
+            Self::Link => Action::UserLinked,
+            Self::Update => Action::UserChanged,
+            Self::SignOut => Action::UserPasswordSet,
+            Self::Disable => Action::UserDisabled,
+            Self::Enable => Action::UserEnabled,
         }
     }
 }
@@ -254,6 +271,10 @@ impl Entry {
 
 fn by(actor: Actor<'_>, action: Action) -> Entry {
     Entry(actor.new_event(action))
+}
+
+fn by_directory(action: Action, provider: &str) -> Entry {
+    Entry(ActivityEvent::new(action, Way::Directory)).with(DetailKey::Provider, provider)
 }
 
 fn own(action: Action, user: &str) -> Entry {

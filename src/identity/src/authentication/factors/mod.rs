@@ -401,7 +401,7 @@ impl Factors {
     /// Whether the user can sign in with a provider.
     pub(crate) async fn can_sign_in_with_provider(&self, user: &str) -> Result<bool> {
         let accounts = self.users.provider_accounts_of(user).await?;
-        Ok(self.config.load().providers.serves_any(&accounts))
+        Ok(self.config.load().serves_any(&accounts))
     }
 }
 

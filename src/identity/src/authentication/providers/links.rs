@@ -24,6 +24,7 @@ use super::profile::AddressProof;
 use super::sign_in::VerifiedAnswer;
 use crate::audit::security_log::event::Event;
 use crate::email::outbox::MailKind;
+use crate::ldap::issuer_of;
 use crate::local::sealed::{Purpose, Unsealed};
 use crate::{Browser, Client, FactorType, FactorView, Session, SessionGrant, UserOutcome, Visitor};
 
@@ -236,7 +237,7 @@ impl Providers {
     ///
     /// # Errors
     /// As for [`Visitor::require_recent_proof`]; `NotFound` if the account is not theirs;
-    /// `Conflict` if it is their only way to sign in.
+    /// `Conflict` if it is their only way to sign in, or their entry in the directory.
     pub async fn unlink_provider(
         &self,
         visitor: &Visitor,
@@ -254,7 +255,14 @@ impl Providers {
             .into_iter()
             .next()
             .ok_or(Error::NotFound("connected account"))?;
-        if !self.config.load().providers.serves_any(&others)
+        if self
+            .ldap
+            .directory()
+            .is_some_and(|it| issuer_of(&it) == removed.issuer)
+        {
+            return Err(Error::Conflict(text!("refusal-directory-account")));
+        }
+        if !self.config.load().serves_any(&others)
             && !self.can_sign_in_without_provider(&user.id).await?
         {
             let why = text!("refusal-provider-only-way");

@@ -65,6 +65,7 @@ use crate::authentication::providers::kept_tokens::ProviderTokens;
 use crate::authentication::session_renewal::SessionRenewal;
 use crate::authentication::signin::SignIn;
 use crate::email::outbox::Outbox;
+use crate::ldap::Ldap;
 use crate::local::live_config::LiveConfig;
 use crate::local::sealed::Sealer;
 use crate::users::rate_limit::RateLimits;
@@ -107,6 +108,7 @@ pub struct Providers {
     pub(crate) users: Arc<UserStore>,
     pub(crate) rate_limits: Arc<RateLimits>,
     pub(crate) outbox: Arc<Outbox>,
+    pub(crate) ldap: Arc<Ldap>,
     pub(crate) provider_tokens: Arc<ProviderTokens>,
     pub(crate) renewal: Arc<SessionRenewal>,
     pub(crate) factors: Arc<Factors>,

@@ -243,10 +243,9 @@ impl Providers {
             .find_by_id(user.to_owned())
             .await?
             .ok_or(Error::NotSignedIn)?;
-        Ok(
-            !row.password_hash.is_empty()
-                || self.sign_in.find_second_factors(user).await?.is_some(),
-        )
+        Ok(!row.password_hash.is_empty()
+            || self.ldap.manages(user).await?
+            || self.sign_in.find_second_factors(user).await?.is_some())
     }
 
     async fn redirect_to_provider(&self, departure: Departure<'_>) -> Result<ProviderRedirect> {

@@ -11,6 +11,8 @@
 //! `without_password` after a sign-up or a link. `step_up` re-authenticates users who are already
 //! signed in.
 //!
+//! For an account that is linked to an LDAP directory, each of them also asks the directory.
+//!
 //! An account is identified by its email address or its user name, both normalized. Attempts
 //! are counted for each of the two: a common count would tell strangers that they belong together.
 
@@ -28,6 +30,7 @@ use sojourn_base::limits;
 use sojourn_base::text::text;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{AuthMethods, FactorKind, State, UserChange, UserRow};
+use tokio::time::Instant;
 
 use crate::audit::recorder::Recorder;
 use crate::audit::security_log::SecurityLog;
@@ -38,6 +41,7 @@ use crate::authentication::providers::kept_tokens::ProviderTokens;
 use crate::authentication::session_renewal::SessionRenewal;
 use crate::email::outbox::MailKind;
 use crate::email::outbox::Outbox;
+use crate::ldap::{Ldap, PasswordVerdict};
 use crate::local::metrics::{Refusal, count_sign_in, count_unknown_account};
 use crate::local::sealed::Sealer;
 use crate::sessions::{NewSession, ProvedUser, SessionGrant};
@@ -81,6 +85,8 @@ pub(crate) struct VerifiedUser {
     pub row: Arc<UserRow>,
     /// Whether the stored hash should be replaced.
     needs_rehash: bool,
+    /// The epoch after the directory was asked, which may have advanced it.
+    later_epoch: Option<u64>,
 }
 
 /// Signs people in, and lets them re-authenticate.
@@ -94,6 +100,7 @@ pub struct SignIn {
     pub(crate) users: Arc<UserStore>,
     pub(crate) rate_limits: Arc<RateLimits>,
     pub(crate) outbox: Arc<Outbox>,
+    pub(crate) ldap: Arc<Ldap>,
     pub(crate) provider_tokens: Arc<ProviderTokens>,
     pub(crate) renewal: Arc<SessionRenewal>,
     pub(crate) factors: Arc<Factors>,
@@ -164,7 +171,11 @@ impl SignIn {
         let (row, epoch) = self.find_user_and_epoch_by_login(requester.email).await?;
         let user_id = row.as_ref().map(|row| row.user.id.clone());
         let address = browser.client.address;
-        let VerifiedUser { row, needs_rehash } = self
+        let VerifiedUser {
+            row,
+            needs_rehash,
+            later_epoch,
+        } = self
             .verify_password(row, &form.password, requester)
             .await
             .inspect_err(|error| {
@@ -178,6 +189,7 @@ impl SignIn {
                     self.security_log.report(event);
                 }
             })?;
+        let epoch = later_epoch.unwrap_or(epoch);
         let rehashed = if needs_rehash {
             self.rehash_password(&row, &form.password, requester).await
         } else {
@@ -338,6 +350,14 @@ impl SignIn {
         Ok((self.users.find_by_id(id).await?, epoch))
     }
 
+    /// Like [`Self::find_user_and_epoch_by_id`], for a sign-in without the password. There is no row
+    /// if the account is disabled, here or in its directory.
+    async fn find_admitted_user(&self, id: String) -> Result<(Option<Arc<UserRow>>, u64)> {
+        let is_admitted = self.ldap.admits(&id).await?;
+        let (row, epoch) = self.find_user_and_epoch_by_id(id).await?;
+        Ok((row.filter(|row| is_admitted && !row.user.disabled), epoch))
+    }
+
     /// Returns the row if the password is correct and the account is not disabled. A refusal takes
     /// equally long without a row.
     pub(crate) async fn verify_password(
@@ -346,6 +366,23 @@ impl SignIn {
         password: &str,
         requester: Requester<'_>,
     ) -> Result<VerifiedUser> {
+        let started = Instant::now();
+        let verdict = match &row {
+            Some(row) => self.ldap.verify_password(row, password).await?,
+            None => PasswordVerdict::Local,
+        };
+        let row = match verdict {
+            PasswordVerdict::Local => row,
+            // continues as for an unknown name, whatever hash the account has
+            PasswordVerdict::Refused => None,
+            PasswordVerdict::Accepted(row, epoch) => {
+                return Ok(VerifiedUser {
+                    row,
+                    needs_rehash: false,
+                    later_epoch: Some(epoch),
+                });
+            }
+        };
         let stored = row
             .as_ref()
             .map(|row| row.password_hash.as_str())
@@ -355,10 +392,12 @@ impl SignIn {
             Some(row) => Ok(VerifiedUser {
                 row,
                 needs_rehash: check.needs_rehash,
+                later_epoch: None,
             }),
             None => {
                 // waits without blocking a thread or the log
                 tokio::time::sleep(wait).await;
+                self.ldap.delay_refusal(started).await;
                 Err(Error::InvalidCredentials)
             }
         }

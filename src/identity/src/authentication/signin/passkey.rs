@@ -43,10 +43,8 @@ impl SignIn {
         let consumed = self.rate_limits.consume_passkey_attempt(client).await?;
         // needs no freshness check: this node has already applied the counted attempt, so its state
         // is current
-        let (row, epoch) = self.find_user_and_epoch_by_id(owner).await?;
-        let row = row
-            .filter(|row| !row.user.disabled)
-            .ok_or(Error::InvalidCredentials)?;
+        let (row, epoch) = self.find_admitted_user(owner).await?;
+        let row = row.ok_or(Error::InvalidCredentials)?;
         let checked = self
             .factors
             .check_sole_passkey(&row.user, epoch, state, response, client.address)

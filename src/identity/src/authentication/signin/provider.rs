@@ -55,10 +55,8 @@ impl SignIn {
             refund,
             held_tokens,
         } = identified;
-        let (row, epoch) = self.find_user_and_epoch_by_id(user).await?;
-        let row = row
-            .filter(|row| !row.user.disabled)
-            .ok_or(Error::InvalidCredentials)?;
+        let (row, epoch) = self.find_admitted_user(user).await?;
+        let row = row.ok_or(Error::InvalidCredentials)?;
         // read after the epoch, which raises when the account is disconnected
         let linked = self
             .users

@@ -32,7 +32,7 @@ impl SignIn {
     /// # Errors
     /// As for [`Visitor::require_account_cookie`]; `InvalidCredentials` if the proof is wrong;
     /// `RateLimited`; `BadRequest` if it is empty; `Invalid` for a password if the account demands
-    /// a second factor.
+    /// a second factor; `Conflict` while their directory is down.
     pub async fn prove_again(
         &self,
         visitor: &Visitor,
@@ -51,8 +51,13 @@ impl SignIn {
             }
             ReauthProof::Factor(proof) => {
                 let epoch = session.meta().epoch().unwrap_or_default();
-                self.verify_second_factor(&row, epoch, proof, client)
-                    .await?
+                let verified = self
+                    .verify_second_factor(&row, epoch, proof, client)
+                    .await?;
+                if !self.ldap.admits(&user.id).await? {
+                    return Err(self.explain_refusal(&user.id).await?);
+                }
+                verified
             }
         };
         let methods = proof.methods;
@@ -74,6 +79,15 @@ impl SignIn {
             .await;
         self.report_recovery_code(user, methods).await?;
         Ok(grant)
+    }
+
+    /// The user is known here, so they may learn that the directory is the cause.
+    async fn explain_refusal(&self, user: &str) -> Result<Error> {
+        Ok(if self.ldap.is_down() && self.ldap.manages(user).await? {
+            Error::Conflict(text!("signin-directory-down"))
+        } else {
+            Error::InvalidCredentials
+        })
     }
 
     async fn verify_password_again(
@@ -117,6 +131,7 @@ impl SignIn {
         if matches!(result, Err(Error::InvalidCredentials)) {
             let event = Event::ReauthenticationRefused(&user.id, address);
             self.security_log.report(event);
+            return Err(self.explain_refusal(&user.id).await?);
         }
         self.rate_limits
             .refund_if_overloaded(result, consumed.keys())

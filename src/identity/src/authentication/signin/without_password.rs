@@ -57,8 +57,8 @@ impl SignIn {
         methods: AuthMethods,
         browser: Browser<'_>,
     ) -> Result<Option<SessionGrant>> {
-        let (row, epoch) = self.find_user_and_epoch_by_id(user.id.clone()).await?;
-        let Some(row) = row.filter(|row| !row.user.disabled) else {
+        let (row, epoch) = self.find_admitted_user(user.id.clone()).await?;
+        let Some(row) = row else {
             return Ok(None);
         };
         let has_two_factors = Proof { methods, at: 0 }.has_two_factors();

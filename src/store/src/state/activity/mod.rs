@@ -65,6 +65,8 @@ pub enum Way {
     /// Forward auth.
     Proxy,
     Oidc,
+    /// A sync with the LDAP directory.
+    Directory,
 }
 
 impl Way {
@@ -78,6 +80,7 @@ impl Way {
             Self::System => "system",
             Self::Proxy => "proxy",
             Self::Oidc => "oidc",
+            Self::Directory => "directory",
         }
     }
 }
@@ -189,6 +192,9 @@ actions! {
     CertificateIssued = "certificate.issued" in Changes;
     CertificateFailed = "certificate.failed" in Changes;
     CertificateRequested = "certificate.requested" in Changes;
+    UserLinked = "user.linked" in Changes;
+    LdapSyncFailed = "ldap.sync_failed" in Changes;
+    LdapSyncHeld = "ldap.sync_held" in Changes;
 }
 
 impl Action {

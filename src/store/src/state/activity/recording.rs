@@ -223,6 +223,8 @@ fn values_of(user: &User) -> Vec<(DetailKey, String)> {
         expires_at,
         language,
         has_chosen_language: _,
+        password_stamp: _,
+        disabled_by_sync: _,
         id: _,
         groups: _,
         created_at: _,

@@ -1,0 +1,140 @@
+//! `sojourn ldap`: syncs with the directory, and links existing accounts to its entries.
+
+use std::io::Write;
+use std::path::PathBuf;
+
+use clap::Subcommand;
+use sojourn_base::config::Setting;
+use sojourn_control::LdapRequest;
+use sojourn_control::protocol::LdapReport;
+
+use super::output::{self, Table};
+use super::settings::read_file;
+use super::{CommonArgs, Failure};
+
+#[derive(Debug, Subcommand)]
+pub(super) enum LdapCommand {
+    /// Sync people and groups now, and list the changes and the skipped entries
+    #[command(after_help = "\
+Examples:
+  sojourn ldap sync --dry-run --file sojourn.toml
+  sojourn ldap sync
+
+The leader syncs every five minutes. A sync is held if it finds no users, or if it would disable or remove groups from \
+more than five accounts and more than a fifth of them. Then the exit status is 1.")]
+    Sync {
+        /// List the changes, but do not make them
+        #[arg(long)]
+        dry_run: bool,
+        /// Use the directory of this configuration file, before its settings are applied
+        #[arg(long, requires = "dry_run")]
+        file: Option<PathBuf>,
+        /// Make the changes even if the sync would be held
+        #[arg(long, conflicts_with = "dry_run")]
+        confirm: bool,
+        /// Print JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Link accounts to the entries that have their email addresses
+    #[command(after_help = "\
+Example:
+  sojourn ldap link ada@example.com bob@example.com
+
+Whoever has the password of the entry gets the account, with its role. The account keeps its id, groups, keys and \
+second factors, and loses its local password and its sessions.")]
+    Link {
+        /// Email addresses or user names of the accounts
+        #[arg(value_name = "EMAIL", required = true)]
+        emails: Vec<String>,
+        /// Print JSON
+        #[arg(long)]
+        json: bool,
+    },
+}
+
+impl LdapCommand {
+    pub(super) fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
+        let (request, json) = match self {
+            Self::Sync {
+                dry_run: true,
+                file,
+                json,
+                ..
+            } => {
+                let values = file.map(|file| read_file(&file, false)).transpose()?;
+                let file = values.map(|it| it.select(|key| key.setting() == Setting::Providers));
+                (LdapRequest::Preview { file }, json)
+            }
+            Self::Sync { confirm, json, .. } => (
+                LdapRequest::Sync {
+                    is_confirmed: confirm,
+                },
+                json,
+            ),
+            Self::Link { emails, json } => (LdapRequest::Link { emails }, json),
+        };
+        let is_link = matches!(request, LdapRequest::Link { .. });
+        let report: LdapReport = common.call_node(request)?;
+        if json {
+            output::print_json(out, &report)?;
+        } else {
+            print_report(&report, out)?;
+        }
+        if let Some(hold) = report.hold {
+            let hint = format!(
+                "{}; if this is right, run `sojourn ldap sync --confirm`",
+                hold.hint
+            );
+            return Err(Failure::because("the sync is held", hold.message, &hint));
+        }
+        if is_link && report.skipped.len() + report.postponed > 0 {
+            return Err(Failure::Reported);
+        }
+        Ok(())
+    }
+}
+
+fn print_report(report: &LdapReport, out: &mut dyn Write) -> Result<(), Failure> {
+    if !report.changes.is_empty() {
+        let rows = report.changes.iter();
+        let rows = rows.map(|it| {
+            vec![
+                it.action.name().to_owned(),
+                it.email.clone(),
+                it.details.clone(),
+            ]
+        });
+        Table::new(&["CHANGE", "ACCOUNT", "DETAILS"]).print_rows(out, rows.collect())?;
+        writeln!(out)?;
+    }
+    if !report.skipped.is_empty() {
+        let rows = report.skipped.iter();
+        let rows = rows.map(|it| vec![it.dn.clone(), it.email.clone(), it.reason.clone()]);
+        Table::new(&["SKIPPED ENTRY", "EMAIL", "REASON"]).print_rows(out, rows.collect())?;
+        writeln!(out)?;
+    }
+    let LdapReport {
+        server,
+        users,
+        groups,
+        ..
+    } = report;
+    let (changes, skipped) = (report.changes.len(), report.skipped.len());
+    let changed = if report.is_applied {
+        "changed"
+    } else {
+        "would change"
+    };
+    writeln!(
+        out,
+        "{server}: users {users}, groups {groups}, {changed} {changes}, skipped {skipped}"
+    )?;
+    if report.postponed > 0 {
+        eprintln!(
+            "warning: accounts that changed meanwhile were left out: {}\n  hint: run the command again",
+            report.postponed
+        );
+    }
+    Ok(())
+}

@@ -1,0 +1,209 @@
+//! Directory: the page that connects LDAP or Active Directory, tests its settings, and shows the last sync.
+
+use serde::Serialize;
+use sojourn_base::config::{Collection, SettingValues, Value, ValueKind};
+use sojourn_base::error::{Error, Result};
+use sojourn_identity::ldap::{LdapProblemKind, LdapReport, LdapStatus};
+use sojourn_identity::settings::SettingsEdit;
+use sojourn_web::layout::FormError;
+use sojourn_web::layout::time_format::DisplayTime;
+use sojourn_web::server::form::Form;
+use sojourn_web::{HttpResponse, Page, WebContext};
+
+use super::consent::Asking;
+use super::section::{Section, Tab};
+use super::settings_frame::{
+    SettingsFrame, actor, prove_and_repeat, read_revision, redirect_after, refuse,
+};
+use super::value_fields::ValueFields;
+use crate::admin::Admin;
+
+pub(super) const DIRECTORY_PATH: &str = "/admin/directory";
+
+/// Changes, and skipped entries, that the page lists.
+const ROWS_MAX: usize = 100;
+
+/// `GET /admin/directory`
+pub async fn show(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let page = DirectoryPage::load(context, admin).await?;
+    if page.frame.can_edit {
+        // now, and not after the password was typed
+        admin.require_recent_proof(context.identity.now())?;
+    }
+    admin.show(&page)
+}
+
+/// `POST /admin/directory`. Fields: one for each value, `revision`, `new_name` for a new directory, and
+/// `test` to save nothing.
+pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let form = admin.request.parse_form()?;
+    let mut page = DirectoryPage::load(context, admin).await?;
+    page.fields.refill(&form)?;
+    form.text("new_name")?.clone_into(&mut page.new_name);
+    let settings = &context.identity.settings;
+    let error = match page.read_values(context, &form) {
+        Err(error) => error,
+        Ok(values) if form.has_field("test") => {
+            match settings.preview_sync(actor(admin), &values).await {
+                Ok(report) => {
+                    page.report = Some(ReportBox::of(report));
+                    page.has_lost_password = !form.raw("bind_password").is_empty();
+                    return admin.show(&page);
+                }
+                Err(error) => error,
+            }
+        }
+        Ok(values) => {
+            let asking = Asking::new(admin, None)?;
+            let edit = SettingsEdit {
+                revision: read_revision(&form),
+                ..values.into()
+            };
+            let saved = settings.change_settings(asking.actor(), edit).await;
+            if let Some(question) = asking.question(context, DIRECTORY_PATH).await? {
+                return Ok(question);
+            }
+            match saved {
+                Ok(change) => return redirect_after(&change, DIRECTORY_PATH),
+                Err(error) => error,
+            }
+        }
+    };
+    page.has_lost_password = !form.raw("bind_password").is_empty();
+    page.refuse(admin, error).await
+}
+
+/// `POST /admin/directory/sync`. A sync that is held needs an operator, who also sees all of its changes.
+pub async fn sync(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let synced = context.identity.ldap_sync.sync(actor(admin), false).await;
+    let mut page = DirectoryPage::load(context, admin).await?;
+    match synced {
+        Ok(report) => {
+            page.report = Some(ReportBox::of(report));
+            admin.show(&page)
+        }
+        Err(error) => page.refuse(admin, error).await,
+    }
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct DirectoryPage {
+    frame: SettingsFrame,
+    tabs: Vec<Tab>,
+    /// Empty until there is a directory.
+    name: String,
+    new_name: String,
+    fields: ValueFields,
+    /// Whether a password was entered and not saved. It is never sent back to the browser.
+    has_lost_password: bool,
+    is_on_trial: bool,
+    last_sync: Option<SyncBox>,
+    report: Option<ReportBox>,
+    form_error: Option<FormError>,
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct SyncBox {
+    attempted: DisplayTime,
+    completed: Option<DisplayTime>,
+    users: u64,
+    conflicts: u64,
+    /// The cause and the remedy.
+    problem: Option<String>,
+    is_held: bool,
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct ReportBox {
+    /// With the first rows of its lists.
+    shown: LdapReport,
+    changes: usize,
+    skipped: usize,
+}
+
+impl DirectoryPage {
+    async fn load(context: &WebContext, admin: &Admin<'_>) -> Result<Self> {
+        let identity = &context.identity;
+        let frame = SettingsFrame::load(context, admin)?;
+        let settings = identity.settings.show_settings().await?;
+        let directory = identity.ldap.directory();
+        let name = directory.map(|it| it.name).unwrap_or_default();
+        let members = Collection::Providers
+            .members()
+            .filter(|it| it.is_for_ldap());
+        let mut keys: Vec<_> = members.map(|member| member.of(&name)).collect();
+        keys.sort_by_key(|key| key.kind() == ValueKind::Boolean);
+        Ok(Self {
+            frame,
+            tabs: Section::Providers.tabs(&identity.config.snapshot()),
+            fields: ValueFields::new(keys.into_iter(), |key| settings.value_of(key))
+                .with_kinds(true),
+            name,
+            new_name: String::new(),
+            has_lost_password: false,
+            is_on_trial: identity.ldap_sync.is_on_trial(),
+            last_sync: identity.ldap.status().map(|it| SyncBox::of(it, context)),
+            report: None,
+            form_error: None,
+        })
+    }
+
+    fn read_values(&self, context: &WebContext, form: &Form) -> Result<SettingValues> {
+        if !self.name.is_empty() {
+            return self.fields.read(form);
+        }
+        let name = self.new_name.trim();
+        let config = context.identity.config.snapshot();
+        if name.is_empty() || config.providers.iter().any(|it| it.name == name) {
+            return Err(Error::Invalid {
+                field: "new_name",
+                message: "Enter a name that is not in use yet.".into(),
+            });
+        }
+        let table = Collection::Providers.of(name);
+        let mut values = ValueFields::new(table.members(), |key| key.show(None)).read(form)?;
+        values.insert(table, Value::table());
+        Ok(values)
+    }
+
+    async fn refuse(self, admin: &Admin<'_>, error: Error) -> Result<HttpResponse> {
+        if matches!(error, Error::ProofRequired) {
+            return prove_and_repeat(DIRECTORY_PATH);
+        }
+        let fields = [self.fields.names(), vec!["new_name"]].concat();
+        let load = async |form_error| Ok(Self { form_error, ..self });
+        refuse(admin, error, &fields, load).await
+    }
+}
+
+impl SyncBox {
+    fn of(status: LdapStatus, context: &WebContext) -> Self {
+        let time = |at| DisplayTime::date_and_time(context.identity.to_date(at));
+        let problem = status.problem.as_deref();
+        Self {
+            attempted: time(status.attempted_at),
+            completed: status.completed_at.map(time),
+            users: status.users,
+            conflicts: status.conflicts,
+            problem: problem.map(|it| format!("{}; {}", it.message, it.hint)),
+            is_held: problem.is_some_and(|it| it.kind == LdapProblemKind::Held),
+        }
+    }
+}
+
+impl ReportBox {
+    fn of(mut report: LdapReport) -> Self {
+        let (changes, skipped) = (report.changes.len(), report.skipped.len());
+        report.changes.truncate(ROWS_MAX);
+        report.skipped.truncate(ROWS_MAX);
+        Self {
+            shown: report,
+            changes,
+            skipped,
+        }
+    }
+}
+
+impl Page for DirectoryPage {
+    const TEMPLATE: &'static str = "directory.html";
+}

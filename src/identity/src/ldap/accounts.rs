@@ -1,0 +1,86 @@
+//! Accounts: the stored accounts that a sync compares with the directory.
+//!
+//! These are the linked ones, and those that an entry names. A cluster may have many more.
+
+use std::collections::{HashMap, HashSet};
+use std::io;
+use std::sync::Arc;
+
+use sojourn_store::state::{ProviderAccount, UserRow, Users};
+
+use super::SCHEME;
+use super::entry::Person;
+use crate::users::username::normalize_username;
+
+#[derive(Debug, Clone)]
+pub(super) struct Account {
+    pub row: Arc<UserRow>,
+    /// It may lead to a directory that the settings no longer name.
+    pub link: Option<ProviderAccount>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct KnownAccounts {
+    pub list: Vec<Account>,
+    /// The user names of entries that are reserved, each with the id of the only user who can have it.
+    pub username_owners: HashMap<String, String>,
+}
+
+impl KnownAccounts {
+    pub fn load_linked(users: &Users) -> io::Result<Self> {
+        let mut known = Self::default();
+        for link in users.provider_accounts_at(SCHEME)? {
+            if let Some(row) = users.peek(&link.user)? {
+                let owner = (row.user.username.clone(), row.user.id.clone());
+                known.username_owners.extend([owner]);
+                let link = Some(link);
+                known.list.push(Account { row, link });
+            }
+        }
+        Ok(known)
+    }
+
+    /// Adds the accounts that have the ID, an email address or the user name of one of these people.
+    pub fn load_named(&mut self, users: &Users, people: &[Person]) -> io::Result<()> {
+        let rows = self.list.iter().map(|account| &account.row);
+        let emails: HashSet<&str> = rows.clone().map(|row| &*row.user.email).collect();
+        let mut ids: HashSet<String> = rows.map(|row| row.user.id.clone()).collect();
+        let links = self.list.iter().filter_map(|account| account.link.as_ref());
+        let subjects: HashSet<&str> = links.map(|link| &*link.subject).collect();
+        let mut rows = Vec::new();
+        for person in people {
+            if !subjects.contains(&*person.id) {
+                rows.extend(users.peek(&person.id)?);
+            }
+            for email in person
+                .emails
+                .iter()
+                .filter(|it| !emails.contains(it.as_str()))
+            {
+                rows.extend(users.by_email(email)?);
+            }
+            let name = normalize_username(&person.username).unwrap_or_default();
+            if !self.username_owners.contains_key(&name)
+                && !users.is_username_free_for(&name, "")?
+            {
+                // without a row, the name is the id of a user
+                let owner = users.username_owner(&name)?;
+                let owner = owner.unwrap_or_else(|| name.clone());
+                self.username_owners.insert(name, owner);
+            }
+        }
+        for row in rows {
+            if ids.insert(row.user.id.clone()) {
+                let link = find_any_link(users, &row.user.id)?;
+                self.list.push(Account { row, link });
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The user's link to any directory. They have at most one.
+pub(super) fn find_any_link(users: &Users, user: &str) -> io::Result<Option<ProviderAccount>> {
+    let mut links = users.provider_accounts_of(user)?.into_iter();
+    Ok(links.find(|link| link.issuer.split_once(':').is_some_and(|it| it.0 == SCHEME)))
+}

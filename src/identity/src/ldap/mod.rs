@@ -1,0 +1,115 @@
+//! LDAP: people from a directory, such as Active Directory or OpenLDAP. Sojourn never writes to it.
+//!
+//! # One sync
+//!
+//! 1. `accounts` loads the linked accounts. They are older than what follows, so an account that
+//!    another node creates meanwhile is never taken for one whose entry is missing.
+//! 2. `read` gets all users and groups from one server (`connection`). `entry` interprets them.
+//! 3. `plan` compares both, as a pure function. `matching` finds the account of each entry, and
+//!    `memberships` resolves nested groups.
+//! 4. `sync` writes each `step`, and the result (`status`). Operators see a `report`.
+//!
+//! `sign_in` asks the directory whenever a linked account authenticates.
+//!
+//! # Decisions
+//!
+//! - **Accounts are found by the entry's stable ID,** never by its name or email address. The link is a
+//!   [`ProviderAccount`] with the issuer `ldap:NAME`.
+//! - **A link takes effect only while the settings name its directory.** Removing the directory writes
+//!   nothing, so an undo restores everything.
+//! - **Any error discards the whole read,** and a plan that takes access from many people is held.
+//!   Disabling revokes keys for good, so an outage or a wrong filter must not do it.
+//! - **Each write requires the account to be unchanged since planning.** So any node can sync, also
+//!   while another one does. The next sync repeats what was refused.
+
+mod accounts;
+mod connection;
+pub mod distinguished_name;
+mod entry;
+mod matching;
+mod memberships;
+mod plan;
+mod read;
+mod report;
+mod sign_in;
+mod status;
+mod step;
+mod sync;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+pub use report::{LdapAction, LdapChange, LdapReport, SkippedEntry};
+pub(crate) use sign_in::PasswordVerdict;
+use sojourn_base::config::LdapConfig;
+use sojourn_base::error::{Error, Result};
+use sojourn_base::text::text;
+use sojourn_store::replicated_log::ReplicatedLog;
+use sojourn_store::state::{ProviderAccount, State};
+pub use status::{LdapProblem, LdapProblemKind, LdapStatus};
+pub use sync::LdapSync;
+pub(crate) use sync::no_directory_error;
+use tokio::sync::Semaphore;
+
+use crate::local::http_client::HttpClient;
+use crate::local::live_config::LiveConfig;
+use crate::users::user_store::UserStore;
+
+/// Begins the issuer of each link.
+const SCHEME: &str = "ldap";
+
+/// Asks the directory about the people who sign in.
+pub struct Ldap {
+    pub(crate) state: Arc<State>,
+    pub(crate) log: Arc<dyn ReplicatedLog>,
+    pub(crate) http_client: HttpClient,
+    pub(crate) config: Arc<LiveConfig>,
+    pub(crate) users: Arc<UserStore>,
+    pub(crate) sign_in_slots: Semaphore,
+    pub(crate) last_contact: Mutex<sign_in::Contact>,
+}
+
+/// The issuer of the links to this directory.
+pub(crate) fn issuer_of(directory: &LdapConfig) -> String {
+    format!("{SCHEME}:{}", directory.name)
+}
+
+impl Ldap {
+    /// The directory in the settings.
+    pub fn directory(&self) -> Option<LdapConfig> {
+        self.config.load().ldap.clone()
+    }
+
+    /// Whether the directory has this user's password, name and email address.
+    ///
+    /// # Errors
+    /// `Internal`.
+    pub async fn manages(&self, user: &str) -> Result<bool> {
+        Ok(self.find_link(user).await?.is_some())
+    }
+
+    /// Refuses to change what the directory has, if it manages this user.
+    pub(crate) async fn check_is_local(&self, user: &str) -> Result<()> {
+        if self.config.load().ldap.is_none() {
+            return Ok(());
+        }
+        // another node may have linked the account just now
+        self.log.refresh().await?;
+        if self.manages(user).await? {
+            return Err(Error::Conflict(text!("refusal-directory-account")));
+        }
+        Ok(())
+    }
+
+    async fn find_link(&self, user: &str) -> Result<Option<(LdapConfig, ProviderAccount)>> {
+        let Some(directory) = self.directory() else {
+            return Ok(None);
+        };
+        let issuer = issuer_of(&directory);
+        let mut links = self.users.provider_accounts_of(user).await?.into_iter();
+        let link = links.find(|link| link.issuer == issuer);
+        Ok(link.map(|link| (directory, link)))
+    }
+}

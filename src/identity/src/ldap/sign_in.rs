@@ -1,0 +1,224 @@
+//! Sign-in: asks the directory whether a linked user may still sign in, and verifies their password.
+//!
+//! The entry is searched by its stable ID, so nothing that a visitor types enters a filter, and unknown
+//! names never reach the directory. A password is sent to one server, once: each failure counts towards
+//! the directory's lockout.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use sojourn_base::clock::Millis;
+use sojourn_base::config::LdapConfig;
+use sojourn_base::error::Result;
+use sojourn_base::limits::ldap::{OUTAGE_GRACE, REFUSAL_TIME_MIN, SERVER_TIMEOUT};
+use sojourn_base::logging::LogLimit;
+use sojourn_store::state::{ProviderAccount, UserRow};
+use tokio::time::{Instant, sleep_until, timeout};
+
+use super::Ldap;
+use super::accounts::Account;
+use super::connection::{Connection, within};
+use super::entry::{Entry, Person, filter_for_id, user_attributes};
+use super::read::below_base;
+use super::status::{LdapProblem, LdapProblemKind, LdapStatus};
+use super::step::Step;
+
+static OUTAGE_LOG_LIMIT: LogLimit = LogLimit::new(Duration::from_secs(60));
+
+/// What this node has last learned about the servers.
+#[derive(Default)]
+pub(crate) struct Contact {
+    /// The server that answered last. It is tried first, so that one that is down delays only one sign-in.
+    url: String,
+    /// When a sign-in last asked, in cluster time.
+    at: Millis,
+    /// How long it took that sign-in to fail; `None` if it got an answer.
+    failed_after: Option<Duration>,
+}
+
+/// What the directory says about a password.
+pub(crate) enum PasswordVerdict {
+    /// The account is not linked.
+    Local,
+    Refused,
+    /// With the current row, and the epoch from before the password was verified.
+    Accepted(Arc<UserRow>, u64),
+}
+
+/// A user's entry, and the server that has it.
+struct Found {
+    url: String,
+    person: Person,
+}
+
+impl Ldap {
+    /// Verifies the password of a user, if the directory has it.
+    pub(crate) async fn verify_password(
+        &self,
+        row: &UserRow,
+        password: &str,
+    ) -> Result<PasswordVerdict> {
+        let Some((directory, link)) = self.find_link(&row.user.id).await? else {
+            return Ok(PasswordVerdict::Local);
+        };
+        // an empty password binds anonymously (RFC 4513, section 5.1.2), and some servers stop at a NUL
+        if row.user.disabled || password.is_empty() || password.contains('\0') {
+            return Ok(PasswordVerdict::Refused);
+        }
+        let Ok(Some(found)) = self.ask(self.look_up(&directory, &link)).await else {
+            return Ok(PasswordVerdict::Refused);
+        };
+        self.apply_stamp(&directory, link, &found.person).await?;
+        let epoch = self.state.epoch(&row.user.id, self.log.now());
+        let row = self.users.find_by_id(row.user.id.clone()).await?;
+        let Some(row) = row.filter(|row| !row.user.disabled) else {
+            return Ok(PasswordVerdict::Refused);
+        };
+        let bind = within(2 * SERVER_TIMEOUT, &found.url, async {
+            let mut connection = Connection::open(&found.url, &self.http_client).await?;
+            connection.accepts(&found.person.dn, password).await
+        });
+        Ok(match self.ask(bind).await {
+            Ok(true) => PasswordVerdict::Accepted(row, epoch),
+            Ok(false) | Err(_) => PasswordVerdict::Refused,
+        })
+    }
+
+    /// Whether a user may authenticate without the directory's password. Call it before reading their
+    /// epoch, which it advances if that password has changed.
+    pub(crate) async fn admits(&self, user: &str) -> Result<bool> {
+        let Some((directory, link)) = self.find_link(user).await? else {
+            return Ok(true);
+        };
+        match self.ask(self.look_up(&directory, &link)).await {
+            Ok(Some(found)) => {
+                self.apply_stamp(&directory, link, &found.person).await?;
+                Ok(true)
+            }
+            Ok(None) => Ok(false),
+            Err(_) => {
+                let completed_at = self.status().and_then(|status| status.completed_at);
+                let age_ms = completed_at.map(|at| self.log.now().saturating_sub(at));
+                Ok(age_ms.is_some_and(|ms| ms < OUTAGE_GRACE.as_millis() as Millis))
+            }
+        }
+    }
+
+    /// The result of the last sync with the directory in the settings.
+    pub fn status(&self) -> Option<LdapStatus> {
+        let name = self.directory()?.name;
+        LdapStatus::of_state(&self.state).filter(|status| status.provider == name)
+    }
+
+    /// Whether the last sign-in on this node, or a later sync, got no answer from the directory.
+    pub fn is_down(&self) -> bool {
+        let status = self.status();
+        let contact = self.last_contact.lock();
+        match status.filter(|status| status.attempted_at > contact.at) {
+            Some(status) => status.problem.is_some_and(|problem| problem.is_outage()),
+            None => contact.failed_after.is_some() && self.config.load().ldap.is_some(),
+        }
+    }
+
+    /// Waits until a refusal that began at `started` has taken as long as one by the directory.
+    pub(crate) async fn delay_refusal(&self, started: Instant) {
+        if self.config.load().ldap.is_none() {
+            return;
+        }
+        let failed_after = self.last_contact.lock().failed_after;
+        let failed_after = failed_after.filter(|_| self.is_down()).unwrap_or_default();
+        sleep_until(started + REFUSAL_TIME_MIN.max(failed_after)).await;
+    }
+
+    /// Binds as `bind_dn` at the first server that answers.
+    pub(super) async fn connect(&self, directory: &LdapConfig) -> Result<Connection, LdapProblem> {
+        let mut urls: Vec<&String> = directory.urls.iter().collect();
+        let preferred = self.last_contact.lock().url.clone();
+        urls.sort_by_key(|url| **url != preferred);
+        let mut problems: Vec<LdapProblem> = Vec::new();
+        for url in urls {
+            let open = Connection::open_as_reader(url, directory, &self.http_client);
+            match within(SERVER_TIMEOUT, url, open).await {
+                Ok(connection) => {
+                    self.last_contact.lock().url.clone_from(url);
+                    return Ok(connection);
+                }
+                Err(problem) if problem.kind == LdapProblemKind::Unreachable => {
+                    problems.push(problem);
+                }
+                Err(problem) => return Err(problem),
+            }
+        }
+        let messages: Vec<&str> = problems.iter().map(|it| &*it.message).collect();
+        let hint = problems.first().map_or("", |it| &it.hint);
+        Err(LdapProblem::unreachable(messages.join("; "), hint))
+    }
+
+    /// Runs an exchange for a sign-in when it is its turn, and remembers whether it got an answer.
+    async fn ask<T>(
+        &self,
+        exchange: impl Future<Output = Result<T, LdapProblem>>,
+    ) -> Result<T, LdapProblem> {
+        let started = Instant::now();
+        let result = match timeout(SERVER_TIMEOUT, self.sign_in_slots.acquire()).await {
+            Ok(_slot) => Box::pin(exchange).await,
+            Err(_) => Err(LdapProblem::unreachable(
+                "too many sign-ins wait for the directory".into(),
+                "see why its servers are slow",
+            )),
+        };
+        if let Err(LdapProblem { message, hint, .. }) = &result
+            && let Some(left_out) = OUTAGE_LOG_LIMIT.allow()
+        {
+            tracing::warn!(cause = %message, %hint, left_out, "a sign-in got no answer from the directory");
+        }
+        let mut contact = self.last_contact.lock();
+        contact.at = self.log.now();
+        contact.failed_after = result.is_err().then(|| started.elapsed());
+        result
+    }
+
+    /// `None` unless exactly one active user has the stable ID of the link.
+    async fn look_up(
+        &self,
+        directory: &LdapConfig,
+        link: &ProviderAccount,
+    ) -> Result<Option<Found>, LdapProblem> {
+        let mut connection = self.connect(directory).await?;
+        let url = connection.url.clone();
+        let filter = filter_for_id(directory, &link.subject);
+        let attributes = user_attributes(directory);
+        let mut entries = Vec::new();
+        let mut take = |entry: Entry| {
+            entries.push(entry);
+            Ok(())
+        };
+        let search = connection.search(below_base(directory, &filter, &attributes), &mut take);
+        within(SERVER_TIMEOUT, &url, search).await?;
+        let [entry] = entries.as_slice() else {
+            return Ok(None);
+        };
+        let person = entry.to_person(directory, self.log.wall_clock()).ok();
+        // the server may ignore case, and a bind without a DN is anonymous
+        let person = person.filter(|it| it.id == link.subject && !it.dn.is_empty());
+        Ok(person.map(|person| Found { url, person }))
+    }
+
+    /// Revokes the user's sessions if their password has changed. Otherwise the next sync would, and
+    /// with them the one that begins now.
+    async fn apply_stamp(
+        &self,
+        directory: &LdapConfig,
+        link: ProviderAccount,
+        person: &Person,
+    ) -> Result<()> {
+        let row = self.users.find_by_id(link.user.clone()).await?;
+        if let Some(row) = row.filter(|row| row.user.password_stamp != person.password_stamp) {
+            let link = Some(link);
+            let mut step = Step::keeping(Account { row, link });
+            step.after.password_stamp.clone_from(&person.password_stamp);
+            self.write_revoking(&step, directory).await?;
+        }
+        Ok(())
+    }
+}

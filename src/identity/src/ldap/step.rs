@@ -1,0 +1,242 @@
+//! Step: one account before and after a sync, and the change that the log carries for it.
+
+use sojourn_base::clock::Millis;
+use sojourn_base::config::LdapConfig;
+use sojourn_base::error::Result;
+use sojourn_base::limits;
+use sojourn_store::state::codec::Framed;
+use sojourn_store::state::{AccountStatus, ProviderAccount, UserChange, UserOutcome};
+
+use super::accounts::Account;
+use super::report::LdapAction;
+use super::{Ldap, issuer_of};
+use crate::audit::security_log::event::Event;
+use crate::users::user_store::changes::all_sessions_of;
+use crate::users::user_store::replaceable::is_replaceable;
+use crate::{User, UserEdit};
+
+#[derive(Debug, Clone)]
+pub(super) struct Step {
+    /// `None` for a new account.
+    pub before: Option<Account>,
+    /// A new account gets its id when it is written.
+    pub after: User,
+    /// The stable ID of the entry, if the step links the account.
+    pub new_subject: Option<String>,
+}
+
+impl Step {
+    /// A step that changes nothing yet.
+    pub fn keeping(account: Account) -> Self {
+        Self {
+            after: User::clone(&account.row.user),
+            before: Some(account),
+            new_subject: None,
+        }
+    }
+
+    pub fn user_before(&self) -> Option<&User> {
+        self.before.as_ref().map(|account| &*account.row.user)
+    }
+
+    fn has_local_password(&self) -> bool {
+        let before = self.before.as_ref();
+        before.is_some_and(|account| !account.row.password_hash.is_empty())
+    }
+
+    pub fn changes_anything(&self) -> bool {
+        self.action() != LdapAction::Update || self.user_before() != Some(&self.after)
+    }
+
+    /// What matters most about it.
+    pub fn action(&self) -> LdapAction {
+        match self.user_before() {
+            None => LdapAction::Add,
+            Some(_) if self.new_subject.is_some() => LdapAction::Link,
+            Some(before) if !before.disabled && self.after.disabled => LdapAction::Disable,
+            Some(before) if before.disabled && !self.after.disabled => LdapAction::Enable,
+            Some(_) if self.changes_password() => LdapAction::SignOut,
+            Some(_) => LdapAction::Update,
+        }
+    }
+
+    /// An account gets a local password only while the settings lack its directory.
+    fn changes_password(&self) -> bool {
+        let stamp = self.user_before().map(|user| &user.password_stamp);
+        stamp != Some(&self.after.password_stamp) || self.has_local_password()
+    }
+
+    /// Whether it disables a linked account, or removes it from a group.
+    pub fn takes_access(&self) -> bool {
+        let before = self.user_before();
+        let before = before.filter(|user| !user.disabled && self.new_subject.is_none());
+        before.is_some_and(|user| {
+            self.after.disabled || user.groups.iter().any(|it| !self.after.groups.contains(it))
+        })
+    }
+
+    /// Whether it revokes sessions, and with them the links that were emailed.
+    pub fn revokes_sessions(&self) -> bool {
+        self.user_before().is_some_and(|before| {
+            matches!(self.action(), LdapAction::Link | LdapAction::Disable)
+                || self.changes_password()
+                || before.email != self.after.email
+        })
+    }
+
+    pub fn event<'a>(&'a self, directory: &'a LdapConfig) -> Event<'a> {
+        Event::ChangedByDirectory {
+            user: &self.after.id,
+            provider: &directory.name,
+            action: self.action(),
+        }
+    }
+
+    /// All of it or nothing. `now` is cluster time.
+    pub fn to_change(&self, directory: &LdapConfig, now: Millis) -> UserChange {
+        let mut changes = match &self.before {
+            None => vec![UserChange::Create {
+                user: Framed(self.after.clone()),
+                password_hash: String::new(),
+            }],
+            Some(before) => self.list_edits(before, directory),
+        };
+        let old = self.before.as_ref().and_then(|it| it.link.as_ref());
+        let link = match (&self.new_subject, old) {
+            (Some(subject), _) => Some((subject, now)),
+            // the link shows the email address, too
+            (None, Some(old)) if old.email != self.after.email && !self.after.disabled => {
+                Some((&old.subject, old.linked_at))
+            }
+            (None, _) => None,
+        };
+        changes.extend(link.map(|(subject, linked_at)| UserChange::LinkProvider {
+            account: Framed(ProviderAccount {
+                provider: directory.name.clone(),
+                issuer: issuer_of(directory),
+                subject: subject.clone(),
+                user: self.after.id.clone(),
+                email: self.after.email.clone(),
+                linked_at,
+                last_used: None,
+            }),
+            max: u32::MAX,
+        }));
+        UserChange::Together(changes)
+    }
+
+    fn list_edits(&self, account: &Account, directory: &LdapConfig) -> Vec<UserChange> {
+        let (before, after) = (&*account.row.user, &self.after);
+        let user = || after.id.clone();
+        let mut changes = vec![UserChange::RequireUnchanged(Box::new(Framed(
+            before.clone(),
+        )))];
+        if self.action() == LdapAction::Disable {
+            // also revokes tokens, keys and guest links
+            changes.push(UserChange::SetDisabled {
+                user: user(),
+                disabled: true,
+            });
+        }
+        changes.push(UserChange::SetSyncState {
+            user: user(),
+            password_stamp: after.password_stamp.clone(),
+            disabled_by_sync: after.disabled_by_sync,
+        });
+        if self.new_subject.is_some() {
+            changes.extend(account.link.iter().map(unlink));
+        }
+        if self.new_subject.is_some() || self.changes_password() {
+            // a stranger may have signed up with the email address
+            let is_strangers = is_replaceable(before);
+            changes.push(UserChange::SetPassword {
+                user: user(),
+                hash: String::new(),
+                only_if: (!is_strangers).then(|| account.row.password_hash.clone()),
+            });
+            changes.push(UserChange::RemoveUnconfirmedFactors { user: user() });
+            if is_strangers {
+                changes.push(UserChange::UnlinkAllProviders { user: user() });
+                changes.push(UserChange::RemoveFactors {
+                    user: user(),
+                    id: None,
+                });
+            }
+        }
+        if before.email != after.email {
+            changes.push(UserChange::SetEmail {
+                user: user(),
+                email: after.email.clone(),
+            });
+        }
+        changes.push(UserChange::SetStatus {
+            user: user(),
+            status: AccountStatus {
+                admin: None,
+                approved: Some(after.approved),
+                verified: Some(after.verified),
+            },
+        });
+        let groups_max = limits::GROUPS_MAX as u32;
+        if before.profile != after.profile || before.username != after.username {
+            changes.push(UserChange::Edit {
+                user: user(),
+                edit: Framed(UserEdit {
+                    first_name: Some(after.profile.first_name.clone()),
+                    last_name: Some(after.profile.last_name.clone()),
+                    username: Some(after.username.clone()),
+                    ..UserEdit::default()
+                }),
+                groups_max,
+            });
+        }
+        if self.new_subject.is_some() || before.groups != after.groups {
+            let prefix = format!("{}:", directory.name);
+            let names = after
+                .groups
+                .iter()
+                .filter_map(|it| it.strip_prefix(&prefix));
+            changes.push(UserChange::SetProviderGroups {
+                user: user(),
+                provider: directory.name.clone(),
+                groups: names.map(str::to_owned).collect(),
+                max: groups_max,
+            });
+        }
+        changes
+    }
+}
+
+fn unlink(link: &ProviderAccount) -> UserChange {
+    UserChange::UnlinkProvider {
+        user: link.user.clone(),
+        issuer: link.issuer.clone(),
+        subject: link.subject.clone(),
+    }
+}
+
+impl Ldap {
+    /// Writes a step that revokes sessions. Returns `false` if the account has changed since planning.
+    pub(super) async fn write_revoking(&self, step: &Step, directory: &LdapConfig) -> Result<bool> {
+        let id = &step.after.id;
+        // the leader revokes the sessions even if SQLite then refuses the change
+        let stored = self.users.find_by_id(id.clone()).await?;
+        let rows = stored.as_ref().zip(step.user_before());
+        if !rows.is_some_and(|(row, before)| row.user.is_same_for_sync(before)) {
+            return Ok(false);
+        }
+        let mut changes = vec![step.to_change(directory, self.log.now())];
+        if step.action() == LdapAction::SignOut {
+            // as with a local password: whoever knew the old one may have connected these
+            let issuer = issuer_of(directory);
+            let links = self.users.provider_accounts_of(id).await?;
+            changes.extend(links.iter().filter(|it| it.issuer != issuer).map(unlink));
+        }
+        let written = self.users.change_user(
+            UserChange::Together(changes),
+            all_sessions_of(id.clone()),
+            step.event(directory),
+        );
+        Ok(written.await? == UserOutcome::Done)
+    }
+}

@@ -1,0 +1,380 @@
+//! Sync: reads the directory, and writes what differs. The leader does it every five minutes.
+//!
+//! Steps are written one entry of the log at a time: several at once would empty the caches that session
+//! checks use.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use sojourn_base::clock::Millis;
+use sojourn_base::config::{LdapConfig, Setting, ValueKey};
+use sojourn_base::error::{Error, Result};
+use sojourn_base::limits::ldap::{READ_TIMEOUT, SYNC_INTERVAL};
+use sojourn_store::decide::{CompareAndSet, Op, Outcome};
+use sojourn_store::replicated_log::ReplicatedLog;
+use sojourn_store::state::codec::{self, Framed};
+use sojourn_store::state::{Key, State, UserChange, UserOutcome, format};
+use tokio::sync::Semaphore;
+
+use super::Ldap;
+use super::accounts::KnownAccounts;
+use super::connection::within;
+use super::plan::{Plan, Rules, make_plan};
+use super::read::{Listing, read_all};
+use super::report::{LdapAction, LdapChange, LdapReport, Reason, Skip};
+use super::status::{LdapProblem, LdapProblemKind, LdapStatus, RECORD_NAME};
+use super::step::Step;
+use crate::account_changes::invitations::Invitations;
+use crate::actor::Actor;
+use crate::audit::recorder::Recorder;
+use crate::audit::security_log::SecurityLog;
+use crate::audit::security_log::event::Event;
+use crate::local::live_config::LiveConfig;
+use crate::local::uuid_v7::new_uuid;
+use crate::permission::Permission;
+use crate::settings_store::SettingsStore;
+use crate::users::admins::Admins;
+use crate::users::user_store::UserStore;
+
+/// How often a node looks whether a sync is due.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// Steps in one entry of the log. Other writes wait while a node applies it.
+const BATCH_STEPS: usize = 50;
+
+/// Makes the accounts follow the directory.
+pub struct LdapSync {
+    pub(crate) state: Arc<State>,
+    pub(crate) log: Arc<dyn ReplicatedLog>,
+    pub(crate) config: Arc<LiveConfig>,
+    pub(crate) recorder: Arc<Recorder>,
+    pub(crate) security_log: Arc<SecurityLog>,
+    pub(crate) users: Arc<UserStore>,
+    pub(crate) admins: Arc<Admins>,
+    pub(crate) settings_store: Arc<SettingsStore>,
+    pub(crate) ldap: Arc<Ldap>,
+    pub(crate) invitations: Arc<Invitations>,
+    /// A node has one directory in memory at a time.
+    pub(crate) turn: Semaphore,
+}
+
+/// A plan, and the URL of the server that it is based on.
+type Planned = Result<(Plan, String), LdapProblem>;
+
+impl LdapSync {
+    /// Syncs now. A plan that is held is written only if `is_confirmed`.
+    ///
+    /// # Errors
+    /// Those of [`Actor::require`] and of the log; `Conflict` if there is no directory, or if it cannot be
+    /// read.
+    pub async fn sync(&self, actor: Actor<'_>, is_confirmed: bool) -> Result<LdapReport> {
+        actor.require(Permission::Manage, self.log.now())?;
+        let _turn = self.turn.acquire().await;
+        let directory = self.require_directory().await?;
+        let started_at = self.log.now();
+        let (mut plan, server) = match self.plan(&directory, BTreeSet::new()).await? {
+            Ok(planned) => planned,
+            Err(problem) => {
+                self.record(&directory, started_at, Err(&problem)).await?;
+                return Err(problem.into());
+            }
+        };
+        if let Some(hold) = plan.hold.as_ref().filter(|_| !is_confirmed) {
+            self.record(&directory, started_at, Err(hold)).await?;
+            return Ok(describe(plan, server));
+        }
+        plan.hold = None;
+        let written = self.write(&directory, &mut plan.steps).await;
+        let failure = written.as_ref().err().map(|error| {
+            let message = format!("not all changes were written: {error}");
+            LdapProblem::failed(message, "the next sync writes the rest")
+        });
+        let result = failure.as_ref().map_or(Ok(&plan), Err);
+        self.record(&directory, started_at, result).await?;
+        Ok(LdapReport {
+            is_applied: true,
+            postponed: written?,
+            ..describe(plan, server)
+        })
+    }
+
+    /// What a sync with this directory would do. The caller checks the permission.
+    pub(crate) async fn preview(&self, directory: &LdapConfig) -> Result<LdapReport> {
+        let _turn = self.turn.acquire().await;
+        let (plan, server) = self.plan(directory, BTreeSet::new()).await??;
+        Ok(describe(plan, server))
+    }
+
+    /// Links the accounts with these email addresses or user names to the entries with their addresses,
+    /// for an operator. The report skips those that it could not link.
+    ///
+    /// # Errors
+    /// As for [`Self::sync`] and [`UserStore::require_account`].
+    pub async fn link_accounts(&self, logins: &[String]) -> Result<LdapReport> {
+        let _turn = self.turn.acquire().await;
+        let directory = self.require_directory().await?;
+        let mut ids = BTreeSet::new();
+        let mut emails = BTreeSet::new();
+        for login in logins {
+            let row = self.users.require_account(login).await?;
+            ids.insert(row.user.id.clone());
+            emails.insert(row.user.email.clone());
+        }
+        let (mut plan, server) = self.plan(&directory, ids).await??;
+        plan.hold = None;
+        plan.steps.retain(|step| {
+            let before = step.user_before();
+            step.action() == LdapAction::Link && before.is_some_and(|it| emails.remove(&it.email))
+        });
+        plan.skipped
+            .retain(|skip| skip.reason.is_conflict() && emails.remove(&skip.email));
+        let rest = emails.iter().map(|it| Skip::new("", it, Reason::NoEntry));
+        plan.skipped.extend(rest);
+        Ok(LdapReport {
+            is_applied: true,
+            postponed: self.write(&directory, &mut plan.steps).await?,
+            ..describe(plan, server)
+        })
+    }
+
+    /// Syncs while this node leads the cluster, until `stop` is ready.
+    ///
+    /// A new leader begins at once, because the cluster may have been down or restored. So do new settings.
+    pub async fn run(self: Arc<Self>, stop: impl Future<Output = ()>) {
+        let repeat = async {
+            let mut last = None;
+            loop {
+                if !self.log.is_leader() || self.log.format() < format::LDAP_SOURCE {
+                    last = None;
+                } else if let Err(error) = self.sync_if_due(&mut last).await {
+                    tracing::warn!(%error, "could not sync with the directory; the next try follows in five minutes");
+                }
+                tokio::time::sleep(CHECK_INTERVAL).await;
+            }
+        };
+        tokio::select! {
+            () = stop => {}
+            () = repeat => {}
+        }
+    }
+
+    /// `last` has the settings and the cluster time of this leader's last attempt.
+    async fn sync_if_due(&self, last: &mut Option<(Option<LdapConfig>, Millis)>) -> Result<()> {
+        let directory = self.ldap.directory();
+        let due_before = self.log.now() - SYNC_INTERVAL.as_millis() as Millis;
+        let is_recent = |(known, at): &(_, Millis)| *known == directory && *at > due_before;
+        if last.as_ref().is_some_and(is_recent) || self.is_on_trial() {
+            return Ok(());
+        }
+        let has_directory = directory.is_some();
+        *last = Some((directory, self.log.now()));
+        if has_directory {
+            self.sync(Actor::System, false).await.map(drop)
+        } else {
+            self.remove_record().await
+        }
+    }
+
+    /// Whether a change of the directory's settings may still be undone by itself. What a sync writes
+    /// would stay, so the leader waits.
+    pub fn is_on_trial(&self) -> bool {
+        let (Some(directory), stored) =
+            (self.ldap.directory(), self.settings_store.stored_settings())
+        else {
+            return false;
+        };
+        let keys = stored.record.trial.iter().flat_map(|it| it.before.keys());
+        let mut keys = keys.filter_map(|key| key.parse::<ValueKey>().ok());
+        keys.any(|key| key.setting() == Setting::Providers && key.name() == directory.name)
+    }
+
+    async fn require_directory(&self) -> Result<LdapConfig> {
+        self.log.refresh().await?;
+        self.log.needs(format::LDAP_SOURCE)?;
+        self.ldap.directory().ok_or_else(no_directory_error)
+    }
+
+    async fn plan(&self, directory: &LdapConfig, chosen: BTreeSet<String>) -> Result<Planned> {
+        let known = self.users.query(KnownAccounts::load_linked).await?;
+        let read = async {
+            let mut connection = self.ldap.connect(directory).await?;
+            let server = connection.url.clone();
+            let read = read_all(&mut connection, directory, self.log.wall_clock());
+            let listing = within(READ_TIMEOUT, &server, read).await?;
+            Ok::<_, LdapProblem>((listing, server))
+        };
+        Ok(match Box::pin(read).await {
+            Ok((listing, server)) => Ok((
+                self.compare(directory, known, listing, chosen).await?,
+                server,
+            )),
+            Err(problem) => Err(problem),
+        })
+    }
+
+    pub(super) async fn compare(
+        &self,
+        directory: &LdapConfig,
+        mut known: KnownAccounts,
+        listing: Listing,
+        chosen_users: BTreeSet<String>,
+    ) -> Result<Plan> {
+        let config = self.config.snapshot();
+        let needed = config.access.iter().flat_map(|rule| rule.policy.groups());
+        let rules = Rules {
+            directory: directory.clone(),
+            needed_groups: needed.map(str::to_owned).collect(),
+            chosen_users,
+            now: self.log.to_date(self.log.now()),
+        };
+        let planned = self.users.query(move |users| {
+            known.load_named(users, &listing.people)?;
+            Ok(make_plan(listing, known, &rules))
+        });
+        planned.await
+    }
+
+    /// Writes the steps in their order. Removes those whose accounts have changed, and counts them.
+    pub(super) async fn write(
+        &self,
+        directory: &LdapConfig,
+        steps: &mut Vec<Step>,
+    ) -> Result<usize> {
+        for step in steps.iter_mut().filter(|step| step.before.is_none()) {
+            step.after.id = new_uuid(self.log.now());
+            step.after.created_at = self.log.now();
+        }
+        let mut results = Vec::new();
+        let runs = steps.chunk_by(|one, next| !one.revokes_sessions() && !next.revokes_sessions());
+        let batches: Vec<&[Step]> = runs.flat_map(|run| run.chunks(BATCH_STEPS)).collect();
+        for batch in batches {
+            if self.config.load().ldap.as_ref() != Some(directory) {
+                let why = "the settings of the directory have changed";
+                return Err(Error::Unavailable(why.into()));
+            }
+            match batch {
+                [step] if step.revokes_sessions() => {
+                    results.push(self.write_revoking(directory, step).await?);
+                }
+                _ => results.extend(self.write_batch(directory, batch).await?),
+            }
+        }
+        let count = steps.len();
+        let mut results = results.into_iter();
+        steps.retain(|_| results.next().unwrap_or(false));
+        Ok(count - steps.len())
+    }
+
+    /// Also does what follows when an admin disables an account or changes its email address.
+    async fn write_revoking(&self, directory: &LdapConfig, step: &Step) -> Result<bool> {
+        let before = step.user_before().unwrap_or(&step.after);
+        if before.email != step.after.email {
+            self.invitations.end_invitations(&before.email).await?;
+        }
+        let is_written = self.ldap.write_revoking(step, directory).await?;
+        if is_written && step.after.disabled && Permission::Manage.is_held_by(before) {
+            self.admins.end_admin_role(&before.id).await?;
+        }
+        Ok(is_written)
+    }
+
+    async fn write_batch(&self, directory: &LdapConfig, steps: &[Step]) -> Result<Vec<bool>> {
+        let with_event = |step: &Step| {
+            let change = step.to_change(directory, self.log.now());
+            self.recorder
+                .change_with_event(change, step.event(directory))
+        };
+        let change = UserChange::Each(steps.iter().map(with_event).collect());
+        let outcomes = match self
+            .log
+            .submit(Op::ChangeUser { change, end: None })
+            .await?
+        {
+            Outcome::User(UserOutcome::Each(outcomes)) if outcomes.len() == steps.len() => outcomes,
+            Outcome::Full => return Err(Error::Full),
+            other => {
+                let why = format!("unexpected outcome of a sync: {other:?}");
+                return Err(Error::Internal(why));
+            }
+        };
+        let results: Vec<bool> = outcomes.iter().map(|it| *it == UserOutcome::Done).collect();
+        for (step, _) in steps.iter().zip(&results).filter(|it| *it.1) {
+            step.event(directory).log();
+        }
+        Ok(results)
+    }
+
+    async fn record(
+        &self,
+        directory: &LdapConfig,
+        started_at: Millis,
+        result: Result<&Plan, &LdapProblem>,
+    ) -> Result<()> {
+        if self.config.load().ldap.as_ref() != Some(directory) {
+            return Ok(());
+        }
+        let mut status = self.ldap.status().unwrap_or_default();
+        let earlier = status.problem.take().map(|problem| problem.kind);
+        status.provider.clone_from(&directory.name);
+        status.attempted_at = self.log.now();
+        match result {
+            Ok(plan) => {
+                let conflicts = plan.skipped.iter().filter(|it| it.reason.is_conflict());
+                status.completed_at = Some(started_at);
+                status.users = plan.users as u64;
+                status.conflicts = conflicts.count() as u64;
+            }
+            Err(problem) => status.problem = Some(Framed(problem.clone())),
+        }
+        let op = Op::PutSetting {
+            name: RECORD_NAME.into(),
+            value: codec::encode(&status).into(),
+            only_if_absent: false,
+        };
+        self.log.submit(op).await?;
+        // once, and not every five minutes
+        if let Some(problem) = result.err().filter(|it| Some(it.kind) != earlier) {
+            let (provider, reason) = (&*directory.name, &*problem.message);
+            self.security_log.report(match problem.kind {
+                LdapProblemKind::Held => Event::LdapSyncHeld { provider, reason },
+                LdapProblemKind::Unreachable
+                | LdapProblemKind::BindRefused
+                | LdapProblemKind::Failed => Event::LdapSyncFailed { provider, reason },
+            });
+        }
+        Ok(())
+    }
+
+    async fn remove_record(&self) -> Result<()> {
+        let key = Key::setting(RECORD_NAME);
+        let Some(entry) = self.state.live_entry(&key, self.log.now()) else {
+            return Ok(());
+        };
+        let swap = CompareAndSet {
+            key,
+            expected: Some(Bytes::copy_from_slice(entry.value())),
+            value: None,
+        };
+        self.log.submit(Op::CompareAndSet(swap)).await.map(drop)
+    }
+}
+
+pub(crate) fn no_directory_error() -> Error {
+    let why = "the settings name no directory\nhint: add a table [providers.NAME] with kind = \"ldap\" or kind = \
+               \"active-directory\"";
+    Error::Conflict(why.into())
+}
+
+fn describe(plan: Plan, server: String) -> LdapReport {
+    LdapReport {
+        server,
+        users: plan.users,
+        groups: plan.groups,
+        is_applied: false,
+        changes: plan.steps.iter().map(LdapChange::of).collect(),
+        skipped: plan.skipped.into_iter().map(Skip::into_view).collect(),
+        postponed: 0,
+        hold: plan.hold,
+    }
+}

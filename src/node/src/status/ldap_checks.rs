@@ -1,0 +1,89 @@
+//! LDAP checks: what the last sync with the directory has left for an operator.
+
+use sojourn_identity::ldap::{LdapProblemKind, LdapStatus};
+use sojourn_store::state::State;
+
+use super::ClusterFacts;
+use super::finding::{Finding, describe_time};
+
+#[derive(Debug, Clone)]
+pub struct LdapFacts {
+    pub status: LdapStatus,
+    are_all_admins_linked: bool,
+}
+
+impl LdapFacts {
+    /// `None` without a directory.
+    pub async fn collect(state: &State) -> Option<Self> {
+        let status = LdapStatus::of_state(state)?;
+        let generation = state.generation();
+        let collect = move || Self {
+            are_all_admins_linked: status
+                .are_all_admins_linked(&generation.users)
+                .unwrap_or(false),
+            status,
+        };
+        tokio::task::spawn_blocking(collect).await.ok()
+    }
+}
+
+pub fn check_failed_sync(facts: &ClusterFacts) -> Vec<Finding> {
+    let hint = "fix the cause, then run `sojourn ldap sync`; until then, people who leave keep their sessions and keys";
+    find_problem(facts, false, hint).into_iter().collect()
+}
+
+pub fn check_held_sync(facts: &ClusterFacts) -> Vec<Finding> {
+    let hint = "`sojourn ldap sync --dry-run` lists the changes; if they are right, run `sojourn ldap sync --confirm`";
+    find_problem(facts, true, hint).into_iter().collect()
+}
+
+fn find_problem(facts: &ClusterFacts, is_held: bool, hint: &'static str) -> Option<Finding> {
+    let status = &facts.ldap.as_ref()?.status;
+    let problem = status.problem.as_ref();
+    let problem = problem.filter(|it| (it.kind == LdapProblemKind::Held) == is_held)?;
+    let last = match status.completed_at {
+        Some(at) => format!(
+            "last complete: {} ago",
+            describe_time((facts.now - at).max(0))
+        ),
+        None => "none was complete yet".to_owned(),
+    };
+    let message = format!(
+        "the sync with the directory {} {} ({last}): {}; {}",
+        status.provider,
+        if is_held { "is held" } else { "fails" },
+        problem.message,
+        problem.hint
+    );
+    Some(Finding(message, hint))
+}
+
+pub fn check_conflicts(facts: &ClusterFacts) -> Vec<Finding> {
+    let statuses = facts.ldap.iter().map(|ldap| &ldap.status);
+    let describe = |status: &LdapStatus| {
+        let (name, count) = (&status.provider, status.conflicts);
+        let message =
+            format!("entries of the directory {name} are skipped because of conflicts: {count}");
+        Finding(
+            message,
+            "`sojourn ldap sync --dry-run` lists each with its remedy",
+        )
+    };
+    statuses
+        .filter(|it| it.conflicts > 0)
+        .map(describe)
+        .collect()
+}
+
+pub fn check_local_admin(facts: &ClusterFacts) -> Vec<Finding> {
+    let describe = |ldap: &LdapFacts| {
+        let name = &ldap.status.provider;
+        let message =
+            format!("no admin has a local account, so all of them depend on the directory {name}");
+        Finding(message, "add one with `sojourn user add --admin EMAIL`")
+    };
+    let all = facts.ldap.iter();
+    all.filter(|it| it.are_all_admins_linked)
+        .map(describe)
+        .collect()
+}
