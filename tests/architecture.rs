@@ -459,6 +459,7 @@ fn is_selected_by_a_script(attribute: &str) -> bool {
             "needs Pebble (",
             "needs Prometheus (",
             "needs Traefik (",
+            "OpenLDAP (",
             "real clients (",
         ];
         return steps.iter().any(|step| attribute.contains(step));

@@ -32,6 +32,7 @@ mod hostile;
 mod introspection;
 mod keys;
 mod languages;
+mod ldap;
 mod lifetimes;
 mod links;
 mod mail_failures;

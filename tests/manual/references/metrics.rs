@@ -38,6 +38,11 @@ const CONDITIONAL: [(&str, &[&str], &str); 10] = [
     ("sojourn_upstream_up", &["app"], "if an app has an upstream"),
     ("sojourn_backup_last_bytes", &[], "after a scheduled backup"),
     (
+        "sojourn_ldap_last_sync_timestamp_seconds",
+        &[],
+        "after a sync with an LDAP directory",
+    ),
+    (
         "sojourn_backup_last_timestamp_seconds",
         &[],
         "after a scheduled backup",

@@ -99,6 +99,16 @@ plan_prometheus() {
     need_server promtool prometheus
 }
 
+plan_directories() {
+    need_server slapd slapd
+    need ldapmodify ldap-utils
+    need_server samba samba
+    need samba-tool samba-common-bin
+    need /usr/share/samba/setup/provision.ldif samba-ad-provision
+    need_library samba-dsdb-modules compgen -G '/usr/lib/*/samba/ldb/samba_dsdb.so'
+    need_library samba-vfs-modules compgen -G '/usr/lib/*/samba/vfs/acl_xattr.so'
+}
+
 # Debian has no package of Traefik.
 plan_traefik() {
     if ! command -v traefik > /dev/null && command -v micromamba > /dev/null; then

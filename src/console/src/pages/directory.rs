@@ -3,8 +3,9 @@
 use serde::Serialize;
 use sojourn_base::config::{Collection, SettingValues, Value, ValueKind};
 use sojourn_base::error::{Error, Result};
+use sojourn_identity::Consent;
 use sojourn_identity::ldap::{LdapProblemKind, LdapReport, LdapStatus};
-use sojourn_identity::settings::SettingsEdit;
+use sojourn_identity::settings::{SettingsChange, SettingsEdit};
 use sojourn_web::layout::FormError;
 use sojourn_web::layout::time_format::DisplayTime;
 use sojourn_web::server::form::Form;
@@ -33,44 +34,21 @@ pub async fn show(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespons
     admin.show(&page)
 }
 
-/// `POST /admin/directory`. Fields: one for each value, `revision`, `new_name` for a new directory, and
-/// `test` to save nothing.
+/// `POST /admin/directory`. Fields: one for each value, `revision`, `consent`, `new_name` for a new
+/// directory, and `test` to save nothing.
+///
+/// The form itself asks for consent: the usual page would have to carry the password.
 pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let form = admin.request.parse_form()?;
     let mut page = DirectoryPage::load(context, admin).await?;
     page.fields.refill(&form)?;
     form.text("new_name")?.clone_into(&mut page.new_name);
-    let settings = &context.identity.settings;
-    let error = match page.read_values(context, &form) {
-        Err(error) => error,
-        Ok(values) if form.has_field("test") => {
-            match settings.preview_sync(actor(admin), &values).await {
-                Ok(report) => {
-                    page.report = Some(ReportBox::of(report));
-                    page.has_lost_password = !form.raw("bind_password").is_empty();
-                    return admin.show(&page);
-                }
-                Err(error) => error,
-            }
-        }
-        Ok(values) => {
-            let asking = Asking::new(admin, None)?;
-            let edit = SettingsEdit {
-                revision: read_revision(&form),
-                ..values.into()
-            };
-            let saved = settings.change_settings(asking.actor(), edit).await;
-            if let Some(question) = asking.question(context, DIRECTORY_PATH).await? {
-                return Ok(question);
-            }
-            match saved {
-                Ok(change) => return redirect_after(&change, DIRECTORY_PATH),
-                Err(error) => error,
-            }
-        }
-    };
     page.has_lost_password = !form.raw("bind_password").is_empty();
-    page.refuse(admin, error).await
+    match page.test_or_save(context, admin, &form).await {
+        Ok(Some(change)) => redirect_after(&change, DIRECTORY_PATH),
+        Ok(None) => admin.show(&page),
+        Err(error) => page.refuse(admin, error).await,
+    }
 }
 
 /// `POST /admin/directory/sync`. A sync that is held needs an operator, who also sees all of its changes.
@@ -96,6 +74,9 @@ struct DirectoryPage {
     fields: ValueFields,
     /// Whether a password was entered and not saved. It is never sent back to the browser.
     has_lost_password: bool,
+    /// What the users of the entered directory can open, and its digest, which the form sends back.
+    places: Vec<String>,
+    consent: String,
     is_on_trial: bool,
     last_sync: Option<SyncBox>,
     report: Option<ReportBox>,
@@ -141,11 +122,55 @@ impl DirectoryPage {
             name,
             new_name: String::new(),
             has_lost_password: false,
+            places: Vec::new(),
+            consent: String::new(),
             is_on_trial: identity.ldap_sync.is_on_trial(),
             last_sync: identity.ldap.status().map(|it| SyncBox::of(it, context)),
             report: None,
             form_error: None,
         })
+    }
+
+    /// `None` if nothing was saved: then the page shows what saving would do.
+    async fn test_or_save(
+        &mut self,
+        context: &WebContext,
+        admin: &Admin<'_>,
+        form: &Form,
+    ) -> Result<Option<SettingsChange>> {
+        let settings = &context.identity.settings;
+        let edit = SettingsEdit {
+            revision: read_revision(form),
+            ..self.read_values(context, form)?.into()
+        };
+        let dry_run = SettingsEdit {
+            is_dry_run: true,
+            ..edit.clone()
+        };
+        let mut gains = settings
+            .change_settings(actor(admin), dry_run)
+            .await?
+            .access;
+        gains.retain(|change| change.opens);
+        let places = gains.iter().filter_map(|change| {
+            Some(format!(
+                "{} (open to {})",
+                change.directory()?.1?,
+                change.after
+            ))
+        });
+        self.places = places.collect();
+        self.consent = Consent::digest(&gains);
+        if form.has_field("test") || !gains.is_empty() && form.text("consent")? != self.consent {
+            let report = settings.preview_sync(actor(admin), &edit.values).await?;
+            self.report = Some(ReportBox::of(report));
+            return Ok(None);
+        }
+        let asking = Asking::new(admin, None)?;
+        settings
+            .change_settings(asking.actor(), edit)
+            .await
+            .map(Some)
     }
 
     fn read_values(&self, context: &WebContext, form: &Form) -> Result<SettingValues> {

@@ -1,1 +1,391 @@
-//! Tests.
+//! Tests of the plan as a pure function, of entries, and of writes that meet a newer account.
+
+use std::collections::{BTreeSet, HashSet};
+
+use sojourn_base::config::{LdapKind, Secret};
+use sojourn_base::limits::GROUPS_MAX;
+use sojourn_store::state::{Role, UserRow};
+
+use super::accounts::{Account, KnownAccounts};
+use super::entry::{Entry, Person, filter_for_id};
+use super::plan::{Plan, Rules, make_plan};
+use super::read::{Group, Listing};
+use super::report::Reason;
+use super::*;
+use crate::{AdminAction, Identity, User};
+
+const NOW: i64 = 1_790_000_000_000;
+
+fn directory() -> LdapConfig {
+    LdapConfig {
+        name: "corp".into(),
+        kind: LdapKind::Standard,
+        urls: vec!["ldaps://dc.invalid".into()],
+        bind_dn: "cn=reader".into(),
+        bind_password: Secret::new("secret"),
+        base_dn: "dc=example".into(),
+        user_filter: String::new(),
+        group_filter: String::new(),
+        id_attribute: "entryUUID".into(),
+        username_attribute: "uid".into(),
+        trust_email: true,
+    }
+}
+
+fn rules() -> Rules {
+    Rules {
+        directory: directory(),
+        needed_groups: HashSet::new(),
+        chosen_users: BTreeSet::new(),
+        now: NOW,
+    }
+}
+
+fn person(name: &str) -> Person {
+    Person {
+        dn: format!("uid={name},dc=example"),
+        id: format!("entry-{name}"),
+        emails: vec![format!("{name}@example.com")],
+        ..Person::default()
+    }
+}
+
+fn with_email(name: &str, of: &str) -> Person {
+    Person {
+        emails: person(of).emails,
+        ..person(name)
+    }
+}
+
+fn group(name: &str, members: &[&str]) -> Group {
+    Group {
+        dn: format!("cn={name},dc=example"),
+        name: name.into(),
+        is_selected: true,
+        members: members
+            .iter()
+            .map(|it| format!("{it}, DC=Example"))
+            .collect(),
+    }
+}
+
+fn local(name: &str, edit: impl FnOnce(&mut User)) -> Account {
+    let mut user = User {
+        id: name.into(),
+        email: format!("{name}@example.com"),
+        ..User::for_tests()
+    };
+    edit(&mut user);
+    let row = Arc::new(UserRow {
+        user: Arc::new(user),
+        password_hash: String::new(),
+    });
+    Account { row, link: None }
+}
+
+fn linked(name: &str, edit: impl FnOnce(&mut User)) -> Account {
+    let link = ProviderAccount {
+        provider: "corp".into(),
+        issuer: "ldap:corp".into(),
+        subject: person(name).id,
+        user: name.into(),
+        email: format!("{name}@example.com"),
+        linked_at: 0,
+        last_used: None,
+    };
+    Account {
+        link: Some(link),
+        ..local(name, edit)
+    }
+}
+
+fn listing(people: &[Person], groups: &[Group]) -> Listing {
+    Listing {
+        people: people.to_vec(),
+        groups: groups.to_vec(),
+        skipped: Vec::new(),
+    }
+}
+
+fn plan_by(rules: &Rules, listing: Listing, accounts: &[Account]) -> Plan {
+    let known = KnownAccounts {
+        list: accounts.to_vec(),
+        ..KnownAccounts::default()
+    };
+    make_plan(listing, known, rules)
+}
+
+fn plan(people: &[Person], accounts: &[Account]) -> Plan {
+    plan_by(&rules(), listing(people, &[]), accounts)
+}
+
+fn actions(plan: &Plan) -> Vec<(LdapAction, &str)> {
+    let steps = plan.steps.iter();
+    steps.map(|it| (it.action(), &*it.after.email)).collect()
+}
+
+fn reasons(plan: &Plan) -> Vec<Reason> {
+    plan.skipped.iter().map(|skip| skip.reason).collect()
+}
+
+#[test]
+fn email_links_only_a_safe_account() {
+    let safe = plan(&[person("ada")], &[local("ada", |_| {})]);
+    assert_eq!(actions(&safe), [(LdapAction::Link, "ada@example.com")]);
+    for (account, reason) in [
+        (local("ada", |it| it.admin = true), Reason::AccountHasRole),
+        (
+            local("ada", |it| it.role = Some(Role::Support)),
+            Reason::AccountHasRole,
+        ),
+        (
+            local("ada", |it| it.verified = false),
+            Reason::AccountUnverified,
+        ),
+        (
+            local("ada", |it| it.disabled = true),
+            Reason::AccountDisabled,
+        ),
+    ] {
+        let refused = plan(&[person("ada")], &[account]);
+        assert_eq!(
+            (actions(&refused), reasons(&refused)),
+            (vec![], vec![reason])
+        );
+    }
+    let mut distrusting = rules();
+    distrusting.directory.trust_email = false;
+    let people = [person("ada"), person("bob")];
+    let refused = plan_by(&distrusting, listing(&people, &[]), &[local("ada", |_| {})]);
+    assert_eq!(reasons(&refused), [Reason::EmailNotTrusted]);
+    assert_eq!(actions(&refused), [(LdapAction::Add, "bob@example.com")]);
+    assert!(!refused.steps[0].after.verified);
+}
+
+#[test]
+fn entries_with_one_email_or_id_get_nothing() {
+    let people = [person("ada"), with_email("eve", "ada")];
+    let contested = plan(&people, &[local("ada", |_| {})]);
+    assert_eq!(actions(&contested), []);
+    assert_eq!(reasons(&contested), [Reason::RepeatedEmail; 2]);
+    let twice = plan(
+        &[person("ada"), with_email("ada", "eve")],
+        &[linked("ada", |_| {})],
+    );
+    assert_eq!(actions(&twice), []);
+    assert_eq!(reasons(&twice), [Reason::RepeatedId; 2]);
+}
+
+#[test]
+fn email_is_freed_before_it_is_taken() {
+    let accounts = [linked("ada", |_| {}), linked("bob", |_| {})];
+    let chain = [
+        with_email("new", "ada"),
+        with_email("ada", "bob"),
+        with_email("bob", "rob"),
+    ];
+    assert_eq!(
+        actions(&plan(&chain, &accounts)),
+        [
+            (LdapAction::Update, "rob@example.com"),
+            (LdapAction::Update, "bob@example.com"),
+            (LdapAction::Add, "ada@example.com"),
+        ]
+    );
+    let swap = plan(
+        &[with_email("ada", "bob"), with_email("bob", "ada")],
+        &accounts,
+    );
+    assert_eq!(
+        (actions(&swap), reasons(&swap)),
+        (vec![], vec![Reason::EmailTaken; 2])
+    );
+}
+
+#[test]
+fn entry_without_email_keeps_its_account() {
+    let hidden = Person {
+        emails: Vec::new(),
+        ..person("ada")
+    };
+    let kept = plan(&[hidden], &[linked("ada", |_| {})]);
+    assert_eq!(
+        (actions(&kept), reasons(&kept)),
+        (vec![], vec![Reason::NoEmail])
+    );
+}
+
+#[test]
+fn sync_enables_only_what_it_disabled() {
+    for (by_sync, expires_at, is_enabled) in [
+        (true, None, true),
+        (true, Some(NOW + 1), true),
+        (true, Some(NOW), false),
+        (false, None, false),
+    ] {
+        let account = linked("ada", |it| {
+            (it.disabled, it.disabled_by_sync, it.expires_at) = (true, by_sync, expires_at);
+        });
+        let enabling = plan(&[person("ada")], &[account]);
+        assert_eq!(enabling.steps.len(), usize::from(is_enabled));
+    }
+}
+
+#[test]
+fn plan_is_held_above_five_and_a_fifth() {
+    for (all, gone, is_held) in [
+        (6, 5, false),
+        (7, 6, true),
+        (30, 6, false),
+        (29, 6, true),
+        (1, 1, true),
+    ] {
+        let names: Vec<String> = (0..all).map(|n| format!("u{n}")).collect();
+        let accounts: Vec<Account> = names.iter().map(|it| linked(it, |_| {})).collect();
+        let people: Vec<Person> = names[gone..].iter().map(|it| person(it)).collect();
+        assert_eq!(
+            plan(&people, &accounts).hold.is_some(),
+            is_held,
+            "{gone} of {all}"
+        );
+    }
+    let names = ["a", "b", "c", "d", "e", "f"];
+    let members = names.map(|name| linked(name, |it| it.groups = vec!["corp:staff".into()]));
+    assert!(plan(&names.map(person), &members).hold.is_some());
+}
+
+#[test]
+fn groups_nest_through_cycles_and_unselected_ones() {
+    let hidden = Group {
+        is_selected: false,
+        ..group("hidden", &["UID=Ada", "cn=all"])
+    };
+    let namesake = Group {
+        dn: "cn=admins,ou=guests,dc=example".into(),
+        ..group("admins", &["uid=ada"])
+    };
+    let groups = [
+        hidden,
+        group("staff", &["cn=hidden"]),
+        group("all", &["cn=staff", "cn=all"]),
+        group("admins", &[]),
+        namesake,
+        group("a,b", &["uid=ada"]),
+    ];
+    let account = linked("ada", |it| {
+        it.groups = vec!["corp:old".into(), "own".into()]
+    });
+    let nested = plan_by(&rules(), listing(&[person("ada")], &groups), &[account]);
+    assert_eq!(
+        nested.steps[0].after.groups,
+        ["corp:all", "corp:staff", "own"]
+    );
+    assert_eq!(
+        reasons(&nested),
+        [
+            Reason::GroupNamesake,
+            Reason::GroupNamesake,
+            Reason::GroupName
+        ]
+    );
+}
+
+#[test]
+fn surplus_groups_displace_no_needed_one() {
+    let groups: Vec<Group> = (0..100)
+        .map(|n| group(&format!("g{n:02}"), &["uid=ada"]))
+        .collect();
+    let mut rules = rules();
+    rules.needed_groups.insert("corp:g99".into());
+    let account = linked("ada", |it| {
+        it.groups = vec!["corp:g98".into(), "own".into()]
+    });
+    let crowded = plan_by(&rules, listing(&[person("ada")], &groups), &[account]);
+    let kept = &crowded.steps[0].after.groups;
+    assert_eq!(kept.len(), GROUPS_MAX);
+    assert_eq!(kept[GROUPS_MAX - 3..], ["corp:g98", "corp:g99", "own"]);
+    assert_eq!(reasons(&crowded), [Reason::TooManyGroups]);
+}
+
+#[test]
+fn active_directory_entry_has_guid_and_state() {
+    let directory = LdapConfig {
+        kind: LdapKind::ActiveDirectory,
+        id_attribute: "objectGUID".into(),
+        ..directory()
+    };
+    let read = |flags: &str, expires: &str| {
+        let attributes = [
+            ("objectguid", (0..16).collect()),
+            ("userAccountControl", flags.into()),
+            ("accountExpires", expires.into()),
+        ];
+        let entry = Entry {
+            dn: "cn=ada".into(),
+            attributes: attributes
+                .map(|(name, value): (_, Vec<u8>)| (name.to_owned(), vec![value]))
+                .into(),
+        };
+        entry.to_person(&directory, NOW).map(|person| person.id)
+    };
+    let id = "03020100-0504-0706-0809-0a0b0c0d0e0f";
+    // `NOW` is 134344736000000000 in the time of Windows
+    for expires in ["0", "9223372036854775807", "134344736010000000"] {
+        assert_eq!(read("512", expires).as_deref(), Ok(id));
+    }
+    assert_eq!(read("512", "134344736000000000"), Err(Reason::Inactive));
+    assert_eq!(read("514", "0"), Err(Reason::Inactive));
+    assert_eq!(read("", "0"), Err(Reason::UnknownState));
+    let filter = filter_for_id(&directory, id);
+    assert!(
+        filter.starts_with(r"(&(objectGUID=\00\01\02\03\04\05"),
+        "{filter}"
+    );
+}
+
+async fn plan_for(identity: &Identity, people: &[Person]) -> Plan {
+    let known = identity.users.query(KnownAccounts::load_linked).await;
+    let known = known.expect("load the accounts");
+    let directory = directory();
+    let planned =
+        identity
+            .ldap_sync
+            .compare(&directory, known, listing(people, &[]), BTreeSet::new());
+    planned.await.expect("plan")
+}
+
+/// Returns how many steps were refused.
+async fn write(identity: &Identity, mut plan: Plan) -> usize {
+    let written = identity
+        .ldap_sync
+        .write(&directory(), &mut plan.steps)
+        .await;
+    written.expect("write the plan")
+}
+
+#[tokio::test]
+async fn admins_decision_wins_against_an_older_plan() {
+    let (identity, _) = Identity::with_in_memory_log();
+    identity.edit_config(|config| config.ldap = Some(directory()));
+    let administration = &identity.administration;
+    let ada = [person("ada")];
+    let twin = plan_for(&identity, &[with_email("ada", "eve")]).await;
+    assert_eq!(write(&identity, plan_for(&identity, &ada).await).await, 0);
+    assert_eq!(write(&identity, twin).await, 1, "an entry has one account");
+
+    assert_eq!(write(&identity, plan_for(&identity, &[]).await).await, 0);
+    let enabling = plan_for(&identity, &ada).await;
+    let disabled = administration.change_account("ada@example.com", AdminAction::Disable);
+    disabled.await.expect("disable the account");
+    assert_eq!(write(&identity, enabling).await, 1);
+    assert_eq!(actions(&plan_for(&identity, &ada).await), []);
+
+    identity.import_for_tests("bob", "bob@example.com").await;
+    let verified = administration.change_account("bob@example.com", AdminAction::ApproveAndVerify);
+    verified.await.expect("verify the address");
+    let linking = plan_for(&identity, &[person("bob")]).await;
+    let promoted = administration.change_account("bob@example.com", AdminAction::MakeAdmin);
+    promoted.await.expect("make an admin");
+    assert_eq!(write(&identity, linking).await, 1);
+    assert!(!identity.ldap.manages("bob").await.expect("find the link"));
+}

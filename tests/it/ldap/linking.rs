@@ -1,0 +1,116 @@
+//! Linking: which existing accounts an entry gets, and what they keep.
+
+use serde_json::json;
+
+use super::*;
+use crate::accounts::devices::Passkey;
+use crate::harness::PASSWORD;
+use crate::settings::status;
+
+#[tokio::test]
+async fn imported_person_keeps_id_groups_and_passkey() {
+    let node = TestNode::with(&SETTINGS).await;
+    let directory = TestDirectory::with(&[]).await;
+    let id = directory.data().add("ada");
+    let export = format!(
+        "dn: uid=ada,{BASE}\nobjectClass: inetOrgPerson\nuid: ada\nmail: {ADA}\nentryUUID: {id}\n\
+         userPassword: {{CLEARTEXT}}{PASSWORD}\n"
+    );
+    node.import(export, &[]).await;
+    node.done(&["user", "groups", ADA, "staff"]).await;
+    let mut before = node.person_again(ADA).await;
+    let (passkey, _) = Passkey::add(&mut before).await;
+
+    let distrusting = table(&[&directory.url]).replace("trust_email = true", "");
+    connect(&node, &distrusting).await;
+    let ada = node.account(ADA).await;
+    assert_eq!(
+        (&ada["id"], &ada["groups"]),
+        (&json!(id), &json!(["staff"]))
+    );
+    assert_eq!(events(&node).await, ["user.linked"]);
+    assert!(!before.is_signed_in().await);
+    assert!(!accepts(&node, ADA, PASSWORD).await);
+    assert!(passkey.sign_in(&mut node.visitor()).await.is_redirection());
+}
+
+#[tokio::test]
+async fn only_an_operator_links_an_admin() {
+    let node = TestNode::with(&SETTINGS).await;
+    node.add_account(ADA).await;
+    node.done(&["user", "admin", ADA]).await;
+    let directory = TestDirectory::with(&["ada", "eve"]).await;
+    connect(&node, &table(&[&directory.url])).await;
+    assert_has(
+        &node.done(&["ldap", "sync"]).await,
+        &["is an admin", "changed 0"],
+    );
+    assert_has(&status(&node).await, &["skipped because of conflicts: 1"]);
+    assert!(!accepts(&node, ADA, &password_of("ada")).await);
+    assert!(accepts(&node, ADA, PASSWORD).await);
+
+    assert_has(
+        &node.done(&["ldap", "link", ADA]).await,
+        &["link", "changed 1"],
+    );
+    node.refused(&["ldap", "link", ADA]).await;
+    let mut ada = signed_in(&node, "ada").await;
+    assert_eq!(ada.page("/admin").await.0, StatusCode::OK);
+    assert_has(&status(&node).await, &["no admin has a local account"]);
+    directory.data().remove("ada");
+    assert_eq!(sync_changes(&node).await, ["disable ada@example.com"]);
+    assert!(!ada.is_signed_in().await);
+}
+
+#[tokio::test]
+async fn namesake_inherits_no_account() {
+    let (node, directory) = site(&["ada"]).await;
+    let old = node.account(ADA).await["id"].clone();
+    directory.data().remove("ada");
+    directory.data().add("ada");
+    assert_eq!(sync_changes(&node).await, ["disable ada@example.com"]);
+    assert_has(&sync(&node).await.skipped[0].reason, &["former entry"]);
+    assert!(!accepts(&node, "ada", &password_of("ada")).await);
+
+    // the operator says that it is the same person
+    node.done(&["ldap", "link", ADA]).await;
+    signed_in(&node, "ada").await;
+    assert_eq!(node.account(ADA).await["id"], old);
+
+    directory.data().remove("ada");
+    directory.data().add("ada");
+    node.done(&["user", "delete", ADA, "--yes"]).await;
+    assert_has(&sync(&node).await.skipped[0].reason, &["user name"]);
+    let new = node.account(ADA).await;
+    assert!(new["id"] != old && new["username"] == "", "{new}");
+}
+
+#[tokio::test]
+async fn strangers_sign_up_leaves_no_passkey() {
+    let (node, directory) = site(&["bob"]).await;
+    let (passkey, _) = Passkey::add(&mut node.person(ADA).await).await;
+    directory.data().add("ada");
+    assert_has(&sync(&node).await.skipped[0].reason, &["unverified"]);
+    node.done(&["ldap", "link", ADA]).await;
+    assert_eq!(
+        passkey.sign_in(&mut node.visitor()).await,
+        StatusCode::UNAUTHORIZED
+    );
+    assert!(signed_in(&node, "ada").await.is_signed_in().await);
+}
+
+#[tokio::test]
+async fn renamed_directory_finds_its_accounts_again() {
+    let (node, directory) = site(&["ada"]).await;
+    directory
+        .data()
+        .set_group("staff", vec![server::dn_of("ada")]);
+    sync(&node).await;
+    let renamed = table(&[&directory.url]).replace(".corp]", ".office]");
+    let file = node.write_file("renamed.toml", renamed);
+    node.done(&["settings", "apply", &file, "--replace", "--yes"])
+        .await;
+    sync(&node).await;
+    assert_eq!(node.account(ADA).await["groups"], json!(["office:staff"]));
+    signed_in(&node, "ada").await;
+}

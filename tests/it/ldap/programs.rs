@@ -1,0 +1,221 @@
+//! Programs: Debian's OpenLDAP and Samba on loopback. `tests/all` unpacks both without installing a service.
+
+use std::fs;
+use std::io::Write as _;
+use std::net::{SocketAddr, TcpStream};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+
+use tempfile::TempDir;
+
+use super::server::{BASE, READER, READER_PASSWORD, dn_of, password_of};
+use crate::harness::{eventually, free_address};
+
+const ROOT_PASSWORD: &str = "R00t of the test";
+
+/// The server ends when this is dropped.
+pub struct RealDirectory {
+    pub url: String,
+    /// The value for `outbound.ca_file`.
+    pub ca_file: String,
+    /// The account that may change entries.
+    root: String,
+    program: Child,
+    dir: TempDir,
+}
+
+impl Drop for RealDirectory {
+    fn drop(&mut self) {
+        let _ = self.program.kill();
+        let _ = self.program.wait();
+    }
+}
+
+/// The folder that stands for `/` in the package of a program in `usr/sbin`.
+fn find_package(program: &str) -> PathBuf {
+    let path = std::env::var_os("PATH").expect("read PATH");
+    let found = std::env::split_paths(&path).find_map(|it| it.join(program).canonicalize().ok());
+    let found = found.unwrap_or_else(|| panic!("find {program}; hint: tests/all installs it"));
+    found
+        .ancestors()
+        .nth(3)
+        .expect("find the package")
+        .to_owned()
+}
+
+fn run(command: &mut Command, input: &str) {
+    command
+        .stdin(Stdio::piped())
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped());
+    let mut child = command
+        .spawn()
+        .unwrap_or_else(|e| panic!("{command:?}: {e}"));
+    let stdin = child.stdin.take();
+    let written = stdin.expect("open the input").write_all(input.as_bytes());
+    let output = child.wait_with_output().expect("wait for the program");
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        output.status.success() && written.is_ok(),
+        "{command:?}: {errors}"
+    );
+}
+
+/// Writes `cert.pem` and `key.pem`. Without a name, the certificate has no subject alternative name.
+fn write_certificate(dir: &Path, name: Option<&str>) {
+    let names: Vec<String> = name.into_iter().map(str::to_owned).collect();
+    let own = rcgen::generate_simple_self_signed(names).expect("create a certificate");
+    fs::write(dir.join("cert.pem"), own.cert.pem()).expect("write the certificate");
+    fs::write(dir.join("key.pem"), own.signing_key.serialize_pem()).expect("write the key");
+    // Samba demands it
+    run(
+        Command::new("chmod").arg("600").arg(dir.join("key.pem")),
+        "",
+    );
+}
+
+/// A person in OpenLDAP.
+pub fn person_ldif(name: &str) -> String {
+    format!(
+        "dn: {}\nobjectClass: inetOrgPerson\ncn: {name}\nsn: Stout\nmail: {name}@example.com\nuserPassword: {}\n\n",
+        dn_of(name),
+        password_of(name)
+    )
+}
+
+impl RealDirectory {
+    /// OpenLDAP with these entries below `ou=people` and `ou=groups`. It sends at most `size_limit` entries.
+    pub async fn openldap(entries: &str, size_limit: &str, has_name: bool) -> Self {
+        let dir = tempfile::tempdir().expect("create a directory");
+        write_certificate(dir.path(), has_name.then_some("127.0.0.1"));
+        let package = find_package("slapd");
+        let (package, own) = (package.display(), dir.path().display());
+        let root = format!("cn=root,{BASE}");
+        let config = format!(
+            "include {package}/etc/ldap/schema/core.schema\ninclude {package}/etc/ldap/schema/cosine.schema\n\
+             include {package}/etc/ldap/schema/inetorgperson.schema\nmodulepath {package}/usr/lib/ldap\n\
+             moduleload back_mdb\nmoduleload ppolicy\nallow bind_anon_dn\nsizelimit {size_limit}\n\
+             TLSCertificateFile {own}/cert.pem\nTLSCertificateKeyFile {own}/key.pem\n\
+             database mdb\nmaxsize 1073741824\ndbnosync\ndirectory {own}\nsuffix {BASE}\nrootdn {root}\n\
+             rootpw \"{ROOT_PASSWORD}\"\nindex objectClass,entryUUID eq\noverlay ppolicy\n"
+        );
+        let file = dir.path().join("slapd.conf");
+        fs::write(&file, config).expect("write the configuration");
+        let all = format!(
+            "dn: {BASE}\nobjectClass: domain\n\ndn: ou=people,{BASE}\nobjectClass: organizationalUnit\n\n\
+             dn: ou=groups,{BASE}\nobjectClass: organizationalUnit\n\n\
+             dn: {READER}\nobjectClass: organizationalRole\nobjectClass: simpleSecurityObject\n\
+             userPassword: {READER_PASSWORD}\n\n{entries}"
+        );
+        run(
+            Command::new("slapd")
+                .args(["-T", "add", "-q", "-f"])
+                .arg(&file),
+            &all,
+        );
+        let address = free_address();
+        let mut server = Command::new("slapd");
+        server
+            .args(["-d", "0", "-h", &format!("ldaps://{address}"), "-f"])
+            .arg(&file);
+        Self::start(server, address, root, dir).await
+    }
+
+    /// A domain controller of `example.com`. Its ports are fixed, so it needs root, and an IP address of its own.
+    pub async fn samba() -> Self {
+        let dir = tempfile::tempdir().expect("create a directory");
+        let [high, low] = free_address().port().to_be_bytes();
+        let address = SocketAddr::from(([127, high, low, 1], 636));
+        write_certificate(dir.path(), Some(&address.ip().to_string()));
+        let own = dir.path().display();
+        let mut provision = Command::new("samba-tool");
+        provision
+            .args([
+                "domain",
+                "provision",
+                "--realm=EXAMPLE.COM",
+                "--domain=EXAMPLE",
+                "--host-name=dc1",
+            ])
+            .args([
+                "--server-role=dc",
+                "--dns-backend=NONE",
+                "--configfile=/dev/null",
+            ])
+            .args([
+                "--option=interfaces=lo",
+                "--option=bind interfaces only=yes",
+            ])
+            .args([
+                format!("--targetdir={own}"),
+                format!("--adminpass={ROOT_PASSWORD}"),
+            ]);
+        run(&mut provision, "");
+        let options = [
+            "server services=ldap".to_owned(),
+            format!("interfaces={}/8", address.ip()),
+            format!("pid directory={own}"),
+            format!("ncalrpc dir={own}/ncalrpc"),
+            format!("log file={own}/log"),
+            format!("tls certfile={own}/cert.pem"),
+            format!("tls keyfile={own}/key.pem"),
+            "tls cafile=".to_owned(),
+        ];
+        // Samba loads its modules from a fixed folder, so it gets its own view of that one
+        let script = r#"modules=$(echo /usr/lib/*/samba)
+            [ "$0" = / ] || mount -t overlay overlay -o "lowerdir=$0$modules:$modules" "$modules"
+            exec samba "$@""#;
+        let mut server = Command::new("unshare");
+        server
+            .args(["--mount", "sh", "-ec", script])
+            .arg(find_package("samba"))
+            .args([
+                "--interactive",
+                "--model=single",
+                &format!("--configfile={own}/etc/smb.conf"),
+            ])
+            .args(options.map(|option| format!("--option={option}")));
+        Self::start(server, address, "Administrator@example.com".to_owned(), dir).await
+    }
+
+    async fn start(mut server: Command, address: SocketAddr, root: String, dir: TempDir) -> Self {
+        // Samba ends with its input
+        let program = server.stdin(Stdio::piped()).stdout(Stdio::null()).spawn();
+        let started = Self {
+            url: format!("ldaps://{address}"),
+            ca_file: dir.path().join("cert.pem").display().to_string(),
+            root,
+            program: program.expect("start the server"),
+            dir,
+        };
+        eventually("the server listens", async || {
+            TcpStream::connect(address).is_ok()
+        })
+        .await;
+        started
+    }
+
+    /// Applies LDIF. A record without `changetype` adds an entry.
+    pub fn change(&self, ldif: &str) {
+        let mut command = Command::new("ldapmodify");
+        command
+            .args([
+                "-a",
+                "-x",
+                "-H",
+                &self.url,
+                "-D",
+                &self.root,
+                "-w",
+                ROOT_PASSWORD,
+            ])
+            .env("LDAPTLS_CACERT", self.dir.path().join("cert.pem"));
+        run(&mut command, ldif);
+    }
+
+    pub fn replace(&self, dn: &str, attribute: &str, value: &str) {
+        self.change(&format!(
+            "dn: {dn}\nchangetype: modify\nreplace: {attribute}\n{attribute}: {value}\n"
+        ));
+    }
+}

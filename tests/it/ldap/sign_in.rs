@@ -1,0 +1,244 @@
+//! Sign-in: passwords and passkeys of linked accounts, also while the directory is down.
+
+use serde_json::json;
+
+use super::server::{Fault, dn_of};
+use super::*;
+use crate::accounts::devices::{AuthenticatorApp, Passkey};
+use crate::harness::{PASSWORD, TestMailbox};
+
+const DOWN: &str = "directory cannot be reached";
+const MANAGED: &str = "is managed in your organization";
+
+async fn refusal_page(node: &TestNode, login: &str) -> String {
+    let fields = [("email", login), ("password", "a wrong password")];
+    let response = node.visitor().form("/login", &fields).await;
+    assert_eq!(response.status(), StatusCode::UNAUTHORIZED);
+    response
+        .text()
+        .await
+        .expect("read the page")
+        .replace(login, "")
+}
+
+#[tokio::test]
+async fn only_the_entrys_password_signs_in() {
+    let (node, directory) = site(&["ada", "bob"]).await;
+    assert!(signed_in(&node, "ada").await.is_signed_in().await);
+    assert!(accepts(&node, ADA, &password_of("ada")).await);
+    let of_bob = password_of("bob");
+    let refusals = tokio::join!(
+        accepts(&node, "ada", &of_bob),
+        accepts(&node, "*)(uid=*", &of_bob),
+        accepts(&node, "nobody", &of_bob),
+    );
+    assert_eq!(refusals, (false, false, false));
+    for password in ["", "\0"] {
+        let response = node.visitor().sign_in("ada", password).await;
+        assert!(response.status().is_client_error(), "{password:?}");
+    }
+    assert_eq!(directory.user_binds(), vec![dn_of("ada"); 3]);
+}
+
+#[tokio::test]
+async fn password_is_neither_stored_nor_referred() {
+    let other = TestDirectory::with(&["ada"]).await;
+    let directory = TestDirectory::with(&["ada"]).await;
+    directory.data().referral.clone_from(&other.url);
+    let mut node = TestNode::with(&SETTINGS).await;
+    connect(&node, &table(&[&directory.url])).await;
+    signed_in(&node, "ada").await;
+    directory.data().bind_fault = Some(Fault::Code(10));
+    assert!(!accepts(&node, "ada", &password_of("ada")).await);
+    assert!(other.data().binds.is_empty());
+
+    node.stop().await;
+    let mut paths = vec![node.data()];
+    let mut has_account = false;
+    while let Some(path) = paths.pop() {
+        if let Ok(entries) = path.read_dir() {
+            paths.extend(entries.map(|entry| entry.expect("list a folder").path()));
+        } else if let Ok(content) = std::fs::read(&path) {
+            let has = |text: &str| memchr::memmem::find(&content, text.as_bytes()).is_some();
+            assert!(
+                !has(&password_of("ada")) && !has(READER_PASSWORD),
+                "{path:?}"
+            );
+            has_account |= has(ADA);
+        }
+    }
+    assert!(has_account);
+}
+
+#[tokio::test]
+async fn password_goes_to_one_server_only() {
+    let first = TestDirectory::with(&["ada"]).await;
+    let second = TestDirectory::with(&["ada"]).await;
+    let node = TestNode::with(&SETTINGS).await;
+    connect(&node, &table(&[&first.url, &second.url])).await;
+    first.data().bind_fault = Some(Fault::Garbage);
+    assert!(!accepts(&node, "ada", &password_of("ada")).await);
+    assert_eq!(
+        (first.user_binds().len(), second.user_binds().len()),
+        (1, 0)
+    );
+    first.data().is_down = true;
+    signed_in(&node, "ada").await;
+    assert_eq!(sync(&node).await.server, second.url);
+}
+
+#[tokio::test]
+async fn new_password_revokes_only_older_sessions() {
+    let (node, directory) = site(&["ada"]).await;
+    let mut first = signed_in(&node, "ada").await;
+    directory
+        .data()
+        .set("ada", "pwdchangedtime", "20260901000000Z");
+    let mut second = signed_in(&node, "ada").await;
+    assert!(!first.is_signed_in().await);
+    assert!(sync_changes(&node).await.is_empty());
+    assert!(second.is_signed_in().await);
+    directory
+        .data()
+        .set("ada", "pwdchangedtime", "20260902000000Z");
+    assert_eq!(sync_changes(&node).await, ["sign out ada@example.com"]);
+    assert!(!second.is_signed_in().await);
+}
+
+#[tokio::test]
+async fn passkey_needs_the_entry_before_any_sync() {
+    let (node, directory) = site(&["ada"]).await;
+    let (passkey, _) = Passkey::add(&mut signed_in(&node, "ada").await).await;
+    assert!(passkey.sign_in(&mut node.visitor()).await.is_redirection());
+    directory.data().remove("ada");
+    // a namesake is somebody else
+    directory.data().add("ada");
+    assert_eq!(
+        passkey.sign_in(&mut node.visitor()).await,
+        StatusCode::UNAUTHORIZED
+    );
+    assert!(!accepts(&node, "ada", &password_of("ada")).await);
+}
+
+#[tokio::test]
+async fn password_is_one_factor_and_confirms_identity() {
+    let (node, _directory) = site(&["ada"]).await;
+    let mut ada = signed_in(&node, "ada").await;
+    node.pass(11 * 60);
+    assert_has(
+        &ada.page("/account/confirm").await.1,
+        &[r#"name="password""#],
+    );
+    let password = password_of("ada");
+    let confirmed = ada
+        .form("/account/confirm", &[("password", &password)])
+        .await;
+    assert!(confirmed.status().is_redirection(), "{confirmed:?}");
+    AuthenticatorApp::add(&mut ada, node.wall_ms()).await;
+    let mut browser = node.visitor();
+    let fields = [("email", "ada"), ("password", &password)];
+    let response = browser.form("/login", &fields).await;
+    assert_eq!(response.headers()["location"], "/login/verify");
+    assert!(!browser.is_signed_in().await);
+}
+
+#[tokio::test]
+async fn outage_stops_only_directory_passwords() {
+    let (node, directory) = site(&["ada"]).await;
+    node.add_account("local@example.com").await;
+    let mut ada = signed_in(&node, "ada").await;
+    let (passkey, _) = Passkey::add(&mut ada).await;
+    directory.data().is_down = true;
+    let page = refusal_page(&node, ADA).await;
+    assert_has(&page, &[DOWN]);
+    let others = tokio::join!(
+        refusal_page(&node, "local@example.com"),
+        refusal_page(&node, "nobody@example.com")
+    );
+    assert_eq!(others, (page.clone(), page));
+    assert!(ada.is_signed_in().await);
+    assert!(accepts(&node, "local@example.com", PASSWORD).await);
+    node.pass(23 * 3_600);
+    assert!(passkey.sign_in(&mut node.visitor()).await.is_redirection());
+    node.pass(2 * 3_600);
+    assert_eq!(
+        passkey.sign_in(&mut node.visitor()).await,
+        StatusCode::UNAUTHORIZED
+    );
+    directory.data().is_down = false;
+    assert!(passkey.sign_in(&mut node.visitor()).await.is_redirection());
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn silent_server_refuses_the_sign_in() {
+    let (node, directory) = site(&["ada"]).await;
+    directory.data().fault = Some((0, Fault::Silence));
+    assert_has(&refusal_page(&node, ADA).await, &[DOWN]);
+}
+
+#[tokio::test]
+async fn linked_account_gets_no_local_password() {
+    let mailbox = TestMailbox::start().await;
+    let mail = [
+        ("mail.smtp", &*mailbox.url),
+        ("mail.from", "id@example.com"),
+    ];
+    let node = TestNode::with(&[&SETTINGS[..], &mail].concat()).await;
+    node.add_account(ADA).await;
+    let link = node.done(&["user", "link", ADA]).await;
+    let (_, token) = link.trim().rsplit_once('/').expect("find the token");
+    let directory = TestDirectory::with(&["ada"]).await;
+    connect(&node, &table(&[&directory.url])).await;
+
+    let new = "a brand new local passphrase";
+    let fields = [("password", new)];
+    let used = node
+        .visitor()
+        .form(&format!("/link/{token}"), &fields)
+        .await;
+    assert!(used.status().is_client_error(), "{used:?}");
+    node.visitor().form("/recover", &[("email", ADA)]).await;
+    let mail = mailbox.receive(ADA, "new password").await;
+    assert_has(&node.visitor().page(mail.path()).await.1, &[MANAGED]);
+    let recovered = node.visitor().form(mail.path(), &fields).await;
+    assert_eq!(recovered.status(), StatusCode::CONFLICT);
+    assert_has(&node.refused(&["user", "link", ADA]).await, &[MANAGED]);
+    let set = node
+        .run_with(&["user", "set-password", ADA, "--password-stdin"], new)
+        .await;
+    assert_has(&set.err, &[MANAGED]);
+
+    let mut ada = signed_in(&node, "ada").await;
+    let current = password_of("ada");
+    for (path, fields) in [
+        (
+            "/account/password",
+            &[("current", &*current), ("new", new)][..],
+        ),
+        (
+            "/account/profile",
+            &[("first_name", "Eve"), ("last_name", "")],
+        ),
+        ("/account/email", &[("email", "eve@example.com")]),
+        ("/account/delete", &[]),
+    ] {
+        let response = ada.form(path, fields).await;
+        assert_eq!(response.status(), StatusCode::CONFLICT, "{path}");
+        assert_has(&response.text().await.expect("read the page"), &[MANAGED]);
+    }
+    let account = node.account(ADA).await;
+    let id = account["factors"][0]["id"].as_str().expect("find the link");
+    let removed = ada
+        .form(&format!("/account/security/providers/{id}/remove"), &[])
+        .await;
+    assert_eq!(removed.status(), StatusCode::CONFLICT);
+    assert_eq!(account["password_scheme"], json!(""));
+    assert_has(
+        &ada.page("/account").await.1,
+        &["ada Stout", "Change them there"],
+    );
+    assert_has(&ada.page("/account/security").await.1, &["Change it there"]);
+    let refusals = tokio::join!(accepts(&node, ADA, PASSWORD), accepts(&node, ADA, new));
+    assert_eq!(refusals, (false, false));
+}
