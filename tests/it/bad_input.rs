@@ -113,6 +113,8 @@ pub const ROUTES: &[(&str, &[&str], bool)] = &[
     ("/admin/settings", &["GET"], true),
     ("/admin/settings/x", &["GET", "POST"], true),
     ("/admin/settings/x/remove", &["POST"], true),
+    ("/admin/directory", &["GET", "POST"], true),
+    ("/admin/directory/sync", &["POST"], true),
     ("/admin/logo", &["POST"], true),
     ("/admin/logo/remove", &["POST"], true),
     ("/admin/changes", &["GET"], true),

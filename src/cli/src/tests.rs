@@ -151,6 +151,7 @@ impl ControlHandler for StubCommandHandler {
             ControlRequest::Settings(_)
             | ControlRequest::Group(_)
             | ControlRequest::Certificate(_)
+            | ControlRequest::Ldap(_)
             | ControlRequest::Activity(_) => {
                 unreachable!("tests/it has these")
             }

@@ -351,6 +351,7 @@ async fn check_pages_of_others(pages: &mut PageCheck, node: &TestNode, mailbox: 
             ("admin-check-conditions", "/admin/access?person=ada@example.com&url=shop.example.com&method=POST&from=192.0.2.1"),
             ("admin-settings", "/admin/settings"),
             ("admin-https", "/admin/settings/acme"),
+            ("admin-directory", "/admin/directory"),
             ("admin-branding", "/admin/settings/branding"),
             ("admin-invite", "/admin/invite"),
             ("admin-invitations", "/admin/invitations"),

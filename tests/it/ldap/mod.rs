@@ -44,7 +44,7 @@ async fn connect(node: &TestNode, toml: &str) {
 }
 
 /// A node that has synced a directory with these people.
-async fn site(names: &[&str]) -> (TestNode, TestDirectory) {
+pub async fn site(names: &[&str]) -> (TestNode, TestDirectory) {
     let node = TestNode::with(&SETTINGS).await;
     let directory = TestDirectory::with(names).await;
     connect(&node, &table(&[&directory.url])).await;

@@ -19,6 +19,7 @@ use super::cluster::{free_address, leads, place, signed_up, together, until};
 use super::partitions::NamespaceNetwork;
 use super::status::metrics;
 use crate::harness::{TestBrowser, TestCluster, TestNode, eventually};
+use crate::ldap;
 use crate::mail_failures::{fail_to_mail, node_with_mail};
 use crate::program::{NodeProcess, NodeSetup, PATIENCE};
 
@@ -362,6 +363,21 @@ fn outage_of_all_nodes_alerts() {
     assert!(std::net::TcpStream::connect(address).is_err());
     let down = Scrapes::default().with_silent();
     assert_eq!(down.check(&["AllNodesDown", "NodeDown"]), Ok(()));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Prometheus (tests/all)"]
+async fn failed_and_held_syncs_alert() {
+    let (node, directory) = ldap::site(&["ada"]).await;
+    directory.data().remove("ada");
+    for (is_down, kind, alert) in [
+        (true, "ldap_sync_failed", "LdapSyncFailed"),
+        (false, "ldap_sync_held", "LdapSyncHeld"),
+    ] {
+        directory.data().is_down = is_down;
+        node.refused(&["ldap", "sync"]).await;
+        wait_for_alerts(&[alert], async || metrics_with_problem(&node, kind).await).await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -45,6 +45,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("GET /admin/access/rule", &[AUDITOR]),
     ("GET /admin/settings", &[AUDITOR]),
     ("GET /admin/settings/{section}", &[AUDITOR]),
+    ("GET /admin/directory", &[AUDITOR]),
     ("GET /admin/changes", &[AUDITOR]),
     ("GET /admin/system", &[AUDITOR]),
     ("GET /api/v1/activity", &[AUDITOR]),

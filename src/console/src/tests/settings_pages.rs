@@ -78,6 +78,7 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
         ("admin-rule", "/admin/access/rule?door=wiki.example.com"),
         ("admin-settings", "/admin/settings"),
         ("admin-provider", "/admin/settings/providers?name=corp"),
+        ("admin-directory", "/admin/directory"),
         ("admin-changes", "/admin/changes"),
         ("start-with-apps", "/"),
     ];
@@ -112,6 +113,11 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
             "admin-settings-wrong",
             "/admin/settings/sessions",
             [("revision", ""), ("sessions.idle", text)],
+        ),
+        (
+            "admin-directory-wrong",
+            "/admin/directory",
+            [("new_name", text), ("base_dn", text)],
         ),
         (
             "admin-mail-wrong",
