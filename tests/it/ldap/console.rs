@@ -1,6 +1,8 @@
 //! Console: an admin tests a directory, saves it, and sees its syncs.
 
 use super::*;
+use crate::accounts::pages::PageCheck;
+use crate::browser::chromium::Chromium;
 
 const PATH: &str = "/admin/directory";
 const ROOT: &str = "root@example.com";
@@ -80,4 +82,34 @@ async fn admin_tests_and_saves_a_directory() {
         &["1 account changed"],
     );
     assert_has(&admin.page("/admin/activity").await.1, &["The directory"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Chromium (.ci/run)"]
+async fn pages_of_a_directory_are_accessible() {
+    let node = TestNode::start().await;
+    let directory = TestDirectory::with(&["ada"]).await;
+    connect(&node, &table(&[&directory.url])).await;
+    node.done(&["user", "admin", ADA]).await;
+    let chromium = Chromium::start().await;
+    let mut pages = PageCheck::start(&chromium, &node).await;
+    pages.take_cookies(&signed_in(&node, "ada").await).await;
+    pages
+        .open_all(&[
+            ("directory-profile", "/account"),
+            ("directory-security", "/account/security"),
+            ("directory-saved", PATH),
+        ])
+        .await;
+    directory.data().add("bob");
+    directory.data().add("cy");
+    directory.data().set("cy", "mail", "");
+    pages
+        .window
+        .fill("#directory-user_filter", "(sn=Stout)")
+        .await;
+    pages.window.press("button[name=test]").await;
+    assert_has(&pages.window.text("#report").await, &["bob@example.com"]);
+    pages.check_on_phone("directory-tested").await;
+    pages.finish().await;
 }

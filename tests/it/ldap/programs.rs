@@ -43,6 +43,14 @@ fn find_package(program: &str) -> PathBuf {
         .to_owned()
 }
 
+/// Its package also contains a library.
+fn slapd() -> Command {
+    let folder = format!("usr/lib/{}-linux-gnu", std::env::consts::ARCH);
+    let mut command = Command::new("slapd");
+    command.env("LD_LIBRARY_PATH", find_package("slapd").join(folder));
+    command
+}
+
 fn run(command: &mut Command, input: &str) {
     command
         .stdin(Stdio::piped())
@@ -107,14 +115,9 @@ impl RealDirectory {
              dn: {READER}\nobjectClass: organizationalRole\nobjectClass: simpleSecurityObject\n\
              userPassword: {READER_PASSWORD}\n\n{entries}"
         );
-        run(
-            Command::new("slapd")
-                .args(["-T", "add", "-q", "-f"])
-                .arg(&file),
-            &all,
-        );
+        run(slapd().args(["-T", "add", "-q", "-f"]).arg(&file), &all);
         let address = free_address();
-        let mut server = Command::new("slapd");
+        let mut server = slapd();
         server
             .args(["-d", "0", "-h", &format!("ldaps://{address}"), "-f"])
             .arg(&file);

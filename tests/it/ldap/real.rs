@@ -197,7 +197,7 @@ async fn leaver_cannot_return_by_passkey_on_any_node() {
     phone.fill("#signin-email", "ada").await;
     phone.fill("#signin-password", &password_of("ada")).await;
     phone.press(SUBMIT).await;
-    phone.open("/account/security").await;
+    phone.open("/account/security/passkey").await;
     phone.press(passkey).await;
     clear_cookies(&phone).await;
     phone.open("/login?next=/account").await;

@@ -6,6 +6,7 @@ use super::server::{Fault, dn_of};
 use super::*;
 use crate::accounts::devices::{AuthenticatorApp, Passkey};
 use crate::harness::{PASSWORD, TestMailbox};
+use crate::program::NodeSetup;
 
 const DOWN: &str = "directory cannot be reached";
 const MANAGED: &str = "is managed in your organization";
@@ -68,6 +69,33 @@ async fn password_is_neither_stored_nor_referred() {
         }
     }
     assert!(has_account);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn passwords_are_never_logged() {
+    let directory = TestDirectory::with(&["ada"]).await;
+    let setup = NodeSetup::new().with("SOJOURN_LOG", "debug,ldap3=trace");
+    let toml = table(&[&directory.url]);
+    std::fs::write(setup.file("sojourn.toml"), toml).expect("write the settings");
+    let node = setup.start();
+    setup.done(&["ldap", "sync"]);
+    let password = password_of("ada");
+    for (fault, status) in [(None, 200), (Some(Fault::Garbage), 401)] {
+        directory.data().bind_fault = fault;
+        assert_eq!(
+            node.visitor().sign_in("ada", &password).await.status(),
+            status
+        );
+    }
+    eventually("the node logs the refusal", async || {
+        node.log().contains("a sign-in was refused")
+    })
+    .await;
+    let log = node.log();
+    assert!(
+        !log.contains(&password) && !log.contains("passphrase"),
+        "{log}"
+    );
 }
 
 #[tokio::test]
@@ -199,7 +227,7 @@ async fn linked_account_gets_no_local_password() {
         .await;
     assert!(used.status().is_client_error(), "{used:?}");
     node.visitor().form("/recover", &[("email", ADA)]).await;
-    let mail = mailbox.receive(ADA, "new password").await;
+    let mail = mailbox.receive(ADA, "Choose a new password").await;
     assert_has(&node.visitor().page(mail.path()).await.1, &[MANAGED]);
     let recovered = node.visitor().form(mail.path(), &fields).await;
     assert_eq!(recovered.status(), StatusCode::CONFLICT);

@@ -115,6 +115,18 @@ async fn leaver_loses_sessions_keys_and_agents() {
 }
 
 #[tokio::test]
+async fn starting_leader_syncs_at_once() {
+    let (mut node, directory) = site(&["ada", "bob"]).await;
+    node.stop().await;
+    directory.data().remove("ada");
+    node.restart().await;
+    eventually("the account is disabled", async || {
+        node.account(ADA).await["disabled"] == true
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn failed_read_disables_nobody() {
     let (node, directory) = site(&SEVEN).await;
     directory.data().set_group("staff", SEVEN.map(dn_of).into());

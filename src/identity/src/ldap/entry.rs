@@ -6,9 +6,9 @@ use sojourn_base::hex;
 use uuid::Uuid;
 
 use super::report::Reason;
-use crate::Profile;
 use crate::users::email_address::normalize_email;
 use crate::users::person_name;
+use crate::{Profile, User};
 
 const GUID: &str = "objectGUID";
 const ACCOUNT_CONTROL: &str = "userAccountControl";
@@ -41,6 +41,13 @@ pub(super) struct Person {
     pub username: String,
     pub profile: Profile,
     pub password_stamp: String,
+}
+
+impl Person {
+    /// A missing stamp is no change: one of the servers may hide it.
+    pub fn has_new_password(&self, user: &User) -> bool {
+        !self.password_stamp.is_empty() && self.password_stamp != user.password_stamp
+    }
 }
 
 /// A server's text, made fit for one line.

@@ -217,7 +217,9 @@ impl Planner<'_> {
         let person = &self.people[at];
         let user = &mut step.after;
         user.profile.clone_from(&person.profile);
-        user.password_stamp.clone_from(&person.password_stamp);
+        if person.has_new_password(user) {
+            user.password_stamp.clone_from(&person.password_stamp);
+        }
         match normalize_username(&person.username) {
             Ok(name) if name.is_empty() || name == user.username => {}
             Ok(name) => match self.username_owners.get(&name) {

@@ -213,7 +213,7 @@ impl Ldap {
         person: &Person,
     ) -> Result<()> {
         let row = self.users.find_by_id(link.user.clone()).await?;
-        if let Some(row) = row.filter(|row| row.user.password_stamp != person.password_stamp) {
+        if let Some(row) = row.filter(|row| person.has_new_password(&row.user)) {
             let link = Some(link);
             let mut step = Step::keeping(Account { row, link });
             step.after.password_stamp.clone_from(&person.password_stamp);

@@ -24,7 +24,7 @@ use super::connection::within;
 use super::plan::{Plan, Rules, make_plan};
 use super::read::{Listing, read_all};
 use super::report::{LdapAction, LdapChange, LdapReport, Reason, Skip};
-use super::status::{LdapProblem, LdapProblemKind, LdapStatus, RECORD_NAME};
+use super::status::{LdapProblem, LdapProblemKind, RECORD_NAME};
 use super::step::Step;
 use crate::account_changes::invitations::Invitations;
 use crate::actor::Actor;

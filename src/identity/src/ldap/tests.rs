@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use sojourn_base::config::{LdapKind, Secret};
+use sojourn_base::config::{LdapKind, Secret, SettingValues};
 use sojourn_base::limits::GROUPS_MAX;
-use sojourn_store::state::{Role, UserRow};
+use sojourn_store::state::{Role, UserRow, format};
 
 use super::accounts::{Account, KnownAccounts};
 use super::entry::{Entry, Person, filter_for_id};
@@ -12,7 +12,7 @@ use super::plan::{Plan, Rules, make_plan};
 use super::read::{Group, Listing};
 use super::report::Reason;
 use super::*;
-use crate::{AdminAction, Identity, User};
+use crate::{Actor, AdminAction, Identity, User};
 
 const NOW: i64 = 1_790_000_000_000;
 
@@ -203,12 +203,15 @@ fn email_is_freed_before_it_is_taken() {
 }
 
 #[test]
-fn entry_without_email_keeps_its_account() {
+fn hidden_email_and_stamp_change_nothing() {
     let hidden = Person {
         emails: Vec::new(),
         ..person("ada")
     };
-    let kept = plan(&[hidden], &[linked("ada", |_| {})]);
+    let kept = plan(
+        &[hidden],
+        &[linked("ada", |it| it.password_stamp = "1".into())],
+    );
     assert_eq!(
         (actions(&kept), reasons(&kept)),
         (vec![], vec![Reason::NoEmail])
@@ -388,4 +391,53 @@ async fn admins_decision_wins_against_an_older_plan() {
     promoted.await.expect("make an admin");
     assert_eq!(write(&identity, linking).await, 1);
     assert!(!identity.ldap.manages("bob").await.expect("find the link"));
+}
+
+#[tokio::test]
+async fn groups_lapse_only_without_the_directory() {
+    let (identity, log) = Identity::with_in_memory_log();
+    identity.edit_config(|config| config.ldap = Some(directory()));
+    let mut adding = plan_for(&identity, &[person("ada")]).await;
+    adding.steps[0].after.groups = vec!["corp:staff".into()];
+    write(&identity, adding).await;
+    log.advance(400 * 86_400_000);
+    for (ldap, count) in [(Some(directory()), 1), (None, 0)] {
+        identity.edit_config(|config| config.ldap = ldap);
+        identity
+            .providers
+            .end_lapsed_groups()
+            .await
+            .expect("look for lapsed groups");
+        let ada = identity
+            .administration
+            .find_account("ada@example.com")
+            .await;
+        assert_eq!(ada.expect("find the account").groups.len(), count);
+    }
+}
+
+#[tokio::test]
+async fn directory_waits_for_the_upgrade() {
+    let (identity, log) = Identity::with_in_memory_log();
+    identity
+        .settings
+        .found_settings()
+        .await
+        .expect("give the cluster settings");
+    let table = serde_json::json!({
+        "kind": "ldap", "urls": ["ldaps://dc.invalid"], "bind_dn": "cn=a", "bind_password": "b", "base_dn": "dc=c",
+    });
+    let mut values = SettingValues::default();
+    let key = "providers.corp".parse().expect("parse the key");
+    values.enter(key, table).expect("enter the table");
+    for (number, is_accepted) in [
+        (format::LDAP_SOURCE - 1, false),
+        (format::LDAP_SOURCE, true),
+    ] {
+        log.set_format(number);
+        let change = identity
+            .settings
+            .change_settings(Actor::Operator, values.clone().into());
+        assert_eq!(change.await.is_ok(), is_accepted);
+    }
 }
