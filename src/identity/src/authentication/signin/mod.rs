@@ -373,8 +373,15 @@ impl SignIn {
         };
         let row = match verdict {
             PasswordVerdict::Local => row,
-            // continues as for an unknown name, whatever hash the account has
-            PasswordVerdict::Refused => None,
+            PasswordVerdict::Refused => {
+                // costs as much as an unknown name. The directory has seen the guess, so an
+                // overloaded pool must not refund the attempt.
+                if let Ok((_, wait)) = self.hash_pool.verify(password, None, requester).await {
+                    tokio::time::sleep(wait).await;
+                }
+                self.ldap.delay_refusal(started).await;
+                return Err(Error::InvalidCredentials);
+            }
             PasswordVerdict::Accepted(row, epoch) => {
                 return Ok(VerifiedUser {
                     row,
