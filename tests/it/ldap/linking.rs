@@ -100,17 +100,21 @@ async fn strangers_sign_up_leaves_no_passkey() {
 }
 
 #[tokio::test]
-async fn renamed_directory_finds_its_accounts_again() {
-    let (node, directory) = site(&["ada"]).await;
+async fn renamed_directory_keeps_its_accounts() {
+    let (node, directory) = site(&["ada", "bob"]).await;
+    node.done(&["user", "admin", ADA]).await;
     directory
         .data()
         .set_group("staff", vec![server::dn_of("ada")]);
     sync(&node).await;
+    directory.data().remove("bob");
     let renamed = table(&[&directory.url]).replace(".corp]", ".office]");
     let file = node.write_file("renamed.toml", renamed);
     node.done(&["settings", "apply", &file, "--replace", "--yes"])
         .await;
     sync(&node).await;
     assert_eq!(node.account(ADA).await["groups"], json!(["office:staff"]));
+    assert_eq!(node.account("bob").await["disabled"], true);
+    assert!(sync_changes(&node).await.is_empty());
     signed_in(&node, "ada").await;
 }

@@ -6,6 +6,7 @@ use std::collections::{HashMap, HashSet};
 use std::io;
 use std::sync::Arc;
 
+use sojourn_base::config::LdapConfig;
 use sojourn_store::state::{ProviderAccount, UserRow, Users};
 
 use super::SCHEME;
@@ -15,8 +16,16 @@ use crate::users::username::normalize_username;
 #[derive(Debug, Clone)]
 pub(super) struct Account {
     pub row: Arc<UserRow>,
-    /// It may lead to a directory that the settings no longer name.
+    /// Its `provider` is the name that the directory had when the link was last written.
     pub link: Option<ProviderAccount>,
+}
+
+impl Account {
+    /// The name in its link, if the directory has been renamed since. Its groups still begin with it.
+    pub fn former_provider(&self, directory: &LdapConfig) -> Option<&str> {
+        let name = self.link.as_ref()?.provider.as_str();
+        (name != directory.name).then_some(name)
+    }
 }
 
 #[derive(Debug, Default)]
@@ -71,7 +80,7 @@ impl KnownAccounts {
         }
         for row in rows {
             if ids.insert(row.user.id.clone()) {
-                let link = find_any_link(users, &row.user.id)?;
+                let link = load_link(users, &row.user.id)?;
                 self.list.push(Account { row, link });
             }
         }
@@ -79,8 +88,8 @@ impl KnownAccounts {
     }
 }
 
-/// The user's link to any directory. They have at most one.
-pub(super) fn find_any_link(users: &Users, user: &str) -> io::Result<Option<ProviderAccount>> {
+/// The user's link to the directory. They have at most one.
+pub(super) fn load_link(users: &Users, user: &str) -> io::Result<Option<ProviderAccount>> {
     let mut links = users.provider_accounts_of(user)?.into_iter();
-    Ok(links.find(|link| link.issuer.split_once(':').is_some_and(|it| it.0 == SCHEME)))
+    Ok(links.find(ProviderAccount::is_in_directory))
 }

@@ -5,11 +5,8 @@
 
 use std::collections::{HashMap, HashSet};
 
-use sojourn_store::state::ProviderAccount;
-
 use super::accounts::Account;
 use super::entry::Person;
-use super::issuer_of;
 use super::plan::Rules;
 use super::report::Reason;
 use crate::User;
@@ -49,15 +46,12 @@ impl<'a> Matching<'a> {
         let mut holders = HashMap::new();
         for (at, account) in accounts.iter().enumerate() {
             holders.insert(&*account.row.user.email, at);
-            by_id.entry(&*account.row.user.id).or_insert(at);
-        }
-        // a link wins against an imported id, and one to this directory against one to a former
-        let issuer = issuer_of(&rules.directory);
-        let links = accounts.iter().enumerate();
-        let links = links.filter_map(|(at, account)| Some((at, account.link.as_ref()?)));
-        let (current, former): (Vec<_>, Vec<_>) = links.partition(|(_, it)| it.issuer == issuer);
-        for (at, link) in former.into_iter().chain(current) {
-            by_id.insert(&*link.subject, at);
+            // a link wins against an imported id
+            if let Some(link) = &account.link {
+                by_id.insert(&*link.subject, at);
+            } else {
+                by_id.entry(&*account.row.user.id).or_insert(at);
+            }
         }
         let mut matching = Self {
             matches: Vec::new(),
@@ -69,14 +63,11 @@ impl<'a> Matching<'a> {
         let repeated_ids = find_repeated(people.iter().map(|person| &*person.id));
         for person in people {
             let at = by_id.get(&*person.id).copied();
-            // an imported id no longer applies once the account is linked to another entry
-            let is_own = |link: &ProviderAccount| link.subject == person.id;
-            let at = at.filter(|at| accounts[*at].link.as_ref().is_none_or(is_own));
             let found = at.map_or(Match::New, |at| {
                 matching.has_entry[at] = true;
                 match &accounts[at].link {
-                    Some(link) if link.issuer == issuer => Match::Linked(at),
-                    _ => check_link(&accounts[at].row.user, None, rules)
+                    Some(_) => Match::Linked(at),
+                    None => check_link(&accounts[at].row.user, None, rules)
                         .map_or_else(Match::Refused, |()| Match::Found(at)),
                 }
             });

@@ -14,8 +14,8 @@
 //! # Decisions
 //!
 //! - **Accounts are found by the entry's stable ID,** never by its name or email address. The link is a
-//!   [`ProviderAccount`] with the issuer `ldap:NAME`.
-//! - **A link takes effect only while the settings name its directory.** Removing the directory writes
+//!   [`ProviderAccount`] with one constant issuer, so renaming the directory frees nobody from it.
+//! - **A link takes effect only while the settings name a directory.** Removing the directory writes
 //!   nothing, so an undo restores everything.
 //! - **Any error discards the whole read,** and a plan that takes access from many people is held.
 //!   Disabling revokes keys for good, so an outage or a wrong filter must not do it.
@@ -57,7 +57,7 @@ use crate::local::http_client::HttpClient;
 use crate::local::live_config::LiveConfig;
 use crate::users::user_store::UserStore;
 
-/// Begins the issuer of each link.
+/// Begins [`ProviderAccount::LDAP_ISSUER`].
 const SCHEME: &str = "ldap";
 
 /// Asks the directory about the people who sign in.
@@ -69,11 +69,6 @@ pub struct Ldap {
     pub(crate) users: Arc<UserStore>,
     pub(crate) sign_in_slots: Semaphore,
     pub(crate) last_contact: Mutex<sign_in::Contact>,
-}
-
-/// The issuer of the links to this directory.
-pub(crate) fn issuer_of(directory: &LdapConfig) -> String {
-    format!("{SCHEME}:{}", directory.name)
 }
 
 impl Ldap {
@@ -107,9 +102,8 @@ impl Ldap {
         let Some(directory) = self.directory() else {
             return Ok(None);
         };
-        let issuer = issuer_of(&directory);
         let mut links = self.users.provider_accounts_of(user).await?.into_iter();
-        let link = links.find(|link| link.issuer == issuer);
+        let link = links.find(ProviderAccount::is_in_directory);
         Ok(link.map(|link| (directory, link)))
     }
 }

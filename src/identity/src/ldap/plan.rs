@@ -9,7 +9,6 @@ use sojourn_base::limits::ldap::{UNCONFIRMED_LOSSES_MAX, UNCONFIRMED_LOSSES_PERC
 
 use super::accounts::{Account, KnownAccounts};
 use super::entry::Person;
-use super::issuer_of;
 use super::matching::{Match, Matching};
 use super::memberships::Memberships;
 use super::read::Listing;
@@ -106,11 +105,9 @@ fn find_hold(plan: &Plan, enabled: usize) -> Option<LdapProblem> {
 impl Planner<'_> {
     /// Returns how many linked accounts are enabled now.
     fn disable_missing(&mut self) -> usize {
-        let issuer = issuer_of(&self.rules.directory);
         let mut enabled = 0;
         for (account, has_entry) in self.accounts.iter().zip(&self.matching.has_entry) {
-            let is_linked = account.link.as_ref().is_some_and(|it| it.issuer == issuer);
-            if !is_linked || account.row.user.disabled {
+            if account.link.is_none() || account.row.user.disabled {
                 continue;
             }
             enabled += 1;
@@ -180,7 +177,8 @@ impl Planner<'_> {
             user.approved = true;
         }
         self.copy_entry(at, &mut step);
-        if step.changes_anything() {
+        let is_renamed = before.former_provider(&self.rules.directory).is_some();
+        if step.changes_anything() || is_renamed && !step.after.disabled {
             self.plan.steps.push(step);
         }
     }
@@ -233,21 +231,20 @@ impl Planner<'_> {
             },
             Err(_) => self.skip(at, Reason::UsernameInvalid),
         }
-        let former = step.before.as_ref().and_then(|it| it.link.as_ref());
-        let providers = [
-            Some(&self.rules.directory.name),
-            former.map(|it| &it.provider),
-        ];
+        let directory = &self.rules.directory;
+        let before = step.before.as_ref();
+        let former = before.and_then(|it| it.former_provider(directory));
         let is_from_directory = |group: &String| {
             let provider = group.split_once(':').map(|it| it.0);
-            providers
-                .iter()
-                .flatten()
-                .any(|it| Some(it.as_str()) == provider)
+            provider.is_some_and(|it| it == directory.name || Some(it) == former)
         };
         let (current, mut groups): (Vec<_>, Vec<_>) =
             user.groups.drain(..).partition(is_from_directory);
         let mut names = self.memberships.groups_of(&person.dn);
+        if user.disabled && former.is_some() {
+            // its link cannot be rewritten, so nothing would remember these groups' prefix
+            names.clear();
+        }
         let room = GROUPS_MAX.saturating_sub(groups.len());
         let is_too_many = names.len() > room;
         if is_too_many {

@@ -11,7 +11,7 @@ use sojourn_base::error::Error;
 use sojourn_store::state::codec::{self, Framed};
 use sojourn_store::state::{Key, State, Users};
 
-use super::accounts::find_any_link;
+use super::accounts::load_link;
 
 pub(super) const RECORD_NAME: &str = "ldap_sync";
 
@@ -96,11 +96,10 @@ impl LdapStatus {
     ///
     /// # Errors
     /// If the users' database fails.
-    pub fn are_all_admins_linked(&self, users: &Users) -> io::Result<bool> {
+    pub fn are_all_admins_linked(users: &Users) -> io::Result<bool> {
         let admins = users.list_active_admins()?;
         for row in &admins {
-            let link = find_any_link(users, &row.user.id)?;
-            if link.is_none_or(|link| link.provider != self.provider) {
+            if load_link(users, &row.user.id)?.is_none() {
                 return Ok(false);
             }
         }

@@ -7,9 +7,9 @@ use sojourn_base::limits;
 use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{AccountStatus, ProviderAccount, UserChange, UserOutcome};
 
+use super::Ldap;
 use super::accounts::Account;
 use super::report::LdapAction;
-use super::{Ldap, issuer_of};
 use crate::audit::security_log::event::Event;
 use crate::users::user_store::changes::all_sessions_of;
 use crate::users::user_store::replaceable::is_replaceable;
@@ -60,7 +60,7 @@ impl Step {
         }
     }
 
-    /// An account gets a local password only while the settings lack its directory.
+    /// An account gets a local password only while the settings name no directory.
     fn changes_password(&self) -> bool {
         let stamp = self.user_before().map(|user| &user.password_stamp);
         stamp != Some(&self.after.password_stamp) || self.has_local_password()
@@ -102,10 +102,11 @@ impl Step {
             Some(before) => self.list_edits(before, directory),
         };
         let old = self.before.as_ref().and_then(|it| it.link.as_ref());
+        let is_outdated =
+            |old: &ProviderAccount| old.email != self.after.email || old.provider != directory.name;
         let link = match (&self.new_subject, old) {
             (Some(subject), _) => Some((subject, now)),
-            // the link shows the email address, too
-            (None, Some(old)) if old.email != self.after.email && !self.after.disabled => {
+            (None, Some(old)) if is_outdated(old) && !self.after.disabled => {
                 Some((&old.subject, old.linked_at))
             }
             (None, _) => None,
@@ -113,7 +114,7 @@ impl Step {
         changes.extend(link.map(|(subject, linked_at)| UserChange::LinkProvider {
             account: Framed(ProviderAccount {
                 provider: directory.name.clone(),
-                issuer: issuer_of(directory),
+                issuer: ProviderAccount::LDAP_ISSUER.to_owned(),
                 subject: subject.clone(),
                 user: self.after.id.clone(),
                 email: self.after.email.clone(),
@@ -190,6 +191,14 @@ impl Step {
                 groups_max,
             });
         }
+        if let Some(former) = account.former_provider(directory) {
+            changes.push(UserChange::SetProviderGroups {
+                user: user(),
+                provider: former.to_owned(),
+                groups: Vec::new(),
+                max: 0,
+            });
+        }
         if self.new_subject.is_some() || before.groups != after.groups {
             let prefix = format!("{}:", directory.name);
             let names = after
@@ -228,9 +237,8 @@ impl Ldap {
         let mut changes = vec![step.to_change(directory, self.log.now())];
         if step.action() == LdapAction::SignOut {
             // as with a local password: whoever knew the old one may have connected these
-            let issuer = issuer_of(directory);
             let links = self.users.provider_accounts_of(id).await?;
-            changes.extend(links.iter().filter(|it| it.issuer != issuer).map(unlink));
+            changes.extend(links.iter().filter(|it| !it.is_in_directory()).map(unlink));
         }
         let written = self.users.change_user(
             UserChange::Together(changes),

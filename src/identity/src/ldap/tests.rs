@@ -86,7 +86,7 @@ fn local(name: &str, edit: impl FnOnce(&mut User)) -> Account {
 fn linked(name: &str, edit: impl FnOnce(&mut User)) -> Account {
     let link = ProviderAccount {
         provider: "corp".into(),
-        issuer: "ldap:corp".into(),
+        issuer: ProviderAccount::LDAP_ISSUER.into(),
         subject: person(name).id,
         user: name.into(),
         email: format!("{name}@example.com"),

@@ -12,7 +12,6 @@ use sojourn_store::state::{Key, ProviderAccount, State, User, format};
 
 use crate::access::AccessRules;
 use crate::authentication::providers::list::ProviderList;
-use crate::ldap::issuer_of;
 use crate::local::cookie::Signer;
 use crate::local::http_client::HttpClient;
 use crate::permission::is_privileged;
@@ -54,9 +53,8 @@ impl ActiveSettings {
 
     /// Whether one of these accounts is at a provider or a directory that the settings still have.
     pub fn serves_any(&self, accounts: &[ProviderAccount]) -> bool {
-        let issuer = self.config.ldap.as_ref().map(issuer_of);
-        let is_in_directory = |it: &ProviderAccount| Some(&it.issuer) == issuer.as_ref();
-        self.providers.serves_any(accounts) || accounts.iter().any(is_in_directory)
+        let is_in_directory = accounts.iter().any(ProviderAccount::is_in_directory);
+        self.providers.serves_any(accounts) || is_in_directory && self.config.ldap.is_some()
     }
 }
 

@@ -18,8 +18,7 @@ impl LdapFacts {
         let status = LdapStatus::of_state(state)?;
         let generation = state.generation();
         let collect = move || Self {
-            are_all_admins_linked: status
-                .are_all_admins_linked(&generation.users)
+            are_all_admins_linked: LdapStatus::are_all_admins_linked(&generation.users)
                 .unwrap_or(false),
             status,
         };

@@ -15,6 +15,16 @@ use super::frame_rows::FrameRow;
 use super::user_rows::{is_enabled_user, update_user};
 use super::{ProviderAccount, UserOutcome, codec};
 
+impl ProviderAccount {
+    /// The issuer of every link to an LDAP directory, whatever the settings call that directory.
+    pub const LDAP_ISSUER: &'static str = "ldap:directory";
+
+    /// Whether it links the user to an entry of an LDAP directory.
+    pub fn is_in_directory(&self) -> bool {
+        self.issuer == Self::LDAP_ISSUER
+    }
+}
+
 impl FrameRow for ProviderAccount {
     const TABLE: &'static str = "provider_accounts";
 

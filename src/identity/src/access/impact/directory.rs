@@ -15,9 +15,9 @@ pub(super) fn compare(before: &SettingValues, after: &SettingValues) -> Vec<Acce
     let [earlier, directory] = [before, after].map(|values| values.read_ldap().ok().flatten());
     let everyone = Audience::from(&Policy::everyone()).to_view();
     let mut changes = Vec::new();
-    let is_removed = |it: &&LdapConfig| directory.as_ref().is_none_or(|new| new.name != it.name);
+    let removed = earlier.as_ref().filter(|_| directory.is_none());
     // its accounts stay, so the same people may pass
-    changes.extend(earlier.as_ref().filter(is_removed).map(|it| AccessChange {
+    changes.extend(removed.map(|it| AccessChange {
         target: format!("{DIRECTORY_PREFIX}{}", it.name),
         opens: false,
         closes: true,

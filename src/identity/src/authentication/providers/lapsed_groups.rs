@@ -19,7 +19,6 @@ use sojourn_store::state::{ProviderAccount, UserChange, format};
 use super::Providers;
 use crate::User;
 use crate::audit::security_log::event::Event;
-use crate::ldap::issuer_of;
 
 /// How often the leader looks for such groups.
 const INTERVAL: Duration = Duration::from_secs(3_600);
@@ -33,8 +32,8 @@ struct Rule {
     used_since: Millis,
     /// The providers in the settings: name and issuer.
     providers: Vec<(String, String)>,
-    /// The issuer of the directory in the settings. Syncs keep its groups current.
-    directory: Option<String>,
+    /// Whether the settings name a directory. Syncs keep its groups current.
+    has_directory: bool,
 }
 
 impl Rule {
@@ -48,7 +47,7 @@ impl Rule {
         };
         let is_used = |account: &ProviderAccount| {
             account.last_used.max(Some(account.linked_at)) >= Some(self.used_since)
-                || Some(&account.issuer) == self.directory.as_ref()
+                || self.has_directory && account.is_in_directory()
         };
         let mut names: Vec<&str> = user
             .groups
@@ -156,7 +155,7 @@ impl Providers {
         Rule {
             used_since: self.log.now().saturating_sub(kept_ms),
             providers: providers.collect(),
-            directory: settings.ldap.as_ref().map(issuer_of),
+            has_directory: settings.ldap.is_some(),
         }
     }
 }

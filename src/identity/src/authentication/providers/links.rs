@@ -24,7 +24,6 @@ use super::profile::AddressProof;
 use super::sign_in::VerifiedAnswer;
 use crate::audit::security_log::event::Event;
 use crate::email::outbox::MailKind;
-use crate::ldap::issuer_of;
 use crate::local::sealed::{Purpose, Unsealed};
 use crate::{Browser, Client, FactorType, FactorView, Session, SessionGrant, UserOutcome, Visitor};
 
@@ -255,11 +254,7 @@ impl Providers {
             .into_iter()
             .next()
             .ok_or(Error::NotFound("connected account"))?;
-        if self
-            .ldap
-            .directory()
-            .is_some_and(|it| issuer_of(&it) == removed.issuer)
-        {
+        if removed.is_in_directory() && self.ldap.directory().is_some() {
             return Err(Error::Conflict(text!("refusal-directory-account")));
         }
         if !self.config.load().serves_any(&others)
