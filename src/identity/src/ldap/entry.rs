@@ -11,6 +11,7 @@ use crate::users::person_name;
 use crate::{Profile, User};
 
 const GUID: &str = "objectGUID";
+const ENTRY_UUID: &str = "entryUUID";
 const ACCOUNT_CONTROL: &str = "userAccountControl";
 const ACCOUNT_EXPIRES: &str = "accountExpires";
 /// `ACCOUNTDISABLE` in `userAccountControl`.
@@ -33,7 +34,7 @@ pub(super) struct Entry {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Person {
     pub dn: String,
-    /// The stable ID.
+    /// The stable ID, after its [`id_prefix`].
     pub id: String,
     /// Those that are valid, normalised.
     pub emails: Vec<String>,
@@ -69,9 +70,19 @@ pub(super) fn user_filter(directory: &LdapConfig) -> String {
     format!("(&{of_kind}{})", directory.user_filter)
 }
 
+/// Begins each ID that is not a server's own UUID, such as `uid=ada`. So the value of one attribute never
+/// matches a link that was made with another.
+fn id_prefix(attribute: &str) -> String {
+    if attribute.eq_ignore_ascii_case(GUID) || attribute.eq_ignore_ascii_case(ENTRY_UUID) {
+        return String::new();
+    }
+    format!("{}=", attribute.to_ascii_lowercase())
+}
+
 /// The filter that finds the user with this stable ID.
 pub(super) fn filter_for_id(directory: &LdapConfig, id: &str) -> String {
     let attribute = &directory.id_attribute;
+    let id = id.strip_prefix(id_prefix(attribute).as_str()).unwrap_or(id);
     let digits = match (id.strip_prefix(HEX_MARK), Uuid::try_parse(id)) {
         (Some(digits), _) => digits.to_owned(),
         (None, Ok(guid)) if attribute.eq_ignore_ascii_case(GUID) => {
@@ -164,6 +175,7 @@ impl Entry {
             Some(text) => text.to_owned(),
             None => format!("{HEX_MARK}{}", hex::encode(bytes)),
         };
+        let id = id_prefix(attribute) + &id;
         (1..=ID_BYTES_MAX).contains(&bytes.len()).then_some(id)
     }
 }

@@ -5,6 +5,8 @@
 
 use std::collections::{HashMap, HashSet};
 
+use uuid::Uuid;
+
 use super::accounts::Account;
 use super::entry::Person;
 use super::plan::Rules;
@@ -46,10 +48,10 @@ impl<'a> Matching<'a> {
         let mut holders = HashMap::new();
         for (at, account) in accounts.iter().enumerate() {
             holders.insert(&*account.row.user.email, at);
-            // a link wins against an imported id
+            // a link wins against an imported id; other ids than UUIDs may be equal by chance
             if let Some(link) = &account.link {
                 by_id.insert(&*link.subject, at);
-            } else {
+            } else if Uuid::try_parse(&account.row.user.id).is_ok() {
                 by_id.entry(&*account.row.user.id).or_insert(at);
             }
         }

@@ -177,6 +177,36 @@ fn entries_with_one_email_or_id_get_nothing() {
 }
 
 #[test]
+fn imported_id_links_only_if_it_is_a_uuid() {
+    for (id, action) in [
+        ("00000000-0000-4000-8000-000000000001", LdapAction::Link),
+        ("42", LdapAction::Add),
+    ] {
+        let eve = Person {
+            id: id.into(),
+            ..person("eve")
+        };
+        let planned = plan(&[eve], &[local("ada", |it| it.id = id.into())]);
+        assert_eq!(actions(&planned), [(action, "eve@example.com")]);
+    }
+}
+
+#[test]
+fn id_from_another_attribute_names_it() {
+    let directory = LdapConfig {
+        id_attribute: "uidNumber".into(),
+        ..directory()
+    };
+    let entry = Entry {
+        dn: "cn=ada".into(),
+        attributes: vec![("uidNumber".into(), vec![b"42".to_vec()])],
+    };
+    let id = entry.to_person(&directory, NOW).expect("read the entry").id;
+    assert_eq!(id, "uidnumber=42");
+    assert!(filter_for_id(&directory, &id).starts_with(r"(&(uidNumber=\34\32)"));
+}
+
+#[test]
 fn email_is_freed_before_it_is_taken() {
     let accounts = [linked("ada", |_| {}), linked("bob", |_| {})];
     let chain = [

@@ -55,5 +55,6 @@ fn selection(directory: &LdapConfig) -> impl PartialEq {
         (&directory.name, directory.kind, &directory.urls),
         (&directory.bind_dn, &directory.base_dn),
         (&directory.user_filter, &directory.group_filter),
+        &directory.id_attribute,
     )
 }
