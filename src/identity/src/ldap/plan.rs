@@ -12,7 +12,7 @@ use super::entry::Person;
 use super::matching::{Match, Matching};
 use super::memberships::Memberships;
 use super::read::Listing;
-use super::report::{Reason, Skip};
+use super::report::{LdapAction, Reason, Skip};
 use super::status::{LdapProblem, LdapProblemKind};
 use super::step::Step;
 use crate::User;
@@ -86,10 +86,18 @@ fn find_hold(plan: &Plan, enabled: usize) -> Option<LdapProblem> {
     let losses = plan.steps.iter().filter(|step| step.takes_access()).count();
     let is_many =
         losses > UNCONFIRMED_LOSSES_MAX && losses * 100 > enabled * UNCONFIRMED_LOSSES_PERCENT;
+    // such an entry may belong to an account that seems to have none
+    let is_unreadable = |skip: &Skip| matches!(skip.reason, Reason::UnknownState | Reason::NoId);
+    let disables = |step: &Step| step.action() == LdapAction::Disable;
     let (message, hint) = if plan.users == 0 {
         (
             "the search finds no users".to_owned(),
             "check kind, base_dn and user_filter, and that bind_dn may read users and their id_attribute",
+        )
+    } else if plan.skipped.iter().any(is_unreadable) && plan.steps.iter().any(disables) {
+        (
+            "accounts would be disabled while some entries have no readable ID or state".to_owned(),
+            "let bind_dn read id_attribute and userAccountControl, or leave these entries out with user_filter",
         )
     } else if is_many {
         (

@@ -10,7 +10,7 @@ use super::accounts::{Account, KnownAccounts};
 use super::entry::{Entry, Person, filter_for_id};
 use super::plan::{Plan, Rules, make_plan};
 use super::read::{Group, Listing};
-use super::report::Reason;
+use super::report::{Reason, Skip};
 use super::*;
 use crate::{Actor, AdminAction, Identity, User};
 
@@ -285,6 +285,23 @@ fn plan_is_held_above_five_and_a_fifth() {
     let names = ["a", "b", "c", "d", "e", "f"];
     let members = names.map(|name| linked(name, |it| it.groups = vec!["corp:staff".into()]));
     assert!(plan(&names.map(person), &members).hold.is_some());
+}
+
+#[test]
+fn unreadable_entry_holds_a_plan_that_disables() {
+    let accounts = [linked("ada", |_| {}), linked("bob", |_| {})];
+    let people = [person("ada"), person("bob")];
+    for (reason, found, is_held) in [
+        (Reason::UnknownState, 1, true),
+        (Reason::NoId, 1, true),
+        (Reason::NoId, 2, false),
+        (Reason::Inactive, 1, false),
+    ] {
+        let mut partial = listing(&people[..found], &[]);
+        partial.skipped.push(Skip::new("uid=bob", "", reason));
+        let hold = plan_by(&rules(), partial, &accounts).hold;
+        assert_eq!(hold.is_some(), is_held, "{reason:?}");
+    }
 }
 
 #[test]
