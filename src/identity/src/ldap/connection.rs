@@ -2,6 +2,9 @@
 //!
 //! Referrals are never followed, so a password reaches only the servers in the settings. `ldap3` panics
 //! on malformed responses and waits without limit, so callers wrap each exchange in [`within`].
+//!
+//! The servers are trusted not to send malformed responses. The parser limits neither the depth nor the
+//! length of a message, and [`within`] catches neither a stack overflow nor a lack of memory.
 
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
