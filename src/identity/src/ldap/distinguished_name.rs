@@ -33,14 +33,20 @@ pub fn is_below(name: &str, parents: &str) -> bool {
 
 /// A text that is the same for all spellings of a name.
 pub fn normalize(name: &str) -> String {
-    // `uniqueMember` may add a number, like #'0101'B
-    let name = name.rsplit_once("#'").map_or(name, |(name, _)| name);
-    let parts = parts(name);
-    let words = parts
-        .iter()
-        .flat_map(|part| part.splitn(2, '='))
-        .map(str::trim);
-    words.collect::<Vec<_>>().join("\n").to_lowercase()
+    let mut words = Vec::new();
+    for part in parts(without_unique_id(name)) {
+        // line feeds separate the words, so one in a value must differ from them
+        let part = part.replace('\\', r"\\").replace('\n', r"\n");
+        words.extend(part.splitn(2, '=').map(|word| word.trim().to_lowercase()));
+    }
+    words.join("\n")
+}
+
+/// `uniqueMember` may end with a bit string, such as `#'0101'B` (RFC 4517, section 3.3.21).
+fn without_unique_id(name: &str) -> &str {
+    let split = name.strip_suffix("'B").and_then(|it| it.rsplit_once("#'"));
+    let split = split.filter(|(_, bits)| bits.bytes().all(|bit| matches!(bit, b'0' | b'1')));
+    split.map_or(name, |(name, _)| name)
 }
 
 /// The parts between the commas, without their escapes.

@@ -341,6 +341,20 @@ fn groups_nest_through_cycles_and_unselected_ones() {
 }
 
 #[test]
+fn different_names_stay_different() {
+    use distinguished_name::normalize;
+    let ada = normalize("cn=ada,dc=example");
+    assert_eq!(normalize("CN=Ada, DC=example#'01'B"), ada);
+    for other in [
+        r"cn=ada\0Adc\0Aexample",
+        r"cn=ada\0Adc\0Aexample#',ou=guests,dc=example",
+        "cn=ada,dc=example#',ou=guests,dc=example",
+    ] {
+        assert_ne!(normalize(other), ada, "{other}");
+    }
+}
+
+#[test]
 fn surplus_groups_displace_no_needed_one() {
     let groups: Vec<Group> = (0..100)
         .map(|n| group(&format!("g{n:02}"), &["uid=ada"]))
