@@ -116,6 +116,20 @@ async fn password_goes_to_one_server_only() {
 }
 
 #[tokio::test]
+async fn failed_search_goes_to_the_next_server() {
+    let first = TestDirectory::with(&["ada"]).await;
+    let second = TestDirectory::with(&["ada"]).await;
+    let node = TestNode::with(&SETTINGS).await;
+    connect(&node, &table(&[&first.url, &second.url])).await;
+    first.data().fault = Some((0, Fault::Code(51)));
+    signed_in(&node, "ada").await;
+    assert!(first.user_binds().is_empty());
+    first.data().fault = None;
+    second.data().fault = Some((0, Fault::Disconnect));
+    assert_eq!(sync(&node).await.server, first.url);
+}
+
+#[tokio::test]
 async fn new_password_revokes_only_older_sessions() {
     let (node, directory) = site(&["ada"]).await;
     let mut first = signed_in(&node, "ada").await;

@@ -38,7 +38,7 @@ const UNAVAILABLE: u32 = 52;
 const REACH_HINT: &str = "check `urls`, and that every node can reach the server";
 
 pub(super) struct Connection {
-    pub url: String,
+    url: String,
     handle: ldap3::Ldap,
     driver: JoinHandle<()>,
 }

@@ -53,7 +53,7 @@ pub(super) fn below_base<'a>(
 
 /// Reads the directory as it is at the date `now`.
 pub(super) async fn read_all(
-    connection: &mut Connection,
+    mut connection: Connection,
     directory: &LdapConfig,
     now: Millis,
 ) -> Result<Listing, LdapProblem> {
@@ -69,7 +69,7 @@ pub(super) async fn read_all(
     };
     let search = below_base(directory, &filter, &attributes);
     connection.search(search, &mut take).await?;
-    listing.groups = read_groups(connection, directory).await?;
+    listing.groups = read_groups(&mut connection, directory).await?;
     Ok(listing)
 }
 

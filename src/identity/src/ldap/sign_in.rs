@@ -130,28 +130,43 @@ impl Ldap {
         sleep_until(started + REFUSAL_TIME_MIN.max(failed_after)).await;
     }
 
-    /// Binds as `bind_dn` at the first server that answers.
-    pub(super) async fn connect(&self, directory: &LdapConfig) -> Result<Connection, LdapProblem> {
+    /// Binds as `bind_dn` and searches, at one server after the other until one succeeds within `time`.
+    /// Also returns the URL of that server.
+    pub(super) async fn search_any_server<T, F>(
+        &self,
+        directory: &LdapConfig,
+        time: Duration,
+        search: impl Fn(Connection) -> F,
+    ) -> Result<(T, String), LdapProblem>
+    where
+        F: Future<Output = Result<T, LdapProblem>>,
+    {
         let mut urls: Vec<&String> = directory.urls.iter().collect();
         let preferred = self.last_contact.lock().url.clone();
         urls.sort_by_key(|url| **url != preferred);
         let mut problems: Vec<LdapProblem> = Vec::new();
         for url in urls {
             let open = Connection::open_as_reader(url, directory, &self.http_client);
-            match within(SERVER_TIMEOUT, url, open).await {
-                Ok(connection) => {
+            let result = match within(SERVER_TIMEOUT, url, open).await {
+                Ok(connection) => within(time, url, search(connection)).await,
+                Err(problem) => Err(problem),
+            };
+            match result {
+                Ok(found) => {
                     self.last_contact.lock().url.clone_from(url);
-                    return Ok(connection);
+                    return Ok((found, url.clone()));
                 }
-                Err(problem) if problem.kind == LdapProblemKind::Unreachable => {
-                    problems.push(problem);
+                Err(problem) if problem.kind == LdapProblemKind::BindRefused => {
+                    return Err(problem);
                 }
-                Err(problem) => return Err(problem),
+                Err(problem) => problems.push(problem),
             }
         }
         let messages: Vec<&str> = problems.iter().map(|it| &*it.message).collect();
-        let hint = problems.first().map_or("", |it| &it.hint);
-        Err(LdapProblem::unreachable(messages.join("; "), hint))
+        let first = problems.first();
+        let kind = first.map_or(LdapProblemKind::Unreachable, |it| it.kind);
+        let hint = first.map_or("", |it| &it.hint);
+        Err(LdapProblem::new(kind, messages.join("; "), hint))
     }
 
     /// Runs an exchange for a sign-in when it is its turn, and remembers whether it got an answer.
@@ -184,17 +199,9 @@ impl Ldap {
         directory: &LdapConfig,
         link: &ProviderAccount,
     ) -> Result<Option<Found>, LdapProblem> {
-        let mut connection = self.connect(directory).await?;
-        let url = connection.url.clone();
-        let filter = filter_for_id(directory, &link.subject);
-        let attributes = user_attributes(directory);
-        let mut entries = Vec::new();
-        let mut take = |entry: Entry| {
-            entries.push(entry);
-            Ok(())
-        };
-        let search = connection.search(below_base(directory, &filter, &attributes), &mut take);
-        within(SERVER_TIMEOUT, &url, search).await?;
+        let search = |connection: Connection| find_entries(connection, directory, &link.subject);
+        let searched = self.search_any_server(directory, SERVER_TIMEOUT, search);
+        let (entries, url) = searched.await?;
         let [entry] = entries.as_slice() else {
             return Ok(None);
         };
@@ -221,4 +228,22 @@ impl Ldap {
         }
         Ok(())
     }
+}
+
+/// The entries that match the filter for users, and have this stable ID.
+async fn find_entries(
+    mut connection: Connection,
+    directory: &LdapConfig,
+    id: &str,
+) -> Result<Vec<Entry>, LdapProblem> {
+    let filter = filter_for_id(directory, id);
+    let attributes = user_attributes(directory);
+    let mut entries = Vec::new();
+    let mut take = |entry: Entry| {
+        entries.push(entry);
+        Ok(())
+    };
+    let search = below_base(directory, &filter, &attributes);
+    connection.search(search, &mut take).await?;
+    Ok(entries)
 }

@@ -20,7 +20,7 @@ use tokio::sync::Semaphore;
 
 use super::Ldap;
 use super::accounts::KnownAccounts;
-use super::connection::within;
+use super::connection::Connection;
 use super::plan::{Plan, Rules, make_plan};
 use super::read::{Listing, read_all};
 use super::report::{LdapAction, LdapChange, LdapReport, Reason, Skip};
@@ -197,13 +197,9 @@ impl LdapSync {
 
     async fn plan(&self, directory: &LdapConfig, chosen: BTreeSet<String>) -> Result<Planned> {
         let known = self.users.query(KnownAccounts::load_linked).await?;
-        let read = async {
-            let mut connection = self.ldap.connect(directory).await?;
-            let server = connection.url.clone();
-            let read = read_all(&mut connection, directory, self.log.wall_clock());
-            let listing = within(READ_TIMEOUT, &server, read).await?;
-            Ok::<_, LdapProblem>((listing, server))
-        };
+        let now = self.log.wall_clock();
+        let search = |connection: Connection| read_all(connection, directory, now);
+        let read = self.ldap.search_any_server(directory, READ_TIMEOUT, search);
         Ok(match Box::pin(read).await {
             Ok((listing, server)) => Ok((
                 self.compare(directory, known, listing, chosen).await?,
