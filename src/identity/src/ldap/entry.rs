@@ -45,9 +45,12 @@ pub(super) struct Person {
 }
 
 impl Person {
-    /// A missing stamp is no change: one of the servers may hide it.
+    /// A missing or older stamp is no change: a server may hide it, or lag behind the others.
+    ///
+    /// Stamps of equal length sort by time. Active Directory writes `0` after a reset, which is a change.
     pub fn has_new_password(&self, user: &User) -> bool {
-        !self.password_stamp.is_empty() && self.password_stamp != user.password_stamp
+        let (new, known) = (&self.password_stamp, &user.password_stamp);
+        !new.is_empty() && (new.len() != known.len() || new > known)
     }
 }
 

@@ -249,6 +249,23 @@ fn hidden_email_and_stamp_change_nothing() {
 }
 
 #[test]
+fn older_stamp_is_no_new_password() {
+    let account = linked("ada", |it| it.password_stamp = "134344736000000005".into());
+    for (stamp, is_new) in [
+        ("134344736000000004", false),
+        ("134344736000000005", false),
+        ("134344736000000006", true),
+        ("0", true),
+    ] {
+        let ada = Person {
+            password_stamp: stamp.into(),
+            ..person("ada")
+        };
+        assert_eq!(ada.has_new_password(&account.row.user), is_new, "{stamp}");
+    }
+}
+
+#[test]
 fn sync_enables_only_what_it_disabled() {
     for (by_sync, expires_at, is_enabled) in [
         (true, None, true),
