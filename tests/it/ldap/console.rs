@@ -63,6 +63,11 @@ async fn admin_tests_and_saves_a_directory() {
         &admin.page(PATH).await.1,
         &["Syncs wait until the change on trial is confirmed"],
     );
+    assert_has(&node.refused(&["ldap", "sync"]).await, &["is on trial"]);
+    assert_has(
+        &post(&mut admin, "/admin/directory/sync", &[]).await,
+        &["is on trial"],
+    );
     node.refused(&["user", "show", ADA]).await;
     node.done(&["settings", "confirm"]).await;
     eventually("the leader syncs", async || {

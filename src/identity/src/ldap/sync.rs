@@ -66,8 +66,8 @@ impl LdapSync {
     /// Syncs now. A plan that is held is written only if `is_confirmed`.
     ///
     /// # Errors
-    /// Those of [`Actor::require`] and of the log; `Conflict` if there is no directory, or if it cannot be
-    /// read.
+    /// Those of [`Actor::require`] and of the log; `Conflict` if there is no directory, if its settings
+    /// are on trial, or if it cannot be read.
     pub async fn sync(&self, actor: Actor<'_>, is_confirmed: bool) -> Result<LdapReport> {
         actor.require(Permission::Manage, self.log.now())?;
         let _turn = self.turn.acquire().await;
@@ -177,7 +177,7 @@ impl LdapSync {
     }
 
     /// Whether a change of the directory's settings may still be undone by itself. What a sync writes
-    /// would stay, so the leader waits.
+    /// would stay, so all syncs wait.
     pub fn is_on_trial(&self) -> bool {
         let (Some(directory), stored) =
             (self.ldap.directory(), self.settings_store.stored_settings())
@@ -192,6 +192,11 @@ impl LdapSync {
     async fn require_directory(&self) -> Result<LdapConfig> {
         self.log.refresh().await?;
         self.log.needs(format::LDAP_SOURCE)?;
+        if self.is_on_trial() {
+            let why = "a change of the directory's settings is on trial, and an undo would not take back a \
+                       sync\nhint: confirm the change first, for example with `sojourn settings confirm`";
+            return Err(Error::Conflict(why.into()));
+        }
         self.ldap.directory().ok_or_else(no_directory_error)
     }
 
