@@ -77,9 +77,12 @@ async fn namesake_inherits_no_account() {
     signed_in(&node, "ada").await;
     assert_eq!(node.account(ADA).await["id"], old);
 
+    let delete = ["user", "delete", ADA, "--yes"];
+    assert_has(&node.refused(&delete).await, &["would add it again"]);
     directory.data().remove("ada");
     directory.data().add("ada");
-    node.done(&["user", "delete", ADA, "--yes"]).await;
+    assert_eq!(sync_changes(&node).await, ["disable ada@example.com"]);
+    node.done(&delete).await;
     assert_has(&sync(&node).await.skipped[0].reason, &["user name"]);
     let new = node.account(ADA).await;
     assert!(new["id"] != old && new["username"] == "", "{new}");

@@ -98,6 +98,22 @@ impl Ldap {
         Ok(())
     }
 
+    /// Refuses to delete a linked account unless a sync has disabled it: its entry would get a new one.
+    pub(crate) async fn check_may_delete(&self, user: &str) -> Result<()> {
+        if self.config.load().ldap.is_none() {
+            return Ok(());
+        }
+        self.log.refresh().await?;
+        let row = self.users.find_by_id(user.to_owned()).await?;
+        if row.is_some_and(|row| !row.user.disabled_by_sync) && self.manages(user).await? {
+            let why = "this account is linked to the directory, and the next sync would add it again, enabled \
+                       and without its second factors\nhint: disable it instead; to delete it, remove or disable \
+                       its entry, enable the account if it is disabled, and sync first";
+            return Err(Error::Conflict(why.into()));
+        }
+        Ok(())
+    }
+
     async fn find_link(&self, user: &str) -> Result<Option<(LdapConfig, ProviderAccount)>> {
         let Some(directory) = self.directory() else {
             return Ok(None);

@@ -315,6 +315,9 @@ impl Administration {
                 return Ok(());
             }
         }
+        if what == AdminAction::Delete {
+            self.ldap.check_may_delete(&user.id).await?;
+        }
         let op = self.users.with_id_reserved(what.to_op(user));
         let mut op = self.admins.guard_target(actor, &user.id, op).await?;
         if let Some(kind) = what.kind() {

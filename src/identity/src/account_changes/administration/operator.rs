@@ -242,7 +242,7 @@ impl Administration {
     /// Deletes an account and ends its sessions.
     ///
     /// # Errors
-    /// `NotFound`.
+    /// `NotFound`; `Conflict` if the directory would add it again.
     pub async fn delete_account(&self, address: &str) -> Result<()> {
         let row = self.users.require_account(address).await?;
         self.apply_action(Actor::Operator, &row.user, AdminAction::Delete)
