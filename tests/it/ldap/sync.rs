@@ -237,3 +237,29 @@ async fn removed_directory_leaves_local_accounts() {
     node.done(&["settings", "undo"]).await;
     signed_in(&node, "ada").await;
 }
+
+#[tokio::test]
+async fn token_cannot_choose_the_servers() {
+    let (node, _directory) = site(&["ada"]).await;
+    let other = TestDirectory::with(&["ada"]).await;
+    node.done(&["user", "admin", ADA]).await;
+    let token = node
+        .done(&["token", "add", ADA, "--name", "ci", "--scope", "settings"])
+        .await;
+    let elsewhere = json!({
+        "providers.corp.urls": [other.url], "providers.corp.bind_password": READER_PASSWORD,
+    });
+    for (values, expected) in [
+        (elsewhere, StatusCode::FORBIDDEN),
+        (
+            json!({"providers.corp.group_filter": "(cn=staff)"}),
+            StatusCode::OK,
+        ),
+    ] {
+        let request = node.visitor().request(Method::PATCH, "/api/v1/settings");
+        let request = request.bearer_auth(token.trim());
+        let response = request.json(&json!({"values": values})).send().await;
+        assert_eq!(response.expect("send the change").status(), expected);
+    }
+    assert!(other.data().binds.is_empty());
+}

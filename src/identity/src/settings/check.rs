@@ -34,6 +34,7 @@ impl Settings {
         let repaired = before.unreadable.iter().filter(|key| entered.contains(key));
         draft.rewritten.extend(repaired.cloned());
         drop_needless_secrets(before, draft, entered);
+        check_directory_servers(actor, before, draft)?;
         check_secrets_of_servers(before, draft, entered)?;
         check_logos(before, draft)?;
         let keys = draft.changed_keys(before);
@@ -152,6 +153,19 @@ fn drop_needless_secrets(before: &StoredSettings, draft: &mut Draft, entered: &S
             draft.values.set(&secret, Value::UNSET);
         }
     }
+}
+
+/// A token must not choose the directory's servers: they receive people's passwords, and decide who
+/// signs in. Every new directory names its servers, too.
+fn check_directory_servers(actor: Actor<'_>, before: &StoredSettings, draft: &Draft) -> Result<()> {
+    let sets_urls =
+        |key: &ValueKey| key.member() == Some(Member::LdapUrls) && draft.values.contains(key);
+    if matches!(actor, Actor::Token(_)) && draft.changed_keys(before).iter().any(sets_urls) {
+        let why = "a token cannot add a directory or change its urls, because those servers receive \
+                   passwords\nhint: use /admin/directory, `sojourn settings` or the configuration file";
+        return Err(Error::Forbidden(why.into()));
+    }
+    Ok(())
 }
 
 /// A change of a server must include the secret that is sent there. Otherwise an admin could
