@@ -236,6 +236,9 @@ async fn removed_directory_leaves_local_accounts() {
     assert_eq!(directory.user_binds().len(), 1);
     node.done(&["settings", "undo"]).await;
     signed_in(&node, "ada").await;
+    assert!(!accepts(&node, "bob", local).await);
+    sync(&node).await;
+    assert_eq!(node.account("bob").await["password_scheme"], "");
 }
 
 #[tokio::test]

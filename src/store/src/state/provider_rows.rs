@@ -120,9 +120,14 @@ pub fn unlink(
 }
 
 /// Removes all accounts of a user, and the groups that their providers gave them.
+///
+/// The link to a directory stays. No intruder can have made it, and it must apply again when the
+/// removal of the directory is undone.
 pub fn unlink_all(c: &Connection, user: &str) -> rusqlite::Result<UserOutcome> {
     for account in list_of_user(c, user)? {
-        unlink(c, user, &account.issuer, &account.subject)?;
+        if !account.is_in_directory() {
+            unlink(c, user, &account.issuer, &account.subject)?;
+        }
     }
     Ok(UserOutcome::Done)
 }

@@ -244,7 +244,8 @@ pub enum UserChange {
         user: Framed<NewUser>,
         account: Framed<ProviderAccount>,
     },
-    /// Removes all accounts of the user at providers, and the groups from there.
+    /// Removes all accounts of the user at providers, and the groups from there. The link to an LDAP
+    /// directory stays.
     UnlinkAllProviders { user: String },
     /// Adds a user with all fields; `Conflict` if the address or the id is taken, or
     /// `UsernameTaken`.
