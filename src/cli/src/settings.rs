@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use clap::{ArgGroup, Args, Subcommand};
 use serde_json::Value as Json;
 use sojourn_base::config::{
-    Policy, Setting, SettingValues, Settings, SettingsProblem, SettingsProblems, SettingsSources,
-    Target, Value, ValueKey,
+    Member, Policy, Setting, SettingValues, Settings, SettingsProblem, SettingsProblems,
+    SettingsSources, Target, Value, ValueKey,
 };
 use sojourn_control::SettingsRequest;
 use sojourn_control::protocol::{
@@ -140,6 +140,9 @@ this file becomes the cluster-wide one.")]
     Undo {
         /// Its number in `sojourn settings history` [default: the last change]
         number: Option<u64>,
+        /// Do not ask before the LDAP directory is removed
+        #[arg(long)]
+        yes: bool,
         /// Print JSON
         #[arg(long)]
         json: bool,
@@ -238,10 +241,10 @@ impl SettingsCommand {
                 return Ok(writeln!(out, "the settings of the cluster stay")?);
             }
             Self::History { json } => return print_history(common, json, out),
-            Self::Undo { number, json } => {
+            Self::Undo { number, yes, json } => {
                 let options = ChangeOptions {
                     dry_run: false,
-                    yes: false,
+                    yes,
                     json,
                 };
                 return options.submit(common, SettingsRequest::Undo { revision: number }, out);
@@ -295,6 +298,7 @@ fn confirm_directory_removal(
             edit.is_dry_run = true
         }
         SettingsRequest::Apply(file) if file.replaces_all => file.is_dry_run = true,
+        SettingsRequest::Undo { revision } => return confirm_undo(common, *revision),
         _ => return Ok(()),
     }
     let change: SettingsChange = common.call_node(dry_run)?;
@@ -303,6 +307,31 @@ fn confirm_directory_removal(
     else {
         return Ok(());
     };
+    ask_to_remove_directory(&removal.to_string())
+}
+
+/// Asks if the change that an undo takes back has added the directory. An undo has no dry run.
+fn confirm_undo(common: &CommonArgs, revision: Option<u64>) -> Result<(), Failure> {
+    let history: Vec<SettingsChange> = common.call_node(SettingsRequest::History)?;
+    let is_undone = |change: &SettingsChange| revision.is_none_or(|it| it == change.revision);
+    let Some(change) = history.into_iter().find(is_undone) else {
+        return Ok(());
+    };
+    let mut urls = change.values;
+    urls.retain(|value| {
+        let key = value.key.parse::<ValueKey>();
+        key.is_ok_and(|key| key.member() == Some(Member::LdapUrls))
+    });
+    let had_none = |before: &Json| before.as_array().is_none_or(Vec::is_empty);
+    if urls.is_empty() || !urls.iter().all(|value| had_none(&value.before)) {
+        return Ok(());
+    }
+    ask_to_remove_directory(
+        "the undo removes the directory, and its accounts become local ones without a password",
+    )
+}
+
+fn ask_to_remove_directory(removal: &str) -> Result<(), Failure> {
     if std::io::stdin().is_terminal() && confirm(&format!("{removal}. Remove it?"))? {
         return Ok(());
     }

@@ -222,6 +222,10 @@ async fn wrong_settings_name_their_cause() {
 #[tokio::test]
 async fn removed_directory_leaves_local_accounts() {
     let (node, directory) = site(&["ada", "bob"]).await;
+    assert_has(
+        &node.refused(&["settings", "undo"]).await,
+        &["become local", "--yes"],
+    );
     let unset = ["settings", "unset", "providers.corp"];
     assert_has(&node.refused(&unset).await, &["become local", "--yes"]);
     signed_in(&node, "ada").await;
