@@ -86,6 +86,10 @@ async fn admin_tests_and_saves_a_directory() {
         &post(&mut admin, "/admin/directory/sync", &[]).await,
         &["1 account changed"],
     );
+    let ada = node.account(ADA).await;
+    let id = ada["id"].as_str().expect("read the id");
+    let person = admin.page(&format!("/admin/users?id={id}")).await.1;
+    assert_has(&person, &["Keep disabled"]);
     assert_has(&admin.page("/admin/activity").await.1, &["The directory"]);
 }
 

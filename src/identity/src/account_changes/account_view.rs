@@ -59,6 +59,8 @@ pub struct AccountView {
 /// An account with the ways to sign in and the live sessions.
 pub struct AccountOverview {
     pub account: AccountView,
+    /// Whether a sync with the directory has disabled it, and may enable it again.
+    pub is_disabled_by_sync: bool,
     /// Oldest first.
     pub factors: Vec<FactorView>,
     /// The accounts at providers with which the user signs in.

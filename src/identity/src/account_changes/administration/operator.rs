@@ -182,6 +182,7 @@ impl Administration {
             .await?;
         Ok(AccountOverview {
             account: AccountView::of(row, !missing.is_empty()),
+            is_disabled_by_sync: user.disabled_by_sync,
             factors: self.factors.factors_of(&user.id).await?,
             providers: self.providers.describe_provider_accounts(&user.id).await?,
             sessions: self.sessions.list_sessions_of(user, None),
