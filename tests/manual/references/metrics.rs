@@ -24,7 +24,7 @@ curl http://127.0.0.1:3002/metrics
 ";
 
 /// Metrics that are not always present: name, labels, and when they are.
-const CONDITIONAL: [(&str, &[&str], &str); 10] = [
+const CONDITIONAL: [(&str, &[&str], &str); 11] = [
     (
         "sojourn_acme_certificate_expires_timestamp_seconds",
         &["host"],
