@@ -1,6 +1,7 @@
 //! Sign-in: passwords and passkeys of linked accounts, also while the directory is down.
 
 use serde_json::json;
+use sha2::{Digest as _, Sha256};
 
 use super::server::{Fault, dn_of};
 use super::*;
@@ -230,7 +231,8 @@ async fn linked_account_gets_no_local_password() {
     node.add_account(ADA).await;
     let link = node.done(&["user", "link", ADA]).await;
     let (_, token) = link.trim().rsplit_once('/').expect("find the token");
-    let directory = TestDirectory::with(&["ada"]).await;
+    let directory = TestDirectory::with(&[]).await;
+    let entry = directory.data().add("ada");
     connect(&node, &table(&[&directory.url])).await;
 
     let new = "a brand new local passphrase";
@@ -270,7 +272,9 @@ async fn linked_account_gets_no_local_password() {
         assert_has(&response.text().await.expect("read the page"), &[MANAGED]);
     }
     let account = node.account(ADA).await;
-    let id = account["factors"][0]["id"].as_str().expect("find the link");
+    // no page shows the id of this link
+    let digest = Sha256::digest(format!("ldap:directory\0{entry}"));
+    let id = sojourn_base::hex::encode(&digest[..16]);
     let removed = ada
         .form(&format!("/account/security/providers/{id}/remove"), &[])
         .await;
