@@ -1291,6 +1291,21 @@ mail-moved-lead = نقل أحد المسؤولين حسابك إلى { $name }. 
 mail-moved-button = تسجيل الدخول
 mail-moved-note = إذا نسيت كلمة المرور، يمكنك اختيار كلمة مرور جديدة هناك.
 
+## The device flow: people sign in to a command line or a television by typing its code here.
+
+device-flow-title = تسجيل الدخول على جهاز آخر
+device-flow-lead = أدخل الرمز الذي يعرضه البرنامج أو الجهاز.
+device-flow-wrong-code = هذا الرمز غير صحيح أو انتهت صلاحيته أو سبق استخدامه. تحقق منه، أو ابدأ من جديد على الجهاز.
+device-flow-heading = هل تريد تسجيل الدخول إلى { $app } على جهاز آخر؟
+device-flow-address = ورد الطلب من عنوان IP التالي: <strong>{ $address }</strong>.
+device-flow-other-address = لمتصفحك عنوان IP مختلف: { $address }. قد يكون الجهاز في مكان آخر.
+device-flow-warning = <strong>لا تسمح بذلك إلا إذا كنت قد بدأت تسجيل الدخول هذا بنفسك للتو.</strong> إذا أرسل إليك أحدهم الرمز، فسيحصل على الوصول باسمك.
+device-flow-outside-network = لا يمكن استخدام { $app } من شبكة ذلك الجهاز.
+device-flow-allowed-title = سمحت بتسجيل الدخول
+device-flow-allowed-text = يمكنك إغلاق هذه الصفحة والعودة إلى { $app }.
+device-flow-denied-title = رفضت تسجيل الدخول
+device-flow-denied-text = لن يحصل { $app } على أي وصول من هذا الطلب. يمكنك إغلاق هذه الصفحة.
+
 ## AI agents: programs such as Claude or Cursor that use a service in a person's name.
 
 agent-consent-title = السماح لوكيل ذكاء اصطناعي

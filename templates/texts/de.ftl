@@ -1173,6 +1173,21 @@ mail-moved-lead = Ein Administrator hat Ihr Konto zu { $name } übertragen. Meld
 mail-moved-button = Anmelden
 mail-moved-note = Wenn Sie das Passwort vergessen haben, können Sie dort ein neues wählen.
 
+## The device flow: people sign in to a command line or a television by typing its code here.
+
+device-flow-title = Auf einem anderen Gerät anmelden
+device-flow-lead = Geben Sie den Code ein, den das Programm oder das Gerät anzeigt.
+device-flow-wrong-code = Dieser Code ist falsch, abgelaufen oder wurde bereits verwendet. Prüfen Sie ihn oder beginnen Sie auf dem Gerät von vorn.
+device-flow-heading = Auf einem anderen Gerät bei { $app } anmelden?
+device-flow-address = Die Anfrage kommt von der IP-Adresse <strong>{ $address }</strong>.
+device-flow-other-address = Ihr Browser hat eine andere IP-Adresse: { $address }. Das Gerät befindet sich möglicherweise an einem anderen Ort.
+device-flow-warning = <strong>Lassen Sie das nur zu, wenn Sie diese Anmeldung gerade selbst gestartet haben.</strong> Wenn Ihnen jemand den Code geschickt hat, erhält diese Person Zugriff in Ihrem Namen.
+device-flow-outside-network = { $app } kann aus dem Netzwerk dieses Geräts nicht verwendet werden.
+device-flow-allowed-title = Sie haben die Anmeldung zugelassen
+device-flow-allowed-text = Sie können diese Seite schließen und zu { $app } zurückkehren.
+device-flow-denied-title = Sie haben die Anmeldung abgelehnt
+device-flow-denied-text = { $app } erhält durch diese Anfrage keinen Zugriff. Sie können diese Seite schließen.
+
 ## AI agents: programs such as Claude or Cursor that use a service in a person's name.
 
 agent-consent-title = Einen KI-Agenten zulassen

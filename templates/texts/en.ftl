@@ -679,6 +679,21 @@ oauth-signed-out-no-way-back = You can close this page. For the people who run t
 oauth-sign-in-again = Sign in again
 oauth-request-too-long = The request of the app is too long.
 
+## The device flow: people sign in to a command line or a television by typing its code here.
+
+device-flow-title = Sign in on another device
+device-flow-lead = Enter the code that the program or the device shows you.
+device-flow-wrong-code = This code is wrong, has expired or was already used. Check it, or start again on the device.
+device-flow-heading = Sign in to { $app } on another device?
+device-flow-address = The request comes from the IP address <strong>{ $address }</strong>.
+device-flow-other-address = Your browser has another IP address: { $address }. The device may be somewhere else.
+device-flow-warning = <strong>Allow it only if you have just started this sign-in yourself.</strong> If somebody sent you the code, they would get access in your name.
+device-flow-outside-network = { $app } cannot be used from the network of that device.
+device-flow-allowed-title = You have allowed the sign-in
+device-flow-allowed-text = You can close this page and return to { $app }.
+device-flow-denied-title = You have refused the sign-in
+device-flow-denied-text = { $app } gets no access from this request. You can close this page.
+
 ## AI agents: programs such as Claude or Cursor that use a service in a person's name.
 
 agent-consent-title = Allow an AI agent

@@ -1173,6 +1173,21 @@ mail-moved-lead = Un administrador trasladó tu cuenta a { $name }. Inicia sesi�
 mail-moved-button = Iniciar sesión
 mail-moved-note = Si olvidaste la contraseña, allí puedes elegir una nueva.
 
+## The device flow: people sign in to a command line or a television by typing its code here.
+
+device-flow-title = Iniciar sesión en otro dispositivo
+device-flow-lead = Escribe el código que te muestra el programa o el dispositivo.
+device-flow-wrong-code = Este código es incorrecto, caducó o ya se usó. Revísalo o empieza de nuevo en el dispositivo.
+device-flow-heading = ¿Iniciar sesión en { $app } en otro dispositivo?
+device-flow-address = La solicitud viene de la dirección IP <strong>{ $address }</strong>.
+device-flow-other-address = Tu navegador tiene otra dirección IP: { $address }. Puede que el dispositivo esté en otro lugar.
+device-flow-warning = <strong>Permítelo solo si acabas de empezar tú este inicio de sesión.</strong> Si alguien te envió el código, esa persona tendría acceso en tu nombre.
+device-flow-outside-network = No se puede usar { $app } desde la red de ese dispositivo.
+device-flow-allowed-title = Permitiste el inicio de sesión
+device-flow-allowed-text = Puedes cerrar esta página y volver a { $app }.
+device-flow-denied-title = Rechazaste el inicio de sesión
+device-flow-denied-text = { $app } no obtiene acceso con esta solicitud. Puedes cerrar esta página.
+
 ## AI agents: programs such as Claude or Cursor that use a service in a person's name.
 
 agent-consent-title = Permitir un agente de IA

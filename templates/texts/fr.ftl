@@ -1173,6 +1173,21 @@ mail-moved-lead = Un administrateur a transféré votre compte vers { $name }. C
 mail-moved-button = Se connecter
 mail-moved-note = Si vous avez oublié le mot de passe, vous pourrez en choisir un nouveau depuis la page de connexion.
 
+## The device flow: people sign in to a command line or a television by typing its code here.
+
+device-flow-title = Se connecter sur un autre appareil
+device-flow-lead = Saisissez le code affiché par le programme ou l’appareil.
+device-flow-wrong-code = Ce code est incorrect, a expiré ou a déjà été utilisé. Vérifiez-le, ou recommencez sur l’appareil.
+device-flow-heading = Se connecter à { $app } sur un autre appareil ?
+device-flow-address = La demande provient de l’adresse IP <strong>{ $address }</strong>.
+device-flow-other-address = Votre navigateur a une autre adresse IP : { $address }. L’appareil se trouve peut-être ailleurs.
+device-flow-warning = <strong>Ne l’autorisez que si vous venez de lancer vous-même cette connexion.</strong> Si quelqu’un vous a envoyé le code, cette personne obtiendrait un accès en votre nom.
+device-flow-outside-network = Il n’est pas possible d’utiliser { $app } depuis le réseau de cet appareil.
+device-flow-allowed-title = Vous avez autorisé la connexion
+device-flow-allowed-text = Vous pouvez fermer cette page et revenir à { $app }.
+device-flow-denied-title = Vous avez refusé la connexion
+device-flow-denied-text = { $app } n’obtient aucun accès par cette demande. Vous pouvez fermer cette page.
+
 ## AI agents: programs such as Claude or Cursor that use a service in a person's name.
 
 agent-consent-title = Autoriser un agent IA

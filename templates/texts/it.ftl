@@ -1173,6 +1173,21 @@ mail-moved-lead = Un amministratore ha trasferito il tuo account su { $name }. A
 mail-moved-button = Accedi
 mail-moved-note = Se hai dimenticato la password, lì puoi sceglierne una nuova.
 
+## The device flow: people sign in to a command line or a television by typing its code here.
+
+device-flow-title = Accedi su un altro dispositivo
+device-flow-lead = Inserisci il codice mostrato dal programma o dal dispositivo.
+device-flow-wrong-code = Questo codice è errato, è scaduto o è già stato usato. Controllalo o ricomincia sul dispositivo.
+device-flow-heading = Vuoi accedere a { $app } su un altro dispositivo?
+device-flow-address = La richiesta proviene dall’indirizzo IP <strong>{ $address }</strong>.
+device-flow-other-address = Il tuo browser ha un altro indirizzo IP: { $address }. Il dispositivo potrebbe trovarsi altrove.
+device-flow-warning = <strong>Consenti solo se hai appena avviato tu questo accesso.</strong> Se qualcuno ti ha inviato il codice, otterrebbe l’accesso a tuo nome.
+device-flow-outside-network = Non è possibile usare { $app } dalla rete di quel dispositivo.
+device-flow-allowed-title = Hai consentito l’accesso
+device-flow-allowed-text = Puoi chiudere questa pagina e tornare a { $app }.
+device-flow-denied-title = Hai rifiutato l’accesso
+device-flow-denied-text = { $app } non ottiene alcun accesso da questa richiesta. Puoi chiudere questa pagina.
+
 ## AI agents: programs such as Claude or Cursor that use a service in a person's name.
 
 agent-consent-title = Autorizza un agente IA

@@ -1162,6 +1162,21 @@ mail-moved-lead = 管理者がアカウントを{ $name }に移行しました�
 mail-moved-button = ログイン
 mail-moved-note = パスワードを忘れた場合は、リンク先で新しいパスワードを設定できます。
 
+## The device flow: people sign in to a command line or a television by typing its code here.
+
+device-flow-title = 別のデバイスでログイン
+device-flow-lead = プログラムまたはデバイスに表示されているコードを入力してください。
+device-flow-wrong-code = コードが正しくないか、有効期限が切れているか、すでに使用されています。コードを確認するか、デバイスで最初からやり直してください。
+device-flow-heading = 別のデバイスで{ $app }にログインしますか？
+device-flow-address = このリクエストはIPアドレス<strong>{ $address }</strong>から送信されました。
+device-flow-other-address = お使いのブラウザのIPアドレス（{ $address }）とは異なります。デバイスが別の場所にある可能性があります。
+device-flow-warning = <strong>たった今ご自身がこのログインを始めた場合にのみ許可してください。</strong>誰かから送られてきたコードの場合、その人があなたとしてアクセスできるようになります。
+device-flow-outside-network = そのデバイスのネットワークからは{ $app }を使用できません。
+device-flow-allowed-title = ログインを許可しました
+device-flow-allowed-text = このページを閉じて、{ $app }に戻ってください。
+device-flow-denied-title = ログインを拒否しました
+device-flow-denied-text = このリクエストで{ $app }にアクセスが許可されることはありません。このページは閉じてかまいません。
+
 ## AI agents: programs such as Claude or Cursor that use a service in a person's name.
 
 agent-consent-title = AIエージェントの許可

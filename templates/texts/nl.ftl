@@ -1173,6 +1173,21 @@ mail-moved-lead = Een beheerder heeft je account overgezet naar { $name }. Log i
 mail-moved-button = Inloggen
 mail-moved-note = Ben je het wachtwoord vergeten, dan kun je daar een nieuw kiezen.
 
+## The device flow: people sign in to a command line or a television by typing its code here.
+
+device-flow-title = Inloggen op een ander apparaat
+device-flow-lead = Voer de code in die het programma of het apparaat toont.
+device-flow-wrong-code = Deze code is onjuist, verlopen of al gebruikt. Controleer de code of begin opnieuw op het apparaat.
+device-flow-heading = Op een ander apparaat inloggen bij { $app }?
+device-flow-address = Het verzoek komt van het IP-adres <strong>{ $address }</strong>.
+device-flow-other-address = Je browser heeft een ander IP-adres: { $address }. Het apparaat is misschien ergens anders.
+device-flow-warning = <strong>Sta dit alleen toe als je net zelf bent begonnen met inloggen.</strong> Als iemand je de code heeft gestuurd, krijgt die persoon toegang namens jou.
+device-flow-outside-network = { $app } kan niet worden gebruikt vanaf het netwerk van dat apparaat.
+device-flow-allowed-title = Je hebt het inloggen toegestaan
+device-flow-allowed-text = Je kunt deze pagina sluiten en teruggaan naar { $app }.
+device-flow-denied-title = Je hebt het inloggen geweigerd
+device-flow-denied-text = { $app } krijgt met dit verzoek geen toegang. Je kunt deze pagina sluiten.
+
 ## AI agents: programs such as Claude or Cursor that use a service in a person's name.
 
 agent-consent-title = AI-agent toestaan

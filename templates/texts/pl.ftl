@@ -1197,6 +1197,21 @@ mail-moved-lead = Administrator przeniósł Twoje konto do { $name }. Zaloguj si
 mail-moved-button = Zaloguj się
 mail-moved-note = Jeśli nie pamiętasz hasła, możesz tam wybrać nowe.
 
+## The device flow: people sign in to a command line or a television by typing its code here.
+
+device-flow-title = Zaloguj się na innym urządzeniu
+device-flow-lead = Wpisz kod, który wyświetla program lub urządzenie.
+device-flow-wrong-code = Ten kod jest nieprawidłowy, wygasł lub został już użyty. Sprawdź go lub zacznij od nowa na urządzeniu.
+device-flow-heading = Zalogować się do aplikacji { $app } na innym urządzeniu?
+device-flow-address = Żądanie pochodzi z adresu IP <strong>{ $address }</strong>.
+device-flow-other-address = Twoja przeglądarka ma inny adres IP: { $address }. Urządzenie może znajdować się w innym miejscu.
+device-flow-warning = <strong>Zezwól tylko wtedy, gdy to logowanie zostało przed chwilą rozpoczęte przez Ciebie.</strong> Jeśli ktoś wysłał Ci ten kod, uzyska dostęp w Twoim imieniu.
+device-flow-outside-network = Z aplikacji { $app } nie można korzystać w sieci tego urządzenia.
+device-flow-allowed-title = Zezwolono na logowanie
+device-flow-allowed-text = Możesz zamknąć tę stronę i wrócić do aplikacji { $app }.
+device-flow-denied-title = Odmówiono logowania
+device-flow-denied-text = To żądanie nie daje aplikacji { $app } dostępu. Możesz zamknąć tę stronę.
+
 ## AI agents: programs such as Claude or Cursor that use a service in a person's name.
 
 agent-consent-title = Zezwól agentowi AI

@@ -1173,6 +1173,21 @@ mail-moved-lead = A administração transferiu sua conta para { $name }. Entre c
 mail-moved-button = Entrar
 mail-moved-note = Se você esqueceu a senha, pode escolher uma nova nessa página.
 
+## The device flow: people sign in to a command line or a television by typing its code here.
+
+device-flow-title = Entrar em outro dispositivo
+device-flow-lead = Digite o código que o programa ou o dispositivo mostra.
+device-flow-wrong-code = Este código está incorreto, expirou ou já foi usado. Confira o código ou comece de novo no dispositivo.
+device-flow-heading = Entrar em { $app } em outro dispositivo?
+device-flow-address = A solicitação vem do endereço IP <strong>{ $address }</strong>.
+device-flow-other-address = Seu navegador tem outro endereço IP: { $address }. O dispositivo pode estar em outro lugar.
+device-flow-warning = <strong>Só permita se foi você quem acabou de iniciar este login.</strong> Se alguém enviou o código para você, essa pessoa teria acesso em seu nome.
+device-flow-outside-network = Não é possível usar { $app } pela rede desse dispositivo.
+device-flow-allowed-title = Você permitiu o login
+device-flow-allowed-text = Você pode fechar esta página e voltar para { $app }.
+device-flow-denied-title = Você recusou o login
+device-flow-denied-text = { $app } não recebe acesso com esta solicitação. Você pode fechar esta página.
+
 ## AI agents: programs such as Claude or Cursor that use a service in a person's name.
 
 agent-consent-title = Permitir um agente de IA

@@ -1173,6 +1173,21 @@ mail-moved-lead = Bir yönetici hesabınızı { $name } sitesine taşıdı. Bu e
 mail-moved-button = Oturum aç
 mail-moved-note = Şifrenizi unuttuysanız orada yenisini seçebilirsiniz.
 
+## The device flow: people sign in to a command line or a television by typing its code here.
+
+device-flow-title = Başka bir cihazda oturum açın
+device-flow-lead = Programın veya cihazın gösterdiği kodu girin.
+device-flow-wrong-code = Bu kod yanlış, süresi dolmuş veya daha önce kullanılmış. Kodu kontrol edin veya cihazda yeniden başlayın.
+device-flow-heading = Başka bir cihazda { $app } uygulamasında oturum açılsın mı?
+device-flow-address = İstek <strong>{ $address }</strong> IP adresinden geliyor.
+device-flow-other-address = Tarayıcınızın IP adresi farklı: { $address }. Cihaz başka bir yerde olabilir.
+device-flow-warning = <strong>Yalnızca bu oturum açma işlemini az önce kendiniz başlattıysanız izin verin.</strong> Kodu size başkası gönderdiyse o kişi sizin adınıza erişim kazanır.
+device-flow-outside-network = { $app } uygulaması o cihazın ağından kullanılamaz.
+device-flow-allowed-title = Oturum açmaya izin verdiniz
+device-flow-allowed-text = Bu sayfayı kapatıp { $app } uygulamasına dönebilirsiniz.
+device-flow-denied-title = Oturum açmayı reddettiniz
+device-flow-denied-text = { $app } uygulaması bu istekle erişim kazanmaz. Bu sayfayı kapatabilirsiniz.
+
 ## AI agents: programs such as Claude or Cursor that use a service in a person's name.
 
 agent-consent-title = Yapay zekâ aracısına izin verin

@@ -1162,6 +1162,21 @@ mail-moved-lead = 管理员已将您的账号迁移到 { $name }。请使用此�
 mail-moved-button = 登录
 mail-moved-note = 如果您忘记了密码，可以在那里设置新密码。
 
+## The device flow: people sign in to a command line or a television by typing its code here.
+
+device-flow-title = 在其他设备上登录
+device-flow-lead = 请输入程序或设备上显示的验证码。
+device-flow-wrong-code = 此验证码错误、已过期或已被使用。请核对验证码，或在设备上重新开始。
+device-flow-heading = 要在其他设备上登录 { $app } 吗？
+device-flow-address = 此请求来自 IP 地址 <strong>{ $address }</strong>。
+device-flow-other-address = 您的浏览器使用的是另一个 IP 地址：{ $address }。该设备可能位于其他地方。
+device-flow-warning = <strong>请仅在您刚刚亲自发起此次登录时才允许。</strong>如果验证码是别人发给您的，对方将以您的名义获得访问权限。
+device-flow-outside-network = 无法通过该设备所在的网络使用 { $app }。
+device-flow-allowed-title = 您已允许登录
+device-flow-allowed-text = 您可以关闭此页面并返回 { $app }。
+device-flow-denied-title = 您已拒绝登录
+device-flow-denied-text = { $app } 不会通过此请求获得访问权限。您可以关闭此页面。
+
 ## AI agents: programs such as Claude or Cursor that use a service in a person's name.
 
 agent-consent-title = 授权 AI 智能体

@@ -1,4 +1,4 @@
-//! `sojourn settings check`: whether a person may open a URL or enter an app, and by which rule.
+//! `sojourn settings check`: whether a person or a machine may open a URL or enter an app, and by which rule.
 
 use std::io::Write;
 use std::net::IpAddr;
@@ -27,6 +27,9 @@ pub(super) struct CheckArgs {
     /// What the user sends instead of a session's cookie: token, key, guest-link or agent
     #[arg(long, value_name = "CREDENTIAL", requires = "user")]
     with: Option<AskedCredential>,
+    /// Name of a machine, in place of a user
+    #[arg(long, value_name = "APP", conflicts_with = "user")]
+    client: Option<String>,
     /// Print JSON
     #[arg(long)]
     json: bool,
@@ -40,6 +43,7 @@ impl CheckArgs {
             method,
             from,
             with,
+            client,
             json,
         } = self;
         let check: AccessCheck = common.call_node(SettingsRequest::Check(AccessQuestion {
@@ -48,6 +52,7 @@ impl CheckArgs {
             user,
             from,
             with,
+            client,
         }))?;
         if json {
             output::print_json(out, &check)?;

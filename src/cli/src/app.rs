@@ -7,7 +7,7 @@ use std::io::{self, IsTerminal as _, Write};
 use clap::builder::{
     NonEmptyStringValueParser, PossibleValue, PossibleValuesParser, TypedValueParser,
 };
-use clap::{Args, Subcommand};
+use clap::{ArgGroup, Args, Subcommand};
 use serde::Serialize;
 use sojourn_base::config::Member;
 use sojourn_control::AppRequest;
@@ -36,6 +36,8 @@ Examples:
   sojourn app add cart --prefix cart: --prefix rl: --share 10 --json
   sojourn app add wiki --callback https://wiki.example.com/callback
   sojourn app add grafana --callback https://grafana.example.com/login/generic_oauth
+  sojourn app add billing --machine
+  sojourn app add deploy --native --device --allow staff
 
 With --upstream, Sojourn is the reverse proxy: point the DNS name of --url at it. The upstream must be within \
 proxy.networks in the configuration file of each node.
@@ -55,7 +57,12 @@ If redis.password is empty, clients on this machine need no credentials until th
 rejected. The command lists these clients and asks before it adds the app.
 
 With --callback, the app signs people in through OpenID Connect (OIDC). The command prints settings to paste into the \
-app. Browsers return only to the callbacks that you name, so write them exactly as the app does.")]
+app. Browsers return only to the callbacks that you name, so write them exactly as the app does.
+
+With --machine, the app calls other services as itself (client credentials). It passes only where an access rule names \
+it: see --clients of `sojourn settings allow`.
+
+With --device, people sign in to a program without a browser by typing a code at /device (device flow).")]
     Add(AppAddArgs),
     /// List apps with prefixes, memory use, callbacks and permissions
     #[command(after_help = "Example:\n  sojourn app list --json")]
@@ -101,7 +108,7 @@ Examples:
   sojourn app rotate shop
   sojourn app rotate wiki && sojourn app rotate wiki --finish
 
-A new password replaces the previous one immediately. The client secret of an app with --callback is replaced in two \
+A new password replaces the previous one immediately. A client secret is replaced in two \
 steps, so that sign-in keeps working: the previous secret stays valid until you run the command with \
 --finish.")]
     Rotate {
@@ -124,12 +131,14 @@ steps, so that sign-in keeps working: the previous secret stays valid until you 
 }
 
 #[derive(Debug, Args)]
+#[command(group = ArgGroup::new("sign_in").args(["callback", "device"]).multiple(true))]
+#[command(group = ArgGroup::new("oauth").args(["callback", "device", "machine"]).multiple(true))]
 pub(super) struct AppAddArgs {
-    /// Name of the app: letters, digits, dots, - and _; with --callback, it is the client id
+    /// Name of the app: letters, digits, dots, - and _; for OAuth, it is the client id
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     name: String,
     /// Prefix of the keys that the app may use at the Redis port; can be repeated
-    #[arg(long, value_parser = NonEmptyStringValueParser::new(), required_unless_present_any = ["callback", "url"])]
+    #[arg(long, value_parser = NonEmptyStringValueParser::new(), required_unless_present_any = ["callback", "url", "machine", "device"])]
     prefix: Vec<String>,
     /// Let the app sign users in by writing them into a session
     #[arg(long, requires = "prefix")]
@@ -143,15 +152,21 @@ pub(super) struct AppAddArgs {
     /// OIDC redirect URI, where the browser returns after sign-in; can be repeated
     #[arg(long, value_name = "URL", conflicts_with = "prefix")]
     callback: Vec<String>,
+    /// Let the app get tokens for itself, to call other services (client credentials)
+    #[arg(long, conflicts_with_all = ["prefix", "public", "native"])]
+    machine: bool,
+    /// Let people sign in to the app by typing a code in another browser (device flow)
+    #[arg(long, conflicts_with = "prefix")]
+    device: bool,
     /// Read the client secret from standard input, instead of creating one
-    #[arg(long, requires = "callback", conflicts_with_all = ["public", "native"])]
+    #[arg(long, requires = "oauth", conflicts_with_all = ["public", "native"])]
     secret_stdin: bool,
     /// Public OIDC client without a secret, such as a single-page app
-    #[arg(long, requires = "callback")]
+    #[arg(long, requires = "sign_in")]
     public: bool,
     /// Native OIDC client without a secret, such as a desktop or mobile app; its callback can use
     /// any localhost port or a custom URL scheme
-    #[arg(long, requires = "callback")]
+    #[arg(long, requires = "sign_in")]
     native: bool,
     /// OIDC back-channel logout URL, which Sojourn calls when a session is over
     #[arg(long, value_name = "URL", requires = "callback")]
@@ -164,10 +179,10 @@ pub(super) struct AppAddArgs {
     #[arg(long, conflicts_with_all = ["public", "native"])]
     may_read_tokens: bool,
     /// What the app receives as preferred_username [default: username]
-    #[arg(long, value_enum, value_name = "WHAT", requires = "callback")]
+    #[arg(long, value_enum, value_name = "WHAT", requires = "sign_in")]
     preferred_username: Option<PreferredUsername>,
     /// When the app receives the user's groups [default: asked]
-    #[arg(long, value_enum, value_name = "WHEN", requires = "callback")]
+    #[arg(long, value_enum, value_name = "WHEN", requires = "sign_in")]
     groups: Option<GroupsDelivery>,
     /// Print only the settings for this library or program
     #[arg(
@@ -254,6 +269,7 @@ impl AppCommand {
 impl AppAddArgs {
     fn run(mut self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
         let profile = std::mem::take(&mut self.profile);
+        let changes_settings = profile.is_given() || self.machine || self.device;
         let yes = self.yes;
         let library = self.library;
         let json = self.json;
@@ -272,7 +288,7 @@ impl AppAddArgs {
             confirm_lockout(common)?;
         }
         let added: AppWithSecret = match secret {
-            _ if profile.is_given() => {
+            _ if changes_settings => {
                 let change = to_app_change(&profile, new, secret.as_ref())?;
                 let changed: ChangedApp = common.call_node(AppRequest::Change(change))?;
                 let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
@@ -306,7 +322,7 @@ impl AppAddArgs {
 
     fn into_request(self) -> AppRegistration {
         let mut oauth = OauthDetails {
-            gets_usernames: !self.callback.is_empty()
+            gets_usernames: (!self.callback.is_empty() || self.device)
                 && self.preferred_username != Some(PreferredUsername::Email),
             callbacks: self.callback,
             logout_url: self.logout_url.unwrap_or_default(),
@@ -315,6 +331,8 @@ impl AppAddArgs {
             native: self.native,
             may_read_tokens: self.may_read_tokens,
             always_gets_groups: self.groups == Some(GroupsDelivery::Always),
+            machine: self.machine,
+            device: self.device,
         };
         if oauth.post_logout_urls.is_empty() {
             oauth.post_logout_urls = oauth.start_pages();
@@ -337,7 +355,7 @@ fn to_app_change(
 ) -> Result<AppChange, Failure> {
     let oauth = new.oauth.unwrap_or_default();
     let has_own_pages = oauth.post_logout_urls != oauth.start_pages();
-    let gets_address = !oauth.callbacks.is_empty() && !oauth.gets_usernames;
+    let gets_address = oauth.signs_people_in() && !oauth.gets_usernames;
     let members = [
         (Member::AppPrefixes, Some(new.prefix.lines().collect())),
         (Member::AppMaySignIn, Some(new.may_sign_in.into())),
@@ -356,6 +374,9 @@ fn to_app_change(
             Some((oauth.public && !oauth.native).into()),
         ),
         (Member::AppNative, Some(oauth.native.into())),
+        // an older node does not know these two
+        (Member::AppMachine, oauth.machine.then(|| true.into())),
+        (Member::AppDevice, oauth.device.then(|| true.into())),
         (Member::AppMayReadTokens, Some(oauth.may_read_tokens.into())),
         (
             Member::AppPreferredUsername,
@@ -397,10 +418,10 @@ fn print_app_behind_proxy(
     Ok(())
 }
 
-/// `None` if the app does not use OpenID Connect.
+/// `None` if the app is no OAuth client.
 fn client_settings(added: &AppWithSecret) -> Option<ClientSettings<'_>> {
     let oauth = added.app.oauth.as_ref();
-    let oauth = oauth.filter(|oauth| !oauth.callbacks.is_empty())?;
+    let oauth = oauth.filter(|oauth| oauth.gets_tokens())?;
     Some(ClientSettings {
         issuer: &added.issuer,
         client_id: &added.app.name,
@@ -458,6 +479,15 @@ fn print_all_settings(settings: &ClientSettings<'_>, out: &mut dyn Write) -> io:
         let name = library.name();
         write!(out, "\n--- {name} ---\n{}", settings.recipe(library))?;
     }
+    if let Some(recipe) = settings.device_recipe() {
+        write!(out, "\n--- device flow ---\n{recipe}")?;
+    }
+    if let Some(recipe) = settings.machine_recipe() {
+        write!(
+            out,
+            "\n--- a token, once an access rule for HOST names it in clients ---\n{recipe}"
+        )?;
+    }
     Ok(())
 }
 
@@ -503,8 +533,9 @@ fn remove_app(common: &CommonArgs, name: &str, out: &mut dyn Write) -> Result<()
     let app = apps.into_iter().find(|app| app.name == name);
     let consequence = match app.map(|app| app.oauth.unwrap_or_default()) {
         None => "the access rules for its host stay",
-        Some(oauth) if oauth.callbacks.is_empty() => "its keys stay until they expire",
-        Some(_) => "people can no longer sign in to it",
+        Some(oauth) if oauth.signs_people_in() => "people can no longer sign in to it",
+        Some(oauth) if oauth.machine => "it gets no more tokens",
+        Some(_) => "its keys stay until they expire",
     };
     common.call_node::<()>(AppRequest::Remove {
         name: name.to_owned(),
@@ -595,7 +626,9 @@ fn app_row(app: AppDetails) -> Vec<String> {
     let rights = [
         (app.may_sign_in, "may sign in"),
         (app.sees_sessions, "sees sessions"),
-        (!oauth.callbacks.is_empty(), "uses OpenID Connect"),
+        (oauth.signs_people_in(), "uses OpenID Connect"),
+        (oauth.device, "uses the device flow"),
+        (oauth.machine, "machine"),
         (!oauth.logout_url.is_empty(), "has a logout URL"),
         (oauth.gets_usernames, "gets user names"),
         (oauth.always_gets_groups, "always gets groups"),

@@ -121,6 +121,8 @@ fn describe_groups(groups: &[String]) -> String {
 pub(super) fn describe_rule(rule: &RuleView) -> String {
     let who = if rule.public {
         "public".to_owned()
+    } else if rule.clients_only {
+        "no person".to_owned()
     } else {
         describe_groups(&rule.groups)
     };

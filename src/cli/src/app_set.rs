@@ -63,6 +63,12 @@ pub(super) struct AppSetArgs {
     /// When the app receives the user's groups
     #[arg(long, value_enum, value_name = "WHEN", group = "change")]
     groups: Option<GroupsDelivery>,
+    /// Let the app get tokens for itself, to call other services (client credentials)
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", group = "change")]
+    machine: Option<bool>,
+    /// Let people sign in to the app by typing a code in another browser (device flow)
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", group = "change")]
+    device: Option<bool>,
     #[command(flatten)]
     profile: AppProfileArgs,
 }
@@ -78,7 +84,11 @@ impl AppSetArgs {
             .is_some_and(|app| app.has_any(Member::AppCallbacks));
         let moves = is_client && self.callback.is_some() && are_in_cluster(common);
         let has_groups = |app: &AppView| app.groups.as_ref().is_some_and(|it| !it.is_empty());
+        let has_further_grants =
+            |app: &AppView| app.is_on(Member::AppMachine) || app.is_on(Member::AppDevice);
         let prints_values = self.profile.is_given()
+            || self.machine.or(self.device).is_some()
+            || view.as_ref().is_some_and(has_further_grants)
             || view.is_some_and(|app| before.is_none() || moves && has_groups(&app));
         if prints_values || moves {
             let changed: ChangedApp =
@@ -110,6 +120,7 @@ impl AppSetArgs {
         let name = self.name.clone();
         let profile = std::mem::take(&mut self.profile);
         let prefixes = self.prefix.take();
+        let (machine, device) = (self.machine, self.device);
         let oauth = self.into_change();
         let choose = |is_second: bool, first: &str, second: &str| {
             if is_second { second } else { first }.into()
@@ -117,6 +128,8 @@ impl AppSetArgs {
         let members = [
             (Member::AppPrefixes, prefixes.map(Into::into)),
             (Member::AppCallbacks, oauth.callbacks.map(Into::into)),
+            (Member::AppMachine, machine.map(Into::into)),
+            (Member::AppDevice, device.map(Into::into)),
             (Member::AppLogoutUrl, oauth.logout_url.map(Into::into)),
             (
                 Member::AppPostLogoutUrls,

@@ -43,7 +43,7 @@ pub(super) fn print_warnings(change: &SettingsChange) {
     }
     if let Some(closed) = shown
         .iter()
-        .find(|it| it.after.is_nobody() && it.app().is_none())
+        .find(|it| it.after.is_nobody() && it.app().or(it.device_app()).is_none())
     {
         eprintln!(
             "  hint: once a rule names a host, requests that match no rule are denied there; `sojourn settings allow '{}' \

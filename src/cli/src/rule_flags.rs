@@ -1,9 +1,11 @@
-//! The flags of `sojourn settings allow` for a rule's conditions, keys, guest links, agents and signed identity.
+//! The flags of `sojourn settings allow` for a rule's conditions, keys, guest links, agents, machines and signed
+//! identity.
 //!
 //! A member that no flag names keeps its value, so that a change of the groups never drops a condition.
 
 use clap::Args;
 use serde_json::{Map, Value as Json};
+use sojourn_base::config::Policy;
 
 #[derive(Debug, Args)]
 pub(super) struct RuleFlags {
@@ -28,6 +30,9 @@ pub(super) struct RuleFlags {
     /// Accept the AI agents of allowed users, for an MCP server
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     agents: Option<bool>,
+    /// Allow these machines, separated by commas; '' removes them
+    #[arg(long, value_name = "APPS")]
+    clients: Option<String>,
     /// Send the service a signed identity in Remote-Jwt
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     sign: Option<bool>,
@@ -35,8 +40,8 @@ pub(super) struct RuleFlags {
 
 impl RuleFlags {
     /// The members of the rule's table. `present` is the table of the rule that it replaces, or null. A public
-    /// rule keeps only `sign`.
-    pub(super) fn to_members(&self, present: &Json, is_public: bool) -> Map<String, Json> {
+    /// rule keeps only `sign`, and one without people also `clients` and their `networks`.
+    pub(super) fn to_members(&self, present: &Json, people: &Policy) -> Map<String, Json> {
         let flags = [
             ("factor", self.factor.map(Json::from)),
             ("max_age", self.max_age.as_deref().map(to_text)),
@@ -48,11 +53,18 @@ impl RuleFlags {
             ("keys", self.keys.map(Json::from)),
             ("passes", self.passes.map(Json::from)),
             ("agents", self.agents.map(Json::from)),
+            ("clients", self.clients.as_deref().map(to_list)),
             ("sign", self.sign.map(Json::from)),
         ];
+        let is_kept = |key: &str| match key {
+            "sign" => true,
+            "clients" => !people.is_public(),
+            "networks" if people.is_clients_only() => self.clients.as_deref() != Some(""),
+            _ => !people.is_public() && !people.is_clients_only(),
+        };
         let mut members = Map::new();
         for (key, flag) in flags {
-            let kept = present.get(key).filter(|_| !is_public || key == "sign");
+            let kept = present.get(key).filter(|_| is_kept(key));
             if let Some(value) = flag.or(kept.cloned()).filter(|it| !it.is_null()) {
                 members.insert(key.to_owned(), value);
             }

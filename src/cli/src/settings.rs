@@ -192,6 +192,9 @@ pub(super) struct AllowArgs {
     /// Allow everyone, without sign-in
     #[arg(long, group = "who")]
     public: bool,
+    /// Allow no person, only the machines of --clients
+    #[arg(long, group = "who")]
+    clients_only: bool,
     /// Send only these groups to the service, separated by commas [default: all]
     #[arg(long, value_name = "GROUPS", value_delimiter = ',')]
     send_groups: Option<Vec<String>>,
@@ -379,6 +382,8 @@ impl AllowArgs {
             send_groups: self.send_groups.as_ref().map(trim),
             ..if self.public {
                 Policy::public()
+            } else if self.clients_only {
+                Policy::clients_only()
             } else {
                 Policy::for_groups(groups)
             }
@@ -386,15 +391,16 @@ impl AllowArgs {
         let key = ValueKey::Rule(Target::parse(&self.target)?);
         let enter = |present: &Json| -> Result<SettingValues, Failure> {
             let mut table = policy.to_json();
-            for (name, value) in self.flags.to_members(present, self.public) {
+            for (name, value) in self.flags.to_members(present, &policy) {
                 table[name] = value;
             }
             let mut values = SettingValues::default();
             values.enter(key.clone(), table)?;
             Ok(values)
         };
-        // a wrong flag is reported even if no node runs
-        enter(&Json::Null)?;
+        // a wrong flag is reported even if no node runs; `--networks` may be about machines that the rule has
+        let clients = self.clients_only.then_some(["any"]);
+        enter(&serde_json::json!({ "clients": clients }))?;
         let settings: SettingsView = common.call_node(SettingsRequest::Show)?;
         let values = enter(&settings.value_of(&key))?;
         Ok(values)

@@ -19,6 +19,7 @@ mod agent_pages;
 mod album;
 mod app_pages;
 mod detail_pages;
+mod device_pages;
 mod guest_pages;
 mod key_pages;
 mod settings_pages;
@@ -183,10 +184,12 @@ fn visible_fields_have_label_and_autocomplete() {
             .collect();
         for tag in tags.iter().filter(|tag| name_of(tag) == "input") {
             let kind = attribute(tag, "type").expect("find the type attribute");
-            // a browser knows neither a search term, nor attributes, nor what admins enter about others
+            // a browser knows neither a search term, nor attributes, nor the code of a device, nor what admins
+            // enter about others
             let is_unknown = kind == "search"
                 || tag.contains("id=\"details-")
                 || tag.contains("id=\"link-uses")
+                || tag.contains("id=\"device-code")
                 || name.starts_with("admin-");
             let fills = attribute(tag, "autocomplete") != Some("off") || is_unknown;
             assert!(!tag.contains("onpaste") && fills, "{name}: {tag}");

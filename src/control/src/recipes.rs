@@ -279,6 +279,26 @@ impl ClientSettings<'_> {
         Recipe::of_template(template!("endpoints.list"), values)
     }
 
+    /// The request with which the app gets a token for itself, if it is a machine.
+    pub fn machine_recipe(&self) -> Option<Recipe> {
+        let values = [
+            ("issuer", self.issuer),
+            ("client_id", self.client_id),
+            ("client_secret", self.client_secret),
+        ];
+        self.oauth
+            .machine
+            .then(|| Recipe::of_template(template!("machine.sh"), values))
+    }
+
+    /// The URLs of the device flow, if the app may use it.
+    pub fn device_recipe(&self) -> Option<Recipe> {
+        let values = [("issuer", self.issuer)];
+        self.oauth
+            .device
+            .then(|| Recipe::of_template(template!("device.list"), values))
+    }
+
     /// The settings for a library; empty if none of the callbacks works with it.
     pub fn recipe(&self, library: ClientLibrary) -> Recipe {
         let Some(callback) = library.find_callback(self.oauth) else {

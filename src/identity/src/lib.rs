@@ -18,7 +18,7 @@
 //! | `email` | [`MailLinks`], [`Outbox`] |
 //! | `settings_store` | [`SettingsStore`] |
 //! | `ldap` | [`ldap::Ldap`] |
-//! | `authorization` | [`Apps`], [`AccessTokens`], [`keys::Keys`], [`SigningKeyStore`], [`SignedIdentities`], [`OAuth`] |
+//! | `authorization` | [`Apps`], [`AccessTokens`], [`keys::Keys`], [`SigningKeyStore`], [`SignedIdentities`], [`Machines`], [`OAuth`], [`DeviceFlow`] |
 //! | `authentication` | [`ProviderTokens`], [`SessionRenewal`], [`Factors`], [`SignIn`], [`Providers`] |
 //! | `account_changes` | [`Invitations`], [`Accounts`], [`Administration`], [`AccountImport`] |
 //! | `settings` | [`Settings`] |
@@ -109,7 +109,7 @@ pub use audit::activity;
 pub use audit::activity::Activity;
 pub use audit::recorder::Recorder;
 pub use audit::security_log::SecurityLog;
-pub use audit::security_log::event::{AccountChange, AgentGrant, Event};
+pub use audit::security_log::event::{AccountChange, AgentGrant, Event, MachineCall};
 pub use authentication::factors;
 pub use authentication::factors::{
     AddedFactor, ConfirmationWays, FactorProof, FactorType, FactorView, Factors, PasskeyChallenge,
@@ -132,13 +132,19 @@ pub use authorization::apps;
 pub use authorization::apps::token_format::{PREFIX as TOKEN_PREFIX, prefix_of as token_prefix_of};
 pub use authorization::apps::{AppDetails, AppRegistration, Apps};
 pub use authorization::keys;
-pub use authorization::oauth::introspection::{AppTokenInfo, IntrospectionResult};
+pub use authorization::oauth::introspection::{AppTokenInfo, IntrospectionResult, TokenHolder};
 pub use authorization::oauth::signing_keys::SigningKeyStore;
 pub use authorization::oauth::{
     AGENT_TOKEN_PREFIX, AgentPrompt, AgentRefusal, AgentRegistration, AgentResource, Agents,
     AllowedAgent, AuthorizationStep, ClientRequest, ConnectedApp, ConsentAnswer, ConsentPrompt,
     DeniedAuthorization, Fields, FormAnswer, LogoutStep, OAuth, OauthError, TokenResponse,
     ValidAgent, WayBack,
+};
+pub use authorization::oauth::{
+    DEVICE_GRANT_TYPE, DEVICE_PATH, DeviceAuthorization, DeviceFlow, DevicePrompt, DeviceStep,
+};
+pub use authorization::oauth::{
+    MACHINE_GRANT_TYPE, MachineClaims, MachineToken, MachineTokenResponse, Machines,
 };
 pub use authorization::signed_identity::SignedIdentities;
 pub use certificates::{CertificateHealth, CertificateView, Certificates, temporary_certificate};

@@ -27,7 +27,7 @@ use crate::authorization::access_tokens::AccessTokens;
 use crate::authorization::apps::Apps;
 use crate::authorization::keys::Keys;
 use crate::authorization::oauth::signing_keys::SigningKeyStore;
-use crate::authorization::oauth::{Agents, OAuth};
+use crate::authorization::oauth::{Agents, DeviceFlow, Machines, OAuth};
 use crate::authorization::signed_identity::SignedIdentities;
 use crate::certificates::Certificates;
 use crate::email::mail_links::MailLinks;
@@ -86,7 +86,9 @@ pub struct Identity {
     pub signing_keys: Arc<SigningKeyStore>,
     pub signed_identities: Arc<SignedIdentities>,
     pub agents: Arc<Agents>,
+    pub machines: Arc<Machines>,
     pub oauth: Arc<OAuth>,
+    pub device_flow: Arc<DeviceFlow>,
     pub provider_tokens: Arc<ProviderTokens>,
     pub renewal: Arc<SessionRenewal>,
     pub factors: Arc<Factors>,
@@ -289,6 +291,17 @@ impl Identity {
             settings_store: settings_store.clone(),
             apps: apps.clone(),
         });
+        let machines = Arc::new(Machines {
+            log: log.clone(),
+            config: config.clone(),
+            security_log: security_log.clone(),
+            sealer: sealer.clone(),
+            recorder: recorder.clone(),
+            apps: apps.clone(),
+            signing_keys: signing_keys.clone(),
+            signed_identities: signed_identities.clone(),
+            verified: Default::default(),
+        });
         let oauth = Arc::new(OAuth {
             state: state.clone(),
             log: log.clone(),
@@ -303,8 +316,21 @@ impl Identity {
             sessions: sessions.clone(),
             apps: apps.clone(),
             agents: agents.clone(),
+            machines: machines.clone(),
             tokens: tokens.clone(),
             signing_keys: signing_keys.clone(),
+        });
+        let device_flow = Arc::new(DeviceFlow {
+            state: state.clone(),
+            log: log.clone(),
+            security_log: security_log.clone(),
+            sealer: sealer.clone(),
+            recorder: recorder.clone(),
+            rate_limits: rate_limits.clone(),
+            apps: apps.clone(),
+            oauth: oauth.clone(),
+            adding: Default::default(),
+            polls: Default::default(),
         });
         let provider_tokens = Arc::new(ProviderTokens {
             state: state.clone(),
@@ -476,7 +502,9 @@ impl Identity {
             signing_keys,
             signed_identities,
             agents,
+            machines,
             oauth,
+            device_flow,
             provider_tokens,
             renewal,
             factors,

@@ -32,7 +32,7 @@ idle = "2h"
 "#;
 
 /// The schema does not describe the keys of an access rule: name, default, description.
-const RULE_KEYS: [[&str; 3]; 14] = [
+const RULE_KEYS: [[&str; 3]; 16] = [
     [
         "host",
         "required",
@@ -95,6 +95,16 @@ const RULE_KEYS: [[&str; 3]; 14] = [
         "agents",
         "`false`",
         "Whether the AI agents of allowed users are accepted.",
+    ],
+    [
+        "clients",
+        "none",
+        "The machines that have access, by the names of their apps.",
+    ],
+    [
+        "clients_only",
+        "`false`",
+        "Whether the rule is closed to all users.",
     ],
     [
         "sign",

@@ -17,7 +17,7 @@ use super::target::{Site, Target, parse_methods, parse_path};
 use super::value::as_texts;
 
 const TARGET_KEYS: [&str; 3] = ["host", "path", "methods"];
-const POLICY_KEYS: [&str; 11] = [
+const POLICY_KEYS: [&str; 13] = [
     "groups",
     "public",
     "send_groups",
@@ -28,6 +28,8 @@ const POLICY_KEYS: [&str; 11] = [
     "keys",
     "passes",
     "agents",
+    "clients",
+    "clients_only",
     "sign",
 ];
 
@@ -163,6 +165,12 @@ fn read_policy(table: &Table) -> Result<Policy, SettingsProblem> {
         }
     };
     let options = RuleOptions::read(table)?;
+    let policy = if read_flag(table, "clients_only")? {
+        check_clients_only(&policy, &options)?;
+        Policy::clients_only()
+    } else {
+        policy
+    };
     // other spellings of a path rely on a public rule restricting nothing
     if let Some(key) = options
         .to_table()
@@ -182,6 +190,18 @@ fn read_policy(table: &Table) -> Result<Policy, SettingsProblem> {
     })
 }
 
+/// Refuses what would have no effect in a rule that is closed to people.
+fn check_clients_only(people: &Policy, options: &RuleOptions) -> Result<(), SettingsProblem> {
+    let written = people.clone().with_options(options).to_json();
+    let kept = Policy::clients_only().with_options(options).to_json();
+    let mut keys = written.as_object().into_iter().flat_map(Table::keys);
+    keys.find(|key| kept.get(key).is_none()).map_or(Ok(()), |key| {
+        let message = format!("{key} has no effect with clients_only");
+        let hint = "remove one: with clients_only, no person passes, and networks apply to the machines in clients";
+        Err(SettingsProblem::new(message, hint))
+    })
+}
+
 fn check_fit(target: &Target, policy: &Policy) -> Result<(), SettingsProblem> {
     if matches!(target.site, Site::App(_)) && policy.is_public() {
         let hint = "people always sign in to an app; without groups, every approved user may";
@@ -189,6 +209,12 @@ fn check_fit(target: &Target, policy: &Policy) -> Result<(), SettingsProblem> {
             format!("{target} cannot be public"),
             hint,
         ));
+    }
+    let is_for_machines = policy.is_clients_only() || policy.clients().next().is_some();
+    if matches!(target.site, Site::App(_)) && is_for_machines {
+        let message = format!("{target} cannot have clients or clients_only");
+        let hint = "machines do not sign in: name them in the rule for the host that they call";
+        return Err(SettingsProblem::new(message, hint));
     }
     if matches!(target.site, Site::App(_)) && !policy.permits.iter().all(Permit::is_for_people) {
         let message = format!("{target} cannot have public_networks, keys, passes or agents");

@@ -1,8 +1,8 @@
 //! Apps: how people see an app, and how it is connected, in a table `[apps.NAME]`.
 //!
-//! An app with `callbacks` uses OpenID Connect, one with `prefixes` the Redis port, and one with
-//! neither is behind a proxy. `identity` checks these connections. With an `upstream`, any of them is
-//! behind the built-in proxy.
+//! An app with `callbacks` or `device` uses OpenID Connect, a `machine` calls services as itself, one with
+//! `prefixes` uses the Redis port, and any other is behind a proxy. `identity` checks these connections.
+//! With an `upstream`, any of them is behind the built-in proxy.
 //!
 //! Who may enter is stored only as access rules. In a file or a change, `groups` is short for these.
 
@@ -11,7 +11,7 @@ use serde_json::Value as Json;
 
 use super::access::AccessRule;
 use super::branding::{self, LogoSource};
-use super::kind::Collection;
+use super::kind::{Collection, is_app_name};
 use super::origin::{is_local_host, parse_redirect_host, web_origin};
 use super::policy::{Policy, group_name_error};
 use super::problem::SettingsProblem;
@@ -51,6 +51,10 @@ pub struct AppConnection {
     pub post_logout_urls: Option<Vec<String>>,
     pub public: bool,
     pub native: bool,
+    /// Whether it gets tokens for itself (client credentials).
+    pub machine: bool,
+    /// Whether people can sign in to it by the device flow.
+    pub device: bool,
     pub gets_usernames: bool,
     pub always_gets_groups: bool,
     pub may_read_tokens: bool,
@@ -64,7 +68,16 @@ pub struct AppConnection {
 impl AppConnection {
     /// Whether the app speaks to Sojourn itself. Otherwise a proxy does.
     pub fn is_direct(&self) -> bool {
-        !self.callbacks.is_empty() || !self.prefixes.is_empty()
+        self.uses_oauth() || !self.prefixes.is_empty()
+    }
+
+    pub fn signs_people_in(&self) -> bool {
+        !self.callbacks.is_empty() || self.device
+    }
+
+    /// Whether it gets tokens, for people or for itself.
+    pub fn uses_oauth(&self) -> bool {
+        self.signs_people_in() || self.machine
     }
 
     pub fn needs_secret(&self) -> bool {
@@ -75,7 +88,7 @@ impl AppConnection {
 impl AppConfig {
     /// Whether it signs people in through OpenID Connect.
     pub fn is_client(&self) -> bool {
-        !self.connection.callbacks.is_empty()
+        self.connection.signs_people_in()
     }
 
     /// Its [`hosts`](Self::hosts), as far as a rule can name them.
@@ -169,9 +182,8 @@ impl SettingValues {
 }
 
 pub(super) fn read_app(table: &mut TableReader<'_, '_>) -> AppConfig {
-    let is_allowed = |c: u8| c.is_ascii_alphanumeric() || b"._-".contains(&c);
-    let max = limits::APP_NAME_BYTES_MAX;
-    if !(1..=max).contains(&table.name.len()) || !table.name.bytes().all(is_allowed) {
+    if !is_app_name(table.name) {
+        let max = limits::APP_NAME_BYTES_MAX;
         table.refuse_name(format!(
             "use 1 to {max} letters, digits, dots, - and _; its title can be any"
         ));
@@ -212,6 +224,8 @@ fn read_connection(table: &mut TableReader<'_, '_>) -> AppConnection {
         post_logout_urls: has_post_logout_urls.then(|| table.texts(Member::AppPostLogoutUrls)),
         public: table.flag(Member::AppPublic),
         native: table.flag(Member::AppNative),
+        machine: table.flag(Member::AppMachine),
+        device: table.flag(Member::AppDevice),
         gets_usernames: table.choice(Member::AppPreferredUsername) == "username",
         always_gets_groups: table.choice(Member::AppGroupsClaim) == "always",
         may_read_tokens: table.flag(Member::AppMayReadTokens),

@@ -184,7 +184,7 @@ fn read_web(read: &mut SettingsReader<'_>, apps: &[AppConfig]) -> WebConfig {
     // an app with a callback returns through OpenID Connect, unless the built-in proxy asks for the sign-in
     let behind_proxy = apps
         .iter()
-        .filter(|app| !app.is_client() || app.route.is_some());
+        .filter(|app| app.connection.callbacks.is_empty() || app.route.is_some());
     redirect_domains.extend(behind_proxy.filter_map(AppConfig::redirect_domain));
     let tls = read_tls(read, Setting::WebTlsCert, Setting::WebTlsKey);
     WebConfig {

@@ -160,8 +160,13 @@ fn describe_rule(AccessRule { target, policy }: &AccessRule) -> String {
         .map(|(key, value)| format!(" {key}={value}"))
         .collect();
     let signs = if policy.signs { " sign" } else { "" };
+    let closed = if policy.is_clients_only() {
+        " clients_only"
+    } else {
+        ""
+    };
     format!(
-        "{site} {path:?} {methods:?} {groups:?} {}{sent}{options}{signs}",
+        "{site} {path:?} {methods:?} {groups:?} {}{sent}{options}{signs}{closed}",
         policy.is_public()
     )
 }

@@ -3,6 +3,11 @@
 use super::units;
 use crate::limits;
 
+pub(super) fn is_app_name(name: &str) -> bool {
+    let is_allowed = |c: u8| c.is_ascii_alphanumeric() || b"._-".contains(&c);
+    (1..=limits::APP_NAME_BYTES_MAX).contains(&name.len()) && name.bytes().all(is_allowed)
+}
+
 /// A setting that consists of tables with names, such as `[apps.NAME]`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Collection {

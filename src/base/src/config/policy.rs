@@ -52,6 +52,8 @@ pub enum Who {
     Guest,
     /// An AI agent whose user passes by another permit.
     Agent,
+    /// The app with this name, which calls as itself: a machine.
+    Client(String),
 }
 
 /// What a permit demands besides who asks. A permit has at most one of each kind.
@@ -89,7 +91,7 @@ impl Permit {
         match self.who {
             Who::ApprovedUser | Who::Member(_) => true,
             Who::Anyone => self.conditions.is_empty(),
-            Who::KeyHolder | Who::Guest | Who::Agent => false,
+            Who::KeyHolder | Who::Guest | Who::Agent | Who::Client(_) => false,
         }
     }
 
@@ -98,7 +100,7 @@ impl Permit {
         match &self.who {
             Who::Anyone | Who::ApprovedUser => true,
             Who::Member(group) => groups.contains(group),
-            Who::KeyHolder | Who::Guest | Who::Agent => false,
+            Who::KeyHolder | Who::Guest | Who::Agent | Who::Client(_) => false,
         }
     }
 
@@ -130,7 +132,9 @@ impl Permit {
         let is_included = match &wider.who {
             Who::Anyone => true,
             Who::ApprovedUser => matches!(self.who, Who::ApprovedUser | Who::Member(_)),
-            Who::Member(_) | Who::KeyHolder | Who::Guest | Who::Agent => self.who == wider.who,
+            Who::Member(_) | Who::KeyHolder | Who::Guest | Who::Agent | Who::Client(_) => {
+                self.who == wider.who
+            }
         };
         let is_ensured = |demanded| self.conditions.iter().any(|it| it.implies(demanded));
         is_included && wider.conditions.iter().all(is_ensured)
@@ -139,7 +143,25 @@ impl Permit {
     pub fn group(&self) -> Option<&str> {
         match &self.who {
             Who::Member(group) => Some(group),
-            Who::Anyone | Who::ApprovedUser | Who::KeyHolder | Who::Guest | Who::Agent => None,
+            Who::Anyone
+            | Who::ApprovedUser
+            | Who::KeyHolder
+            | Who::Guest
+            | Who::Agent
+            | Who::Client(_) => None,
+        }
+    }
+
+    /// The name of the machine that it is for.
+    pub fn client(&self) -> Option<&str> {
+        match &self.who {
+            Who::Client(name) => Some(name),
+            Who::Anyone
+            | Who::ApprovedUser
+            | Who::Member(_)
+            | Who::KeyHolder
+            | Who::Guest
+            | Who::Agent => None,
         }
     }
 }
@@ -165,6 +187,11 @@ impl Policy {
         Self::of_permits(vec![Permit::of(Who::ApprovedUser)])
     }
 
+    /// No person passes. Its options may name machines.
+    pub fn clients_only() -> Self {
+        Self::of_permits(Vec::new())
+    }
+
     pub fn of_permits(permits: Vec<Permit>) -> Self {
         Self {
             permits,
@@ -182,7 +209,8 @@ impl Policy {
         }
     }
 
-    /// This policy with these options instead of its own. A public one has none.
+    /// This policy with these options instead of its own. A public one has none, and one without people
+    /// only its `clients` with their `networks`.
     #[must_use]
     pub fn with_options(self, options: &RuleOptions) -> Self {
         if self.is_public() {
@@ -206,13 +234,19 @@ impl Policy {
                 conditions: conditions.iter().flatten().cloned().collect(),
             })
             .collect();
-        permits.extend(within(&options.public_networks).map(|condition| Permit {
-            who: Who::Anyone,
-            conditions: vec![condition],
+        if !self.is_clients_only() {
+            permits.extend(within(&options.public_networks).map(|condition| Permit {
+                who: Who::Anyone,
+                conditions: vec![condition],
+            }));
+            permits.extend(options.keys.then_some(Permit::of(Who::KeyHolder)));
+            permits.extend(options.passes.then_some(Permit::of(Who::Guest)));
+            permits.extend(options.agents.then_some(Permit::of(Who::Agent)));
+        }
+        permits.extend(options.clients.iter().map(|name| Permit {
+            who: Who::Client(name.clone()),
+            conditions: Vec::from_iter(within(&options.networks)),
         }));
-        permits.extend(options.keys.then_some(Permit::of(Who::KeyHolder)));
-        permits.extend(options.passes.then_some(Permit::of(Who::Guest)));
-        permits.extend(options.agents.then_some(Permit::of(Who::Agent)));
         permits.sort_unstable();
         Self { permits, ..self }
     }
@@ -228,7 +262,7 @@ impl Policy {
         let mut options = RuleOptions::default();
         for permit in &self.permits {
             let networks = permit.networks().unwrap_or_default().to_vec();
-            match permit.who {
+            match &permit.who {
                 Who::Anyone => options.public_networks = networks,
                 Who::ApprovedUser | Who::Member(_) => {
                     options.demand = permit.demand();
@@ -237,6 +271,10 @@ impl Policy {
                 Who::KeyHolder => options.keys = true,
                 Who::Guest => options.passes = true,
                 Who::Agent => options.agents = true,
+                Who::Client(name) => {
+                    options.clients.push(name.clone());
+                    options.networks = networks;
+                }
             }
         }
         options
@@ -250,7 +288,7 @@ impl Policy {
 
     /// Whether it keeps out any approved user, always or at times.
     pub fn restricts(&self) -> bool {
-        self.groups().next().is_some() || self.options().has_conditions()
+        self.groups().next().is_some() || self.is_clients_only() || self.options().has_conditions()
     }
 
     /// Whether it has a permit for this kind of asker.
@@ -260,6 +298,16 @@ impl Policy {
 
     pub fn is_public(&self) -> bool {
         self.permits.contains(&Permit::of(Who::Anyone))
+    }
+
+    /// Whether it is closed to all people.
+    pub fn is_clients_only(&self) -> bool {
+        !self.permits.iter().any(Permit::is_for_people)
+    }
+
+    /// The machines that it names.
+    pub fn clients(&self) -> impl Iterator<Item = &str> {
+        self.permits.iter().filter_map(Permit::client)
     }
 
     /// The groups that it names.
@@ -283,6 +331,9 @@ impl Policy {
         let mut table = self.options().to_table();
         if self.is_public() {
             table.insert("public".into(), true.into());
+        }
+        if self.is_clients_only() {
+            table.insert("clients_only".into(), true.into());
         }
         let groups: Vec<&str> = self.groups().collect();
         if !groups.is_empty() {

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Map, Value as Json};
 
+use super::kind::is_app_name;
 use super::network::Network;
 use super::problem::SettingsProblem;
 use super::units::{format_duration, parse_duration_flag};
@@ -25,13 +26,15 @@ pub struct Demand {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RuleOptions {
     pub demand: Demand,
-    /// People, keys, guests and agents pass only from these. Sorted; empty: from anywhere.
+    /// People, keys, guests, agents and machines pass only from these. Sorted; empty: from anywhere.
     pub networks: Vec<Network>,
     /// Requests from these pass without a sign-in. Sorted.
     pub public_networks: Vec<Network>,
     pub keys: bool,
     pub passes: bool,
     pub agents: bool,
+    /// The names of the machines that pass. Sorted.
+    pub clients: Vec<String>,
 }
 
 impl Demand {
@@ -75,6 +78,10 @@ impl RuleOptions {
             ("keys", self.keys.then(|| true.into())),
             ("passes", self.passes.then(|| true.into())),
             ("agents", self.agents.then(|| true.into())),
+            (
+                "clients",
+                (!self.clients.is_empty()).then(|| self.clients.clone().into()),
+            ),
         ];
         let present = |(key, value): (&str, Option<Json>)| Some((key.to_owned(), value?));
         members.into_iter().filter_map(present).collect()
@@ -95,6 +102,7 @@ impl RuleOptions {
             keys: read_flag(table, "keys")?,
             passes: read_flag(table, "passes")?,
             agents: read_flag(table, "agents")?,
+            clients: read_clients(table)?,
         };
         if options.public_networks.iter().any(|it| it.is_everything()) {
             let hint = "to let all requests pass without sign-in, write public = true";
@@ -111,6 +119,22 @@ pub(super) fn read_flag(table: &Table, key: &str) -> Result<bool, SettingsProble
     let flag = table.get(key).map_or(Some(false), Json::as_bool);
     let message = || format!("{key} is not true or false");
     flag.ok_or_else(|| SettingsProblem::new(message(), "write it without quotes"))
+}
+
+fn read_clients(table: &Table) -> Result<Vec<String>, SettingsProblem> {
+    let Some(value) = table.get("clients") else {
+        return Ok(Vec::new());
+    };
+    let items = value.as_array().map(|items| items.iter().map(Json::as_str));
+    let names: Option<BTreeSet<&str>> = items.and_then(Iterator::collect);
+    let Some(names) = names.filter(|names| names.iter().all(|name| is_app_name(name))) else {
+        let hint = "write clients = [\"billing\"], with the names that `sojourn app list` shows";
+        return Err(SettingsProblem::new(
+            "clients is not a list of names of apps",
+            hint,
+        ));
+    };
+    Ok(names.into_iter().map(str::to_owned).collect())
 }
 
 fn read_factor(table: &Table) -> Result<bool, SettingsProblem> {

@@ -95,7 +95,7 @@ schema! {
         "URL at which browsers reach the cluster; if not set, it is derived from web.listen";
     Access = "access" in Cluster: Rules, [],
         "access rules for forward auth: [[access]] with host, path, methods, groups, public, send_groups, \
-         factor, max_age, networks, public_networks, keys, passes, agents, sign; the most specific rule wins; once a host has a rule, requests to it that match no rule are denied; hosts \
+         factor, max_age, networks, public_networks, keys, passes, agents, clients, clients_only, sign; the most specific rule wins; once a host has a rule, requests to it that match no rule are denied; hosts \
          without rules are open to every approved user";
     Providers = "providers" in Cluster: Tables(Collection::Providers), {},
         "external identity providers for SSO: [providers.NAME] with kind (google, microsoft, \
@@ -325,6 +325,10 @@ schema! {
         "whether this is a public OIDC client without a secret, such as a single-page app";
     AppNative = "native" in Apps: Boolean, false, "whether this is a native OIDC client without a secret, such as a \
                                                    desktop or mobile app";
+    AppMachine = "machine" in Apps: Boolean, false,
+        "whether the app gets tokens for itself (client credentials), for the hosts whose access rules name it in clients";
+    AppDevice = "device" in Apps: Boolean, false,
+        "whether users can sign in to the app by typing a code in another browser (device flow)";
     AppPreferredUsername = "preferred_username" in Apps: Choice(&["username", "email"]), "username",
         "what the app receives as preferred_username";
     AppGroupsClaim = "groups_claim" in Apps: Choice(&["asked", "always"]), "asked",

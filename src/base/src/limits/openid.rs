@@ -3,6 +3,8 @@
 
 use std::time::Duration;
 
+use super::ThrottlePolicy;
+
 /// Most accounts at external providers that are linked to one account: one for each provider, and
 /// some for work.
 pub const PROVIDER_ACCOUNTS_PER_USER_MAX: u32 = 20;
@@ -90,3 +92,19 @@ pub const AGENT_DOCUMENT_BYTES_MAX: usize = 5 << 10;
 /// Most fetches of these documents at once: one more waits. They do not count as other requests do,
 /// so that slow servers of agents delay no sign-in and no logout.
 pub const AGENT_DOCUMENT_FETCHES_MAX: usize = 64;
+/// Time that a user has to type the code of a device, and the device to fetch its tokens.
+pub const DEVICE_CODE_LIFETIME: Duration = Duration::from_secs(600);
+/// Time that a device waits between two polls.
+pub const DEVICE_POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// Most open requests of devices from one IP address (IPv6: /48), for one app, and in all. Anybody can
+/// make them. With all of them open, one of 25 million guesses at a code is right.
+pub const DEVICE_REQUESTS_PER_ADDRESS_MAX: usize = 10;
+pub const DEVICE_REQUESTS_PER_APP_MAX: usize = 100;
+pub const DEVICE_REQUESTS_MAX: usize = 1_000;
+/// Wrong codes of devices that one user types: five in ten minutes.
+pub const DEVICE_CODE_ATTEMPTS: ThrottlePolicy = ThrottlePolicy {
+    free_attempts: 5,
+    first_wait_secs: 600,
+    wait_max_secs: 600,
+    remembered_secs: 600,
+};

@@ -63,6 +63,7 @@ use super::{activity, apps, groups, invitations, settings, users};
         agents::register,
         client::signing_keys,
         client::exchange_token,
+        client::authorize_device,
         client::userinfo,
         client::userinfo_by_form,
         client::revoke_token,

@@ -24,7 +24,7 @@ use crate::admin::Admin;
 /// Rules that are shown at once. A search finds the others.
 const RULES_SHOWN_MAX: usize = 200;
 
-/// `GET /admin/access`. Query: `q`, a part of a host, a path or a group; and the fields of [`Question`].
+/// `GET /admin/access`. Query: `q`, a part of a host, a path, a group or a machine; and the fields of [`Question`].
 pub async fn show_rules(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let identity = &context.identity;
     let frame = SettingsFrame::load(context, admin)?;
@@ -49,7 +49,11 @@ pub async fn show_rules(context: &WebContext, admin: &Admin<'_>) -> Result<HttpR
     let is_found = |rule: &&AccessRule| {
         sought.is_empty()
             || has_part(&name_target(&rule.target, &config))
-            || rule.policy.groups().any(has_part)
+            || rule
+                .policy
+                .groups()
+                .chain(rule.policy.clients())
+                .any(has_part)
     };
     let mut found: Vec<&AccessRule> = config.access.iter().filter(is_found).collect();
     // the rules for the host of the question come first
@@ -128,6 +132,7 @@ pub async fn save_rule(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRe
                     "max_age",
                     "networks",
                     "public_networks",
+                    "clients",
                 ],
                 load,
             )
@@ -184,6 +189,8 @@ impl RuleForm {
             methods: target.methods.join(", "),
             chosen: if policy.is_public() {
                 Chosen::without_groups(Who::Public)
+            } else if policy.is_clients_only() {
+                Chosen::without_groups(Who::Machines)
             } else {
                 Chosen::of(policy.groups().map(str::to_owned).collect())
             },
@@ -217,10 +224,16 @@ impl RuleForm {
     /// The rule without its target, as a file would have it.
     fn to_table(&self) -> Result<serde_json::Value> {
         let limits_groups = self.limits_groups || !self.send_groups.is_empty();
+        let people = match self.chosen.who {
+            Who::Machines => Policy::clients_only(),
+            Who::Everyone | Who::Only | Who::Public | Who::Undecided => {
+                Policy::for_groups(self.chosen.to_groups()?)
+            }
+        };
         let policy = Policy {
             send_groups: Some(check_names("send_groups", split_groups(&self.send_groups))?)
                 .filter(|_| limits_groups),
-            ..Policy::for_groups(self.chosen.to_groups()?)
+            ..people
         };
         let mut table = policy.to_json();
         table["public"] = (self.chosen.who == Who::Public).into();
@@ -295,7 +308,11 @@ impl CountedRule {
             site: match &rule.target.site {
                 Site::App(site) | Site::Host(site) | Site::Subdomains(site) => site.clone(),
             },
-            people: census.count_in(&view.groups),
+            people: if view.clients_only {
+                0
+            } else {
+                census.count_in(&view.groups)
+            },
             decides: deciding.contains(&rule.target),
             rule: RuleRow::of(view),
         }

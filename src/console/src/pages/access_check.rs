@@ -9,6 +9,7 @@ use serde::Serialize;
 use sojourn_base::config::{Config, Site, Target};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::Text;
+use sojourn_identity::access::MACHINE_PREFIX;
 use sojourn_identity::settings::{
     AccessCheck, AccessQuestion, AccessReason, Census, GroupChange, RuleView, membership_edit,
 };
@@ -30,7 +31,8 @@ const NAMED_MAX: usize = 3;
 /// The question as it was typed.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Question {
-    /// A name, an email address, a user name or an id. Empty: somebody who is not signed in.
+    /// A name, an email address, a user name, an id, or `client:NAME` for a machine. Empty: somebody who is not
+    /// signed in.
     person: String,
     /// A URL, or the title or name of an app.
     url: String,
@@ -109,6 +111,10 @@ impl Question {
         })
     }
 
+    fn machine(&self) -> Option<&str> {
+        self.person.strip_prefix(MACHINE_PREFIX)
+    }
+
     fn href(&self) -> String {
         let href = with_query(ACCESS_PATH, "person", &self.person);
         let href = with_query(&with_query(&href, "url", &self.url), "method", &self.method);
@@ -158,6 +164,7 @@ impl Question {
         let question = AccessQuestion {
             from,
             with: None,
+            client: self.machine().map(str::to_owned),
             url: app
                 .and_then(|app| Site::of_app(&app.name))
                 .map_or_else(|| self.url.clone(), |site| site.to_string()),
@@ -165,6 +172,20 @@ impl Question {
             user: user.as_ref().map(|user| user.email.clone()),
         };
         let mut check = match context.identity.settings.check_access(&question).await {
+            Err(Error::NotFound("machine")) => {
+                return Ok(Some(unclear(
+                    "person",
+                    format!("There is no machine “{}”.", self.person),
+                )));
+            }
+            Err(Error::Invalid {
+                field: "client", ..
+            }) => {
+                return Ok(Some(unclear(
+                    "url",
+                    "Enter the URL that the machine calls.".to_owned(),
+                )));
+            }
             Err(Error::Invalid { .. } | Error::NotFound(_)) => {
                 let message = format!(
                     "“{}” is neither a URL nor an app that people can open.",
@@ -188,7 +209,8 @@ impl Question {
         };
         let place = place.unwrap_or(&self.url).to_owned();
         let person = user.as_deref().map(Person::of);
-        let name = person.as_ref().map_or("A visitor", |person| &person.name);
+        let name = person.as_ref().map(|person| person.name.as_str());
+        let name = name.or(self.machine()).unwrap_or("A visitor");
         let with_title = |name: &String| (name.clone(), app_title(&config, name).to_owned());
         let mut answer = Answer {
             verdict: word_verdict(check.reason, name, &place),
@@ -213,7 +235,7 @@ impl Question {
         admin: &Admin<'_>,
     ) -> Result<Result<Option<Arc<User>>, Reply>> {
         let identity = &context.identity;
-        if self.person.is_empty() {
+        if self.person.is_empty() || self.machine().is_some() {
             return Ok(Ok(None));
         }
         if let Ok(row) = identity.users.require_account(&self.person).await {
@@ -332,6 +354,11 @@ fn word_verdict(reason: AccessReason, name: &str, place: &str) -> String {
         AccessReason::CredentialRefused => {
             format!("No. {name} can open {place} only in a browser.")
         }
+        AccessReason::Machine => format!("Yes. The rule for {place} names the machine {name}."),
+        AccessReason::MachineNotNamed => {
+            format!("No. No rule for {place} names the machine {name}.")
+        }
+        AccessReason::ClientsOnly => format!("No. Only machines may open {place}."),
         AccessReason::Ambiguous => "No. This request is refused for everyone.".to_owned(),
     }
 }

@@ -29,7 +29,7 @@ fn explain(service: &ServiceView, account: &AccountView) -> (bool, String) {
     if audience.public {
         return (true, "Open without a sign-in".into());
     }
-    if audience.is_nobody() {
+    if audience.has_no_people() {
         return (false, "The rules let nobody in".into());
     }
     if !audience.admits(&account.groups) {

@@ -5,7 +5,7 @@ use serde::Serialize;
 use sojourn_base::config::{Collection, HIDDEN_VALUE, Member, web_origin};
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::Actor;
-use sojourn_identity::settings::{AppChange, AppView, ChangedApp, SecretRotation};
+use sojourn_identity::settings::{AppChange, AppView, ChangedApp, RuleView, SecretRotation};
 use sojourn_web::layout::FormError;
 use sojourn_web::server::form::Form;
 use sojourn_web::{HttpResponse, Page, WebContext, WebSettings};
@@ -29,6 +29,9 @@ pub(super) const APPS_PATH: &str = "/admin/apps";
 pub(super) enum AppKind {
     Proxy,
     Openid,
+    /// It signs people in only by the device flow.
+    Device,
+    Machine,
     Redis,
 }
 
@@ -44,6 +47,10 @@ impl AppKind {
     pub fn of(has: impl Fn(Member) -> bool) -> Self {
         if has(Member::AppCallbacks) {
             Self::Openid
+        } else if has(Member::AppDevice) {
+            Self::Device
+        } else if has(Member::AppMachine) {
+            Self::Machine
         } else if has(Member::AppPrefixes) {
             Self::Redis
         } else {
@@ -55,6 +62,8 @@ impl AppKind {
         match text {
             "proxy" => Some(Self::Proxy),
             "openid" => Some(Self::Openid),
+            "device" => Some(Self::Device),
+            "machine" => Some(Self::Machine),
             "redis" => Some(Self::Redis),
             _ => None,
         }
@@ -228,13 +237,9 @@ impl AppSummary {
         let tile = settings.apps.iter().find(|tile| tile.name == app.name);
         let text = |member| Some(app.text(member)).filter(|text| !text.is_empty());
         let callbacks = app.settings.get(Member::AppCallbacks.name());
-        let is_native = app
-            .settings
-            .get(Member::AppNative.name())
-            .is_some_and(|it| *it == true);
         let site = callbacks
             .and_then(|it| web_origin(it[0].as_str()?))
-            .filter(|_| !is_native);
+            .filter(|_| !app.is_on(Member::AppNative));
         Self {
             name: app.name.clone(),
             href: app_href(&app.name),
@@ -242,7 +247,7 @@ impl AppSummary {
             url: text(Member::AppUrl).or(site).map(str::to_owned),
             host: app.hosts.first().cloned().unwrap_or_default(),
             logo: tile.and_then(|tile| Some(tile.logo.as_ref()?.app_logo_href())),
-            kind: AppKind::of(|member| app.has_any(member)),
+            kind: AppKind::of(|member| app.has_any(member) || app.is_on(member)),
             upstream: app.text(Member::AppUpstream).to_owned(),
             has_entry: app.has_entry(),
             groups: app.groups.clone(),
@@ -269,6 +274,8 @@ pub(super) struct AppPage {
     choice: Option<GroupChoice>,
     /// The rules for its hosts, other than those that the choice stands for.
     other_rules: Vec<RuleRow>,
+    /// The rules that name it in `clients`.
+    machine_rules: Vec<RuleRow>,
     pub fields: ValueFields,
     pub logos: Vec<LogoField>,
     has_secret: bool,
@@ -297,6 +304,11 @@ impl AppPage {
             choice = Some(GroupChoice::load(context, admin, chosen).await?);
         }
         let rules = app.rules.iter();
+        let config = context.identity.config.snapshot();
+        let machine_rules = config
+            .access
+            .iter()
+            .filter(|rule| rule.policy.clients().any(|it| it == name));
         let other_rules =
             rules.filter(|rule| app.groups.is_none() || !app.decided_by.contains(&rule.door));
         Ok(Self {
@@ -305,6 +317,7 @@ impl AppPage {
             help,
             choice,
             other_rules: other_rules.cloned().map(RuleRow::of).collect(),
+            machine_rules: machine_rules.map(RuleView::of).map(RuleRow::of).collect(),
             fields: list_fields(&app, |member| tab.has(member)),
             logos: vec![LogoField::new(
                 Member::AppLogo.of(name),

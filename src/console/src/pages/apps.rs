@@ -43,7 +43,7 @@ pub async fn show_apps(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRe
     })
 }
 
-/// `GET /admin/apps/new`. Query: `kind`, which is `proxy`, `openid` or `redis`.
+/// `GET /admin/apps/new`. Query: `kind`, which is `proxy`, `openid`, `device`, `machine` or `redis`.
 pub async fn show_new_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let kind = AppKind::parse(admin.request.parse_query()?.text("kind")?);
     let kind = kind.unwrap_or(AppKind::Proxy);
@@ -112,16 +112,17 @@ async fn add(
     form: &Form,
 ) -> Result<ChangedApp> {
     let kind = read_kind(form)?;
-    let (needed, message) = match kind {
-        AppKind::Proxy => (
+    let needed = match kind {
+        AppKind::Proxy => Some((
             Member::AppUrl,
             "Enter the URL at which people open the app.",
-        ),
-        AppKind::Openid => (
+        )),
+        AppKind::Openid => Some((
             Member::AppCallbacks,
             "Enter the URL to which people return after signing in.",
-        ),
-        AppKind::Redis => (Member::AppPrefixes, "Enter the prefix of the app’s keys."),
+        )),
+        AppKind::Redis => Some((Member::AppPrefixes, "Enter the prefix of the app’s keys.")),
+        AppKind::Device | AppKind::Machine => None,
     };
     let missing = if name.is_empty() {
         Some((
@@ -129,10 +130,8 @@ async fn add(
             "Enter a name with Latin letters or digits, or else an id below.",
         ))
     } else {
-        form.raw(needed.name())
-            .trim()
-            .is_empty()
-            .then(|| (needed.name(), message))
+        let needed = needed.map(|(member, message)| (member.name(), message));
+        needed.filter(|(field, _)| form.raw(field).trim().is_empty())
     };
     if let Some((field, message)) = missing {
         let message = message.into();
@@ -141,19 +140,35 @@ async fn add(
     // the page hides the fields of the other kinds, but the browser sends them
     let is_hidden = |member: Member| {
         let is_of_other_kind = match member {
-            Member::AppCallbacks | Member::AppPrefixes => member != needed,
+            Member::AppCallbacks => kind != AppKind::Openid,
+            Member::AppPrefixes => kind != AppKind::Redis,
             Member::AppUpstream => kind != AppKind::Proxy,
             _ => false,
         };
         is_of_other_kind && form.has_field("kind")
     };
-    let values = new_fields(name).read(form)?;
+    let mut values = new_fields(name).read(form)?;
+    let flags: &[Member] = match kind {
+        AppKind::Device => &[Member::AppDevice, Member::AppNative],
+        AppKind::Machine => &[Member::AppMachine],
+        AppKind::Proxy | AppKind::Openid | AppKind::Redis => &[],
+    };
+    for flag in flags {
+        values.insert(flag.of(name), true);
+    }
+    // no person opens a machine, and the page hides the choice
+    let groups = match kind {
+        AppKind::Machine => Vec::new(),
+        AppKind::Proxy | AppKind::Openid | AppKind::Device | AppKind::Redis => {
+            Chosen::read(form)?.to_groups()?
+        }
+    };
     let change = AppChange {
         name: name.to_owned(),
         is_new: Some(true),
         values: values.select(|key| !key.member().is_some_and(is_hidden)),
         // choosing no group must not open a host that a rule has closed
-        groups: Some(Chosen::read(form)?.to_groups()?).filter(|it| !it.is_empty()),
+        groups: Some(groups).filter(|it| !it.is_empty()),
         revision: None,
     };
     context.identity.settings.change_app(actor, change).await

@@ -120,6 +120,8 @@ fn describe_policy(policy: &Json) -> Option<String> {
     let options = OptionsView::from(&options).suffix();
     Some(if policy["public"] == true {
         "anyone without a sign-in".to_owned()
+    } else if policy["clients_only"] == true {
+        format!("no person{options}")
     } else if groups.is_empty() {
         format!("everyone approved{options}")
     } else {

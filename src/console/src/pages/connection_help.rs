@@ -112,7 +112,7 @@ impl ConnectionHelp {
         let mut connected = identity.apps.list_apps().await?.into_iter();
         let details = connected.find(|it| it.name == app.name);
         let client = details.as_ref().and_then(|it| it.oauth.as_ref());
-        let help = match (&details, client.filter(|it| !it.callbacks.is_empty())) {
+        let help = match (&details, client.filter(|it| it.gets_tokens())) {
             (_, Some(client)) => {
                 Self::of_client(&config, &app.name, client, new_secret, &admin.user)
             }
@@ -158,7 +158,24 @@ impl ConnectionHelp {
         let tab = |library| RecipeTab::new(describe_library(library), settings.recipe(library));
         let mut recipes: Vec<RecipeTab> = libraries.into_iter().map(tab).collect();
         let endpoints = RecipeTab::new(("URLs", "For any app"), settings.endpoints());
-        recipes.insert(if is_known_program { recipes.len() } else { 0 }, endpoints);
+        if !oauth.callbacks.is_empty() {
+            recipes.insert(if is_known_program { recipes.len() } else { 0 }, endpoints);
+        }
+        let further = [
+            (
+                ("Device flow", "For any program without a browser"),
+                settings.device_recipe(),
+            ),
+            (
+                ("Machine", "Replace HOST by the service that it calls"),
+                settings.machine_recipe(),
+            ),
+        ];
+        recipes.extend(
+            further
+                .into_iter()
+                .filter_map(|(words, recipe)| Some(RecipeTab::new(words, recipe?))),
+        );
         let mut credentials = vec![("Issuer", issuer.clone()), ("Client id", name.to_owned())];
         credentials.extend(secret.map(|secret| ("Client secret", secret.to_owned())));
         let has_username = oauth.gets_usernames && !user.username.is_empty();
@@ -170,7 +187,11 @@ impl ConnectionHelp {
         Self {
             credentials,
             recipes,
-            learns: describe_user(user, ("user name", username)),
+            learns: if oauth.signs_people_in() {
+                describe_user(user, ("user name", username))
+            } else {
+                Vec::new()
+            },
             callbacks: oauth.callbacks.clone(),
             ..Self::default()
         }

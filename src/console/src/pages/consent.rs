@@ -94,20 +94,24 @@ impl ConsentPage {
                 (Some(name), ..) => app_title(&config, name).to_owned(),
                 (_, Some(callback), _) => format!("AI agents at {callback}"),
                 (.., Some(url)) => format!("The upstream {url}"),
-                (None, None, None) => match change.directory() {
-                    Some((_, Some(place))) => place.to_owned(),
-                    Some((name, None)) => format!("The directory {name}"),
-                    None => change.target.clone(),
+                (None, None, None) => match (change.directory(), change.device_app()) {
+                    (Some((_, Some(place))), _) => place.to_owned(),
+                    (Some((name, None)), _) => format!("The directory {name}"),
+                    (None, Some(name)) => {
+                        format!("The device flow of {}", app_title(&config, name))
+                    }
+                    (None, None) => change.target.clone(),
                 },
             },
-            before: describe_at(change, &change.before),
+            before: describe_at(change, &change.before, change.closes),
             after: match change.directory() {
                 Some((_, None)) => "Its accounts become local ones without a password".to_owned(),
-                _ => describe_at(change, &change.after),
+                _ => describe_at(change, &change.after, change.opens),
             },
             opens: change.opens,
             becomes_public: change.opens && change.after.public,
-            changes_options: change.opens && change.before.options != change.after.options,
+            changes_options: change.opens
+                && (change.before.options != change.after.options || change.device_app().is_some()),
             gains: census.count_gains(std::slice::from_ref(change)),
             losses: census.count_losses(std::slice::from_ref(change)),
         };
@@ -128,10 +132,12 @@ impl ConsentPage {
     }
 }
 
-fn describe_at(change: &AccessChange, audience: &AudienceView) -> String {
+/// `is_on` says whether a device flow is on at that moment.
+fn describe_at(change: &AccessChange, audience: &AudienceView, is_on: bool) -> String {
     match change.agent_callback() {
         Some(_) if audience.options.agents => "May ask people for access".to_owned(),
         Some(_) => "Refused".to_owned(),
+        None if change.device_app().is_some() && !is_on => "Off".to_owned(),
         None => describe(audience),
     }
 }
@@ -147,6 +153,8 @@ fn describe(audience: &AudienceView) -> String {
         "Anyone, without a sign-in".to_owned()
     } else if audience.is_nobody() {
         "Nobody".to_owned()
+    } else if audience.has_no_people() {
+        format!("No person{options}")
     } else if lists.is_empty() {
         format!("Everyone approved{options}")
     } else {

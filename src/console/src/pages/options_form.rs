@@ -1,4 +1,5 @@
-//! Options form: the part of a rule's form with its conditions, keys, guest links, agents and signed identity.
+//! Options form: the part of a rule's form with its conditions, keys, guest links, agents, machines and signed
+//! identity.
 
 use serde::Serialize;
 use serde_json::{Map, Value as Json};
@@ -17,6 +18,7 @@ pub(super) struct OptionsForm {
     keys: bool,
     passes: bool,
     agents: bool,
+    clients: String,
     sign: bool,
 }
 
@@ -31,6 +33,7 @@ impl OptionsForm {
             keys: view.keys,
             passes: view.passes,
             agents: view.agents,
+            clients: view.clients.join(", "),
             sign: policy.signs,
         }
     }
@@ -45,6 +48,7 @@ impl OptionsForm {
             keys: form.is_checked("keys"),
             passes: form.is_checked("passes"),
             agents: form.is_checked("agents"),
+            clients: text("clients")?,
             sign: form.is_checked("sign"),
         })
     }
@@ -64,6 +68,7 @@ impl OptionsForm {
             ("keys", Some(self.keys.into())),
             ("passes", Some(self.passes.into())),
             ("agents", Some(self.agents.into())),
+            ("clients", list(&self.clients)),
             ("sign", Some(self.sign.into())),
         ];
         let mut members = Map::new();

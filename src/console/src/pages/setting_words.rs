@@ -110,6 +110,8 @@ fn describe_member(member: Member) -> (&'static str, &'static str) {
         Member::AppPostLogoutUrls => ("Pages after a sign-out", "One on each line. If empty, the app’s start page."),
         Member::AppPublic => ("Runs in the browser", "A single-page app, which has no secret."),
         Member::AppNative => ("Runs on people’s devices", "A desktop or mobile app, which has no secret."),
+        Member::AppMachine => ("Calls other services as itself", "Client credentials. It passes only where an access rule names it."),
+        Member::AppDevice => ("People can sign in by typing a code", "The device flow, for programs without a browser. A stranger could send people such a code, so turn it on only if the app needs it."),
         Member::AppPreferredUsername => ("As the user name, it gets", ""),
         Member::AppGroupsClaim => ("It gets people’s groups", ""),
         Member::AppMayReadTokens => ("May read the tokens of identity providers", ""),

@@ -23,6 +23,8 @@ pub(super) enum Who {
     Only,
     /// Anyone, without a sign-in.
     Public,
+    /// No person, only the machines that the rule names.
+    Machines,
     /// No single choice says what the rules do.
     Undecided,
 }
@@ -65,6 +67,7 @@ impl Chosen {
         Ok(match form.text("who")? {
             "everyone" => Self::without_groups(Who::Everyone),
             "public" => Self::without_groups(Who::Public),
+            "machines" => Self::without_groups(Who::Machines),
             "" if names_none && form.is_checked("public") => Self::without_groups(Who::Public),
             "" if names_none => Self::without_groups(Who::Everyone),
             _ => Self {
@@ -82,7 +85,8 @@ impl Chosen {
     pub fn to_groups(&self) -> Result<Vec<String>> {
         let chosen = self.groups.iter().map(String::as_str);
         let groups = check_names("groups", chosen.chain(split_groups(&self.typed)))?;
-        if self.who == Who::Only && groups.is_empty() {
+        // an empty list would mean everyone
+        if matches!(self.who, Who::Only | Who::Machines) && groups.is_empty() {
             return Err(Error::Invalid {
                 field: "groups",
                 message: "Choose at least one group.".into(),

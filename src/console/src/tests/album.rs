@@ -17,8 +17,8 @@ use sojourn_web::test_browser::{ORIGIN, language, text};
 use sojourn_web::{HttpResponse, ProblemDetails, WebContext, WebSettings};
 
 use super::{
-    account_pages, admin_pages, agent_pages, app_pages, detail_pages, guest_pages, key_pages,
-    settings_pages,
+    account_pages, admin_pages, agent_pages, app_pages, detail_pages, device_pages, guest_pages,
+    key_pages, settings_pages,
 };
 use crate::{ClusterOverview, attach};
 
@@ -47,6 +47,7 @@ fn open_all(entered: &str) -> NamedPages {
         agent_pages::open_all(&mut album, entered).await;
         app_pages::open_all(&mut album, entered).await;
         detail_pages::open_all(&mut album, entered).await;
+        device_pages::open_all(&mut album, entered).await;
         settings_pages::open_all(&mut album, entered).await;
     });
     let settings = WebSettings::with_public_url(ORIGIN);

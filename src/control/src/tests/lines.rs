@@ -36,6 +36,8 @@ fn requests() -> Vec<(ControlRequest, &'static str)> {
         may_read_tokens: false,
         gets_usernames: false,
         always_gets_groups: false,
+        machine: false,
+        device: false,
     };
     let import = UserImportChunk {
         options: ImportOptions::default(),

@@ -21,7 +21,7 @@ pub struct Audience(Vec<Vec<Permit>>);
 pub struct AudienceView {
     /// Whether requests pass without a sign-in.
     pub public: bool,
-    /// An approved user needs one group of each list. `[]`: every approved user; `[[]]`: nobody.
+    /// An approved user needs one group of each list. `[]`: every approved user; `[[]]`: no person.
     pub groups: Vec<Vec<String>>,
     /// Missing if there are none.
     #[serde(default, skip_serializing_if = "OptionsView::is_empty")]
@@ -77,7 +77,7 @@ impl Audience {
         }
     }
 
-    /// The people in it, as if they met all conditions; without keys, guests, agents and public networks.
+    /// The people in it, as if they met all conditions; without keys, guests, agents, machines and public networks.
     #[must_use]
     pub fn people(&self) -> Self {
         Self::of_all(self.policies().map(|policy| policy.people().permits))
@@ -106,6 +106,11 @@ impl Audience {
                 keys: one.keys && other.keys,
                 passes: one.passes && other.passes,
                 agents: one.agents && other.agents,
+                clients: one
+                    .clients
+                    .into_iter()
+                    .filter(|it| other.clients.contains(it))
+                    .collect(),
             })
         })
     }
@@ -143,8 +148,13 @@ impl AudienceView {
         self.groups.iter().all(has_one_of)
     }
 
-    pub fn is_nobody(&self) -> bool {
+    /// Whether it includes no person.
+    pub fn has_no_people(&self) -> bool {
         self.groups.iter().any(Vec::is_empty)
+    }
+
+    pub fn is_nobody(&self) -> bool {
+        self.has_no_people() && self.options.clients.is_empty()
     }
 }
 
@@ -155,6 +165,7 @@ impl fmt::Display for AudienceView {
         match lists.as_slice() {
             _ if self.public => f.write_str("everyone, without a sign-in"),
             _ if self.is_nobody() => f.write_str("nobody"),
+            _ if self.has_no_people() => write!(f, "no person{options}"),
             [] => write!(f, "every approved user{options}"),
             lists => write!(f, "members of {}{options}", lists.join(" who are also in ")),
         }

@@ -3,7 +3,7 @@
 //! A client with a rule of its own, `app:NAME`, is judged by it alone. Otherwise its callback stands for
 //! it, and the rules for that host and path apply. A callback on the user's own device says nothing about
 //! the app, and a program there can use the tokens at the app's other hosts. So for it, the rules for all
-//! URLs of the app apply.
+//! URLs of the app apply. The device flow has no callback, and is judged in the same way.
 
 use smallvec::smallvec;
 use sojourn_base::config::{AccessRule, AppConfig, Demand, is_local_url};
@@ -11,6 +11,9 @@ use sojourn_base::config::{AccessRule, AppConfig, Demand, is_local_url};
 use super::ruling::{RuleMatch, Ruling};
 use super::site_rules::{PathMatch, SiteRules};
 use super::{AccessRules, AccessTarget, path_variants};
+
+/// Stands for the callback in a sign-in by the device flow. Grants store it.
+pub(crate) const DEVICE_CALLBACK: &str = "urn:sojourn:device";
 
 /// What the rules need to know of a client.
 #[derive(Debug, Clone, Copy)]
@@ -54,6 +57,8 @@ impl AccessRules {
         let callbacks = client.callbacks.iter().map(String::as_str);
         if is_on_device(callback) {
             let urls = callbacks.chain(Some(client.url).filter(|url| !url.is_empty()));
+            let has_no_url = client.callbacks.is_empty() && client.url.is_empty();
+            let urls = urls.chain(has_no_url.then_some(callback));
             return urls.map(|url| self.rule_on_callback(url)).collect();
         }
         if callbacks

@@ -1,7 +1,7 @@
 //! Decision: whether a caller's request may reach a service. Every credential and every proxy ends here.
 //!
 //! A credential only says who calls, and which requests it was made for. It grants nothing: the
-//! rules decide about its user as they are now.
+//! rules decide about its user or its machine as they are now.
 
 use super::ruling::Ruling;
 use super::{AccessDecision, AccessRules, Credential, ServiceRequest, Subject};
@@ -12,7 +12,7 @@ pub struct Caller<'a> {
     pub subject: Subject<'a>,
     /// How the request relates to what the credential was made for.
     pub fit: Fit,
-    /// Whether the proxy's own configuration refuses this user, like `allowed_groups` of oauth2-proxy.
+    /// Whether the proxy's own configuration refuses this caller, like `allowed_groups` of oauth2-proxy.
     pub is_excluded: bool,
 }
 

@@ -18,13 +18,15 @@
 //! `decision` decides about a `request` and its caller, for every credential.
 //! The rules that match a request are its `ruling`. It decides for one user, and gives the `audience`: all
 //! who pass. `clients` finds the ruling for a sign-in to an OIDC client, and `site_rules` keeps the rules
-//! of one host. `permits` applies one rule's conditions to a `subject`. `stored_rule` is how the cluster keeps a rule.
+//! of one host. `machines` finds the hosts for which a machine gets tokens.
+//! `permits` applies one rule's conditions to a `subject`. `stored_rule` is how the cluster keeps a rule.
 //! `impact` finds who gains and who loses access by a change of the settings.
 
 pub(crate) mod audience;
 pub(crate) mod clients;
 mod decision;
 pub(crate) mod impact;
+mod machines;
 mod options_view;
 mod path_variants;
 mod permits;
@@ -53,6 +55,12 @@ pub use subject::{Credential, Subject};
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::User;
+
+/// Begins the subject of a machine, before its name. No user's id begins like this.
+pub const MACHINE_PREFIX: &str = "client:";
+
+/// In a probe, it stands for the methods that no rule names.
+const OTHER_METHOD: &str = "";
 
 /// A request to a service behind a proxy.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -12,7 +12,7 @@ pub struct OptionsView {
     /// How recently people must have authenticated.
     #[schema(example = "15m", required = true)]
     pub max_age: Option<String>,
-    /// People, keys and guests pass only from these; empty: from anywhere.
+    /// People, keys, guests and machines pass only from these; empty: from anywhere.
     pub networks: Vec<String>,
     /// Requests from these pass without a sign-in.
     pub public_networks: Vec<String>,
@@ -24,6 +24,9 @@ pub struct OptionsView {
     #[serde(default)]
     #[schema(required = true)]
     pub agents: bool,
+    /// The machines that pass. Missing if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub clients: Vec<String>,
 }
 
 impl From<&RuleOptions> for OptionsView {
@@ -37,6 +40,7 @@ impl From<&RuleOptions> for OptionsView {
             keys: options.keys,
             passes: options.passes,
             agents: options.agents,
+            clients: options.clients.clone(),
         }
     }
 }
@@ -60,6 +64,7 @@ impl OptionsView {
             self.passes.then(|| "also with guest links".to_owned()),
             self.agents.then(|| "also with AI agents".to_owned()),
             any_of(&self.public_networks).map(|it| format!("without a sign-in from {it}")),
+            (!self.clients.is_empty()).then(|| format!("machines: {}", self.clients.join(" and "))),
         ];
         phrases.into_iter().flatten().collect()
     }

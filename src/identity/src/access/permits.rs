@@ -3,14 +3,21 @@
 //! A person passes by a permit for people whose conditions hold. A key, a guest pass or an agent needs such a
 //! permit for its user, and the permit for its kind. Whoever passes only by `public_networks` stays anonymous, so
 //! a service never learns of a user who has not met the rule.
+//! A machine passes only by the permit with its name.
 
 use sojourn_base::config::{Permit, Policy, Who};
 
 use super::AccessDecision;
 use super::subject::{Credential, Subject};
 
-/// The decision by the permits for people, keys, guests and agents.
+/// The decision by the permits for people, keys, guests, agents and machines.
 pub(super) fn decide_by_identity(policy: &Policy, subject: &Subject<'_>) -> AccessDecision {
+    if let Credential::Client(name) = subject.credential {
+        let own = policy.permits.iter().find(|it| it.client() == Some(name));
+        return own.map_or(AccessDecision::Forbidden, |it| {
+            decide_conditions(it, subject)
+        });
+    }
     let for_people = policy.permits.iter().filter(|it| it.is_for_people());
     let Some(user) = subject.user else {
         // a sign-in would be in vain
@@ -32,9 +39,10 @@ pub(super) fn decide_by_identity(policy: &Policy, subject: &Subject<'_>) -> Acce
             decision.max(AccessDecision::PassAnonymous)
         }
         Credential::Agent { .. } if policy.admits(&Who::Agent) => decision,
-        Credential::Key { .. } | Credential::GuestPass { .. } | Credential::Agent { .. } => {
-            AccessDecision::Forbidden
-        }
+        Credential::Key { .. }
+        | Credential::GuestPass { .. }
+        | Credential::Agent { .. }
+        | Credential::Client(_) => AccessDecision::Forbidden,
         Credential::None
         | Credential::Assumed
         | Credential::Session
@@ -75,6 +83,7 @@ fn decide_conditions(permit: &Permit, subject: &Subject<'_>) -> AccessDecision {
         | Credential::Grant
         | Credential::Key { .. }
         | Credential::GuestPass { .. }
-        | Credential::Agent { .. } => AccessDecision::Forbidden,
+        | Credential::Agent { .. }
+        | Credential::Client(_) => AccessDecision::Forbidden,
     }
 }

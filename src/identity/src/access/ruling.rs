@@ -45,7 +45,7 @@ impl<'r> RuleMatch<'r> {
         self.rule().map(|rule| rule.target.path.as_str())
     }
 
-    /// This match without `public_networks`, `keys`, `passes` and `agents`.
+    /// This match without `public_networks`, `keys`, `passes`, `agents` and `clients`.
     pub fn for_people(self) -> Self {
         self.rule().map_or(self, Self::PeopleOnly)
     }
@@ -54,7 +54,9 @@ impl<'r> RuleMatch<'r> {
         let rule = match (self, subject.user) {
             (Self::Ambiguous(part), _) => return AccessDecision::Ambiguous(part),
             (Self::NoRuleForPath, _) => return AccessDecision::Forbidden,
-            (Self::NoRuleForHost | Self::PeopleOnly(_), _) if subject.credential.is_delegated() => {
+            (Self::NoRuleForHost | Self::PeopleOnly(_), _)
+                if subject.credential.needs_own_permit() =>
+            {
                 return AccessDecision::Forbidden;
             }
             (Self::NoRuleForHost, None) => return AccessDecision::SignInRequired,
@@ -124,6 +126,11 @@ impl<'r> Ruling<'r> {
     /// Whether an agent can pass here, if its user does.
     pub fn accepts_agents(&self) -> bool {
         self.accepts(&Who::Agent)
+    }
+
+    /// Whether the machine with this name can pass here, from the right network.
+    pub fn accepts_client(&self, name: &str) -> bool {
+        self.accepts(&Who::Client(name.to_owned()))
     }
 
     /// Whether somebody can pass here whom the service does not know: anyone, an office or a guest.

@@ -62,10 +62,10 @@ pub fn since_format(target: &Target, policy: &Policy) -> u32 {
     } else {
         format::SETTINGS
     };
-    policy
-        .permits
-        .iter()
-        .map(format_of_permit)
+    let of_closing = policy.is_clients_only().then_some(format::MACHINES);
+    let of_permits = policy.permits.iter().map(format_of_permit);
+    of_permits
+        .chain(of_closing)
         .fold(of_site.max(of_signing), u32::max)
 }
 
@@ -74,6 +74,7 @@ fn format_of_permit(permit: &Permit) -> u32 {
         Who::Anyone | Who::ApprovedUser | Who::Member(_) => format::SETTINGS,
         Who::KeyHolder | Who::Guest => format::CONDITIONS,
         Who::Agent => format::AGENTS,
+        Who::Client(_) => format::MACHINES,
     };
     let of_condition = |condition: &Condition| match condition {
         Condition::SecondFactor | Condition::ProofWithin(_) | Condition::Network(_) => {

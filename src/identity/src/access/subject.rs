@@ -8,9 +8,9 @@ use sojourn_store::state::{Proof, User};
 
 #[derive(Debug, Clone, Copy)]
 pub struct Subject<'a> {
-    /// `None` if nobody is signed in. For a key, a guest pass or an agent, the user who gave it access.
+    /// `None` if nobody is signed in, and for a machine. For a key, a guest pass or an agent, the user who gave it access.
     pub user: Option<&'a User>,
-    pub credential: Credential,
+    pub credential: Credential<'a>,
     /// How and when the user authenticated; `None` if the credential does not say.
     pub authentication: Option<Proof>,
     /// The client's IP address, never that of a proxy. `None` is in no network.
@@ -19,9 +19,9 @@ pub struct Subject<'a> {
     pub now: Millis,
 }
 
-/// What identifies the user.
+/// What identifies the user or the machine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Credential {
+pub enum Credential<'a> {
     /// Nothing: the request is anonymous.
     None,
     /// No request, but the question whether the user could enter if they met all conditions.
@@ -44,15 +44,22 @@ pub enum Credential {
     Agent {
         has_two_factors: bool,
     },
+    /// The token of the machine with this name, which acts for no user.
+    Client(&'a str),
 }
 
-impl Credential {
+impl Credential<'_> {
     /// Whether a user has handed it to a program or a guest. It passes only rules that name its kind.
     pub fn is_delegated(self) -> bool {
         matches!(
             self,
             Self::Key { .. } | Self::GuestPass { .. } | Self::Agent { .. }
         )
+    }
+
+    /// Whether it passes only where a rule says so, and so never at a host without rules.
+    pub(super) fn needs_own_permit(self) -> bool {
+        self.is_delegated() || matches!(self, Self::Client(_))
     }
 }
 
@@ -68,6 +75,15 @@ impl<'a> Subject<'a> {
         }
     }
 
+    /// A machine, which sends a request from this address.
+    pub fn machine(name: &'a str, address: Option<IpAddr>) -> Self {
+        Self {
+            credential: Credential::Client(name),
+            address,
+            ..Self::assumed(None)
+        }
+    }
+
     /// Whether the user has authenticated as demanded.
     pub fn meets(&self, demand: Demand) -> bool {
         let asks_no_age = demand.max_age_secs.is_none();
@@ -80,9 +96,10 @@ impl<'a> Subject<'a> {
             Credential::Key { has_two_factors }
             | Credential::GuestPass { has_two_factors }
             | Credential::Agent { has_two_factors } => meets_with(has_two_factors) && asks_no_age,
-            Credential::None | Credential::AppSession | Credential::AccessToken => {
-                meets_with(false) && asks_no_age
-            }
+            Credential::None
+            | Credential::AppSession
+            | Credential::AccessToken
+            | Credential::Client(_) => meets_with(false) && asks_no_age,
         }
     }
 

@@ -15,6 +15,7 @@ use sojourn_store::state::{AuthMethod, Entry, Key, SessionMetaRef, State, TokenK
 
 pub use crate::account_changes::invitations::open::RestoredInvitations;
 use crate::account_changes::invitations::open::restore_invitations;
+use crate::authorization::oauth::remove_device_requests;
 use crate::email::outbox::remove_waiting_invitations;
 use crate::local::sealed::replace_token_salt;
 
@@ -86,6 +87,7 @@ impl RestoreOptions {
         // links work once, and the backup does not know which were used after it
         report.invitations = restore_invitations(state)?;
         remove_waiting_invitations(state);
+        remove_device_requests(state);
         generation.users.remove_links()?;
         report.has_new_salt = replace_token_salt(state);
         if !self.keeps_sessions {

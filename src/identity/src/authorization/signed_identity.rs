@@ -17,9 +17,12 @@ use sojourn_base::random;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::User;
 
+use crate::access::MACHINE_PREFIX;
 use crate::authorization::oauth::signing_keys::SigningKeyStore;
 use crate::local::live_config::{ActiveSettings, LiveConfig};
 
+/// The `typ` in the header of each token.
+pub(crate) const TOKEN_TYPE: &str = "at+jwt";
 const LIFETIME_SECS: i64 = 300;
 /// So a service gets tokens that are valid for at least four more minutes.
 const REUSE_MS: Millis = 60_000;
@@ -33,9 +36,10 @@ type ClaimsDigest = [u8; 32];
 pub(crate) struct TokenCache(HashMap<ClaimsDigest, (Bytes, Millis)>);
 
 impl TokenCache {
-    fn get(&self, claims: &ClaimsDigest, now: Millis) -> Option<Bytes> {
+    /// The token and its age.
+    fn get(&self, claims: &ClaimsDigest, now: Millis) -> Option<(Bytes, Millis)> {
         let (token, signed_at) = self.0.get(claims)?;
-        (now - signed_at < REUSE_MS).then(|| token.clone())
+        (now - signed_at < REUSE_MS).then(|| (token.clone(), now - signed_at))
     }
 
     fn insert(&mut self, claims: ClaimsDigest, token: Bytes, now: Millis) {
@@ -66,9 +70,40 @@ impl SignedIdentities {
     pub async fn token_for(&self, user: &User, host: &str, agent: Option<&str>) -> Result<Bytes> {
         let mut claims = identity_claims(&self.config.load(), user, host);
         claims["client_id"] = json!(agent.unwrap_or("sojourn"));
-        let digest = Sha256::digest(claims.to_string()).into();
-        if let Some(token) = self.cache.lock().get(&digest, self.log.now()) {
-            return Ok(token);
+        Ok(self.sign(claims, &[], random_id).await?.0)
+    }
+
+    /// The token about the machine with this name for the service at `host`. It lacks the MAC of the
+    /// machine's own token, so the service cannot use it to pass a proxy.
+    ///
+    /// # Errors
+    /// As for [`token_for`](Self::token_for).
+    pub async fn token_for_machine(&self, name: &str, host: &str) -> Result<Bytes> {
+        let claims = self.machine_claims(name, host);
+        Ok(self.sign(claims, &[], random_id).await?.0)
+    }
+
+    pub(crate) fn machine_claims(&self, name: &str, host: &str) -> Value {
+        json!({
+            "iss": self.config.load().public_url.to_string(),
+            "aud": format!("https://{host}"),
+            "sub": format!("{MACHINE_PREFIX}{name}"),
+            "client_id": name,
+        })
+    }
+
+    /// A token with these claims, and the seconds until it expires. `make_id` gets `exp` and returns
+    /// `jti`. `id_inputs` is all else that it depends on.
+    pub(crate) async fn sign(
+        &self,
+        mut claims: Value,
+        id_inputs: &[u8],
+        make_id: impl FnOnce(i64) -> String,
+    ) -> Result<(Bytes, i64)> {
+        let digest = Sha256::new().chain_update(claims.to_string());
+        let digest = digest.chain_update(id_inputs).finalize().into();
+        if let Some((token, age_ms)) = self.cache.lock().get(&digest, self.log.now()) {
+            return Ok((token, LIFETIME_SECS - age_ms / 1_000));
         }
         let keys = self.signing_keys.load_signing_keys().await?;
         let now = self.log.now();
@@ -76,12 +111,16 @@ impl SignedIdentities {
         let issued_at = self.log.wall_clock().div_euclid(1_000);
         claims["iat"] = json!(issued_at);
         claims["exp"] = json!(issued_at + LIFETIME_SECS);
-        claims["jti"] = json!(random::token::<16>());
-        let signed = tokio::task::spawn_blocking(move || keys.sign("at+jwt", &claims, now)).await;
+        claims["jti"] = json!(make_id(issued_at + LIFETIME_SECS));
+        let signed = tokio::task::spawn_blocking(move || keys.sign(TOKEN_TYPE, &claims, now)).await;
         let token = Bytes::from(signed.map_err(|e| Error::internal("signing an identity", e))??);
         self.cache.lock().insert(digest, token.clone(), now);
-        Ok(token)
+        Ok((token, LIFETIME_SECS))
     }
+}
+
+fn random_id(_expires_at: i64) -> String {
+    random::token::<16>()
 }
 
 /// The claims that do not depend on the time. They tell no more than the identity headers and the

@@ -57,6 +57,7 @@ pub(crate) enum Purpose {
     Ticket,
     HostCookie,
     GuestCookie,
+    DeviceApproval,
 }
 
 /// The content of a valid token.

@@ -59,7 +59,16 @@ impl AppView {
 
     /// Whether access rules apply to it.
     pub fn has_entry(&self) -> bool {
-        !self.hosts.is_empty() || self.has_any(Member::AppCallbacks)
+        !self.hosts.is_empty()
+            || self.has_any(Member::AppCallbacks)
+            || self.is_on(Member::AppDevice)
+    }
+
+    /// Whether a member that is a flag is true.
+    pub fn is_on(&self, member: Member) -> bool {
+        self.settings
+            .get(member.name())
+            .is_some_and(|it| *it == true)
     }
 
     /// Whether a member that is a list has items.
@@ -135,7 +144,11 @@ impl Settings {
         let table = Collection::Apps.of(&change.name);
         let groups = change.groups.clone().map(normalize_groups).transpose()?;
         let secret = random::token::<32>();
-        if change.values.sets(&Member::AppCallbacks.of(&change.name)) {
+        let needs_keys = [Member::AppCallbacks, Member::AppMachine, Member::AppDevice];
+        if needs_keys
+            .iter()
+            .any(|it| change.values.sets(&it.of(&change.name)))
+        {
             // the first app creates them, which takes seconds: the first sign-in must not wait for it
             self.signing_keys.signing_keys().await?;
         }
@@ -199,7 +212,7 @@ impl Settings {
             let app = before.values.read_app(name).ok().flatten();
             let connection = app.ok_or(Error::NotFound("app"))?.connection;
             let digests = match (step, connection.secrets.as_slice()) {
-                (SecretRotation::Begin, [_]) if connection.callbacks.is_empty() => {
+                (SecretRotation::Begin, [_]) if !connection.uses_oauth() => {
                     vec![digest(&secret)]
                 }
                 (SecretRotation::Begin, [previous]) => vec![digest(&secret), hex::encode(previous)],
@@ -282,7 +295,9 @@ pub(super) fn resolve_app_names(
         let Some(app) = find_named_app(target, before) else {
             continue;
         };
-        if !target.is_whole_site() || policy.is_public() || policy.people() != *policy {
+        let is_list_of_groups =
+            !policy.is_public() && !policy.is_clients_only() && policy.people() == *policy;
+        if !target.is_whole_site() || !is_list_of_groups {
             return Err(not_a_host_error(&app));
         }
         groups.insert(

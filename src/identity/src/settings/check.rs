@@ -13,6 +13,7 @@ use sojourn_base::text::text;
 use sojourn_store::state::format;
 
 use super::{Settings, invalid_setting};
+use crate::access::MACHINE_PREFIX;
 use crate::actor::Actor;
 use crate::authorization::apps::check_app_connection;
 use crate::settings_store::{Draft, StoredSettings, is_in_app_record, since_format};
@@ -53,6 +54,7 @@ impl Settings {
                 return Err(invalid_setting(find_field(&problem, &keys), problem));
             }
             check_apps(&config, &keys)?;
+            self.check_new_machines(draft, &keys)?;
             let known = earlier.warnings();
             warnings.extend(
                 config
@@ -71,6 +73,29 @@ impl Settings {
         }
         self.update_trial(actor, before, draft, entered, &keys)?;
         Ok(warnings.iter().map(ToString::to_string).collect())
+    }
+
+    /// Services could not tell a machine from a user whose id is its subject. Earlier versions imported
+    /// such ids.
+    fn check_new_machines(&self, draft: &Draft, keys: &BTreeSet<ValueKey>) -> Result<()> {
+        let is_turned_on = |key: &&ValueKey| {
+            key.member() == Some(Member::AppMachine) && draft.values.contains(key)
+        };
+        for key in keys.iter().filter(is_turned_on) {
+            let subject = format!("{MACHINE_PREFIX}{}", key.name());
+            let user = self.state.generation().users.by_id(&subject);
+            if user
+                .map_err(|e| Error::internal("reading users", e))?
+                .is_some()
+            {
+                let message = format!(
+                    "a user has the id {subject}, by which services would know this machine"
+                );
+                let problem = SettingsProblem::new(message, "give the app another name");
+                return Err(invalid_setting("machine", problem));
+            }
+        }
+        Ok(())
     }
 }
 

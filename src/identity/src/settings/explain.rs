@@ -1,4 +1,4 @@
-//! Explain: whether a person may open a URL or enter an app, and why, by the code that decides real requests.
+//! Explain: whether a person or a machine may open a URL or enter an app, and why, by the code that decides real requests.
 
 use std::net::IpAddr;
 
@@ -15,6 +15,7 @@ use super::access_step::AccessStep;
 use super::apps::find_named_app;
 use super::explain_conditions::{Circumstances, describe_proxy_address, list_condition_steps};
 use super::explain_credentials::AskedCredential;
+use super::explain_machines::check_machine;
 use super::views::RuleView;
 use crate::User;
 use crate::access::impact::rule_on_app;
@@ -37,6 +38,9 @@ pub struct AccessQuestion {
     /// What the user sends; `None`: the cookie of a session.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub with: Option<AskedCredential>,
+    /// The name of a machine, in place of `user`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub client: Option<String>,
 }
 
 /// Whether a person may open something, and why.
@@ -78,14 +82,24 @@ pub enum AccessReason {
     RuleNeedsSecondFactor,
     /// The user could open it in a browser, but not with the credential that the question names.
     CredentialRefused,
+    /// The rules name the machine.
+    Machine,
+    MachineNotNamed,
+    /// A rule has `clients_only`, and the question is about a person.
+    ClientsOnly,
 }
 
 impl Settings {
     /// # Errors
-    /// `NotFound` for an unknown user; `Invalid` if the question names neither a URL nor an app that people
+    /// `NotFound` for an unknown user or machine; `Invalid` if the question names neither a URL nor an app that people
     /// can enter; `Unavailable` if the leader cannot be reached.
     pub async fn check_access(&self, question: &AccessQuestion) -> Result<AccessCheck> {
         let values = self.load_shown_values().await?;
+        if let Some(name) = &question.client {
+            let app = values.read_app(name).ok().flatten();
+            app.filter(|app| app.connection.machine)
+                .ok_or(Error::NotFound("machine"))?;
+        }
         let user = match &question.user {
             Some(login) => Some(self.users.require_account(login.trim()).await?.user.clone()),
             None => None,
@@ -105,6 +119,7 @@ impl Settings {
             request,
             ruling,
             clients,
+            allows_device,
         } = find_asked(question, &url, &method, &values, rules)?;
         // such sessions are not signed in anywhere
         let signed_in = user
@@ -126,6 +141,10 @@ impl Settings {
             Some(request) => rules.decide(request, &subject.into()),
             None => ruling.decide(&subject),
         };
+        if let Some(name) = &question.client {
+            let decision = decide(Subject::machine(name, known.from));
+            return Ok(check_machine(name, decision, &ruling, known.from, proxy));
+        }
         let session = best_session(signed_in, known, self.log.now());
         let decision = decide(question.with.map_or(session, |it| it.replace(session)));
         let reason = match (decision, decide(session)) {
@@ -143,6 +162,7 @@ impl Settings {
         {
             steps.extend(list_condition_steps(&options, known));
         }
+        steps.extend(allows_device.then(describe_device_flow));
         let mut message = describe(reason, &ruling, user.as_deref());
         if let Some(with) = question
             .with
@@ -170,6 +190,12 @@ impl Settings {
     }
 }
 
+fn describe_device_flow() -> AccessStep {
+    let detail =
+        "the same rules decide, and their networks apply to both the browser and the device";
+    AccessStep::new(true, "it allows the device flow", detail)
+}
+
 /// A user who has just signed in with all that their account has.
 fn best_session(user: Option<&User>, known: Circumstances, now: Millis) -> Subject<'_> {
     let methods = match known.has_second_factor {
@@ -192,6 +218,8 @@ struct Asked<'a> {
     ruling: Ruling<'a>,
     /// The names of the clients on the host of a URL.
     clients: Vec<String>,
+    /// Whether it is an app with the device flow.
+    allows_device: bool,
 }
 
 /// The URL that a browser requests if this is typed into it.
@@ -223,11 +251,20 @@ fn find_asked<'a>(
             message: "A credential belongs to a user, and opens a URL. Name both.".into(),
         });
     }
+    if question.client.is_some() && (app.is_some() || question.user.is_some()) {
+        return Err(Error::Invalid {
+            field: "client",
+            message:
+                "A machine opens a URL, and acts for no user. Name only the machine and a URL."
+                    .into(),
+        });
+    }
     if let Some(app) = app {
         return Ok(Asked {
             request: None,
             ruling: rule_on_app(rules, &app).ok_or_else(invalid)?,
             clients: Vec::new(),
+            allows_device: app.connection.device,
         });
     }
     let (host, _) = split_web_uri(url).ok_or_else(invalid)?;
@@ -245,6 +282,7 @@ fn find_asked<'a>(
         },
         request: request.ok(),
         clients: clients.map(|app| app.name).collect(),
+        allows_device: false,
     })
 }
 
@@ -273,6 +311,11 @@ fn find_reason(
         (AccessDecision::Forbidden, _) if ruling.lacks_rule_for_path() => {
             AccessReason::NoRuleForPath
         }
+        (AccessDecision::Forbidden | AccessDecision::SignInRequired | AccessDecision::Waits, _)
+            if ruling.rules().any(|rule| rule.policy.is_clients_only()) =>
+        {
+            AccessReason::ClientsOnly
+        }
         (AccessDecision::Forbidden | AccessDecision::NotCovered, _) => AccessReason::NotMember,
         (AccessDecision::OutsideNetworks, _) if from.is_some() => AccessReason::OutsideNetworks,
         (AccessDecision::OutsideNetworks, _) => AccessReason::AddressUnknown,
@@ -290,7 +333,7 @@ fn find_reason(
     }
 }
 
-fn describe(reason: AccessReason, ruling: &Ruling<'_>, user: Option<&User>) -> String {
+pub(super) fn describe(reason: AccessReason, ruling: &Ruling<'_>, user: Option<&User>) -> String {
     let audience = ruling.audience().to_view();
     let who = user.map_or("", |user| &user.email);
     let groups = user
@@ -300,7 +343,10 @@ fn describe(reason: AccessReason, ruling: &Ruling<'_>, user: Option<&User>) -> S
     match reason {
         AccessReason::Public => "it is public".to_owned(),
         AccessReason::NoRule => "no rule applies, so it is open to every approved user".to_owned(),
-        AccessReason::ApprovedUser | AccessReason::CredentialRefused => {
+        AccessReason::ApprovedUser
+        | AccessReason::CredentialRefused
+        | AccessReason::Machine
+        | AccessReason::ClientsOnly => {
             format!("it is open to {audience}")
         }
         AccessReason::Member | AccessReason::NotMember => {
@@ -314,6 +360,9 @@ fn describe(reason: AccessReason, ruling: &Ruling<'_>, user: Option<&User>) -> S
         AccessReason::NotApproved => format!("the account of {who} waits for approval"),
         AccessReason::NoRuleForPath => {
             "rules name this host, but none matches this path and method".to_owned()
+        }
+        AccessReason::MachineNotNamed => {
+            "a machine passes only where the deciding rule names it in clients".to_owned()
         }
         AccessReason::PublicNetwork => "this address needs no sign-in".to_owned(),
         AccessReason::OutsideNetworks => {
@@ -352,7 +401,14 @@ fn list_steps(
         steps.push(describe_account(user, lacks_factor));
     }
     steps.push(describe_match(reason, ruling));
-    if audience.is_nobody() {
+    if reason == AccessReason::ClientsOnly {
+        steps.push(AccessStep::new(
+            false,
+            "it is closed to people",
+            "the rule has clients_only",
+        ));
+    }
+    if audience.has_no_people() {
         return steps;
     }
     if audience.public {
@@ -401,7 +457,7 @@ fn describe_account(user: Option<&User>, lacks_factor: bool) -> AccessStep {
     }
 }
 
-fn describe_match(reason: AccessReason, ruling: &Ruling<'_>) -> AccessStep {
+pub(super) fn describe_match(reason: AccessReason, ruling: &Ruling<'_>) -> AccessStep {
     if reason == AccessReason::Ambiguous {
         let detail = "services could read its path or method in different ways";
         return AccessStep::new(false, "the request is ambiguous", detail);

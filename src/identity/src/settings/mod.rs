@@ -32,6 +32,7 @@ mod check;
 mod explain;
 mod explain_conditions;
 mod explain_credentials;
+mod explain_machines;
 mod groups;
 mod last_start;
 mod ldap_preview;
@@ -305,7 +306,8 @@ fn check_no_app_came_later(
         return Ok(());
     }
     for app in before.values.to_apps() {
-        let places = [Member::AppUrl, Member::AppCallbacks].map(|it| it.of(&app.name));
+        let places =
+            [Member::AppUrl, Member::AppCallbacks, Member::AppDevice].map(|it| it.of(&app.name));
         let is_later = places
             .iter()
             .any(|it| before.record.changed_at(it) > revision && !undo.contains(it));

@@ -97,8 +97,11 @@ pub struct RuleView {
     pub door: String,
     /// Whether requests pass without a sign-in.
     pub public: bool,
-    /// A user must be in one of these; empty: every approved user may pass.
+    /// A user must be in one of these; empty: every approved user may pass, unless `clients_only` is set.
     pub groups: Vec<String>,
+    /// Whether no person may pass. Missing if it is false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub clients_only: bool,
     /// Missing if there are none.
     #[serde(default, skip_serializing_if = "OptionsView::is_empty")]
     pub options: OptionsView,
@@ -121,6 +124,7 @@ impl RuleView {
             public: rule.policy.is_public(),
             groups: rule.policy.groups().map(str::to_owned).collect(),
             options: OptionsView::from(&rule.policy.options()),
+            clients_only: rule.policy.is_clients_only(),
             sign: rule.policy.signs,
         }
     }

@@ -29,7 +29,7 @@ pub fn is_in_app_record(key: &ValueKey) -> bool {
 pub fn read_record(record: &AppRecord, values: &mut SettingValues) {
     let mut set = |member: Member, value: Option<Json>| values.set(&member.of(&record.name), value);
     let client = record.oauth.as_deref().cloned().unwrap_or_default();
-    let uses_openid = !client.redirect_uris.is_empty();
+    let uses_openid = client.signs_people_in();
     let prefixes = record.prefixes.iter().filter(|_| record.has_redis_access());
     let secrets = if record.has_redis_access() {
         std::slice::from_ref(&record.digest)
@@ -53,6 +53,8 @@ pub fn read_record(record: &AppRecord, values: &mut SettingValues) {
         Some((secrets.is_empty() && !client.is_native).into()),
     );
     set(Member::AppNative, Some(client.is_native.into()));
+    set(Member::AppMachine, Some(client.is_machine.into()));
+    set(Member::AppDevice, Some(client.allows_device.into()));
     set(
         Member::AppMayReadTokens,
         Some(client.may_read_tokens.into()),
@@ -76,8 +78,7 @@ pub fn read_record(record: &AppRecord, values: &mut SettingValues) {
 /// The record of a checked app; `None` if only a proxy speaks for it.
 pub fn to_record(app: &AppConfig, created_at: Millis) -> Option<AppRecord> {
     let connection = Some(&app.connection).filter(|it| it.is_direct())?;
-    let uses_openid = !connection.callbacks.is_empty();
-    let (password, secrets) = if uses_openid {
+    let (password, secrets) = if connection.uses_oauth() {
         (None, connection.secrets.clone())
     } else {
         (connection.secrets.first().copied(), Vec::new())
@@ -93,8 +94,10 @@ pub fn to_record(app: &AppConfig, created_at: Millis) -> Option<AppRecord> {
             .unwrap_or_else(usual_pages),
         is_native: connection.native,
         may_read_tokens: connection.may_read_tokens,
-        gets_usernames: uses_openid && connection.gets_usernames,
+        gets_usernames: connection.signs_people_in() && connection.gets_usernames,
         always_gets_groups: connection.always_gets_groups,
+        is_machine: connection.machine,
+        allows_device: connection.device,
     };
     Some(AppRecord {
         name: app.name.clone(),

@@ -242,6 +242,7 @@ pub(crate) fn since_format(key: &ValueKey, values: &SettingValues) -> u32 {
             format::LANGUAGES
         }
         (ValueKey::Member(Member::AppUpstream, _), Some(_)) => format::UPSTREAMS,
+        (ValueKey::Member(Member::AppMachine | Member::AppDevice, _), Some(_)) => format::MACHINES,
         (
             ValueKey::Setting(
                 Setting::AcmeAcceptTerms | Setting::AcmeEmail | Setting::AcmeDirectory,

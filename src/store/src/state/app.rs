@@ -54,6 +54,21 @@ pub struct OauthClient {
     pub gets_usernames: bool,
     /// Whether it receives the groups also without the scope `groups`.
     pub always_gets_groups: bool,
+    /// Whether it gets tokens for itself (client credentials).
+    pub is_machine: bool,
+    /// Whether people can sign in to it by the device flow.
+    pub allows_device: bool,
+}
+
+impl OauthClient {
+    pub fn signs_people_in(&self) -> bool {
+        !self.redirect_uris.is_empty() || self.allows_device
+    }
+
+    /// Whether it can get tokens. An app of the Redis port that only reads those of providers cannot.
+    pub fn gets_tokens(&self) -> bool {
+        self.signs_people_in() || self.is_machine
+    }
 }
 
 impl AppRecord {
@@ -106,7 +121,7 @@ mod tests {
             oauth: Some(Framed(client)),
             ..record
         };
-        let client = format!("012a01017501{}000000010000", "02".repeat(32));
+        let client = format!("012c01017501{}0000000100000000", "02".repeat(32));
         assert_eq!(hex::encode(&record.encode()), older + &client);
         assert_eq!(AppRecord::decode(&record.encode()), Some(record));
     }

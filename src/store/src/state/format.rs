@@ -81,6 +81,8 @@ pub const MEMBER_AUTHORS: u32 = 10;
 pub const DROPPED_EVENTS: u32 = 10;
 /// Apps have an upstream. An older node would show Sojourn's own pages on their hosts.
 pub const UPSTREAMS: u32 = 10;
+/// Apps can be machines, which access rules name, and can use the device flow.
+pub const MACHINES: u32 = 10;
 /// The settings name an ACME certificate authority. The log contains its account and certificates.
 pub const CERTIFICATES: u32 = 10;
 /// The settings name an LDAP directory. The log contains what syncs with it change, and their events.

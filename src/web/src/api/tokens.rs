@@ -10,7 +10,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use sojourn_base::clock::format_rfc3339;
 use sojourn_base::error::{Error, Result};
-use sojourn_identity::{AccessTokenRequest, IntrospectionResult, IssuedToken, TokenDetails};
+use sojourn_identity::{
+    AccessTokenRequest, IntrospectionResult, IssuedToken, MachineClaims, TokenDetails, TokenHolder,
+};
 use utoipa::ToSchema;
 
 use super::PROOF_NEEDED;
@@ -82,8 +84,8 @@ pub async fn end(context: &WebContext, request: &Request) -> Result<HttpResponse
     Ok(response::no_content())
 }
 
-/// Whether a personal access token, an app's access token or the value of a session cookie is
-/// valid, and whose it is (RFC 7662). For apps, which send their name and their password or client
+/// Whether a personal access token, the access token of an app or a machine, or the value of a session
+/// cookie is valid, and whose it is (RFC 7662). For apps, which send their name and their password or client
 /// secret.
 #[utoipa::path(post, path = "/oauth/introspect", tag = "token", operation_id = "introspect", security(("app" = [])),
     request_body(content = IntrospectBody, content_type = "application/x-www-form-urlencoded"),
@@ -110,7 +112,12 @@ pub async fn introspect(context: &WebContext, request: &Request) -> Result<HttpR
             Err(Error::BadRequest("The field `token` is missing.".into()))
         }
         result => match result? {
-            Some(result) => response::json(StatusCode::OK, &describe_token(&result)),
+            Some(TokenHolder::User(result)) => {
+                response::json(StatusCode::OK, &describe_token(&result))
+            }
+            Some(TokenHolder::Machine(claims)) => {
+                response::json(StatusCode::OK, &IntrospectedBody::of_machine(&claims))
+            }
             None => response::json(StatusCode::OK, &IntrospectedBody::INACTIVE),
         },
     }
@@ -213,7 +220,7 @@ impl<'a> IssuedTokenBody<'a> {
 /// A token that an app received.
 #[derive(ToSchema)]
 pub struct IntrospectBody {
-    /// A personal access token, the access token of an app, or the value of the session cookie.
+    /// A personal access token, the access token of an app or a machine, or the value of the session cookie.
     pub token: String,
     /// Optional and ignored.
     pub token_type_hint: Option<String>,
@@ -224,12 +231,18 @@ pub struct IntrospectBody {
 #[derive(Default, Serialize, ToSchema)]
 pub struct IntrospectedBody<'a> {
     pub active: bool,
-    /// The id of the user.
+    /// The id of the user, or `client:NAME` for a machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sub: Option<&'a str>,
-    /// The app that got an access token by OpenID Connect.
+    /// The app that got an access token by OpenID Connect, or the machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_id: Option<&'a str>,
+    /// For a machine: `https://HOST`. A service must check that this is its own host.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub aud: Option<&'a str>,
+    /// For a machine: the issuer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub iss: Option<&'a str>,
     /// `preferred_username` if the response has this claim; otherwise as `email`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub username: Option<&'a str>,
@@ -272,6 +285,8 @@ impl<'a> IntrospectedBody<'a> {
         active: false,
         sub: None,
         client_id: None,
+        aud: None,
+        iss: None,
         username: None,
         email: None,
         unverified_email: None,
@@ -282,6 +297,20 @@ impl<'a> IntrospectedBody<'a> {
         iat: None,
         token_type: None,
     };
+
+    fn of_machine(claims: &'a MachineClaims) -> Self {
+        Self {
+            active: true,
+            sub: Some(&claims.sub),
+            client_id: Some(claims.name()),
+            aud: Some(&claims.aud),
+            iss: Some(&claims.iss),
+            exp: Some(claims.exp),
+            iat: Some(claims.iat),
+            token_type: Some("Bearer"),
+            ..Self::INACTIVE
+        }
+    }
 
     pub fn of(result: &'a IntrospectionResult) -> Self {
         let AccountStatusBody {

@@ -24,6 +24,12 @@ pub(super) fn allows(query: &str, user: &User) -> bool {
     })
 }
 
+/// A machine has no groups and no email address, so any list refuses it.
+pub(super) fn allows_machines(query: &str) -> bool {
+    let lists = ["allowed_groups", "allowed_emails", "allowed_email_domains"];
+    lists.iter().all(|name| list_allows(query, name, |_| false))
+}
+
 /// Whether the list with this name is empty or has an entry that matches.
 ///
 /// Unlike our own forms, the query may repeat a name. Some proxies also pass on the query of the

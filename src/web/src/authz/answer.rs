@@ -2,11 +2,11 @@
 //!
 //! A response that allows access has all identity headers, empty if there is no value. A proxy that
 //! copies them thus overwrites those that the client sent. Programs cannot sign in, so the holder of a
-//! key or of an agent's token is never redirected.
+//! key or of the token of an agent or a machine is never redirected.
 
 use std::sync::Arc;
 
-use hyper::{StatusCode, header};
+use hyper::{HeaderMap, StatusCode, header};
 use sojourn_base::error::Result;
 use sojourn_identity::access::AccessDecision;
 use sojourn_identity::{Event, User};
@@ -36,8 +36,8 @@ pub(super) async fn write(check: &Check<'_>, verdict: &Verdict) -> Result<HttpRe
     let Verdict { sender, decision } = verdict;
     let refuse = |status, detail| Ok(ProblemDetails::new(status, detail).to_json());
     match (*decision, sender) {
-        (AccessDecision::Pass, _) => allow_user(check, sender).await,
-        (AccessDecision::PassAnonymous, _) => Ok(allow(check, None)),
+        (AccessDecision::Pass, _) => allow_sender(check, sender).await,
+        (AccessDecision::PassAnonymous, _) => Ok(allow_anonymously(check)),
         (AccessDecision::Ambiguous(part), _) => Ok(refuse_ambiguous(context, request, part.into())),
         (_, Sender::Key(None)) => refuse(
             StatusCode::UNAUTHORIZED,
@@ -47,10 +47,18 @@ pub(super) async fn write(check: &Check<'_>, verdict: &Verdict) -> Result<HttpRe
             StatusCode::FORBIDDEN,
             "The key was made for another host, path or method, or the access rules refuse it.",
         ),
-        (AccessDecision::NotCovered, Sender::Agent(_)) => Ok(refuse_agent_token()),
+        (AccessDecision::NotCovered, Sender::Agent(_) | Sender::Machine(_)) => Ok(refuse_token()),
         (_, Sender::Agent(_)) => refuse(
             StatusCode::FORBIDDEN,
             "The access rules refuse this user, or their agents.",
+        ),
+        (AccessDecision::OutsideNetworks, Sender::Machine(_)) => refuse(
+            StatusCode::FORBIDDEN,
+            "The access rules refuse this machine from this network.",
+        ),
+        (_, Sender::Machine(_)) => refuse(
+            StatusCode::FORBIDDEN,
+            "The access rules refuse this machine for this path and method.",
         ),
         (AccessDecision::SignInRequired, _) => referral::refer(check, Missing::SignIn),
         (AccessDecision::ProofRequired, _) => {
@@ -68,42 +76,52 @@ pub(super) async fn write(check: &Check<'_>, verdict: &Verdict) -> Result<HttpRe
     }
 }
 
-async fn allow_user(check: &Check<'_>, sender: &Sender) -> Result<HttpResponse> {
+async fn allow_sender(check: &Check<'_>, sender: &Sender) -> Result<HttpResponse> {
     let (context, host) = (check.context, check.host());
-    let mut response = allow(check, sender.user());
+    let mut response = allow(check);
+    insert_identity(check, sender, response.headers_mut());
     if let Some(user) = sender.user()
-        && context.identity.access.signs(host)
+        && let Some(groups) = context.identity.access.choose_groups(host, user)
     {
-        let agent = match sender {
-            Sender::Agent(agent) => agent.as_ref().map(|it| it.client_id.as_str()),
-            Sender::Person(_) | Sender::Key(_) | Sender::Guest(_) => None,
-        };
-        let signed = signed_identity::add_token(context, &mut response, user, host, agent);
-        Box::pin(signed).await?;
+        identity_headers::replace_groups(response.headers_mut(), &groups);
+    }
+    if context.identity.access.signs(host) {
+        Box::pin(signed_identity::add_token(
+            context,
+            &mut response,
+            sender,
+            host,
+        ))
+        .await?;
     }
     Ok(response)
 }
 
-fn allow(check: &Check<'_>, user: Option<&Arc<User>>) -> HttpResponse {
-    let Check {
-        context, dialect, ..
-    } = *check;
-    let mut response = response::empty(if dialect == ProxyDialect::OAuth2 {
-        StatusCode::ACCEPTED
-    } else {
-        StatusCode::OK
-    });
-    let headers = &context.settings.identity_headers;
-    headers.insert(response.headers_mut(), user, dialect);
-    if let Some(user) = user
-        && let Some(groups) = context.identity.access.choose_groups(check.host(), user)
-    {
-        identity_headers::replace_groups(response.headers_mut(), &groups);
-    }
+fn allow_anonymously(check: &Check<'_>) -> HttpResponse {
+    let mut response = allow(check);
+    let headers = &check.context.settings.identity_headers;
+    headers.insert(response.headers_mut(), None, check.dialect);
     response
 }
 
-fn refuse_agent_token() -> HttpResponse {
+fn allow(check: &Check<'_>) -> HttpResponse {
+    response::empty(if check.dialect == ProxyDialect::OAuth2 {
+        StatusCode::ACCEPTED
+    } else {
+        StatusCode::OK
+    })
+}
+
+/// Adds the identity headers of the sender, with all groups.
+pub(super) fn insert_identity(check: &Check<'_>, sender: &Sender, headers: &mut HeaderMap) {
+    let identity_headers = &check.context.settings.identity_headers;
+    match sender.machine() {
+        Some(machine) => identity_headers.insert_machine(headers, &machine.sub, check.dialect),
+        None => identity_headers.insert(headers, sender.user(), check.dialect),
+    }
+}
+
+fn refuse_token() -> HttpResponse {
     let detail = "The token is invalid, revoked or expired, or it is for another resource.";
     let mut response = ProblemDetails::new(StatusCode::UNAUTHORIZED, detail).to_json();
     let headers = response.headers_mut();

@@ -116,8 +116,7 @@ impl ProxiedRequest {
             return Ok(verdict.passes());
         }
         let mut headers = HeaderMap::new();
-        let identity_headers = &context.settings.identity_headers;
-        identity_headers.insert(&mut headers, verdict.sender.user(), check.dialect);
+        answer::insert_identity(&check, &verdict.sender, &mut headers);
         Ok(verdict.decision == AccessDecision::Pass && admitted.is_confirmed_by(&headers))
     }
 

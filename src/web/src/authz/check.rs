@@ -23,8 +23,8 @@ pub(super) struct Check<'a> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Occasion {
     Request,
-    /// The response is still open. The session is not extended, and `max_age` applies to the time of the
-    /// request.
+    /// The response is still open. The session is not extended, and `max_age` and the expiry of a
+    /// machine's token apply to the time of the request.
     Recheck {
         asked_at: Millis,
     },
@@ -40,6 +40,14 @@ impl Check<'_> {
     pub fn return_url(&self) -> String {
         let referer = self.request.header(header::REFERER);
         self.original.return_url(referer, &self.context.settings)
+    }
+
+    /// When the request arrived, in cluster time.
+    pub fn asked_at(&self) -> Millis {
+        match self.occasion {
+            Occasion::Request => self.context.identity.now(),
+            Occasion::Recheck { asked_at } => asked_at,
+        }
     }
 
     pub fn address_for_rules(&self) -> Option<IpAddr> {

@@ -1,14 +1,14 @@
 //! Credentials: finds out who sends a request to a service, and what their credential was made for.
 //!
-//! An agent's token, a key and an access token each take precedence over cookies, even if they are
-//! invalid. Nothing is decided here.
+//! The token of a machine or an agent, a key and an access token each take precedence over cookies, even
+//! if they are invalid. Nothing is decided here.
 
 use std::sync::Arc;
 
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::access::{Credential, Fit, ServiceRequest};
 use sojourn_identity::keys::ValidKey;
-use sojourn_identity::{Proof, Scopes, User, ValidAgent};
+use sojourn_identity::{MachineClaims, MachineToken, Proof, Scopes, User, ValidAgent};
 
 use super::check::{Check, Occasion};
 use super::{other_domains, secrets};
@@ -23,12 +23,14 @@ pub(super) enum Sender {
     Guest(Box<ValidKey>),
     /// `None` if the token is invalid.
     Agent(Option<Box<ValidAgent>>),
+    /// `None` if the token is invalid.
+    Machine(Option<Arc<MachineClaims>>),
 }
 
 /// Somebody with cookies, with an access token, or with nothing.
 pub(super) struct Person {
     pub user: Option<Arc<User>>,
-    credential: Credential,
+    credential: Credential<'static>,
     authentication: Option<Proof>,
 }
 
@@ -39,23 +41,31 @@ impl Sender {
             Self::Person(person) => person.user.as_ref(),
             Self::Key(Some(key)) | Self::Guest(key) => Some(&key.maker),
             Self::Agent(Some(agent)) => Some(&agent.user),
-            Self::Key(None) | Self::Agent(None) => None,
+            Self::Key(None) | Self::Agent(None) | Self::Machine(_) => None,
         }
     }
 
-    pub fn credential(&self) -> Credential {
+    pub fn machine(&self) -> Option<&MachineClaims> {
+        match self {
+            Self::Machine(machine) => machine.as_deref(),
+            Self::Person(_) | Self::Key(_) | Self::Guest(_) | Self::Agent(_) => None,
+        }
+    }
+
+    pub fn credential(&self) -> Credential<'_> {
         match self {
             Self::Person(person) => person.credential,
             Self::Key(Some(key)) | Self::Guest(key) => key.credential,
             Self::Agent(Some(agent)) => agent.credential,
-            Self::Key(None) | Self::Agent(None) => Credential::None,
+            Self::Machine(Some(machine)) => Credential::Client(machine.name()),
+            Self::Key(None) | Self::Agent(None) | Self::Machine(None) => Credential::None,
         }
     }
 
     pub fn authentication(&self) -> Option<Proof> {
         match self {
             Self::Person(person) => person.authentication,
-            Self::Key(_) | Self::Guest(_) | Self::Agent(_) => None,
+            Self::Key(_) | Self::Guest(_) | Self::Agent(_) | Self::Machine(_) => None,
         }
     }
 
@@ -64,9 +74,10 @@ impl Sender {
             Self::Person(_) => Fit::Covered,
             Self::Key(Some(key)) | Self::Guest(key) => key.fit(request),
             Self::Agent(Some(agent)) => agent.fit(request),
+            Self::Machine(Some(machine)) => machine.fit(request),
             Self::Key(None) => Fit::SameService,
-            // only a 401 makes an agent fetch a new token
-            Self::Agent(None) => Fit::OtherService,
+            // only a 401 makes a program fetch a new token
+            Self::Agent(None) | Self::Machine(None) => Fit::OtherService,
         }
     }
 }
@@ -81,7 +92,9 @@ pub(super) async fn identify(check: &Check<'_>) -> Result<Sender> {
         context, request, ..
     } = *check;
     // boxed, so that requests with cookies do not pay for their size
-    if secrets::has_agent_token(request) {
+    if let Some(token) = secrets::find_machine_token(context, request) {
+        Box::pin(identify_machine(check, token)).await
+    } else if secrets::has_agent_token(request) {
         Box::pin(identify_agent(context, request)).await
     } else if secrets::has_key(request) {
         Box::pin(identify_key(context, request)).await
@@ -91,12 +104,17 @@ pub(super) async fn identify(check: &Check<'_>) -> Result<Sender> {
     }
 }
 
+/// A response may outlast the five minutes of the token that asked for it.
+async fn identify_machine(check: &Check<'_>, token: MachineToken<'_>) -> Result<Sender> {
+    check_is_only_credential(check.request)?;
+    let machines = &check.context.identity.machines;
+    let machine = machines.verify(token, check.asked_at()).await?;
+    Ok(Sender::Machine(machine))
+}
+
 /// An agent's token is valid only as a bearer token.
 async fn identify_agent(context: &WebContext, request: &Request) -> Result<Sender> {
-    let values = secrets::list_header_values(request).filter(|it| !it.is_empty());
-    if values.count() > 1 {
-        return Err(several_credentials());
-    }
+    check_is_only_credential(request)?;
     let token = authenticate::read_token(request).unwrap_or_default();
     let agent = context.identity.agents.find_agent(token).await?;
     Ok(Sender::Agent(agent.map(Box::new)))
@@ -109,6 +127,14 @@ async fn identify_key(context: &WebContext, request: &Request) -> Result<Sender>
     };
     let key = context.identity.keys.find_key(secret).await?;
     Ok(Sender::Key(key.map(Box::new)))
+}
+
+fn check_is_only_credential(request: &Request) -> Result<()> {
+    let values = secrets::list_header_values(request).filter(|it| !it.is_empty());
+    if values.count() > 1 {
+        return Err(several_credentials());
+    }
+    Ok(())
 }
 
 fn several_credentials() -> Error {

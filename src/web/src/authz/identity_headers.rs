@@ -85,6 +85,22 @@ impl IdentityHeaders {
         }
     }
 
+    /// Adds the identity headers of a machine: its subject, and empty ones for the rest.
+    pub(super) fn insert_machine(
+        &self,
+        headers: &mut HeaderMap,
+        subject: &str,
+        dialect: ProxyDialect,
+    ) {
+        self.insert(headers, None, dialect);
+        let value = take_line(&mut Bytes::copy_from_slice(subject.as_bytes()));
+        for [name, ..] in [HEADER_NAMES, OAUTH2_HEADER_NAMES] {
+            if let Some(user) = headers.get_mut(name) {
+                *user = value.clone();
+            }
+        }
+    }
+
     /// Whether services know people by their user names.
     pub fn uses_usernames(&self) -> bool {
         self.remote_user == RemoteUser::Username

@@ -187,7 +187,7 @@ async fn check_access(
     };
     let mut response = answer_check(&check).await?;
     if response.status().is_success() {
-        secrets::copy_authorization(request, &mut response);
+        secrets::copy_authorization(context, request, &mut response);
     }
     Ok(response)
 }

@@ -1,11 +1,11 @@
 //! Verdict: puts a request and its sender to the access decision, and records what came of it.
 
 use sojourn_base::error::Result;
-use sojourn_identity::Event;
 use sojourn_identity::access::{AccessDecision, Caller, Subject};
 use sojourn_identity::activity::Way;
+use sojourn_identity::{Event, MachineCall};
 
-use super::check::{Check, Occasion};
+use super::check::Check;
 use super::credentials::Sender;
 use super::dialect::ProxyDialect;
 use super::{allowed_users, guest_cookies};
@@ -39,14 +39,11 @@ impl Verdict {
                 credential: sender.credential(),
                 authentication: sender.authentication(),
                 address: check.address_for_rules(),
-                now: match check.occasion {
-                    Occasion::Request => identity.now(),
-                    Occasion::Recheck { asked_at } => asked_at,
-                },
+                now: check.asked_at(),
             },
             fit: sender.fit(asked),
             is_excluded: check.dialect == ProxyDialect::OAuth2
-                && user.is_some_and(|user| !allowed_users::allows(&check.request.query, user)),
+                && is_excluded(&check.request.query, &sender),
         };
         let decision = identity.access.decide(asked, &caller);
         Self { sender, decision }
@@ -85,7 +82,10 @@ impl Verdict {
                 | AccessDecision::ProofRequired,
                 _,
             )
-            | (AccessDecision::NotCovered, Sender::Key(None) | Sender::Agent(_)) => {}
+            | (
+                AccessDecision::NotCovered,
+                Sender::Key(None) | Sender::Agent(_) | Sender::Machine(None),
+            ) => {}
             (
                 AccessDecision::Waits
                 | AccessDecision::OutsideNetworks
@@ -108,15 +108,31 @@ impl Verdict {
                 identity.keys.note_use(key, address)
             }
             (Sender::Agent(Some(agent)), _) => identity.agents.note_use(agent, host, address),
-            (Sender::Person(_) | Sender::Key(None) | Sender::Agent(None), _) => {}
+            // the audit log has the token of a machine
+            (
+                Sender::Person(_) | Sender::Key(None) | Sender::Agent(None) | Sender::Machine(_),
+                _,
+            ) => {}
         }
     }
 
     fn report_refusal(&self, check: &Check<'_>) {
+        let security_log = &check.context.identity.security_log;
         let token = match &self.sender {
+            Sender::Machine(Some(machine)) => {
+                let call = MachineCall {
+                    client_id: machine.name(),
+                    host: check.host(),
+                    address: check.request.client_address,
+                };
+                return security_log
+                    .report_limited(Event::MachineDenied(call, self.decision), "proxy");
+            }
             Sender::Key(Some(key)) | Sender::Guest(key) => Some(key.id()),
             Sender::Agent(Some(agent)) => Some(agent.handle.as_str()),
-            Sender::Person(_) | Sender::Key(None) | Sender::Agent(None) => None,
+            Sender::Person(_) | Sender::Key(None) | Sender::Agent(None) | Sender::Machine(None) => {
+                None
+            }
         };
         let event = Event::ForwardAuthDenied {
             user: self.sender.user().map(|user| user.id.as_str()),
@@ -125,7 +141,14 @@ impl Verdict {
             address: check.request.client_address,
             token,
         };
-        let security_log = &check.context.identity.security_log;
         security_log.report_limited(event, "proxy");
+    }
+}
+
+/// Whether the query of a request to `/oauth2/auth` refuses the sender.
+fn is_excluded(query: &str, sender: &Sender) -> bool {
+    match sender.user() {
+        Some(user) => !allowed_users::allows(query, user),
+        None => sender.machine().is_some() && !allowed_users::allows_machines(query),
     }
 }

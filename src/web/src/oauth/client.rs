@@ -9,7 +9,7 @@ use hyper::header::{self, HeaderValue};
 use serde::Serialize;
 use serde_json::{Map, Value};
 use sojourn_base::error::{Error, Result};
-use sojourn_identity::{Client, ClientRequest, OauthError};
+use sojourn_identity::{Client, ClientRequest, DEVICE_GRANT_TYPE, MACHINE_GRANT_TYPE, OauthError};
 use utoipa::ToSchema;
 
 use super::request_url::parse_parameters;
@@ -49,34 +49,64 @@ fn metadata_response(metadata: &Value) -> Result<HttpResponse> {
     ))
 }
 
-/// Exchanges an authorization code or a refresh token for new tokens.
+/// Exchanges an authorization code, a device code, a refresh token or the secret of a machine for new tokens.
 #[utoipa::path(post, path = "/oauth/token", tag = "openid", operation_id = "exchangeToken", security(("app" = []), ()),
     request_body(content = TokenRequestBody, content_type = "application/x-www-form-urlencoded"),
     responses(
         (status = 200, description = "the tokens", body = TokensBody),
-        (status = 400, description = "the request, the code or the refresh token is invalid", body = OauthErrorBody),
+        (status = 400, description = "the request, the code, the refresh token or the resource is invalid, or the user has not allowed the device yet", body = OauthErrorBody),
         (status = 401, description = "the client ID or the secret is wrong", body = OauthErrorBody),
         (status = 429, description = "too many wrong secrets", body = OauthErrorBody),
     ))]
 pub async fn exchange_token(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let oauth = &context.identity.oauth;
     let tokens = async {
-        context
-            .identity
-            .oauth
-            .exchange_token(AppCall::read(context, request)?.as_request())
-            .await
-    };
-    match tokens.await {
-        Ok(tokens) => {
-            let mut response = response::json(StatusCode::OK, &tokens)?;
-            // RFC 6749, section 5.1, demands it beside `Cache-Control`
-            response
-                .headers_mut()
-                .insert(header::PRAGMA, HeaderValue::from_static("no-cache"));
-            Ok(response)
+        let mut call = AppCall::read(context, request)?;
+        if call.has_grant_type(MACHINE_GRANT_TYPE) {
+            call.add_resource_of_url(request)?;
+            return secret_response(&oauth.issue_machine_token(call.as_request()).await?);
         }
-        Err(error) => Ok(error_response(error, "/oauth/token")),
-    }
+        if call.has_grant_type(DEVICE_GRANT_TYPE) {
+            let poll = context
+                .identity
+                .device_flow
+                .redeem_device_code(call.as_request());
+            return secret_response(&Box::pin(poll).await?);
+        }
+        secret_response(&oauth.exchange_token(call.as_request()).await?)
+    };
+    Ok(tokens
+        .await
+        .unwrap_or_else(|error| error_response(error, "/oauth/token")))
+}
+
+/// Begins the sign-in of a program without a browser (RFC 8628). The app needs `device`.
+#[utoipa::path(post, path = "/oauth/device", tag = "openid", operation_id = "authorizeDevice", security(("app" = []), ()),
+    request_body(content = DeviceRequestBody, content_type = "application/x-www-form-urlencoded"),
+    responses(
+        (status = 200, description = "the codes", body = DeviceCodesBody),
+        (status = 400, description = "the app may not use the device flow", body = OauthErrorBody),
+        (status = 401, description = "the client ID or the secret is wrong", body = OauthErrorBody),
+        (status = 429, description = "too many open requests, or too many wrong secrets", body = OauthErrorBody),
+    ))]
+pub async fn authorize_device(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let flow = &context.identity.device_flow;
+    let address = request.address_for_rules(&context.settings.trusted_proxies);
+    let codes = async {
+        let call = AppCall::read(context, request)?;
+        secret_response(&flow.authorize_device(call.as_request(), address).await?)
+    };
+    Ok(codes
+        .await
+        .unwrap_or_else(|error| error_response(error, "/oauth/device")))
+}
+
+fn secret_response(body: &impl Serialize) -> Result<HttpResponse, OauthError> {
+    let mut response = response::json(StatusCode::OK, body)?;
+    // RFC 6749, section 5.1, demands it beside `Cache-Control`
+    let headers = response.headers_mut();
+    headers.insert(header::PRAGMA, HeaderValue::from_static("no-cache"));
+    Ok(response)
 }
 
 /// Revokes the access that a token gives. An unknown token is not an error.
@@ -119,6 +149,20 @@ impl AppCall {
             fields,
             client: request.client(&context.settings),
         })
+    }
+
+    fn has_grant_type(&self, grant_type: &str) -> bool {
+        let mut fields = self.fields.iter();
+        fields.any(|(name, value)| name == "grant_type" && value == grant_type)
+    }
+
+    /// Many libraries cannot send further fields, but all of them take a token URL.
+    fn add_resource_of_url(&mut self, request: &Request) -> Result<(), OauthError> {
+        let query = parse_parameters(request.query.as_bytes()).map_err(invalid_request)?;
+        let fields = query.into_fields().into_iter();
+        self.fields
+            .extend(fields.filter(|(name, _)| name == "resource"));
+        Ok(())
     }
 
     fn as_request(&self) -> ClientRequest<'_> {
@@ -240,7 +284,7 @@ pub struct OauthErrorBody<'a> {
 /// `client_id` and `client_secret`.
 #[derive(ToSchema)]
 pub struct TokenRequestBody {
-    /// `authorization_code` or `refresh_token`.
+    /// `authorization_code`, `refresh_token`, `client_credentials` or `urn:ietf:params:oauth:grant-type:device_code`.
     pub grant_type: String,
     /// The authorization code.
     pub code: Option<String>,
@@ -249,8 +293,13 @@ pub struct TokenRequestBody {
     /// The secret behind the code challenge (PKCE).
     pub code_verifier: Option<String>,
     pub refresh_token: Option<String>,
-    /// For an AI agent: the resource of the authorization request (RFC 8707).
+    /// From `/oauth/device`.
+    pub device_code: Option<String>,
+    /// For an AI agent: the resource of the authorization request (RFC 8707). For a machine: the URL of the
+    /// service, unless the rules name the machine on only one host. A machine can also send it in the query.
     pub resource: Option<String>,
+    /// For a machine: the same as `resource`.
+    pub audience: Option<String>,
     pub client_id: Option<String>,
     #[schema(format = Password)]
     pub client_secret: Option<String>,
@@ -259,17 +308,43 @@ pub struct TokenRequestBody {
 /// The tokens of an app.
 #[derive(ToSchema)]
 pub struct TokensBody {
-    /// For `/oauth/userinfo` only. That of an AI agent is only for its resource.
+    /// For `/oauth/userinfo` only. That of an AI agent or a machine is only for its resource.
     pub access_token: String,
     /// Always `Bearer`.
     pub token_type: String,
     /// Lifetime of the access token in seconds.
     pub expires_in: i64,
-    pub refresh_token: String,
+    /// A machine gets none.
+    pub refresh_token: Option<String>,
     /// Who has signed in, as a signed JSON Web Token. Only with the scope `openid`.
     pub id_token: Option<String>,
+    /// The scopes, separated by spaces. A machine has none.
+    pub scope: Option<String>,
+}
+
+/// What a device sends. An app with a secret authenticates as for tokens.
+#[derive(ToSchema)]
+pub struct DeviceRequestBody {
+    pub client_id: Option<String>,
+    #[schema(format = Password)]
+    pub client_secret: Option<String>,
     /// The scopes, separated by spaces.
-    pub scope: String,
+    pub scope: Option<String>,
+}
+
+/// The codes of a device.
+#[derive(ToSchema)]
+pub struct DeviceCodesBody {
+    /// The device polls `/oauth/token` with it.
+    pub device_code: String,
+    /// The user types it at `verification_uri`.
+    #[schema(example = "BCDF-GHJK")]
+    pub user_code: String,
+    pub verification_uri: String,
+    /// Lifetime of both codes in seconds.
+    pub expires_in: i64,
+    /// Seconds to wait between two polls.
+    pub interval: i64,
 }
 
 /// The token to revoke.

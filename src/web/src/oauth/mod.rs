@@ -5,6 +5,7 @@
 //! returns to the app with a code. `client` has the endpoints that apps call themselves. `logout`
 //! signs people out for an app. `restart` leads from an email to an app. `well_known` has further
 //! discovery URLs. AI agents also use `agents`, and people see `agent_pages` about them.
+//! `device` has the pages on which people allow a program without a browser.
 //!
 //! If the app or its redirect URI is unknown, people see a page: nothing may redirect to a URL that
 //! is not registered. The endpoints for apps ignore cookies, so that scripts of all origins may
@@ -15,6 +16,7 @@ pub mod agents;
 pub(crate) mod authorize;
 pub mod client;
 pub(crate) mod departure;
+pub(crate) mod device;
 pub(crate) mod logout;
 pub(crate) mod request_url;
 pub(crate) mod restart;
@@ -25,6 +27,7 @@ use serde::Serialize;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_base::text::{Text, text};
+use sojourn_identity::DEVICE_PATH;
 
 use super::layout::templates_in;
 use super::server::response;
@@ -49,6 +52,10 @@ pub(super) fn routes() -> Vec<Route> {
         POST "/consent" => authorize::answer_consent(anyone);
         GET LOGOUT_PATH => logout::log_out(anyone);
         GET RESTART_PATH => restart::restart(anyone);
+        GET DEVICE_PATH => device::show_code_form(owner);
+        POST DEVICE_PATH => device::enter_code(owner) from DEVICE_PATH;
+        GET device::APPROVAL_PATH => device::ask(owner);
+        POST device::APPROVAL_PATH => device::answer(owner) from DEVICE_PATH;
     };
     routes.extend([
         from_any_site(AUTHORIZE_PATH, handler!(authorize::forward_form)),
@@ -79,6 +86,7 @@ pub(super) fn routes() -> Vec<Route> {
         .for_all_origins(),
         get("/oauth/jwks", handler!(client::signing_keys)),
         post("/oauth/token", handler!(client::exchange_token)),
+        post("/oauth/device", handler!(client::authorize_device)),
         get("/oauth/userinfo", handler!(client::userinfo)),
         post("/oauth/userinfo", handler!(client::userinfo_by_form)),
         post("/oauth/revoke", handler!(client::revoke_token)),
@@ -86,8 +94,7 @@ pub(super) fn routes() -> Vec<Route> {
     routes
 }
 
-pub(super) const TEMPLATES: &[(&str, &str)] =
-    templates_in!["oauth": "consent.html", "agent-consent.html", "form_post.html", "message.html"];
+pub(super) const TEMPLATES: &[(&str, &str)] = templates_in!["oauth": "consent.html", "agent-consent.html", "device-code.html", "device-consent.html", "form_post.html", "message.html"];
 
 /// Redirects to `path` with these fields as its query. Browsers send no cookies with a form of
 /// another site, but they do with the request that follows.

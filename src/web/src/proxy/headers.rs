@@ -61,7 +61,7 @@ pub(super) fn for_upstream(
     }
     let options = list_connection_options(sent);
     for (name, value) in sent {
-        if may_pass(name, value) && !options.contains(name) {
+        if may_pass(name, value, settings) && !options.contains(name) {
             headers.append(name, value.clone());
         }
     }
@@ -79,12 +79,12 @@ pub(super) fn for_upstream(
 }
 
 /// Whether a client's header is copied as it is.
-fn may_pass(name: &HeaderName, value: &HeaderValue) -> bool {
+fn may_pass(name: &HeaderName, value: &HeaderValue, settings: &WebSettings) -> bool {
     if name == header::HOST || name == header::COOKIE {
         return false;
     }
     if name == header::AUTHORIZATION {
-        return !has_own_token(value);
+        return !has_own_token(value, settings);
     }
     if name == header::CONTENT_LENGTH {
         return true;

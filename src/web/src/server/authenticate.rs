@@ -202,7 +202,7 @@ pub async fn verify_token(
 
 /// The credentials of an `Authorization: Bearer` header. Schemes ignore case (RFC 9110, section
 /// 11.1).
-fn strip_bearer(value: &[u8]) -> Option<&[u8]> {
+pub(crate) fn strip_bearer(value: &[u8]) -> Option<&[u8]> {
     let (scheme, rest) = value.split_at_checked(BEARER.len())?;
     let is_bearer = scheme.eq_ignore_ascii_case(BEARER) && rest.first() == Some(&b' ');
     is_bearer.then(|| rest.trim_ascii())

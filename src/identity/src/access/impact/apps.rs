@@ -1,7 +1,7 @@
 //! Apps: who may enter an app, and how that differs between two moments.
 //!
-//! People enter an OIDC client at its callbacks, and any other app at its URL. Behind a proxy, it also has
-//! the pages that rules name.
+//! People enter an OIDC client at its callbacks and by the device flow, and any other app at its URL. Behind
+//! a proxy, it also has the pages that rules name.
 
 use std::collections::BTreeSet;
 
@@ -10,17 +10,20 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
 use super::Snapshot;
-use super::comparison::{Comparison, OTHER_METHOD};
-use crate::access::{AccessRules, AccessTarget, Audience, Ruling, is_on_device, split_web_uri};
+use super::comparison::Comparison;
+use crate::access::clients::DEVICE_CALLBACK;
+use crate::access::{
+    AccessRules, AccessTarget, Audience, OTHER_METHOD, Ruling, is_on_device, split_web_uri,
+};
 
 /// An app, and the rules by which it is judged.
 pub(super) type Judged<'a> = (&'a AppConfig, &'a Snapshot<'a>);
 
-fn entries(app: &AppConfig) -> &[String] {
-    match app.connection.callbacks.as_slice() {
-        [] if !app.url.is_empty() => std::slice::from_ref(&app.url),
-        callbacks => callbacks,
-    }
+fn entries(app: &AppConfig) -> Vec<&str> {
+    let callbacks = app.connection.callbacks.iter().map(String::as_str);
+    let device = app.connection.device.then_some(DEVICE_CALLBACK);
+    let url = Some(app.url.as_str()).filter(|url| !url.is_empty() && !app.is_client());
+    callbacks.chain(device).chain(url).collect()
 }
 
 fn rule_on_entry<'r>(rules: &'r AccessRules, app: &AppConfig, entry: &str) -> Ruling<'r> {
@@ -32,13 +35,16 @@ fn rule_on_entry<'r>(rules: &'r AccessRules, app: &AppConfig, entry: &str) -> Ru
 
 /// The ruling for who may enter an app at all its entries. `None` if it has none.
 pub fn rule_on_app<'r>(rules: &'r AccessRules, app: &AppConfig) -> Option<Ruling<'r>> {
-    let rulings = entries(app).iter().map(|it| rule_on_entry(rules, app, it));
-    (!entries(app).is_empty()).then(|| rulings.collect())
+    let entries = entries(app);
+    let rulings = entries.iter().map(|it| rule_on_entry(rules, app, it));
+    (!entries.is_empty()).then(|| rulings.collect())
 }
 
 /// The audience at each entry of an app.
 pub(super) fn audiences(rules: &AccessRules, app: &AppConfig) -> Vec<Audience> {
-    let rulings = entries(app).iter().map(|it| rule_on_entry(rules, app, it));
+    let rulings = entries(app)
+        .into_iter()
+        .map(|it| rule_on_entry(rules, app, it));
     rulings.map(|ruling| ruling.audience()).collect()
 }
 
@@ -57,23 +63,22 @@ pub fn find_groups(rules: &AccessRules, app: &AppConfig) -> Option<Vec<String>> 
 
 /// An app that had no entry has not moved: nobody could enter it.
 pub(super) fn has_moved(earlier: &AppConfig, app: &AppConfig) -> bool {
-    let is_same =
-        earlier.url == app.url && earlier.connection.callbacks == app.connection.callbacks;
+    let is_same = earlier.url == app.url
+        && earlier.connection.callbacks == app.connection.callbacks
+        && earlier.connection.device == app.connection.device;
     !is_same && !entries(earlier).is_empty()
 }
 
 /// The earlier entries whose place this one takes. A test site that is open to all must not stand for the
 /// real one, so if in doubt there are several, and all of them restrict it.
-fn predecessors<'a>(entry: &String, earlier: &'a [String], now: &[String]) -> Vec<&'a String> {
-    let host = |url| split_web_uri(url).map(|(host, _)| host.to_owned());
-    let candidates: [Vec<&String>; 4] = [
-        earlier.iter().filter(|it| *it == entry).collect(),
-        earlier.iter().filter(|it| !now.contains(it)).collect(),
-        earlier
-            .iter()
-            .filter(|it| host(it) == host(entry))
-            .collect(),
-        earlier.iter().collect(),
+fn predecessors<'a>(entry: &str, earlier: &[&'a str], now: &[&str]) -> Vec<&'a str> {
+    let host = |url: &str| split_web_uri(url).map(|(host, _)| host.to_owned());
+    let earlier = || earlier.iter().copied();
+    let candidates: [Vec<&str>; 4] = [
+        earlier().filter(|it| *it == entry).collect(),
+        earlier().filter(|it| !now.contains(it)).collect(),
+        earlier().filter(|it| host(it) == host(entry)).collect(),
+        earlier().collect(),
     ];
     let found = candidates.into_iter().find(|urls| !urls.is_empty());
     found.unwrap_or_default()
@@ -85,10 +90,10 @@ pub(super) fn compare_entries<'a>(
     (earlier, before): (Option<&AppConfig>, &AccessRules),
     (app, after): (&AppConfig, &'a AccessRules),
 ) -> Vec<Comparison<'a>> {
-    let compare = |entry: &String| {
+    let compare = |entry: &str| {
         let before = match earlier {
             Some(earlier) => {
-                let urls = predecessors(entry, entries(earlier), entries(app)).into_iter();
+                let urls = predecessors(entry, &entries(earlier), &entries(app)).into_iter();
                 let rulings = urls.map(|url| rule_on_entry(before, earlier, url));
                 rulings.collect::<Ruling<'_>>().audience()
             }
@@ -100,7 +105,7 @@ pub(super) fn compare_entries<'a>(
             after: rule_on_entry(after, app, entry),
         })
     };
-    entries(app).iter().filter_map(compare).collect()
+    entries(app).into_iter().filter_map(compare).collect()
 }
 
 /// Where the pages of an app begin. A client may stand behind a proxy, too.

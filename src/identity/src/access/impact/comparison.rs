@@ -9,13 +9,13 @@ use utoipa::ToSchema;
 
 use crate::access::audience::{Audience, AudienceView};
 use crate::access::ruling::Ruling;
-use crate::access::{AccessRules, AccessTarget};
-
-/// Stands for the methods that no rule names.
-pub(super) const OTHER_METHOD: &str = "";
+use crate::access::{AccessRules, AccessTarget, OTHER_METHOD};
 
 /// Begins the target of a change that is about a callback of agents.
 pub(super) const AGENT_PREFIX: &str = "agent:";
+
+/// Begins the target of a change that is about the device flow of an app.
+pub(super) const DEVICE_PREFIX: &str = "device:";
 
 /// Begins the target of a change that is about the upstream of an app.
 pub(super) const UPSTREAM_PREFIX: &str = "upstream:";
@@ -27,8 +27,8 @@ pub(super) const DIRECTORY_PREFIX: &str = "directory:";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AccessChange {
     /// As the key of a rule names it, `app:NAME` for the entry to an app, `agent:URL` for a callback of AI agents,
-    /// `upstream:URL` for a server behind the built-in proxy, `directory:NAME PLACE` for what the users of a
-    /// directory can open, or `directory:NAME` for its removal.
+    /// `device:NAME` for the device flow of an app, `upstream:URL` for a server behind the built-in proxy,
+    /// `directory:NAME PLACE` for what the users of a directory can open, or `directory:NAME` for its removal.
     #[schema(example = "POST wiki.example.com/admin")]
     pub target: String,
     /// Whether somebody can pass who could not.
@@ -43,6 +43,11 @@ impl AccessChange {
     /// The name of the app, if this is about its entry.
     pub fn app(&self) -> Option<&str> {
         self.target.strip_prefix("app:")
+    }
+
+    /// The name of the app, if this is about its device flow.
+    pub fn device_app(&self) -> Option<&str> {
+        self.target.strip_prefix(DEVICE_PREFIX)
     }
 
     /// The URL, if this is about an upstream. A method may precede it.
@@ -84,6 +89,18 @@ impl fmt::Display for AccessChange {
                     "the accounts of the directory {name} become local ones without a password, and nothing disables those who leave"
                 ),
             };
+        }
+        if let Some(name) = self.device_app() {
+            let can = if self.opens {
+                "can now"
+            } else {
+                "can no longer"
+            };
+            return write!(
+                f,
+                "{} {can} sign in to the app {name} by the device flow",
+                self.after
+            );
         }
         match (self.app(), self.upstream()) {
             (Some(name), _) => write!(f, "the app {name}")?,

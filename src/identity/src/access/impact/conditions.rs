@@ -8,11 +8,10 @@ use std::collections::BTreeSet;
 
 use sojourn_base::config::{AccessRule, Policy, RuleOptions, SettingValues, Target};
 
-use super::comparison::OTHER_METHOD;
-use crate::access::{AccessRules, AccessTarget, common_networks};
+use crate::access::{AccessRules, AccessTarget, OTHER_METHOD, common_networks};
 
 /// The options with which a shorthand writes the rule for this target. Like a public rule,
-/// `public_networks` never spreads to a new one.
+/// `public_networks` and `clients` never spread to a new one.
 pub(super) fn options_to_keep(target: &Target, values: &SettingValues) -> RuleOptions {
     if let Some(existing) = values.policy_at(target) {
         return existing.options();
@@ -48,6 +47,7 @@ pub(super) fn options_to_keep(target: &Target, values: &SettingValues) -> RuleOp
     });
     RuleOptions {
         public_networks: Vec::new(),
+        clients: Vec::new(),
         ..strictest.unwrap_or_default()
     }
 }
@@ -70,10 +70,10 @@ pub(super) fn with_conditions_of(options: RuleOptions, others: &RuleOptions) -> 
     }
 }
 
-/// The copy of a wildcard's restriction below a rule for `people`. If it names no groups, it is only about
+/// The copy of a wildcard's restriction below a rule for `people`. If it is for all users, it is only about
 /// its conditions, and must not open the path to everybody else.
 pub fn copy_restriction(restriction: &Policy, people: &Policy) -> Policy {
-    let has_groups = restriction.groups().next().is_some();
-    let named = if has_groups { restriction } else { people };
+    let limits_people = restriction.groups().next().is_some() || restriction.is_clients_only();
+    let named = if limits_people { restriction } else { people };
     named.people().with_options(&restriction.options())
 }

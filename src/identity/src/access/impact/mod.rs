@@ -13,12 +13,14 @@
 //! requests: `apps` compares who may enter each app, and `report` who may open each host and path. So a
 //! rule that is proposed wrongly causes a refusal, not an open service. `agents` adds the callbacks of AI
 //! agents to the report, `upstreams` the servers behind the built-in proxy, and `directory` the users from LDAP.
+//! `machines` checks whom rules name in `clients`, and reports the device flow.
 
 mod agents;
 mod apps;
 mod comparison;
 mod conditions;
 mod directory;
+mod machines;
 mod report;
 mod shorthand;
 #[cfg(test)]
@@ -116,6 +118,7 @@ fn assess_rules(
         .filter(|it| after.policy_at(it).is_some())
         .collect();
     drop_rules_without_client(after, &apps, &written)?;
+    machines::check_named(after, &apps)?;
     let literal = after.clone();
     let mut expansion = Expansion::new(&before, &apps, &written, after, has_app_rules);
     expansion.expand()?;
@@ -139,13 +142,23 @@ fn assess_rules(
     let changed = list_rules(&keys).chain(list_rules(&added)).collect();
     let mut report = report::compare(&before, &after, &changed);
     report.changes.extend(upstreams::compare(&before, &after));
+    report
+        .changes
+        .extend(machines::compare_device_flows(&before, &after));
     Ok(report)
 }
 
 fn affects_access(key: &ValueKey) -> bool {
     let of_app = matches!(
         key.member(),
-        Some(Member::AppUrl | Member::AppUpstream | Member::AppCallbacks | Member::AppGroups)
+        Some(
+            Member::AppUrl
+                | Member::AppUpstream
+                | Member::AppCallbacks
+                | Member::AppGroups
+                | Member::AppMachine
+                | Member::AppDevice
+        )
     );
     of_app || matches!(key, ValueKey::Rule(_))
 }

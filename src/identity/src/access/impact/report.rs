@@ -8,9 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sojourn_base::config::{Policy, RuleOptions, Site, Target};
 
-use super::comparison::{Comparison, OTHER_METHOD};
+use super::comparison::Comparison;
 use super::{AccessReport, Snapshot, apps};
-use crate::access::{AccessTarget, Audience};
+use crate::access::{AccessTarget, Audience, OTHER_METHOD};
 
 /// Hosts or apps that one warning names.
 const NAMED_MAX: usize = 10;

@@ -321,7 +321,7 @@ pub fn stated_policy(app: &AppConfig, values: &SettingValues) -> Option<Policy> 
         [permits] => permits
             .clone()
             .map(Policy::of_permits)
-            .filter(|it| !it.is_public()),
+            .filter(|it| !it.is_public() && !it.is_clients_only()),
         _ => None,
     }
 }

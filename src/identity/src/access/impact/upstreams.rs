@@ -9,9 +9,9 @@ use sojourn_base::config::{AppConfig, Origin, ProxyRoute, Site, is_at_or_below};
 use sojourn_base::error::{Error, Result};
 
 use super::Snapshot;
-use super::comparison::{AccessChange, OTHER_METHOD, UPSTREAM_PREFIX};
+use super::comparison::{AccessChange, UPSTREAM_PREFIX};
 use super::conditions::with_conditions_of;
-use crate::access::{AccessTarget, Audience};
+use crate::access::{AccessTarget, Audience, OTHER_METHOD};
 
 /// Who may send a method to a path at the host of an app, if that is more people than before.
 struct Gain<'a> {

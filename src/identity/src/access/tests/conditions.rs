@@ -1,4 +1,4 @@
-//! Conditions, keys and guest passes: who passes, and that comparing audiences misses no gain.
+//! Conditions, keys, guest passes and machines: who passes, and that comparing audiences misses no gain.
 
 use proptest::sample::subsequence;
 use sojourn_base::config::{Demand, Network, RuleOptions};
@@ -7,13 +7,14 @@ use sojourn_store::state::{AuthMethods, Proof};
 use super::*;
 
 const NOW: i64 = 10_000_000;
+const MACHINES: [&str; 2] = ["billing", "shop"];
 const NETWORKS: [&str; 3] = ["10.0.0.0/8", "10.1.0.0/16", "192.0.2.0/24"];
 
 fn options(table: serde_json::Value) -> RuleOptions {
     RuleOptions::read(table.as_object().expect("read the table")).expect("read the options")
 }
 
-fn subject<'a>(user: Option<&'a User>, credential: Credential, from: &str) -> Subject<'a> {
+fn subject<'a>(user: Option<&'a User>, credential: Credential<'a>, from: &str) -> Subject<'a> {
     Subject {
         user,
         credential,
@@ -112,6 +113,8 @@ fn policy() -> impl Strategy<Value = Policy> {
         ages,
         networks(),
         networks(),
+        subsequence(MACHINES.to_vec(), 0..=2),
+        prop::bool::weighted(0.2),
     );
     let closed = parts.prop_map(
         |(
@@ -120,18 +123,26 @@ fn policy() -> impl Strategy<Value = Policy> {
             max_age_secs,
             networks,
             public_networks,
+            clients,
+            is_clients_only,
         )| {
             let demand = Demand {
                 second_factor,
                 max_age_secs,
             };
-            Policy::for_groups(groups).with_options(&RuleOptions {
+            let people = if is_clients_only {
+                Policy::clients_only()
+            } else {
+                Policy::for_groups(groups)
+            };
+            people.with_options(&RuleOptions {
                 demand,
                 networks,
                 public_networks,
                 keys,
                 passes,
                 agents,
+                clients: clients.into_iter().map(str::to_owned).collect(),
             })
         },
     );
@@ -172,6 +183,12 @@ fn list_answers(ruling: &Ruling<'_>) -> Vec<bool> {
             }
         }
     }
+    for name in MACHINES {
+        for from in ["", "10.0.0.1", "10.1.0.1", "192.0.2.1"] {
+            let decision = ruling.decide(&Subject::machine(name, from.parse().ok()));
+            answers.push(decision <= AccessDecision::PassAnonymous);
+        }
+    }
     answers
 }
 
@@ -188,6 +205,30 @@ proptest! {
             prop_assert!(!gains || after.audience().exceeds(&before.audience()), "{path}");
             prop_assert!(!after.audience().exceeds(&after.audience()));
         }
+    }
+
+    #[test]
+    fn machine_passes_only_rules_that_name_it(policies in [policy(), policy()], from in prop::sample::select(vec!["", "10.1.0.1"])) {
+        let [root, admin] = policies;
+        let rules = rules_of(&[("/", root), ("/admin", admin)]);
+        let machine = Subject::machine("billing", from.parse().ok());
+        for path in ["/", "/admin", "/ADMIN", "/admin.json"] {
+            let ruling = rules.rule_on(&target(path));
+            let is_named = |rule: &AccessRule| rule.policy.clients().any(|it| it == "billing");
+            match ruling.decide(&machine) {
+                AccessDecision::Pass => {
+                    prop_assert!(ruling.rules().all(is_named), "{path}");
+                    prop_assert!(rules.admits_machine_at("billing", "a.example.com"));
+                }
+                AccessDecision::PassAnonymous => {
+                    let is_open = |rule: &AccessRule| is_named(rule) || rule.policy.admits(&Who::Anyone);
+                    prop_assert!(ruling.rules().all(is_open), "{path}");
+                }
+                _ => {}
+            }
+        }
+        let elsewhere = AccessTarget::parse("b.example.com", "/", Some("GET")).expect("parse the request");
+        prop_assert_eq!(rules.rule_on(&elsewhere).decide(&machine), AccessDecision::Forbidden);
     }
 
     #[test]

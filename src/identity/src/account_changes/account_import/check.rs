@@ -8,6 +8,7 @@ use sojourn_base::error::Error;
 use sojourn_store::state::{Expiry, LanguageEdit, UserEdit};
 
 use super::{AccountImport, ImportOptions, ImportRow};
+use crate::access::MACHINE_PREFIX;
 use crate::email::invitation_epoch::is_epoch_owner;
 use crate::local::uuid_v7::new_uuid;
 use crate::users::email_address::normalize_email;
@@ -118,6 +119,11 @@ fn check_id(id: &str) -> Result<(), String> {
         return Err(
             "`id` must not be `token`, nor begin with `token:` or `invitation:`".to_owned(),
         );
+    }
+    if id.starts_with(MACHINE_PREFIX) {
+        return Err(format!(
+            "`id` must not begin with `{MACHINE_PREFIX}`, by which services know machines"
+        ));
     }
     Ok(())
 }

@@ -192,7 +192,7 @@ fn names_of_app(typed: &str, apps: &[AppConfig]) -> Vec<String> {
     );
     for app in apps {
         let is_named = app.name.eq_ignore_ascii_case(typed);
-        if is_named && !app.is_client() {
+        if is_named && app.connection.callbacks.is_empty() {
             names.extend(app.hosts());
         }
         if is_named || app.hosts().contains(&host) {

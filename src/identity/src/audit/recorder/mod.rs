@@ -159,8 +159,8 @@ impl Recorder {
         }
     }
 
-    /// Queues and logs the use of a key or an agent, if it is its first one today. Its id takes the
-    /// place of the person in `visits`, so that their own visit is recorded too.
+    /// Queues and logs the use of a key, an agent or a machine, if it is its first one today. Its id
+    /// takes the place of the person in `visits`, so that their own visit is recorded too.
     pub(crate) fn note_first_use(&self, id: &str, host: &str, event: Event<'_>) {
         let now = self.date();
         if self.visits.read().is_known(id, host, now) || !self.is_on() {
@@ -335,9 +335,12 @@ fn with_prepared(op: Op, event: Option<ActivityEvent>) -> Op {
     }
 }
 
-/// The id of the person, the key or the agent whose visit an event records.
+/// The id of the person, the key, the agent or the machine whose visit an event records.
 fn find_visitor(event: &ActivityEvent) -> Option<&str> {
-    if matches!(event.action, Action::KeyUsed | Action::AgentUsed) {
+    if matches!(
+        event.action,
+        Action::KeyUsed | Action::AgentUsed | Action::MachineTokenIssued
+    ) {
         let key = Detail::find(&event.details, DetailKey::Token)?;
         return Some(&key.after);
     }

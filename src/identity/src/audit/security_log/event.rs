@@ -48,6 +48,14 @@ pub struct AgentGrant<'a> {
     pub host: &'a str,
 }
 
+/// A machine, and the host that it wants to reach.
+#[derive(Clone, Copy)]
+pub struct MachineCall<'a> {
+    pub client_id: &'a str,
+    pub host: &'a str,
+    pub address: IpAddr,
+}
+
 #[derive(Clone, Copy)]
 #[must_use = "log it, or submit it with its change"]
 pub enum Event<'a> {
@@ -68,6 +76,8 @@ pub enum Event<'a> {
         app: &'a str,
         address: IpAddr,
     },
+    /// The first token of a day that a machine gets for a host.
+    MachineTokenIssued(MachineCall<'a>),
     /// With the name of the app.
     RedisAuthenticated(Option<&'a str>, SocketAddr),
 
@@ -136,6 +146,15 @@ pub enum Event<'a> {
     AgentRevoked(AgentGrant<'a>, Actor<'a>),
     /// The first request of a day that an agent's token has opened.
     AgentUsed(AgentGrant<'a>, IpAddr),
+    /// The user has allowed a device to sign in, or has refused that.
+    DeviceAnswered {
+        user: UserId<'a>,
+        app: &'a str,
+        is_allowed: bool,
+        /// The browser's.
+        address: IpAddr,
+        device_address: IpAddr,
+    },
     AppDisconnected {
         user: UserId<'a>,
         app: &'a str,
@@ -290,6 +309,10 @@ pub enum Event<'a> {
         /// The id of the key or the agent that asked for the user.
         token: Option<&'a str>,
     },
+    /// A machine has asked for a token that the rules do not give it.
+    MachineTokenRefused(MachineCall<'a>),
+    /// Forward auth has refused a valid token.
+    MachineDenied(MachineCall<'a>, AccessDecision),
     AmbiguousRequestRefused(&'a Text, IpAddr),
     RequestForbidden {
         user: Option<UserId<'a>>,

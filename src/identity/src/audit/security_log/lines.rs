@@ -3,7 +3,7 @@
 use sojourn_base::clock::format_rfc3339;
 use sojourn_store::state::{Factor, UserChange};
 
-use super::event::{AccountChange, AgentGrant, Event};
+use super::event::{AccountChange, AgentGrant, Event, MachineCall};
 use crate::access::impact::AccessChange;
 use crate::authentication::factors::factor_type::FactorType;
 use crate::settings_store::record::SettingsRevision;
@@ -42,6 +42,8 @@ impl Event<'_> {
             Self::Reauthenticated(user, address) => info!(user, %address, "a user proved again who they are"),
             Self::ReauthenticatedByEmail(user, address) => info!(user, %address, "a user proved by mail who they are"),
             Self::SignedInToApp { user, app, address } => info!(user, app, %address, "a user signed in to an app"),
+            Self::MachineTokenIssued(MachineCall { client_id, host, address }) =>
+                info!(client_id, host, %address, "a machine got a token"),
             Self::RedisAuthenticated(app, address) =>
                 info!(app, %address, left_out, "a client authenticated at the Redis port"),
 
@@ -78,6 +80,8 @@ impl Event<'_> {
                 info!(user, token = handle, host, admin = actor.admin().map(|it| &it.id), "an agent was revoked"),
             Self::AgentUsed(AgentGrant { user, handle, host, .. }, address) =>
                 info!(user, token = handle, host, %address, "an agent used a service"),
+            Self::DeviceAnswered { user, app, is_allowed, address, device_address } =>
+                info!(user, app, is_allowed, %address, %device_address, "a user answered the request of a device"),
             Self::AppDisconnected { user, app } => info!(user, app, "a user disconnected an app"),
             Self::SessionRevoked { user, handle } => info!(user, session = handle, "a session of a user was ended"),
             Self::SessionsRevoked { user, count } => info!(user, count, "sessions of a user were ended"),
@@ -143,6 +147,10 @@ impl Event<'_> {
             Self::AppDenied { user, app, access, .. } => info!(user, app, ?access, left_out, "a user was denied an app"),
             Self::ForwardAuthDenied { user, host, verdict, address, .. } =>
                 info!(user, host, ?verdict, %address, left_out, "the proxy check refused a request"),
+            Self::MachineTokenRefused(MachineCall { client_id, host, address }) =>
+                info!(client_id, host, %address, left_out, "a machine was refused a token"),
+            Self::MachineDenied(MachineCall { client_id, host, address }, verdict) =>
+                info!(client_id, host, ?verdict, %address, left_out, "the proxy check refused a machine"),
             Self::AmbiguousRequestRefused(why, address) =>
                 warn!(%why, %address, left_out, "an ambiguous request to a service was refused"),
             Self::RequestForbidden { user, method, route, address } =>

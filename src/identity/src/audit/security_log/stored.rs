@@ -9,8 +9,8 @@ use sojourn_base::clock::format_rfc3339;
 use sojourn_store::state::activity::{Action, ActivityEvent, Detail, DetailKey, Way};
 use sojourn_store::state::{AuthMethods, Factor, PersonalAccessToken, TokenKind};
 
-use super::event::{AccountChange, AgentGrant, Event};
-use crate::access::{AccessDecision, AppAccess};
+use super::event::{AccountChange, AgentGrant, Event, MachineCall};
+use crate::access::{AccessDecision, AppAccess, MACHINE_PREFIX};
 use crate::account_changes::administration::action::AdminAction;
 use crate::actor::Actor;
 use crate::authentication::factors::factor_type::FactorType;
@@ -94,6 +94,11 @@ impl Event<'_> {
                 by_owner_or_admin(actor, [Action::AccountAgentRevoked, Action::AgentRevoked]).about_agent(grant),
             Self::AgentUsed(grant, address) =>
                 own(Action::AgentUsed, grant.user).about_agent(grant).at_app(grant.host, Way::Proxy).from(address),
+            Self::MachineTokenIssued(call) =>
+                of_machine(Action::MachineTokenIssued, call, Way::Oidc).with(DetailKey::Token, format!("{MACHINE_PREFIX}{}", call.client_id)),
+            Self::DeviceAnswered { user, app, is_allowed, address, device_address } =>
+                own(if is_allowed { Action::AccountDeviceAllowed } else { Action::AccountDeviceDenied }, user)
+                    .at_app(app, Way::Own).from(address).with(DetailKey::DeviceAddress, device_address),
             Self::AppDisconnected { user, app } => own(Action::AccountAppDisconnected, user).at_app(app, Way::Own),
             Self::SessionRevoked { user, handle } => own(Action::AccountSessionsRevoked, user).with(DetailKey::Session, handle),
             Self::SessionsRevoked { user, .. } => own(Action::AccountSessionsRevoked, user),
@@ -144,6 +149,10 @@ impl Event<'_> {
             Self::ForwardAuthDenied { user, host, verdict, address, token } =>
                 refused(user?, name_refusal(verdict)).at_app(host, Way::Proxy).from(address)
                     .with(DetailKey::Token, token.unwrap_or_default()),
+            Self::MachineTokenRefused(call) => of_machine(Action::Refused, call, Way::Oidc).with(DetailKey::Reason, NOT_ALLOWED),
+            Self::MachineDenied(call, AccessDecision::NotCovered) =>
+                of_machine(Action::Refused, call, Way::Proxy).with(DetailKey::Reason, "the token is for another host"),
+            Self::MachineDenied(call, verdict) => of_machine(Action::Refused, call, Way::Proxy).with(DetailKey::Reason, name_refusal(verdict)),
             Self::RequestForbidden { user, method, route, address } =>
                 refused(user?, "no permission").from(address).with(DetailKey::Request, format!("{method} {route}")),
 
@@ -279,6 +288,13 @@ fn by_directory(action: Action, provider: &str) -> Entry {
 
 fn own(action: Action, user: &str) -> Entry {
     Entry(ActivityEvent::new(action, Way::Own)).about(user)
+}
+
+fn of_machine(action: Action, call: MachineCall<'_>, way: Way) -> Entry {
+    let entry = Entry(ActivityEvent::new(action, way)).at_app(call.host, way);
+    entry
+        .from(call.address)
+        .with(DetailKey::ClientId, call.client_id)
 }
 
 /// The actor decides the kind: nothing that people do to their own accounts is among the changes of admins.

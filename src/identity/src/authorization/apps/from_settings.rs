@@ -37,13 +37,13 @@ fn refuse(field: &'static str, message: impl Into<String>) -> Result<()> {
 
 fn check_alone(app: &AppConfig, is_http_allowed: bool) -> Result<()> {
     let connection = &app.connection;
-    let secrets_max = match (connection.needs_secret(), connection.callbacks.is_empty()) {
+    let secrets_max = match (connection.needs_secret(), connection.uses_oauth()) {
         (false, _) => 0,
-        (true, true) => 1,
-        (true, false) => 2,
+        (true, false) => 1,
+        (true, true) => 2,
     };
     if connection.secrets.len() > secrets_max {
-        let why = "only an app with prefixes, or with callbacks that is not public, has a secret";
+        let why = "only an app with prefixes, or an OAuth client that is not public, has a secret";
         return refuse("secret", why);
     }
     if connection.needs_secret() && connection.secrets.is_empty() {
@@ -57,7 +57,7 @@ fn check_alone(app: &AppConfig, is_http_allowed: bool) -> Result<()> {
             || connection.native
             || connection.may_read_tokens
             || connection.may_sign_in;
-        let why = "these settings have no effect without callbacks or prefixes";
+        let why = "these settings have no effect without callbacks, device or prefixes";
         return if has_options {
             refuse("callbacks", why)
         } else {

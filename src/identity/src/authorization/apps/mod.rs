@@ -3,8 +3,8 @@
 //!
 //! - **Apps with a prefix** store entries at the Redis port, sessions among them. An app sees only
 //!   keys that begin with one of its `prefixes`.
-//! - **Apps with callback URLs** sign people in through OpenID Connect (`oauth_clients`). They have
-//!   no prefix, so they have no access to the Redis port or to the data of sessions.
+//! - **OAuth clients** sign people in through OpenID Connect, or are machines (`oauth_clients`). They
+//!   have no prefix, so they have no access to the Redis port or to the data of sessions.
 //!
 //! The settings can describe both, too (`from_settings`), and have the history of their changes.
 

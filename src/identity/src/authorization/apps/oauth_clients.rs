@@ -1,5 +1,5 @@
-//! OAuth clients: apps that sign people in through OpenID Connect. The client id is the name of the
-//! app.
+//! OAuth clients: apps that sign people in through OpenID Connect, and machines. The client id is the
+//! name of the app.
 //!
 //! `credentials` checks their secrets. A public app has none, because everyone who has the app
 //! could read it: a program in the browser, or on the user's device (`native`).
@@ -45,6 +45,12 @@ pub struct OauthDetails {
     /// Whether the app receives the groups also without the scope `groups`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub always_gets_groups: bool,
+    /// Whether the app gets tokens for itself (client credentials).
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub machine: bool,
+    /// Whether people can sign in to the app by the device flow.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub device: bool,
 }
 
 /// A change of [`OauthDetails`]. `None` keeps a member as it is.
@@ -72,6 +78,11 @@ impl Apps {
         oauth: OauthDetails,
         chosen_secret: Option<String>,
     ) -> Result<(AppDetails, String)> {
+        if oauth.machine || oauth.device {
+            return Err(Error::Conflict(
+                "machine and device need a change of the settings".into(),
+            ));
+        }
         oauth.check(&new, !self.config.load().public_url.is_https())?;
         self.log.needs(format::OPENID)?;
         if oauth.always_gets_groups {
@@ -98,6 +109,8 @@ impl Apps {
             may_read_tokens: oauth.may_read_tokens,
             gets_usernames: oauth.gets_usernames && self.log.format() >= format::USERNAMES,
             always_gets_groups: oauth.always_gets_groups,
+            is_machine: false,
+            allows_device: false,
         };
         let view = self
             .insert_app(
@@ -142,7 +155,7 @@ impl Apps {
             .ok_or_else(concurrent_change_error)
     }
 
-    /// The app with this client id, if it has callback URLs. Asks the leader before it reports an
+    /// The app with this client id, if it can get tokens. Asks the leader before it reports an
     /// app as unknown.
     ///
     /// # Errors
@@ -162,11 +175,8 @@ impl Apps {
             .state
             .live_entry(&Key::app(client_id), self.log.now())?;
         let app = AppRecord::decode(entry.value())?;
-        let has_callback = app
-            .oauth
-            .as_ref()
-            .is_some_and(|oauth| !oauth.redirect_uris.is_empty());
-        has_callback.then_some(app)
+        let gets_tokens = app.oauth.as_deref().is_some_and(OauthClient::gets_tokens);
+        gets_tokens.then_some(app)
     }
 }
 
@@ -181,7 +191,18 @@ impl OauthDetails {
             may_read_tokens: client.may_read_tokens,
             gets_usernames: client.gets_usernames,
             always_gets_groups: client.always_gets_groups,
+            machine: client.is_machine,
+            device: client.allows_device,
         }
+    }
+
+    pub fn signs_people_in(&self) -> bool {
+        !self.callbacks.is_empty() || self.device
+    }
+
+    /// Whether it gets tokens, for people or for itself.
+    pub fn gets_tokens(&self) -> bool {
+        self.signs_people_in() || self.machine
     }
 
     /// The start pages of the sites that have a callback. Browsers return there after a sign-out,
@@ -221,21 +242,28 @@ impl OauthDetails {
                 "a public app cannot read tokens of providers, because it has no secret",
             );
         }
-        if self.callbacks.is_empty() {
-            if !self.logout_url.is_empty()
-                || !self.post_logout_urls.is_empty()
-                || self.public
-                || self.native
-            {
-                return Err(no_callback_error());
-            }
+        let is_public = self.public || self.native;
+        if self.machine && is_public {
+            return refuse(
+                "machine",
+                "a public or native app cannot be a machine, because it has no secret",
+            );
+        }
+        let has_logout_urls = !self.logout_url.is_empty() || !self.post_logout_urls.is_empty();
+        if self.callbacks.is_empty() && (has_logout_urls || is_public && !self.device) {
+            return Err(no_callback_error());
+        }
+        if !self.gets_tokens() {
             return check_prefixes(&new.prefix);
         }
         if !new.prefix.is_empty() || new.may_sign_in {
             return refuse(
                 "prefix",
-                "an app with a callback URL has no access to the Redis port",
+                "an app with a callback URL, machine or device has no access to the Redis port",
             );
+        }
+        if self.callbacks.is_empty() {
+            return Ok(());
         }
         self.check_urls(is_http_allowed)
     }

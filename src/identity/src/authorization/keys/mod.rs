@@ -68,7 +68,7 @@ impl Maker<'_> {
 /// A valid key or guest link.
 pub struct ValidKey {
     pub maker: Arc<User>,
-    pub credential: Credential,
+    pub credential: Credential<'static>,
     token: Arc<PersonalAccessToken>,
     coverage: Coverage,
 }

@@ -101,7 +101,7 @@ pub(crate) fn find_obstacle(
     rules: &AccessRules,
     page: &AccessTarget<'_>,
     maker: &User,
-    credential: Credential,
+    credential: Credential<'_>,
 ) -> Option<Obstacle> {
     let ruling = rules.rule_on(page);
     let is_accepted = if matches!(credential, Credential::GuestPass { .. }) {
@@ -133,7 +133,7 @@ pub(super) fn find_obstacle_within(
     rules: &AccessRules,
     target: &Target,
     maker: &User,
-    credential: Credential,
+    credential: Credential<'_>,
 ) -> Option<Obstacle> {
     let host = target.site.to_string();
     let coverage = Coverage::of(&[target.to_string()]);

@@ -23,7 +23,7 @@ pub struct ClientRequest<'a> {
     pub client: &'a Client,
 }
 
-/// An app that signs people in through OpenID Connect.
+/// An app that can get tokens.
 pub(super) struct OauthApp {
     /// The app's name, which is the client ID.
     pub name: String,
@@ -33,11 +33,10 @@ pub(super) struct OauthApp {
 }
 
 impl OauthApp {
-    /// `None` if the app has no redirect URI, and so cannot sign users in.
+    /// `None` if the app neither signs users in nor is a machine.
     pub fn new(record: AppRecord) -> Option<Self> {
         let Framed(client) = record.oauth?;
-        let has_callback = !client.redirect_uris.is_empty();
-        has_callback.then_some(Self {
+        client.gets_tokens().then_some(Self {
             name: record.name,
             created_at: record.created_at,
             client,
@@ -100,14 +99,16 @@ impl OAuth {
         OauthApp::new(app).ok_or_else(|| {
             refuse(
                 "unauthorized_client",
-                "This app was added without a callback URL.",
+                "This app was added without a callback URL, --machine or --device.",
             )
         })
     }
 }
 
 /// The client ID and the secret; the secret may be empty.
-fn read_credentials(request: &ClientRequest<'_>) -> Result<(String, String), OauthError> {
+pub(super) fn read_credentials(
+    request: &ClientRequest<'_>,
+) -> Result<(String, String), OauthError> {
     let sent = |name| find_field(request.fields, name);
     if !sent("client_assertion").is_empty() {
         let why =

@@ -12,10 +12,9 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::Result;
 use sojourn_base::{limits, random};
-use sojourn_store::decide::{Op, Outcome};
-use sojourn_store::state::{Entry, Key};
+use sojourn_store::state::Key;
 use subtle::ConstantTimeEq as _;
 
 use super::agents::{check_same_resource, name_service};
@@ -151,11 +150,15 @@ impl OAuth {
             return Ok(None);
         }
         let secret = random::bytes::<32>();
+        let content = &code.content;
         let grant = Grant {
-            app_created_at: app.created_at,
             redirect_uri: find_field(request.fields, "redirect_uri").to_owned(),
-            refresh_digest: Sha256::digest(secret).into(),
-            ..self.new_grant(code, &session)
+            scopes: content.scopes,
+            code_digest: *code.digest(),
+            resource: content.agent.resource.clone(),
+            agent_name: content.agent.name.clone(),
+            server: content.agent.server.clone(),
+            ..Grant::new(app, &content.user, &session, &secret, self.log.now())
         };
         let Some(live) = self.check_grant(StoredGrant::new(grant)).await? else {
             return Ok(None);
@@ -166,16 +169,6 @@ impl OAuth {
                 .try_add_token(&live.stored.grant.user, request.client)
                 .await?;
         }
-        let now = self.log.now();
-        let create = Op::When {
-            conditions: vec![code.unused(now)],
-            op: Box::new(live.stored.creation_op(now)),
-            change: None,
-        };
-        let create = Op::IfSessionLive {
-            session: code.content.session.clone(),
-            op: Box::new(create),
-        };
         let grant = &live.stored.grant;
         let Grant { user, app, .. } = grant;
         let address = request.client.address;
@@ -197,24 +190,9 @@ impl OAuth {
         } else {
             Event::SignedInToApp { user, app, address }
         };
-        match self
-            .log
-            .submit(self.recorder.with_event(create, event))
-            .await?
-        {
-            Outcome::Done => {}
-            Outcome::Gone => return Ok(None),
-            Outcome::Full => return Err(Error::Full.into()),
-            other => {
-                return Err(Error::Internal(format!(
-                    "unexpected outcome of a new grant: {other:?}"
-                ))
-                .into());
-            }
-        }
-        event.log();
-        if let Err(error) = self.drop_excess_grants(&live.stored).await {
-            tracing::warn!(%error, "could not remove old grants; the next sign-in to the app tries it again");
+        let unused = code.unused(self.log.now());
+        if !self.store_new_grant(&live.stored, unused, event).await? {
+            return Ok(None);
         }
         let refresh_token = RefreshToken {
             grant: live.stored.id.clone(),
@@ -226,37 +204,6 @@ impl OAuth {
             refresh_token,
             nonce: code.content.nonce.clone(),
         }))
-    }
-
-    /// What a new grant takes from the code and from the session.
-    fn new_grant(&self, code: &Unsealed<CodeContent>, session: &Entry) -> Grant {
-        let content = &code.content;
-        let meta = session.session_meta_or_empty();
-        let now = self.log.now();
-        Grant {
-            app: content.app.clone(),
-            app_created_at: 0,
-            user: content.user.clone(),
-            session: content.session.clone(),
-            session_ends_at: meta.absolute_deadline,
-            epoch: meta.epoch().unwrap_or_default(),
-            scopes: content.scopes,
-            redirect_uri: String::new(),
-            proof: meta.proof(),
-            created_at: now,
-            code_digest: *code.digest(),
-            refresh_digest: [0; 32],
-            replaced_digest: [0; 32],
-            refreshed_at: now,
-            rotation_key: random::bytes(),
-            end: GrantEnd::No,
-            is_logout_sent: false,
-            continued: Vec::new(),
-            resource: content.agent.resource.clone(),
-            agent_name: content.agent.name.clone(),
-            server: content.agent.server.clone(),
-            earlier_refreshes: Vec::new(),
-        }
     }
 
     /// Whether the user's epoch has risen since the code was made. The session may live on under

@@ -3,8 +3,10 @@
 
 use serde_json::{Value, json};
 use sojourn_base::config::SignupPolicy;
+use sojourn_store::state::format;
 
-use super::{OAuth, OauthScopes};
+use super::device::DEVICE_GRANT_TYPE;
+use super::{MACHINE_GRANT_TYPE, OAuth, OauthScopes};
 
 /// The claims that ID tokens can contain, besides attributes and those that every token has.
 const CLAIMS: [&str; 15] = [
@@ -92,6 +94,15 @@ impl OAuth {
             "request_parameter_supported": false,
             "request_uri_parameter_supported": false,
         });
+        if self.log.format() >= format::MACHINES {
+            metadata["device_authorization_endpoint"] = json!(url("/oauth/device"));
+            metadata["grant_types_supported"] = json!([
+                "authorization_code",
+                "refresh_token",
+                MACHINE_GRANT_TYPE,
+                DEVICE_GRANT_TYPE
+            ]);
+        }
         if self.agents.are_offered() {
             metadata["registration_endpoint"] = json!(url("/oauth/register"));
             metadata["client_id_metadata_document_supported"] =

@@ -17,18 +17,20 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::{limits, random};
-use sojourn_store::decide::{Op, Outcome};
+use sojourn_store::decide::{Condition, Op, Outcome};
 use sojourn_store::state::{Entries, Entry, Key, Proof, State, codec};
 
 use super::client::OauthApp;
 use super::{OAuth, OauthScopes};
 use crate::User;
-use crate::access::clients::AppAccess;
+use crate::access::clients::{AppAccess, DEVICE_CALLBACK};
 use crate::access::{Credential, Subject};
+use crate::audit::security_log::event::Event;
 use crate::local::live_config::LiveConfig;
 use crate::users::user_store::UserStore;
 
@@ -114,6 +116,41 @@ pub(super) struct LiveGrant {
 }
 
 impl Grant {
+    /// A grant without scopes for the user of a session. `secret` is that of its first refresh token.
+    pub fn new(
+        app: &OauthApp,
+        user: &str,
+        session: &Entry,
+        secret: &[u8; 32],
+        now: Millis,
+    ) -> Self {
+        let meta = session.session_meta_or_empty();
+        Self {
+            app: app.name.clone(),
+            app_created_at: app.created_at,
+            user: user.to_owned(),
+            session: Key::new(session.key()),
+            session_ends_at: meta.absolute_deadline,
+            epoch: meta.epoch().unwrap_or_default(),
+            scopes: OauthScopes::default(),
+            redirect_uri: String::new(),
+            proof: meta.proof(),
+            created_at: now,
+            code_digest: [0; 32],
+            refresh_digest: Sha256::digest(secret).into(),
+            replaced_digest: [0; 32],
+            refreshed_at: now,
+            rotation_key: random::bytes(),
+            end: GrantEnd::No,
+            is_logout_sent: false,
+            continued: Vec::new(),
+            resource: String::new(),
+            agent_name: String::new(),
+            server: String::new(),
+            earlier_refreshes: Vec::new(),
+        }
+    }
+
     pub fn is_of_agent(&self) -> bool {
         !self.resource.is_empty()
     }
@@ -310,6 +347,9 @@ impl OAuth {
         let Some(app) = app.filter(|app| grant.is_of_app(app)) else {
             return Ok(None);
         };
+        if grant.redirect_uri == DEVICE_CALLBACK && !app.client.allows_device {
+            return Ok(None);
+        }
         let subject = Subject {
             user: Some(&user),
             credential: Credential::Grant,
@@ -364,6 +404,36 @@ impl OAuth {
         StoredGrant::all_of(&self.state, user, self.log.now())
     }
 
+    /// Stores a grant, and records the use of its code. `false` if that was used before, or if the session
+    /// has ended.
+    pub(super) async fn store_new_grant(
+        &self,
+        stored: &StoredGrant,
+        unused: Condition,
+        event: Event<'_>,
+    ) -> Result<bool> {
+        let create = Op::When {
+            conditions: vec![unused],
+            op: Box::new(stored.creation_op(self.log.now())),
+            change: None,
+        };
+        let create = Op::IfSessionLive {
+            session: stored.grant.session.clone(),
+            op: Box::new(create),
+        };
+        if !self
+            .submit_grant(self.recorder.with_event(create, event))
+            .await?
+        {
+            return Ok(false);
+        }
+        event.log();
+        if let Err(error) = self.drop_excess_grants(stored).await {
+            tracing::warn!(%error, "could not remove old grants; the next sign-in to the app tries it again");
+        }
+        Ok(true)
+    }
+
     /// Replaces a grant, or removes it. `false` if it has changed since it was read.
     pub(super) async fn replace_grant(
         &self,
@@ -376,6 +446,11 @@ impl OAuth {
             value: new.map(|grant| codec::encode(grant).into()),
             ttl_ms: new.map_or(0, |grant| grant.ttl_ms(self.log.now())),
         };
+        self.submit_grant(op).await
+    }
+
+    /// Submits an `Op` with a [`Op::PutGrant`] in it. `false` if one of its conditions does not hold.
+    pub(super) async fn submit_grant(&self, op: Op) -> Result<bool> {
         match self.log.submit(op).await? {
             Outcome::Done => Ok(true),
             Outcome::Gone => Ok(false),

@@ -123,18 +123,9 @@ impl OAuth {
 }
 
 fn verify_id_token(keys: &SigningKeys, token: &str) -> Option<IdTokenHint> {
-    let (signed, signature) = token.rsplit_once('.')?;
-    let (header, claims) = signed.split_once('.')?;
-    let header: Value = serde_json::from_slice(&URL_SAFE_NO_PAD.decode(header).ok()?).ok()?;
     // a logout token is no hint
-    if header["typ"] != "JWT" {
-        return None;
-    }
-    let signature = URL_SAFE_NO_PAD.decode(signature).ok()?;
-    let is_valid = keys.verify(header["kid"].as_str()?, signed.as_bytes(), &signature);
-    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(claims).ok()?)
-        .ok()
-        .filter(|_| is_valid)
+    let claims = keys.verify_token("JWT", token)?;
+    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(claims).ok()?).ok()
 }
 
 /// The digest that binds an ID token to an access token (OpenID Connect Core, 3.1.3.6).

@@ -1,7 +1,7 @@
 //! Introspection: tells an app whom a token belongs to (RFC 7662).
 //!
-//! Accepts personal access tokens, access tokens of apps, and session cookies, which apps on the
-//! same domain receive. For anything else the app learns only that it is not valid, not why.
+//! Accepts personal access tokens, access tokens of apps and of machines, and session cookies, which
+//! apps on the same domain receive. For anything else the app learns only that it is not valid, not why.
 
 use std::sync::Arc;
 
@@ -11,12 +11,19 @@ use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
 
 use super::OAuth;
+use super::machines::MachineClaims;
 use super::token_format::ACCESS_PREFIX;
 use crate::authorization::access_tokens::effective_scopes;
 use crate::authorization::apps::token_format::PREFIX as PERSONAL_PREFIX;
 use crate::{Client, Cookies, Scopes, User};
 
-/// The properties of a valid token.
+/// Whom a valid token belongs to.
+pub enum TokenHolder {
+    User(IntrospectionResult),
+    Machine(Arc<MachineClaims>),
+}
+
+/// The properties of a user's valid token.
 pub struct IntrospectionResult {
     pub user: Arc<User>,
     /// The token's scopes; `None` for a session, which has none.
@@ -54,10 +61,17 @@ impl OAuth {
         password: &str,
         token: &str,
         client: &Client,
-    ) -> Result<Option<IntrospectionResult>> {
+    ) -> Result<Option<TokenHolder>> {
         self.apps
             .authenticate_client(name, password, client)
             .await?;
+        if let Some(token) = self.machines.recognize(token.as_bytes(), &self.issuer()) {
+            return Ok(self
+                .machines
+                .introspect(token)
+                .await?
+                .map(TokenHolder::Machine));
+        }
         let found = if token.starts_with(PERSONAL_PREFIX) {
             self.introspect_token(token).await
         } else if token.starts_with(ACCESS_PREFIX) {
@@ -65,10 +79,12 @@ impl OAuth {
         } else {
             self.introspect_session(token).await
         };
-        Ok(found?.map(|result| IntrospectionResult {
-            issued_at: self.log.to_date(result.issued_at),
-            expires_at: result.expires_at.map(|at| self.log.to_date(at)),
-            ..result
+        Ok(found?.map(|result| {
+            TokenHolder::User(IntrospectionResult {
+                issued_at: self.log.to_date(result.issued_at),
+                expires_at: result.expires_at.map(|at| self.log.to_date(at)),
+                ..result
+            })
         }))
     }
 

@@ -20,6 +20,8 @@
 //! `connected_apps` lists grants for their users, `continued_grants` keeps them when a session gets
 //! a new id, and `discovery` describes the endpoints. `introspection` tells an app whom a token of
 //! any kind belongs to. `agents` gives AI agents tokens for a service behind the reverse proxy.
+//! `device` replaces steps 1 and 2 for a program without a browser. `machines` gives a service tokens for
+//! itself.
 //!
 //! # Decisions
 //!
@@ -39,7 +41,7 @@
 //!   never ask `userinfo`.
 //!
 //! Deliberately absent: the implicit flow, request objects, dynamic registration of OIDC clients,
-//! client credentials, plain PKCE.
+//! plain PKCE.
 
 mod agents;
 mod app_access;
@@ -50,11 +52,13 @@ mod client;
 mod code;
 mod connected_apps;
 mod continued_grants;
+mod device;
 mod discovery;
 mod grant;
 mod id_token;
 pub(crate) mod introspection;
 mod logout;
+mod machines;
 mod redirect_uri;
 mod refresh;
 mod request;
@@ -74,7 +78,14 @@ pub(crate) use authorize::demanded_age_secs;
 pub use authorize::{AuthorizationStep, ConsentAnswer, ConsentPrompt, DeniedAuthorization};
 pub use client::ClientRequest;
 pub use connected_apps::ConnectedApp;
+pub(crate) use device::remove_device_requests;
+pub use device::{
+    DEVICE_GRANT_TYPE, DEVICE_PATH, DeviceAuthorization, DeviceFlow, DevicePrompt, DeviceStep,
+};
 pub use logout::{LogoutStep, WayBack};
+pub use machines::{
+    MACHINE_GRANT_TYPE, MachineClaims, MachineToken, MachineTokenResponse, Machines,
+};
 pub use request::FormAnswer;
 use scopes::OauthScopes;
 use sojourn_base::error::Error;
@@ -147,4 +158,5 @@ pub struct OAuth {
     pub(crate) agents: Arc<Agents>,
     pub(crate) tokens: Arc<AccessTokens>,
     pub(crate) signing_keys: Arc<SigningKeyStore>,
+    pub(crate) machines: Arc<Machines>,
 }

@@ -147,6 +147,17 @@ impl SigningKeys {
         Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
     }
 
+    /// The encoded claims of a token of this `kind`, if one of the keys has signed it.
+    pub fn verify_token<'t>(&self, kind: &str, token: &'t str) -> Option<&'t str> {
+        let (signed, signature) = token.rsplit_once('.')?;
+        let (header, claims) = signed.split_once('.')?;
+        let header: Value = serde_json::from_slice(&URL_SAFE_NO_PAD.decode(header).ok()?).ok()?;
+        let signature = URL_SAFE_NO_PAD.decode(signature).ok()?;
+        let id = header["kid"].as_str().filter(|_| header["typ"] == kind)?;
+        self.verify(id, signed.as_bytes(), &signature)
+            .then_some(claims)
+    }
+
     /// Whether the key with this id has signed `message`.
     pub fn verify(&self, id: &str, message: &[u8], signature: &[u8]) -> bool {
         let key = self.keys.iter().find(|key| key.id == id);

@@ -1,7 +1,7 @@
 //! Token: the token endpoint, and the end of tokens (RFC 7009).
 //!
 //! An app exchanges a code or a refresh token for new tokens. `refresh` decides whether a refresh
-//! token is valid.
+//! token is valid. `device` and `machines` answer the other two grant types.
 
 use std::fmt;
 
@@ -12,6 +12,7 @@ use sojourn_store::state::{Key, format};
 
 use super::client::ClientRequest;
 use super::code::RedeemedCode;
+use super::device::DEVICE_GRANT_TYPE;
 use super::grant::{GrantEnd, LiveGrant, StoredGrant};
 use super::token_format::{AccessToken, AccessTokenKind, RefreshToken};
 use super::{OAuth, OauthError, OauthScopes, find_field, refuse};
@@ -79,7 +80,9 @@ impl OAuth {
             )),
             _ => Err(refuse(
                 "unsupported_grant_type",
-                "Use the grant_type authorization_code or refresh_token.",
+                format!(
+                    "Use the grant_type authorization_code, refresh_token, client_credentials or {DEVICE_GRANT_TYPE}."
+                ),
             )),
         }
     }
@@ -153,6 +156,14 @@ impl OAuth {
         let text = find_field(request.fields, "token");
         if text.is_empty() {
             return Err(refuse("invalid_request", "The parameter token is missing."));
+        }
+        if self
+            .machines
+            .recognize(text.as_bytes(), &self.issuer())
+            .is_some()
+        {
+            let why = "A single token of a machine cannot be revoked. Replacing its secret revokes all of them.";
+            return Err(refuse("unsupported_token_type", why));
         }
         let refresh = RefreshToken::parse(text);
         let id = match &refresh {

@@ -14,6 +14,7 @@ use sojourn_base::config::{
 use sojourn_base::error::{Error, Result};
 
 use super::seeded;
+use crate::access::clients::DEVICE_CALLBACK;
 use crate::access::{AccessDecision, AccessTarget, Credential, Subject};
 use crate::actor::Actor;
 use crate::authorization::apps::OauthChange;
@@ -24,6 +25,7 @@ const HOSTS: [&str; 5] = ["a.x.org", "b.x.org", "c.d.x.org", "y.org", "localhost
 const WILDCARDS: [&str; 2] = ["*.x.org", "*.d.x.org"];
 const PATHS: [&str; 4] = ["", "/admin", "/admin/x", "/app"];
 const GROUPS: [&str; 3] = ["red", "green", "blue"];
+const MACHINE: &str = "billing";
 const APPS: [&str; 3] = ["one", "two", "three"];
 
 #[derive(Debug, Clone)]
@@ -33,6 +35,15 @@ struct Rule {
     groups: Option<Vec<&'static str>>,
     /// `factor = 2`, unless it is public.
     has_factor: bool,
+    machine: Machine,
+}
+
+/// Whether a rule that is not public names the machine.
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Machine {
+    No,
+    BesidesPeople,
+    Alone,
 }
 
 #[derive(Debug, Clone)]
@@ -40,6 +51,8 @@ struct App {
     name: &'static str,
     urls: Vec<String>,
     is_client: bool,
+    /// Whether a client allows the device flow, and whether it has callbacks besides.
+    device: Option<bool>,
     groups: Option<Vec<&'static str>>,
 }
 
@@ -80,8 +93,16 @@ fn rule() -> impl Strategy<Value = Rule> {
         target(),
         prop::option::weighted(0.8, groups()),
         prop::bool::weighted(0.3),
+        select(vec![
+            Machine::No,
+            Machine::No,
+            Machine::No,
+            Machine::BesidesPeople,
+            Machine::Alone,
+        ]),
     )
-        .prop_map(|(target, groups, has_factor)| Rule {
+        .prop_map(|(target, groups, has_factor, machine)| Rule {
+            machine,
             target,
             groups,
             has_factor,
@@ -101,8 +122,10 @@ fn app() -> impl Strategy<Value = App> {
         more,
         any::<bool>(),
         prop::option::of(groups()),
+        prop::option::weighted(0.3, any::<bool>()),
     );
-    parts.prop_map(|(name, url, more, is_client, groups)| App {
+    parts.prop_map(|(name, url, more, is_client, groups, device)| App {
+        device,
         name,
         urls: [url].into_iter().chain(more).collect(),
         is_client,
@@ -138,6 +161,12 @@ impl Rule {
             .groups
             .clone()
             .map_or_else(Policy::public, Policy::for_groups);
+        if self.machine != Machine::No {
+            options.clients = vec![MACHINE.to_owned()];
+        }
+        if self.machine == Machine::Alone && !people.is_public() {
+            return Policy::clients_only().with_options(&options);
+        }
         people.with_options(&options)
     }
 
@@ -147,15 +176,11 @@ impl Rule {
             path,
             methods,
         } = &self.target;
-        let who = self
-            .groups
-            .as_ref()
-            .map_or("public = true".to_owned(), |it| {
-                format!(
-                    "groups = {it:?}\nfactor = {}",
-                    1 + u8::from(self.has_factor)
-                )
-            });
+        let table = self.policy().to_json();
+        let members = table.as_object().into_iter().flatten();
+        let who: String = members
+            .map(|(name, value)| format!("{name} = {value}\n"))
+            .collect();
         format!("[[access]]\nhost = '{site}'\npath = '{path}/'\nmethods = {methods:?}\n{who}\n")
     }
 }
@@ -163,10 +188,13 @@ impl Rule {
 impl App {
     fn members(&self) -> Json {
         let mut members = if self.is_client {
-            json!({"callbacks": self.urls, "native": true, "url": ""})
+            json!({"callbacks": self.urls, "native": true, "url": "", "device": self.device.is_some()})
         } else {
-            json!({"callbacks": [], "native": false, "url": self.urls[0]})
+            json!({"callbacks": [], "native": false, "url": self.urls[0], "device": false})
         };
+        if self.device == Some(false) {
+            members["callbacks"] = json!([]);
+        }
         if let Some(groups) = &self.groups {
             members["groups"] = json!(groups);
         }
@@ -197,8 +225,10 @@ type Pass = (&'static str, &'static str, &'static str, usize);
 
 /// People with a higher number have no second factor.
 const LAST_WITH_FACTOR: usize = 8;
+/// The number of the machine, after all people.
+const MACHINE_NUMBER: usize = 17;
 
-/// A guest, and for each set of groups a user with a second factor and one without.
+/// A guest, and for each set of groups a user with a second factor and one without. The machine has no user.
 fn population() -> Vec<Option<User>> {
     let user = |bits: usize| User {
         groups: (0..3)
@@ -209,10 +239,14 @@ fn population() -> Vec<Option<User>> {
     };
     std::iter::once(None)
         .chain((0..16).map(user).map(Some))
+        .chain([None])
         .collect()
 }
 
 fn subject_of(person: usize, user: Option<&User>) -> Subject<'_> {
+    if person == MACHINE_NUMBER {
+        return Subject::machine(MACHINE, None);
+    }
     let credential = if person <= LAST_WITH_FACTOR {
         Credential::Assumed
     } else {
@@ -249,7 +283,7 @@ fn list_passes(identity: &Identity) -> BTreeSet<Pass> {
             let Some(app) = settings.apps.iter().find(|app| app.name == name) else {
                 continue;
             };
-            let signs_in = |it: &String| {
+            let signs_in = |it: &str| {
                 is_yes(
                     settings
                         .access_rules
@@ -259,7 +293,10 @@ fn list_passes(identity: &Identity) -> BTreeSet<Pass> {
             };
             let enters = match AccessTarget::of_url(&app.url) {
                 Ok(target) if !app.is_client() => may(&target),
-                _ => app.connection.callbacks.iter().any(signs_in),
+                _ => {
+                    app.connection.callbacks.iter().any(|it| signs_in(it))
+                        || app.connection.device && signs_in(DEVICE_CALLBACK)
+                }
             };
             passes.extend(enters.then_some((name, "", "", person)));
         }
@@ -279,6 +316,9 @@ fn includes(target: &Target, (host, path, method, _): Pass) -> bool {
 fn is_reported(gain: Pass, change: &SettingsChange) -> bool {
     let user = population().swap_remove(gain.3);
     let admits = |audience: &AudienceView| {
+        if gain.3 == MACHINE_NUMBER {
+            return audience.public || !audience.options.clients.is_empty();
+        }
         let has_factors = gain.3 <= LAST_WITH_FACTOR || !audience.options.second_factor;
         user.as_ref().map_or(audience.public, |it| {
             has_factors && audience.admits(&it.groups)
@@ -311,6 +351,14 @@ impl World {
             .expect("found the settings");
         identity.settings.follow_settings();
         let (start, _) = identity.settings.offer_settings(None).await.expect("start");
+        let mut machine = SettingValues::default();
+        let table = json!({"machine": true, "secret": "0123456789abcdefghij"});
+        let key = format!("apps.{MACHINE}").parse().expect("parse the key");
+        machine.enter(key, table).expect("enter the machine");
+        let added = identity
+            .settings
+            .change_settings(Actor::Operator, machine.into());
+        added.await.expect("add the machine");
         Self {
             identity,
             dir: tempfile::tempdir().expect("create a directory"),
@@ -509,7 +557,7 @@ async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
             prop_assert!(is_told, "{gain:?} is not reported by {step:?}: {change:?}");
             // a shorthand names people, and never takes a condition away
             let is_shorthand = matches!(step, Step::AllowGroup(..));
-            if is_shorthand && gain.3 > LAST_WITH_FACTOR {
+            if is_shorthand && (LAST_WITH_FACTOR + 1..MACHINE_NUMBER).contains(&gain.3) {
                 let twin = (gain.0, gain.1, gain.2, gain.3 - LAST_WITH_FACTOR);
                 prop_assert!(
                     !before.contains(&twin),

@@ -92,6 +92,40 @@ async fn options_of_rules_wait_for_the_upgrade() {
 }
 
 #[tokio::test]
+async fn machines_and_devices_wait_for_the_upgrade() {
+    let (identity, log) = Identity::with_in_memory_log();
+    log.set_format(format::MACHINES - 1);
+    let settings = &identity.settings;
+    settings.found_settings().await.expect("store the settings");
+    let changes = [
+        (
+            "apps.billing",
+            json!({"machine": true, "secret": "0123456789abcdefghij"}),
+        ),
+        ("apps.deploy", json!({"device": true, "native": true})),
+        ("access.a.example.com", json!({"clients_only": true})),
+        ("access.b.example.com", json!({"clients": ["billing"]})),
+    ];
+    for is_upgraded in [false, true] {
+        log.set_format(format::MACHINES - u32::from(!is_upgraded));
+        for (key, value) in changes.clone() {
+            let mut values = SettingValues::default();
+            values
+                .enter(key.parse().expect("parse the key"), value)
+                .expect("enter the value");
+            let change = settings
+                .change_settings(Actor::Operator, values.into())
+                .await;
+            assert_eq!(change.is_ok(), is_upgraded, "{key}: {change:?}");
+        }
+        let metadata = identity.oauth.openid_configuration().to_string();
+        for word in ["device", "client_credentials"] {
+            assert_eq!(metadata.contains(word), is_upgraded, "{word}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn upstreams_and_acme_wait_for_the_upgrade() {
     let (identity, log) = Identity::with_in_memory_log();
     log.set_format(format::UPSTREAMS - 1);

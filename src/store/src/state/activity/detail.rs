@@ -106,6 +106,7 @@ detail_keys! {
     Resource = "resource";
     Callback = "callback";
     ClientId = "client_id";
+    DeviceAddress = "device_address";
     // changes by admins and operators, and refusals
     Invitation = "invitation";
     Invited = "invited";

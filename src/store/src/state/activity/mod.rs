@@ -195,6 +195,9 @@ actions! {
     UserLinked = "user.linked" in Changes;
     LdapSyncFailed = "ldap.sync_failed" in Changes;
     LdapSyncHeld = "ldap.sync_held" in Changes;
+    MachineTokenIssued = "machine.token_issued" in Visits;
+    AccountDeviceAllowed = "account.device_allowed" in Accounts;
+    AccountDeviceDenied = "account.device_denied" in Accounts;
 }
 
 impl Action {

@@ -22,7 +22,7 @@ use crate::local::live_config::ActiveSettings;
 /// An agent with a valid token. The access rules still decide about each request.
 pub struct ValidAgent {
     pub user: Arc<User>,
-    pub credential: Credential,
+    pub credential: Credential<'static>,
     pub client_id: String,
     pub handle: String,
     name: String,
@@ -72,7 +72,7 @@ impl ValidAgent {
 }
 
 impl Grant {
-    fn agent_credential(&self) -> Credential {
+    fn agent_credential(&self) -> Credential<'static> {
         let has_two_factors = self.proof.has_two_factors();
         Credential::Agent { has_two_factors }
     }

@@ -212,7 +212,7 @@ async fn code_is_valid_for_its_own_request_only() {
         Err("invalid_grant"),
         "the code has expired"
     );
-    let unknown = site.exchange(&[("grant_type", "client_credentials")]).await;
+    let unknown = site.exchange(&[("grant_type", "password")]).await;
     assert_eq!(unknown.map(|_| ()), Err("unsupported_grant_type"));
 }
 
@@ -507,7 +507,10 @@ async fn access_tokens_work_for_userinfo_only() {
             .await;
         found
             .expect("introspect the token")
-            .and_then(|result| result.app)
+            .and_then(|holder| match holder {
+                crate::TokenHolder::User(result) => result.app,
+                crate::TokenHolder::Machine(_) => panic!("the token is a user's"),
+            })
     };
     let info = introspect(&tokens.access_token)
         .await

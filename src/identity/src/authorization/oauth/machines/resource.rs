@@ -1,0 +1,73 @@
+//! Resource: the one host for which a machine asks for a token (RFC 8707).
+
+use std::collections::BTreeSet;
+
+use sojourn_base::config::Site;
+
+use crate::access::{AccessRules, parse_host, split_web_uri};
+use crate::authorization::oauth::{Fields, OauthError, refuse};
+
+/// Hosts that an error names.
+const NAMED_MAX: usize = 5;
+
+/// The host in `resource` or `audience`, or else the only one whose rules name the machine.
+///
+/// # Errors
+/// `invalid_target`.
+pub(super) fn choose_host(
+    name: &str,
+    fields: &Fields,
+    rules: &AccessRules,
+) -> Result<String, OauthError> {
+    let mut hosts = BTreeSet::new();
+    for (field, value) in fields {
+        if matches!(field.as_str(), "resource" | "audience") && !value.is_empty() {
+            let authority = split_web_uri(value).map_or(value.as_str(), |(authority, _)| authority);
+            let why =
+                "The resource is not the URL of a service. Write it as https://api.example.com.";
+            hosts.insert(parse_host(authority).ok_or_else(|| refuse("invalid_target", why))?);
+        }
+    }
+    match hosts.pop_first() {
+        Some(host) if hosts.is_empty() => Ok(host.into_owned()),
+        Some(_) => Err(refuse(
+            "invalid_target",
+            "A token is for one host. Ask for a token for each.",
+        )),
+        None => find_only_host(name, rules),
+    }
+}
+
+fn find_only_host(name: &str, rules: &AccessRules) -> Result<String, OauthError> {
+    let sites = Vec::from_iter(rules.list_sites_of_machine(name));
+    let why = match sites.as_slice() {
+        [Site::Host(host)] => return Ok(host.clone()),
+        [] => return Err(not_named_error(name, "HOST")),
+        sites => {
+            let named: Vec<String> = sites
+                .iter()
+                .take(NAMED_MAX)
+                .map(ToString::to_string)
+                .collect();
+            let more = if sites.len() > NAMED_MAX {
+                " and more"
+            } else {
+                ""
+            };
+            format!(
+                "A token is for one host, and access rules name this machine at {}{more}. Send resource=https://HOST \
+                 or audience=HOST. If your library cannot, append ?resource=https://HOST to the token URL.",
+                named.join(", ")
+            )
+        }
+    };
+    Err(refuse("invalid_target", why))
+}
+
+pub(super) fn not_named_error(name: &str, host: &str) -> OauthError {
+    let why = format!(
+        "No access rule for {host} lets this machine pass. An admin can name it there: `sojourn settings allow {host} \
+         --clients {name}`, with --groups, --everyone or --clients-only."
+    );
+    refuse("invalid_target", why)
+}

@@ -1,0 +1,100 @@
+//! The answer to an access check that is about a machine.
+
+use std::net::IpAddr;
+
+use sojourn_base::config::{Demand, RuleOptions};
+
+use super::access_step::AccessStep;
+use super::explain::{AccessCheck, AccessReason, describe, describe_match};
+use super::explain_conditions::{Circumstances, describe_proxy_address, list_condition_steps};
+use super::views::RuleView;
+use crate::access::{AccessDecision, Ruling};
+
+/// Puts a decision into words. `from` is the address for the rules, and `proxy` the one of the question if it
+/// belongs to a proxy.
+pub(super) fn check_machine(
+    name: &str,
+    decision: AccessDecision,
+    ruling: &Ruling<'_>,
+    from: Option<IpAddr>,
+    proxy: Option<IpAddr>,
+) -> AccessCheck {
+    let reason = find_reason(decision, ruling, from.or(proxy));
+    let mut message = describe(reason, ruling, None);
+    let mut steps = Vec::new();
+    if ruling.rules().next().is_some() || reason != AccessReason::MachineNotNamed {
+        steps.push(describe_match(reason, ruling));
+    }
+    if reason == AccessReason::MachineNotNamed {
+        let detail = "a machine has no groups, and does not pass a host without rules";
+        steps.push(AccessStep::new(
+            false,
+            format!("no deciding rule names {name}"),
+            detail,
+        ));
+    }
+    let mut remarks = Vec::new();
+    if let Some(options) = ruling
+        .audience()
+        .options()
+        .filter(|_| ruling.accepts_client(name))
+    {
+        steps.push(AccessStep::new(
+            true,
+            format!("it names the machine {name}"),
+            "",
+        ));
+        if options.demand != Demand::default() {
+            remarks.push(AccessStep::new(
+                true,
+                "factor and max_age apply only to people",
+                "",
+            ));
+        }
+        if decision != AccessDecision::PassAnonymous {
+            let options = RuleOptions {
+                demand: Demand::default(),
+                ..options
+            };
+            let known = Circumstances {
+                from,
+                has_second_factor: None,
+            };
+            steps.extend(list_condition_steps(&options, known));
+        }
+    }
+    remarks.extend(proxy.and_then(|proxy| describe_proxy_address(ruling, proxy)));
+    for remark in remarks {
+        message = format!("{message}; {}", remark.summary);
+        steps.push(remark);
+    }
+    AccessCheck {
+        allowed: decision <= AccessDecision::PassAnonymous,
+        reason,
+        message,
+        rules: ruling.rules().map(RuleView::of).collect(),
+        clients: Vec::new(),
+        steps,
+    }
+}
+
+fn find_reason(
+    decision: AccessDecision,
+    ruling: &Ruling<'_>,
+    from: Option<IpAddr>,
+) -> AccessReason {
+    match decision {
+        AccessDecision::Pass => AccessReason::Machine,
+        AccessDecision::PassAnonymous if ruling.audience().to_view().public => AccessReason::Public,
+        AccessDecision::PassAnonymous => AccessReason::PublicNetwork,
+        AccessDecision::OutsideNetworks if from.is_some() => AccessReason::OutsideNetworks,
+        AccessDecision::OutsideNetworks => AccessReason::AddressUnknown,
+        AccessDecision::Ambiguous(_) => AccessReason::Ambiguous,
+        AccessDecision::Forbidden if ruling.lacks_rule_for_path() => AccessReason::NoRuleForPath,
+        AccessDecision::Forbidden
+        | AccessDecision::SignInRequired
+        | AccessDecision::ProofRequired
+        | AccessDecision::Waits
+        | AccessDecision::NotCovered => AccessReason::MachineNotNamed,
+    }
+}
