@@ -285,6 +285,7 @@ async fn pages_for_users_are_accessible() {
         .press("[action='/account/security/codes'] button.sure")
         .await;
     pages.check("recovery-codes").await;
+    check_device_pages(&mut pages, &node).await;
 
     pages
         .take_cookies(&verify_password(node.visitor()).await)
@@ -306,6 +307,26 @@ async fn pages_for_users_are_accessible() {
         .await;
     check_pages_of_others(&mut pages, &node, &mailbox).await;
     pages.finish().await;
+}
+
+/// Signs a device in, after one wrong code.
+async fn check_device_pages(pages: &mut PageCheck, node: &TestNode) {
+    node.done(&["app", "add", "deploy", "--native", "--device"])
+        .await;
+    let request = [
+        ("client_id", "deploy"),
+        ("scope", "openid email offline_access"),
+    ];
+    let codes = crate::harness::body(node.visitor().form("/oauth/device", &request).await).await;
+    let code = codes["user_code"].as_str().expect("read the code");
+    pages.window.open("/device").await;
+    for (typed, page) in [("wrong", "device-code"), (code, "device-consent")] {
+        pages.window.fill("#device-code", typed).await;
+        pages.window.press(SUBMIT).await;
+        pages.check(page).await;
+    }
+    pages.window.press("#allow").await;
+    pages.check("device-allowed").await;
 }
 
 /// The pages of an admin, and of someone who waits for approval.

@@ -9,6 +9,7 @@ use super::{caddy, person};
 use crate::accounts::devices::AuthenticatorApp;
 use crate::agents::connect_agent;
 use crate::harness::{TestBrowser, TestNode};
+use crate::machines::Machine;
 use crate::process::SeededRng;
 
 const SITE: &str = "site.example.org";
@@ -89,6 +90,10 @@ fn random_rules(rng: &mut SeededRng) -> String {
                 file += "public = true\n";
                 continue;
             }
+            if rng.below(8) == 0 {
+                file += "clients = ['billing']\nclients_only = true\n";
+                continue;
+            }
             for (option, sixths) in [
                 ("groups = ['staff']", 3),
                 ("factor = 2", 1),
@@ -98,6 +103,7 @@ fn random_rules(rng: &mut SeededRng) -> String {
                 ("keys = true", 4),
                 ("passes = true", 4),
                 ("agents = true", 4),
+                ("clients = ['billing']", 3),
             ] {
                 if rng.below(6) < sixths {
                     file += &format!("{option}\n");
@@ -137,6 +143,17 @@ async fn check_agrees_with_forward_auth_for_random_rules() {
         Holder::of(&node, "bob@example.com", outsider).await,
     ];
     let anonymous = node.visitor();
+    let billing = Machine::add(&node, "billing").await;
+    node.done(&[
+        "settings",
+        "allow",
+        SITE,
+        "--everyone",
+        "--clients",
+        "billing",
+    ])
+    .await;
+    let machine = billing.token(&node, SITE).await;
     let mut allowed_count = 0;
     for _ in 0..25 {
         let rules = random_rules(&mut rng);
@@ -144,13 +161,14 @@ async fn check_agrees_with_forward_auth_for_random_rules() {
         node.done(&["settings", "apply", &file, "--replace"]).await;
         for _ in 0..40 {
             let holder = pick(&mut rng, &[None, Some(&holders[0]), Some(&holders[1])]);
+            let is_machine = holder.is_none() && rng.below(3) > 0;
             let with = holder.and(pick(&mut rng, &CREDENTIALS));
             let page = rng.below(URIS.len() as u64) as usize;
             let (uri, _) = URIS[page];
             let method = pick(&mut rng, &["GET", "HEAD", "POST"]);
             let address = pick(&mut rng, &ADDRESSES);
             let (jar, bearer) = match (holder, with) {
-                (None, _) => (&anonymous, None),
+                (None, _) => (&anonymous, is_machine.then_some(&machine)),
                 (Some(it), None) => (&it.session, None),
                 (Some(it), Some(AskedCredential::GuestLink)) => (&it.guest, None),
                 (Some(it), Some(AskedCredential::Token)) => (&anonymous, Some(&it.token)),
@@ -173,6 +191,7 @@ async fn check_agrees_with_forward_auth_for_random_rules() {
                 user: holder.map(|it| it.email.to_owned()),
                 from: address.parse().ok(),
                 with,
+                client: is_machine.then(|| "billing".to_owned()),
             };
             let check = ask_check(&node, &question).await;
             assert_eq!(

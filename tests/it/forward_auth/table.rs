@@ -4,7 +4,7 @@
 //!
 //! | mark | meaning |
 //! |---|---|
-//! | `user` | the service learns of the user |
+//! | `user` | the service learns of the user or the machine |
 //! | `login`, `enter` | `Location`, or the link on the page, leads there |
 //! | `bind` | it sets the bind cookie |
 //! | `basic`, `bearer`, `mcp` | the challenge; `mcp` names the resource's metadata |
@@ -18,6 +18,7 @@ use super::surfer::{PUBLIC_URL, Surfer};
 use super::{caddy, location, person};
 use crate::agents::connect_agent;
 use crate::harness::{TestBrowser, TestNode};
+use crate::machines::Machine;
 
 const ADA: &str = "ada@example.com";
 const SITE: &str = "site.example.org";
@@ -123,6 +124,24 @@ async fn list_callers(node: &TestNode) -> Vec<(&'static str, TestBrowser, Header
     let key = token(&["--only", SITE]).await;
     let agent = connect_agent(node, &mut ada, "http://site.example.org/mcp").await;
 
+    let billing = Machine::add(node, "billing").await;
+    for (target, people) in [
+        (SITE, &["--groups", "staff"][..]),
+        ("site.example.org/vault", &["--everyone"]),
+        ("site.example.org/vpn", &["--everyone"]),
+        ("other.example.org", &["--everyone"]),
+    ] {
+        node.done(
+            &[
+                &["settings", "allow", target, "--clients", "billing"],
+                people,
+            ]
+            .concat(),
+        )
+        .await;
+    }
+    let machine = billing.token(node, SITE).await;
+
     let browser = |name, jar| {
         let headers = [("accept", "text/html"), ("sec-fetch-site", "same-origin")];
         (name, jar, headers.map(|(a, b)| (a, b.to_owned())).to_vec())
@@ -138,6 +157,10 @@ async fn list_callers(node: &TestNode) -> Vec<(&'static str, TestBrowser, Header
     let two_keys = [
         ("sojourn-token", key.clone()),
         ("authorization", format!("Bearer {key}")),
+    ];
+    let key_and_machine = [
+        ("sojourn-token", key.clone()),
+        ("authorization", format!("Bearer {machine}")),
     ];
     vec![
         browser("anonymous browser", node.visitor()),
@@ -163,6 +186,13 @@ async fn list_callers(node: &TestNode) -> Vec<(&'static str, TestBrowser, Header
         ("two keys", node.visitor(), two_keys.to_vec()),
         program("agent", &agent),
         program("invalid agent", &agent[..agent.len() - 8]),
+        program("machine", &machine),
+        program(
+            "machine for another host",
+            &billing.token(node, "other.example.org").await,
+        ),
+        program("invalid machine", &machine[..machine.len() - 8]),
+        ("key and machine", node.visitor(), key_and_machine.to_vec()),
     ]
 }
 

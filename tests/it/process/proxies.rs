@@ -1,6 +1,6 @@
 //! Proxies: forward-auth with real nginx and Caddy in front of real services. `balancers` puts
 //! proxies in front of three nodes, and `domains` shares a sign-in between root domains. `agents` runs
-//! MCP clients. `built_in` has Sojourn's own proxy.
+//! MCP clients, and `machines` OAuth libraries. `built_in` has Sojourn's own proxy.
 //!
 //! The proxies run with the files in `cluster/examples`, in which the tests change only addresses
 //! and paths. The services are an echo server, WSGI, PHP and Node, because each reads headers
@@ -13,6 +13,7 @@ mod credentials;
 mod domains;
 mod front;
 mod keys;
+mod machines;
 mod services;
 
 use reqwest::header::{ACCEPT, HOST, LOCATION};

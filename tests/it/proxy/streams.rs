@@ -43,6 +43,36 @@ impl Socket {
 }
 
 #[tokio::test]
+async fn stream_of_machine_outlives_token_but_not_access() {
+    let service = ManualService::start().await;
+    let (node, _) = site(&service.url).await;
+    let billing = crate::machines::Machine::add(&node, "billing").await;
+    let allow = ["settings", "allow", WIKI, "--groups", "staff", "--clients"];
+    node.done(&[&allow[..], &["billing"]].concat()).await;
+    let token = format!(
+        "Authorization: Bearer {}\r\n",
+        billing.token(&node, WIKI).await
+    );
+    let mut reader = begin(&node, &node.visitor(), "GET /events", &token).await;
+    let (mut events, received) = service.request().await;
+    assert_eq!(received.values("remote-user"), ["client:billing"]);
+    assert!(received.values("authorization").is_empty());
+    events.write("HTTP/1.1 200 OK\r\n\r\n").await;
+    let head = reader.head().await;
+
+    node.pass(400);
+    skip_timers(30).await;
+    let mut late = begin(&node, &node.visitor(), "GET /", &token).await;
+    assert_eq!(late.head().await.subject(), "401");
+    events.write("event").await;
+    reader.expect("5\r\nevent\r\n").await;
+
+    node.done(&[&allow[..], &[""]].concat()).await;
+    skip_timers(30).await;
+    assert_eq!(reader.body(&head).await, None);
+}
+
+#[tokio::test]
 async fn sign_out_closes_what_the_user_has_open() {
     let service = ManualService::start().await;
     let (node, mut ada) = site(&service.url).await;

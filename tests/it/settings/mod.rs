@@ -128,7 +128,7 @@ async fn wait_for_status(node: &TestNode, part: &str) -> String {
 }
 
 /// The value with which a page that asks for consent sends the form again.
-fn find_consent(page: &str) -> Option<&str> {
+pub fn find_consent(page: &str) -> Option<&str> {
     page.split_once(r#"name="consent" value=""#)?
         .1
         .split('"')

@@ -25,14 +25,14 @@ const CLIENTS: [&str; 3] = [
 ];
 
 /// A process that ends with the test.
-struct Script {
+pub struct Script {
     name: String,
     process: Child,
     output: BufReader<ChildStdout>,
 }
 
 impl Script {
-    fn start(mut command: Command) -> Self {
+    pub fn start(mut command: Command) -> Self {
         command.current_dir(clients::scripts());
         let process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
         let mut process =
@@ -44,7 +44,7 @@ impl Script {
         }
     }
 
-    fn ask(&mut self, line: &str) -> String {
+    pub fn ask(&mut self, line: &str) -> String {
         let input = self.process.stdin.as_mut().expect("find the input");
         writeln!(input, "{line}").expect("write a line");
         let mut reply = String::new();
