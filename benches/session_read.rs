@@ -3,8 +3,8 @@
 //! The checks are `GET /profile`, and the forward-auth requests of Caddy and Traefik. The bare
 //! route runs in the same accept loop, on as many threads, and returns the same response without
 //! any lookup. So the difference is the cost of cookie, session, user, access rules, route table
-//! and metrics. A last pair of rows compares the token of an AI agent with a cookie, for the same
-//! request to an MCP server.
+//! and metrics. The last rows compare the tokens of an AI agent and of a machine with a cookie, for
+//! the same request to an MCP server.
 
 mod kit;
 
@@ -260,10 +260,17 @@ fn measure() {
         "tools.example.com/mcp",
         "--everyone",
         "--agents",
+        "--clients",
+        "bench",
     ];
-    let allowed = BenchNodeSetup::new(&scratch.path("node")).run(&allow);
-    allowed.expect("add the access rule");
-    let agent_cost = compare_agents(&node, &cookies, &mut table);
+    let setup = BenchNodeSetup::new(&scratch.path("node"));
+    let machine = setup.run(&["app", "add", "bench", "--machine", "--json"]);
+    let secret = read_after(
+        &machine.expect("add the machine").replace(' ', ""),
+        "\"client_secret\":\"",
+    );
+    setup.run(&allow).expect("add the access rule");
+    let [agent_cost, machine_cost] = compare_tokens(&node, &cookies, &secret, &mut table);
     table.print();
     for (what, ratio) in ratios {
         print_target(&what, ratio, TargetBound::AtLeast(0.85));
@@ -273,10 +280,16 @@ fn measure() {
         agent_cost,
         TargetBound::AtMost(1.2),
     );
+    print_target(
+        "MCP: CPU with a machine's token / with a cookie",
+        machine_cost,
+        TargetBound::AtMost(1.3),
+    );
 }
 
-/// Adds the rows for a cookie and for an agent's token. Returns the ratio of their processor times.
-fn compare_agents(node: &Node, cookies: &[String], table: &mut Table) -> f64 {
+/// Adds the rows for a cookie, an agent's token and a machine's token. Returns the processor times of both tokens
+/// relative to the cookie.
+fn compare_tokens(node: &Node, cookies: &[String], secret: &str, table: &mut Table) -> [f64; 2] {
     let contender = |credential: &dyn Fn(&str) -> String| {
         let user = |cookie: &String| {
             let request = format!("{MCP_CHECK}{}\r\n\r\n", credential(cookie));
@@ -300,26 +313,55 @@ fn compare_agents(node: &Node, cookies: &[String], table: &mut Table) -> f64 {
                 allow_agent(node.address, cookie)
             )
         }),
+        contender(&|_| {
+            format!(
+                "authorization: Bearer {}",
+                fetch_machine_token(node.address, secret)
+            )
+        }),
     ];
     for round in 0..kit::rounds(ROUNDS) {
-        sides[round % 2].run();
-        sides[1 - round % 2].run();
+        for side in 0..sides.len() {
+            sides[(round + side) % 3].run();
+        }
     }
-    let [cookie, agent] = &sides;
-    table.row(cookie.row(&format!("MCP, {}, cookie", CONNECTIONS[0])));
-    table.row(agent.row(&format!("MCP, {}, agent's token", CONNECTIONS[0])));
-    let rounds = agent.rounds.iter().zip(&cookie.rounds);
-    median(rounds.map(|(agent, cookie)| agent.cpu_us / cookie.cpu_us))
+    let [cookie, agent, machine] = &sides;
+    for (side, credential) in [
+        (cookie, "cookie"),
+        (agent, "agent's token"),
+        (machine, "machine's token"),
+    ] {
+        table.row(side.row(&format!("MCP, {}, {credential}", CONNECTIONS[0])));
+    }
+    [agent, machine].map(|side| {
+        let rounds = side.rounds.iter().zip(&cookie.rounds);
+        median(rounds.map(|(token, cookie)| token.cpu_us / cookie.cpu_us))
+    })
+}
+
+/// The text between `start` and the next quote or ampersand.
+fn read_after(text: &str, start: &str) -> String {
+    let (_, rest) = text
+        .split_once(start)
+        .unwrap_or_else(|| panic!("{start} is missing: {text}"));
+    rest.split(['"', '&']).next().unwrap_or_default().to_owned()
+}
+
+fn fetch_machine_token(address: SocketAddr, secret: &str) -> String {
+    let form = format!("grant_type=client_credentials&client_id=bench&client_secret={secret}");
+    let request = node::post("/oauth/token", &form, "close")
+        .replace("application/json", "application/x-www-form-urlencoded");
+    let reply = node::reply(address, &request).expect("read the response");
+    read_after(&reply, "\"access_token\":\"")
 }
 
 /// Registers an agent, and lets the user with these cookies allow it. Returns its access token.
 fn allow_agent(address: SocketAddr, cookie: &str) -> String {
     let read_after = |request: &str, start: &str| {
-        let reply = node::reply(address, request).expect("read the response");
-        let (_, rest) = reply
-            .split_once(start)
-            .unwrap_or_else(|| panic!("{start} is missing: {reply}"));
-        rest.split(['"', '&']).next().unwrap_or_default().to_owned()
+        read_after(
+            &node::reply(address, request).expect("read the response"),
+            start,
+        )
     };
     let head = format!("HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\ncookie: {cookie}\r\n");
     let post = |path: &str, form: &str| {
