@@ -5,6 +5,7 @@ use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 
 use super::*;
 use crate::harness::{TestCluster, eventually};
+use crate::openid::client::{CHALLENGE, VERIFIER};
 
 fn header(response: &Response, name: &str) -> String {
     let value = response.headers()[name].to_str();
@@ -318,4 +319,26 @@ async fn restore_revokes_tokens_but_keeps_machines() {
     assert_eq!(status(&restored, &token, API).await, 401);
     let token = billing.token(&restored, API).await;
     assert_eq!(status(&restored, &token, API).await, 200);
+}
+
+#[tokio::test]
+async fn machine_without_callbacks_loses_the_tokens_of_users() {
+    let node = TestNode::with(&SETTINGS).await;
+    let callback = ("redirect_uri", "http://localhost:8000/back");
+    let wiki = TestApp::by_command(&node, "wiki", &["--machine", "--callback", callback.1]).await;
+    let mut ada = node.approved("ada@example.com").await;
+    let arrival = wiki
+        .authorize(&mut ada, &[callback, CHALLENGE[0], CHALLENGE[1]])
+        .await;
+    let fields = [
+        ("grant_type", "authorization_code"),
+        ("code", arrival.code()),
+        ("code_verifier", VERIFIER),
+        callback,
+    ];
+    let tokens = body(wiki.send("/oauth/token", &fields).await).await;
+    assert_eq!(wiki.userinfo(&tokens).await.status(), 200);
+    run(&node, "settings unset apps.wiki.callbacks").await;
+    assert_eq!(wiki.userinfo(&tokens).await.status(), 401);
+    assert_eq!(wiki.refresh(&tokens).await.status(), 400);
 }

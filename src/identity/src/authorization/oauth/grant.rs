@@ -347,7 +347,13 @@ impl OAuth {
         let Some(app) = app.filter(|app| grant.is_of_app(app)) else {
             return Ok(None);
         };
-        if grant.redirect_uri == DEVICE_CALLBACK && !app.client.allows_device {
+        // a machine keeps its record when people can no longer sign in to it
+        let is_flow_enabled = if grant.redirect_uri == DEVICE_CALLBACK {
+            app.client.allows_device
+        } else {
+            !app.client.redirect_uris.is_empty()
+        };
+        if !is_flow_enabled {
             return Ok(None);
         }
         let subject = Subject {
