@@ -117,6 +117,7 @@ fn assess_rules(
     let written: BTreeSet<&Target> = list_rules(&keys)
         .filter(|it| after.policy_at(it).is_some())
         .collect();
+    check_keeps_sign_in(&before, after, &apps)?;
     drop_rules_without_client(after, &apps, &written)?;
     machines::check_named(after, &apps)?;
     let literal = after.clone();
@@ -187,6 +188,29 @@ fn take_apps(values: &mut SettingValues) -> Result<Vec<AppConfig>> {
         values.set(&Member::AppGroups.of(&app.name), Value::UNSET);
     }
     Ok(apps)
+}
+
+/// Refuses to turn off the last way to sign in to an app that has its own rule. That would drop the rule,
+/// and the app would be open to everyone once sign-in is turned on again.
+fn check_keeps_sign_in(
+    before: &Snapshot<'_>,
+    values: &SettingValues,
+    apps: &[AppConfig],
+) -> Result<()> {
+    for app in apps.iter().filter(|app| !app.is_client()) {
+        let name = &app.name;
+        let was_client = before.app(name).is_some_and(AppConfig::is_client);
+        if was_client && values.policy_at(&Site::App(name.clone()).into()).is_some() {
+            let message =
+                format!("without callbacks or device, {name} would lose its rule app:{name}");
+            let hint = format!(
+                "remove the app with `sojourn app remove {name}`, or first remove the rule with `sojourn settings \
+                 unset access.app:{name}`"
+            );
+            return Err(invalid_setting("", SettingsProblem::new(message, hint)));
+        }
+    }
+    Ok(())
 }
 
 /// The rule of a client goes with it. For any other app, it would look closed and protect nothing.
