@@ -43,11 +43,12 @@ impl Machine {
             .to_owned()
     }
 
+    /// Asks about a token in the name of the API.
     async fn introspect(&self, node: &TestNode, token: &str) -> Value {
         body(
             self.0
                 .at_url(&node.url)
-                .send("/oauth/introspect", &[("token", token)])
+                .send("/oauth/introspect", &[("token", token), ("resource", API)])
                 .await,
         )
         .await

@@ -342,3 +342,28 @@ async fn machine_without_callbacks_loses_the_tokens_of_users() {
     assert_eq!(wiki.userinfo(&tokens).await.status(), 401);
     assert_eq!(wiki.refresh(&tokens).await.status(), 400);
 }
+
+#[tokio::test]
+async fn introspection_accepts_a_token_only_for_its_host() {
+    let (node, billing) = site().await;
+    let token = billing.token(&node, API).await;
+    let api = TestApp::by_command(
+        &node,
+        "api",
+        &["--callback", "https://api.example.com/back"],
+    )
+    .await;
+    let wiki = TestApp::add(&node, "wiki").await;
+    for (app, resource, is_active) in [
+        (&api, "", true),
+        (&api, "https://wiki.example.com", false),
+        (&wiki, "", false),
+        (&wiki, "https://API.example.com:8443/v1", true),
+        (&wiki, "https://ada@api.example.com", false),
+        (&billing.0, "", false),
+    ] {
+        let fields = [("token", token.as_str()), ("resource", resource)];
+        let answer = body(app.send("/oauth/introspect", &fields).await).await;
+        assert_eq!(answer["active"], is_active, "{} {resource}", app.id);
+    }
+}

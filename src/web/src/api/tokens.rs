@@ -104,7 +104,13 @@ pub async fn introspect(context: &WebContext, request: &Request) -> Result<HttpR
     let result = context
         .identity
         .oauth
-        .introspect(&name, &password, form.raw("token"), &client)
+        .introspect(
+            &name,
+            &password,
+            form.raw("token"),
+            form.raw("resource"),
+            &client,
+        )
         .await;
     match result {
         Err(Error::InvalidCredentials) => Ok(authenticate::invalid_app_response()),
@@ -222,6 +228,9 @@ impl<'a> IssuedTokenBody<'a> {
 pub struct IntrospectBody {
     /// A personal access token, the access token of an app or a machine, or the value of the session cookie.
     pub token: String,
+    /// For the token of a machine: the URL of the service that received it. Without it, the token must be for a
+    /// host of the app.
+    pub resource: Option<String>,
     /// Optional and ignored.
     pub token_type_hint: Option<String>,
 }
@@ -237,7 +246,7 @@ pub struct IntrospectedBody<'a> {
     /// The app that got an access token by OpenID Connect, or the machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_id: Option<&'a str>,
-    /// For a machine: `https://HOST`. A service must check that this is its own host.
+    /// For a machine: `https://HOST`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub aud: Option<&'a str>,
     /// For a machine: the issuer.

@@ -50,7 +50,8 @@ pub struct AppTokenInfo {
 
 impl OAuth {
     /// Looks up `token` for an app that authenticates with its name and its password or client
-    /// secret.
+    /// secret. `resource` is the URL of the service that got the token, or empty; it applies only to
+    /// the token of a machine.
     ///
     /// # Errors
     /// `InvalidCredentials` if the app's credentials are wrong; `RateLimited` if that happened too
@@ -60,6 +61,7 @@ impl OAuth {
         name: &str,
         password: &str,
         token: &str,
+        resource: &str,
         client: &Client,
     ) -> Result<Option<TokenHolder>> {
         self.apps
@@ -68,7 +70,7 @@ impl OAuth {
         if let Some(token) = self.machines.recognize(token.as_bytes(), &self.issuer()) {
             return Ok(self
                 .machines
-                .introspect(token)
+                .introspect(token, name, resource)
                 .await?
                 .map(TokenHolder::Machine));
         }

@@ -1,5 +1,6 @@
 //! Resource: the one host for which a machine asks for a token (RFC 8707).
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use sojourn_base::config::Site;
@@ -22,10 +23,9 @@ pub(super) fn choose_host(
     let mut hosts = BTreeSet::new();
     for (field, value) in fields {
         if matches!(field.as_str(), "resource" | "audience") && !value.is_empty() {
-            let authority = split_web_uri(value).map_or(value.as_str(), |(authority, _)| authority);
             let why =
                 "The resource is not the URL of a service. Write it as https://api.example.com.";
-            hosts.insert(parse_host(authority).ok_or_else(|| refuse("invalid_target", why))?);
+            hosts.insert(read_host(value).ok_or_else(|| refuse("invalid_target", why))?);
         }
     }
     match hosts.pop_first() {
@@ -36,6 +36,11 @@ pub(super) fn choose_host(
         )),
         None => find_only_host(name, rules),
     }
+}
+
+/// The host of a URL, or a host by itself, as access rules name it.
+pub(super) fn read_host(resource: &str) -> Option<Cow<'_, str>> {
+    parse_host(split_web_uri(resource).map_or(resource, |(authority, _)| authority))
 }
 
 fn find_only_host(name: &str, rules: &AccessRules) -> Result<String, OauthError> {

@@ -503,7 +503,7 @@ async fn access_tokens_work_for_userinfo_only() {
         let found = site
             .identity
             .oauth
-            .introspect("wiki", &site.secret, token, &client())
+            .introspect("wiki", &site.secret, token, "", &client())
             .await;
         found
             .expect("introspect the token")
