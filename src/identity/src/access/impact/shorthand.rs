@@ -198,7 +198,7 @@ impl<'a> Expansion<'a> {
     }
 
     /// Writes the rule for each host of an app. Returns false if the app is new at a host whose rule it had
-    /// to leave alone, or has a callback on the user's device.
+    /// to leave alone, has a callback on the user's device, or has only the device flow.
     fn admit_at_hosts(&mut self, app: &AppConfig, wanted: &Policy) -> Result<bool> {
         let can_have_own = self.own_target(app).is_some();
         let sites = app.sites();
@@ -214,7 +214,9 @@ impl<'a> Expansion<'a> {
             .app(&app.name)
             .map(AppConfig::sites)
             .unwrap_or_default();
-        let mut is_complete = !app.connection.callbacks.iter().any(|it| is_on_device(it));
+        let callbacks = &app.connection.callbacks;
+        let has_only_device_flow = app.connection.device && callbacks.is_empty();
+        let mut is_complete = !has_only_device_flow && !callbacks.iter().any(|it| is_on_device(it));
         for site in sites {
             let target = Target::from(site.clone());
             let is_newcomer = !old_sites.contains(&site) && !self.followed.contains(&site);

@@ -519,3 +519,13 @@ fn app_with_its_own_rule_keeps_a_way_to_sign_in() {
         assert!(world.rules().is_empty());
     }
 }
+
+#[test]
+fn device_app_stays_closed_when_its_host_opens() {
+    let mut world = World::with(json!({
+        "apps.deploy": {"device": true, "url": "https://a.org", "groups": ["staff"]},
+    }));
+    assert_eq!(world.rules(), ["a.org: staff", "app:deploy: staff"]);
+    world.change(json!({"access.a.org": {"public": true}}));
+    assert_eq!(world.groups_of("deploy"), Some(vec!["staff".to_owned()]));
+}
