@@ -49,7 +49,7 @@ impl ConfigCommand {
                 let config = settings.validate()?;
                 sojourn_node::check_tls_files(&config)?;
                 sojourn_node::check_apps(&config).map_err(|e| Failure::Usage(e.to_string()))?;
-                sojourn_node::check_own_access(&config)
+                let access_warnings = sojourn_node::check_file_access(&config)
                     .map_err(|e| Failure::Usage(e.to_string()))?;
                 if let Some(problem) = config.check_public_suffix() {
                     return Err(Failure::Usage(problem.to_string()));
@@ -57,6 +57,7 @@ impl ConfigCommand {
                 config
                     .warnings()
                     .iter()
+                    .chain(&access_warnings)
                     .try_for_each(|warning| writeln!(out, "warning: {warning}"))?;
                 config
                     .notes()

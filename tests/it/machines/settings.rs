@@ -279,3 +279,22 @@ async fn audit_log_has_first_token_and_refusals() {
         "{page}"
     );
 }
+
+#[tokio::test]
+async fn config_check_warns_of_a_machine_outside_the_file() {
+    let node = TestNode::unopened("");
+    let path = node.data().with_file_name("checked.toml");
+    let command = [
+        "config",
+        "check",
+        "--config",
+        path.to_str().expect("read the path"),
+    ];
+    let rule = format!("access = [{{ host = '{API}', clients = ['billing'] }}]");
+    std::fs::write(&path, rule).expect("write the file");
+    let printed = node.done(&command).await;
+    assert!(
+        printed.contains("warning: a rule names billing in clients"),
+        "{printed}"
+    );
+}

@@ -45,6 +45,7 @@ mod tests;
 mod trial;
 mod views;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 pub use access_step::AccessStep;
@@ -60,7 +61,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 pub use services::ServiceView;
 use sojourn_base::config::{
-    Collection, Config, Member, OwnValues, Setting, SettingValues, Value, ValueKey,
+    Collection, Config, Member, OwnValues, Setting, SettingValues, SettingsProblem, Value, ValueKey,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
@@ -116,6 +117,31 @@ pub fn are_in_cluster(state: &State) -> bool {
 pub fn check_own_access(config: &Config) -> Result<()> {
     let mut values = config.own_values().values;
     impact::assess(&SettingValues::default(), &mut values, true).map(drop)
+}
+
+/// Like [`check_own_access`], for a file that may belong to an existing cluster. Returns a warning for each
+/// machine that its rules name and that only the cluster can have.
+///
+/// # Errors
+/// The same.
+pub fn check_file_access(config: &Config) -> Result<Vec<SettingsProblem>> {
+    let mut values = config.own_values().values;
+    let named = values.rules().flat_map(|(_, policy)| policy.clients());
+    let missing: BTreeSet<String> = named
+        .filter(|name| !values.contains(&Member::AppMachine.of(name)))
+        .map(str::to_owned)
+        .collect();
+    let mut warnings = Vec::new();
+    for name in &missing {
+        values.insert(Collection::Apps.of(name), Value::table());
+        values.insert(Member::AppMachine.of(name), true);
+        warnings.push(SettingsProblem::new(
+            format!("a rule names {name} in clients, but this configuration has no such machine"),
+            format!("the cluster must already have it; for a new cluster, set machine = true in [apps.{name}]"),
+        ));
+    }
+    impact::assess(&SettingValues::default(), &mut values, true)?;
+    Ok(warnings)
 }
 
 type SettingsListener = Box<dyn Fn(&Config) + Send + Sync>;
