@@ -228,9 +228,11 @@ async fn no_other_jwt_passes_as_a_machine() {
     let of_user = header(&check(&node, personal.trim(), API).await, "remote-jwt");
     let of_machine = header(&check(&node, &token, API).await, "remote-jwt");
     let foreign = with_claim(&token, "iss", json!("https://other.example"));
+    let of_imported_user = with_claim(&of_user, "sub", json!("client:billing"));
     let others = [
         id_token.as_str().expect("read the token").to_owned(),
-        with_claim(&of_user, "sub", json!("client:billing")),
+        with_claim(&of_imported_user, "client_id", json!("billing")),
+        of_imported_user.clone(),
         of_user.clone(),
         of_machine,
         // the MAC does not cover this claim, but the signature does
@@ -248,7 +250,7 @@ async fn no_other_jwt_passes_as_a_machine() {
         );
     }
     run(&node, "settings allow api.example.com/open --public").await;
-    for own_token in [foreign, of_user] {
+    for own_token in [foreign, of_user, of_imported_user] {
         let passed = check(&node, &own_token, "api.example.com/open").await;
         assert_eq!(
             header(&passed, "authorization"),

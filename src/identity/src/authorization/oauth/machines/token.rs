@@ -25,6 +25,7 @@ pub struct MachineClaims {
     pub aud: String,
     pub iat: i64,
     pub exp: i64,
+    client_id: String,
     jti: String,
 }
 
@@ -50,7 +51,9 @@ impl MachineClaims {
             .decode(as_jwt(text)?.split('.').nth(1)?)
             .ok()?;
         let claims: Self = serde_json::from_slice(&claims).ok()?;
-        (claims.iss == issuer && claims.sub.starts_with(MACHINE_PREFIX)).then_some(claims)
+        // earlier versions imported users whose ID has the prefix
+        let is_machine = claims.sub.strip_prefix(MACHINE_PREFIX) == Some(claims.client_id.as_str());
+        (claims.iss == issuer && is_machine).then_some(claims)
     }
 
     /// The name of the machine, which is its client ID.
