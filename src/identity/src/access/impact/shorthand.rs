@@ -274,7 +274,9 @@ impl<'a> Expansion<'a> {
             .iter()
             .filter(|it| !it.is_decided_by(self.written));
         let is_lost = unintended.any(|it| it.opens() || had_rules && it.closes());
-        ruling.audience().to_policy().filter(|_| is_lost)
+        let policy = ruling.audience().to_policy();
+        // the rule of an app cannot be for machines only
+        policy.filter(|it| is_lost && !it.is_clients_only())
     }
 
     /// Only the rules that can apply to an app, because there may be thousands of both.

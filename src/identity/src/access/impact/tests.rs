@@ -529,3 +529,14 @@ fn device_app_stays_closed_when_its_host_opens() {
     world.change(json!({"access.a.org": {"public": true}}));
     assert_eq!(world.groups_of("deploy"), Some(vec!["staff".to_owned()]));
 }
+
+#[test]
+fn app_gets_no_own_rule_that_is_for_machines_only() {
+    let mut world = World::with(json!({
+        "apps.billing": {"machine": true},
+        "apps.api": {"url": "https://a.org"},
+        "access.a.org": {"clients_only": true, "clients": ["billing"]},
+    }));
+    world.change(json!({"apps.api.device": true}));
+    assert_eq!(world.rules(), ["a.org: "]);
+}
