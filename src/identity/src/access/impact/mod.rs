@@ -190,8 +190,8 @@ fn take_apps(values: &mut SettingValues) -> Result<Vec<AppConfig>> {
     Ok(apps)
 }
 
-/// Refuses to turn off the last way to sign in to an app that has its own rule. That would drop the rule,
-/// and the app would be open to everyone once sign-in is turned on again.
+/// Refuses to turn off the device flow of an app that has its own rule and no callback. That would drop the
+/// rule, and the app would be open to everyone once the flow is turned on again.
 fn check_keeps_sign_in(
     before: &Snapshot<'_>,
     values: &SettingValues,
@@ -199,8 +199,8 @@ fn check_keeps_sign_in(
 ) -> Result<()> {
     for app in apps.iter().filter(|app| !app.is_client()) {
         let name = &app.name;
-        let was_client = before.app(name).is_some_and(AppConfig::is_client);
-        if was_client && values.policy_at(&Site::App(name.clone()).into()).is_some() {
+        let had_device = before.app(name).is_some_and(|it| it.connection.device);
+        if had_device && values.policy_at(&Site::App(name.clone()).into()).is_some() {
             let message =
                 format!("without callbacks or device, {name} would lose its rule app:{name}");
             let hint = format!(

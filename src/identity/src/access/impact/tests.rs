@@ -506,18 +506,13 @@ fn shared_upstream_reports_gains_at_other_app() {
 
 #[test]
 fn app_with_its_own_rule_keeps_a_way_to_sign_in() {
-    for (member, enabled) in [
-        ("apps.tv.device", json!(true)),
-        ("apps.tv.callbacks", json!(["http://localhost:8000"])),
-    ] {
-        let mut world = World::with(json!({"apps.tv": {"groups": ["staff"]}, member: enabled}));
-        let refusal = world.try_change(json!({member: null}));
-        let message = refusal.expect_err("refuse the change").to_string();
-        assert!(message.contains("unset access.app:tv"), "{message}");
-        assert_eq!(world.rules(), ["app:tv: staff"]);
-        world.change(json!({member: null, "access.app:tv": null}));
-        assert!(world.rules().is_empty());
-    }
+    let mut world = World::with(json!({"apps.tv": {"groups": ["staff"], "device": true}}));
+    let refusal = world.try_change(json!({"apps.tv.device": null}));
+    let message = refusal.expect_err("refuse the change").to_string();
+    assert!(message.contains("unset access.app:tv"), "{message}");
+    assert_eq!(world.rules(), ["app:tv: staff"]);
+    world.change(json!({"apps.tv.device": null, "access.app:tv": null}));
+    assert!(world.rules().is_empty());
 }
 
 #[test]
