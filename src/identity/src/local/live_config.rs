@@ -54,7 +54,7 @@ impl ActiveSettings {
     /// Whether one of these accounts is at a provider or a directory that the settings still have.
     pub fn serves_any(&self, accounts: &[ProviderAccount]) -> bool {
         let is_in_directory = accounts.iter().any(ProviderAccount::is_in_directory);
-        self.providers.serves_any(accounts) || is_in_directory && self.config.ldap.is_some()
+        self.providers.serves_any(accounts) || is_in_directory && self.ldap.is_some()
     }
 }
 
