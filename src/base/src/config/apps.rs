@@ -91,6 +91,11 @@ impl AppConfig {
         self.connection.signs_people_in()
     }
 
+    /// Whether browsers sign in to it by OpenID Connect, so that it can guard its pages itself.
+    pub fn has_callbacks(&self) -> bool {
+        !self.connection.callbacks.is_empty()
+    }
+
     /// Its [`hosts`](Self::hosts), as far as a rule can name them.
     pub fn sites(&self) -> Vec<Site> {
         let hosts = self.hosts();

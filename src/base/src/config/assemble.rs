@@ -143,7 +143,7 @@ pub(super) fn read_rules_of_file(
         |rule: &AccessRule| sites.iter().filter(|it| **it == rule.target.site).count() > 1;
     for app in apps {
         let is_needed = |rule: &AccessRule| {
-            !app.is_client() || !is_shared(rule) || app.is_proxied_at(&rule.target.site)
+            !app.has_callbacks() || !is_shared(rule) || app.is_proxied_at(&rule.target.site)
         };
         rules.extend(app.implied_rules().filter(is_needed));
     }

@@ -141,7 +141,7 @@ pub(super) fn compare_pages<'a>(
     };
     let takes_all_paths = old.host() != new.host() && was_alone();
     let is_proxied = app.route.is_some();
-    if earlier.is_client() && !takes_all_paths && !is_proxied {
+    if earlier.has_callbacks() && !takes_all_paths && !is_proxied {
         return Vec::new();
     }
     let (mut paths, mut methods) = (BTreeSet::new(), BTreeSet::from([OTHER_METHOD]));
@@ -177,7 +177,7 @@ pub(super) fn compare_pages<'a>(
             &after.rules,
         ));
     }
-    let is_guarded_by_sign_in = (app.is_client() || earlier.is_client()) && !is_proxied;
+    let is_guarded_by_sign_in = (app.has_callbacks() || earlier.has_callbacks()) && !is_proxied;
     if app.wanted.is_some() || is_guarded_by_sign_in {
         let start = before.rules.rule_on(old).audience();
         comparisons.retain(|it| start.exceeds(&it.before) && it.before != Audience::nobody());

@@ -129,7 +129,7 @@ impl<'a> Expansion<'a> {
 
     /// Whether a rule of the app's own can replace that for this host.
     fn can_do_without(&self, app: &AppConfig, site: &Site) -> bool {
-        self.own_target(app).is_some() && !app.is_proxied_at(site)
+        self.own_target(app).is_some() && app.has_callbacks() && !app.is_proxied_at(site)
     }
 
     /// Whether the rule for this host is about this app only.

@@ -535,3 +535,13 @@ fn app_gets_no_own_rule_that_is_for_machines_only() {
     world.change(json!({"apps.api.device": true}));
     assert_eq!(world.rules(), ["a.org: "]);
 }
+
+#[test]
+fn device_flow_guards_no_pages_of_a_moving_app() {
+    let mut world = World::with(json!({
+        "apps.tools": {"device": true, "url": "https://a.org", "groups": ["staff"]},
+        "access.b.org": {"groups": ["all"]},
+    }));
+    let moved = world.try_change(json!({"apps.tools.url": "https://b.org/tools"}));
+    assert!(moved.is_err(), "{moved:?}");
+}
