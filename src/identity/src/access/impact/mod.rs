@@ -190,8 +190,8 @@ fn take_apps(values: &mut SettingValues) -> Result<Vec<AppConfig>> {
     Ok(apps)
 }
 
-/// Refuses to turn off the device flow of an app that has its own rule and no callback. That would drop the
-/// rule, and the app would be open to everyone once the flow is turned on again.
+/// Refuses to turn off the last way to sign in to a device app or a machine that has its own rule. That would
+/// drop the rule, and the app would be open to everyone once sign-in is turned on again.
 fn check_keeps_sign_in(
     before: &Snapshot<'_>,
     values: &SettingValues,
@@ -199,8 +199,12 @@ fn check_keeps_sign_in(
 ) -> Result<()> {
     for app in apps.iter().filter(|app| !app.is_client()) {
         let name = &app.name;
-        let had_device = before.app(name).is_some_and(|it| it.connection.device);
-        if had_device && values.policy_at(&Site::App(name.clone()).into()).is_some() {
+        // a machine keeps its record, so the grants of its users would return, too
+        let is_guarded = |it: &AppConfig| it.connection.device || app.connection.machine;
+        let client = before.app(name).filter(|it| it.is_client());
+        if client.is_some_and(is_guarded)
+            && values.policy_at(&Site::App(name.clone()).into()).is_some()
+        {
             let message =
                 format!("without callbacks or device, {name} would lose its rule app:{name}");
             let hint = format!(

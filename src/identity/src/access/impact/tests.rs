@@ -545,3 +545,12 @@ fn device_flow_guards_no_pages_of_a_moving_app() {
     let moved = world.try_change(json!({"apps.tools.url": "https://b.org/tools"}));
     assert!(moved.is_err(), "{moved:?}");
 }
+
+#[test]
+fn machine_with_its_own_rule_keeps_a_callback() {
+    let wiki =
+        json!({"machine": true, "callbacks": ["http://localhost:8000"], "groups": ["staff"]});
+    let mut world = World::with(json!({"apps.wiki": wiki}));
+    let removed = world.try_change(json!({"apps.wiki.callbacks": null}));
+    assert!(removed.is_err(), "{removed:?}");
+}
