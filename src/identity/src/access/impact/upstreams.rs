@@ -93,7 +93,7 @@ fn find_laxer_host<'a>(app: &'a AppConfig, snapshot: &Snapshot<'_>) -> Option<&'
     let options = admitted.options()?;
     let lacks_conditions = with_conditions_of(options.clone(), &own.options()) != options;
     let admits_others = admitted.people().exceeds(&Audience::from(&own.people()));
-    let is_guarded = !admitted.to_view().public && admitted != Audience::nobody();
+    let is_guarded = !admitted.to_view().public && admitted.people() != Audience::nobody();
     (is_guarded && (admits_others || lacks_conditions)).then_some(host)
 }
 
