@@ -235,7 +235,7 @@ impl Ldap {
             return Ok(false);
         }
         let mut changes = vec![step.to_change(directory, self.log.now())];
-        if step.action() == LdapAction::SignOut {
+        if step.new_subject.is_none() && step.changes_password() {
             // as with a local password: whoever knew the old one may have connected these
             let links = self.users.provider_accounts_of(id).await?;
             changes.extend(links.iter().filter(|it| !it.is_in_directory()).map(unlink));
