@@ -492,6 +492,9 @@ impl Providers {
                 label = label
             )));
         }
+        if !self.ldap.admits(&user.id).await? {
+            return Err(Error::InvalidCredentials);
+        }
         let proof = CheckedProof {
             methods: AuthMethods::PROVIDER,
             conditions: vec![unused],
