@@ -83,7 +83,8 @@ pub(super) fn make_plan(listing: Listing, known: KnownAccounts, rules: &Rules) -
 
 /// `enabled` counts the linked accounts that could lose access.
 fn find_hold(plan: &Plan, enabled: usize) -> Option<LdapProblem> {
-    let losses = plan.steps.iter().filter(|step| step.takes_access()).count();
+    let is_loss = |step: &&Step| step.takes_access() || step.gets_first_stamp();
+    let losses = plan.steps.iter().filter(is_loss).count();
     let is_many =
         losses > UNCONFIRMED_LOSSES_MAX && losses * 100 > enabled * UNCONFIRMED_LOSSES_PERCENT;
     // such an entry may belong to an account that seems to have none
@@ -101,7 +102,9 @@ fn find_hold(plan: &Plan, enabled: usize) -> Option<LdapProblem> {
         )
     } else if is_many {
         (
-            format!("{losses} of {enabled} accounts would be disabled or lose groups"),
+            format!(
+                "{losses} of {enabled} accounts would be disabled, be signed out or lose groups"
+            ),
             "check base_dn, user_filter and group_filter, and what bind_dn may read",
         )
     } else {

@@ -75,6 +75,12 @@ impl Step {
         })
     }
 
+    /// Whether it signs a user out who had no password stamp: `bind_dn` may only now be able to read it.
+    pub fn gets_first_stamp(&self) -> bool {
+        let had_none = |user: &User| user.password_stamp.is_empty();
+        self.action() == LdapAction::SignOut && self.user_before().is_some_and(had_none)
+    }
+
     /// Whether it revokes sessions, and with them the links that were emailed.
     pub fn revokes_sessions(&self) -> bool {
         self.user_before().is_some_and(|before| {

@@ -305,6 +305,19 @@ fn plan_is_held_above_five_and_a_fifth() {
 }
 
 #[test]
+fn first_stamps_of_many_users_hold_the_plan() {
+    let names = ["a", "b", "c", "d", "e", "f"];
+    let people = names.map(|name| Person {
+        password_stamp: "2".into(),
+        ..person(name)
+    });
+    for (stamp, is_held) in [("", true), ("1", false)] {
+        let accounts = names.map(|name| linked(name, |it| it.password_stamp = stamp.into()));
+        assert_eq!(plan(&people, &accounts).hold.is_some(), is_held, "{stamp}");
+    }
+}
+
+#[test]
 fn unreadable_entry_holds_a_plan_that_disables() {
     let accounts = [linked("ada", |_| {}), linked("bob", |_| {})];
     let people = [person("ada"), person("bob")];
