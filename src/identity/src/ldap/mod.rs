@@ -53,6 +53,7 @@ pub use sync::LdapSync;
 pub(crate) use sync::no_directory_error;
 use tokio::sync::Semaphore;
 
+use crate::User;
 use crate::local::http_client::HttpClient;
 use crate::local::live_config::LiveConfig;
 use crate::users::user_store::UserStore;
@@ -105,7 +106,11 @@ impl Ldap {
         }
         self.log.refresh().await?;
         let row = self.users.find_by_id(user.to_owned()).await?;
-        if row.is_some_and(|row| !row.user.disabled_by_sync) && self.manages(user).await? {
+        // an expired account stays disabled after its entry has returned
+        let date = self.log.to_date(self.log.now());
+        let may_return =
+            |user: &User| !user.disabled_by_sync || user.expires_at.is_some_and(|it| it <= date);
+        if row.is_some_and(|row| may_return(&row.user)) && self.manages(user).await? {
             let why = "this account is linked to the directory, and the next sync would add it again, enabled \
                        and without its second factors\nhint: disable it instead; to delete it, remove or disable \
                        its entry, enable the account if it is disabled, and sync first";
