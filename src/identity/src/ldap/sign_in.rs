@@ -221,6 +221,11 @@ impl Ldap {
     ) -> Result<()> {
         let row = self.users.find_by_id(link.user.clone()).await?;
         if let Some(row) = row.filter(|row| person.has_new_password(&row.user)) {
+            // after a rename, only a sync may move the groups to the new prefix
+            let directory = &LdapConfig {
+                name: link.provider.clone(),
+                ..directory.clone()
+            };
             let link = Some(link);
             let mut step = Step::keeping(Account { row, link });
             step.after.password_stamp.clone_from(&person.password_stamp);
