@@ -98,6 +98,8 @@ const COMMANDS: &[&str] = &[
     "app set NAME --url https://upstream-NAME.example.com --upstream http://127.0.0.1:8080",
     "settings set acme.directory=https://localhost/NAME acme.email=NAME@example.com acme.accept_terms=true",
     "certificate list",
+    "app add machine-NAME --machine",
+    "app add device-NAME --native --device",
     "settings unset acme.accept_terms",
     "app list",
     "app rotate NAME",
@@ -127,6 +129,9 @@ const OTHER_COMMANDS: &[&str] = &[
     "init",
     // needs a certificate authority
     "certificate renew",
+    // need a directory
+    "ldap sync",
+    "ldap link",
     // need a Redis server and a proxy
     "import",
     "doctor",
