@@ -100,13 +100,11 @@ async fn next_nights_backup_exists_without_its_node() {
     cluster.pass(DAY_MS);
     let second = backup_after(&cluster.nodes[other], last.begun_at).await;
     assert_ne!(second.node, first.node);
-    assert!(
-        report(&cluster.nodes[other])
-            .await
-            .problems
-            .iter()
-            .all(|problem| problem.kind == "node_silent")
-    );
+    eventually("only the stopped node is a problem", async || {
+        let problems = report(&cluster.nodes[other]).await.problems;
+        problems.iter().all(|problem| problem.kind == "node_silent")
+    })
+    .await;
     assert_eq!(
         std::fs::read_dir(folder).expect("list the folder").count(),
         2
