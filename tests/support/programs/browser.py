@@ -81,7 +81,8 @@ class Browser:
     def send(self, url, headers=None, body=None):
         """Sends one request, and follows nothing."""
         parts = urlsplit(url)
-        expect(parts.scheme == "http" and parts.hostname == "localhost", f"the browser is sent away, to {url}")
+        is_local = parts.hostname in ("localhost", "127.0.0.1")
+        expect(parts.scheme == "http" and is_local, f"the browser is sent away, to {url}")
         headers = {"Host": parts.netloc, "Accept": "text/html,*/*;q=0.8", **self.cookie_header(url), **(headers or {})}
         target = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
         connection = http.client.HTTPConnection("127.0.0.1", parts.port, timeout=TIMEOUT_SECONDS)
