@@ -120,7 +120,8 @@ impl AppSetArgs {
         let name = self.name.clone();
         let profile = std::mem::take(&mut self.profile);
         let prefixes = self.prefix.take();
-        let (machine, device) = (self.machine, self.device);
+        let machine = self.machine;
+        let device = self.device;
         let oauth = self.into_change();
         let choose = |is_second: bool, first: &str, second: &str| {
             if is_second { second } else { first }.into()

@@ -93,7 +93,8 @@ pub(super) fn print_dns_hint(ChangedApp { app, change, .. }: &ChangedApp) {
     let Some(route) = app.route().filter(|_| is_new) else {
         return;
     };
-    let (url, host) = (&route.origin, route.origin.host());
+    let url = &route.origin;
+    let host = route.origin.host();
     if url.has_dns_name() {
         eprintln!("  hint: point the DNS records of {host} at Sojourn, then open {url}");
     } else {

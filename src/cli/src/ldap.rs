@@ -120,7 +120,8 @@ fn print_report(report: &LdapReport, out: &mut dyn Write) -> Result<(), Failure>
         groups,
         ..
     } = report;
-    let (changes, skipped) = (report.changes.len(), report.skipped.len());
+    let changes = report.changes.len();
+    let skipped = report.skipped.len();
     let changed = if report.is_applied {
         "changed"
     } else {

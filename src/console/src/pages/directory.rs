@@ -218,7 +218,8 @@ impl SyncBox {
 
 impl ReportBox {
     fn of(mut report: LdapReport) -> Self {
-        let (changes, skipped) = (report.changes.len(), report.skipped.len());
+        let changes = report.changes.len();
+        let skipped = report.skipped.len();
         report.changes.truncate(ROWS_MAX);
         report.skipped.truncate(ROWS_MAX);
         Self {

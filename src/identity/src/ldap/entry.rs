@@ -49,7 +49,8 @@ impl Person {
     ///
     /// Stamps of equal length sort by time. Active Directory writes `0` after a reset, which is a change.
     pub fn has_new_password(&self, user: &User) -> bool {
-        let (new, known) = (&self.password_stamp, &user.password_stamp);
+        let new = &self.password_stamp;
+        let known = &user.password_stamp;
         !new.is_empty() && (new.len() != known.len() || new > known)
     }
 }

@@ -154,7 +154,8 @@ impl LdapAction {
 impl LdapChange {
     pub(super) fn of(step: &Step) -> Self {
         let nobody = User::default();
-        let (before, after) = (step.user_before().unwrap_or(&nobody), &step.after);
+        let before = step.user_before().unwrap_or(&nobody);
+        let after = &step.after;
         let email = &step.user_before().unwrap_or(after).email;
         let mut details = Vec::new();
         if *email != after.email {

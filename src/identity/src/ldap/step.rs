@@ -133,7 +133,8 @@ impl Step {
     }
 
     fn list_edits(&self, account: &Account, directory: &LdapConfig) -> Vec<UserChange> {
-        let (before, after) = (&*account.row.user, &self.after);
+        let before = &*account.row.user;
+        let after = &self.after;
         let user = || after.id.clone();
         let mut changes = vec![UserChange::RequireUnchanged(Box::new(Framed(
             before.clone(),
