@@ -1,3 +1,5 @@
+# at the end of application.yml; the dashes allow a second `spring:`
+---
 spring:
   security:
     oauth2:

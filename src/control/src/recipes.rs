@@ -3,7 +3,7 @@
 //!
 //! Each text in `templates/apps` is complete: it works without a look into the manual of the
 //! library. Values need no escapes, because names and URLs of apps contain no quotes, backslashes,
-//! braces or spaces. The recipes for proxies are the tested files in `cluster/examples`.
+//! braces or spaces. The recipes for proxies are parts of the tested files in `cluster/examples`.
 
 use std::fmt;
 
@@ -18,6 +18,14 @@ macro_rules! template {
     };
 }
 
+macro_rules! example {
+    ($name:literal) => {
+        include_str!(concat!("../../../cluster/examples/", $name))
+    };
+}
+
+/// Stands in recipes for a secret that was shown earlier.
+pub const SECRET_PLACEHOLDER: &str = "THE_SECRET";
 /// Where the examples for proxies expect the service.
 pub const EXAMPLE_SERVICE: &str = "127.0.0.1:9000";
 /// Grafana receives codes only at this path.
@@ -67,6 +75,16 @@ pub enum Proxy {
     Nginx,
     Caddy,
     Traefik,
+}
+
+/// An app behind a reverse proxy.
+pub struct ProxiedApp<'a> {
+    pub name: &'a str,
+    pub host: &'a str,
+    /// Scheme, host and port of its URL.
+    pub origin: &'a str,
+    /// Where the proxy reaches a node.
+    pub sojourn: &'a str,
 }
 
 /// A client of the Redis port.
@@ -125,26 +143,59 @@ impl fmt::Display for Recipe {
 }
 
 impl Proxy {
-    /// The configuration that protects `host`. `sojourn` is where the proxy reaches a node.
-    pub fn recipe(self, host: &str, sojourn: &str) -> Recipe {
-        let example = match self {
-            Self::Nginx => include_str!("../../../cluster/examples/nginx-auth.conf"),
-            Self::Caddy => include_str!("../../../cluster/examples/Caddyfile"),
-            Self::Traefik => include_str!("../../../cluster/examples/traefik-dynamic.yml"),
+    /// The configuration that protects an app. It has no global settings, and the names that it
+    /// defines contain the app's, so it fits beside other sites and other apps.
+    pub fn recipe(self, app: &ProxiedApp<'_>) -> Recipe {
+        let names = self
+            .names()
+            .iter()
+            .map(|(placeholder, text)| (*placeholder, text.replace("NAME", app.name)));
+        let names: Vec<(&str, String)> = names.collect();
+        let site = match self {
+            Self::Caddy => app.origin,
+            Self::Nginx | Self::Traefik => app.host,
         };
-        // the first paragraph says what to change in the example
-        let (_, mut configuration) = example.split_once("\n\n").unwrap_or_default();
-        if let Some((_, http)) = configuration.split_once("\nhttp {\n") {
-            // the rest only lets the example run without root
-            let (_, directives) = http.split_once("\n\n").unwrap_or_default();
-            configuration = directives.trim_end().trim_end_matches('}');
+        let mut values = vec![("app.example.com", site), ("127.0.0.1:3000", app.sojourn)];
+        // filled in with themselves, so that pages highlight what is left to change
+        values.extend([EXAMPLE_SERVICE, "127.0.0.1:8081", "[web]"].map(|it| (it, it)));
+        values.extend(names.iter().map(|(old, new)| (*old, new.as_str())));
+        Recipe::fill(self.part_for_one_app(), &values)
+    }
+
+    fn part_for_one_app(self) -> &'static str {
+        let (example, first_line) = match self {
+            Self::Nginx => (example!("nginx-auth.conf"), "\n    upstream sojourn {"),
+            Self::Caddy => (example!("Caddyfile"), "\napp.example.com {"),
+            Self::Traefik => (example!("traefik-dynamic.yml"), "\nhttp:"),
+        };
+        let part = &example[example.find(first_line).map_or(0, |at| at + 1)..];
+        match self {
+            // the last line closes the http block
+            Self::Nginx => part.strip_suffix("}\n").unwrap_or(part),
+            Self::Caddy | Self::Traefik => part,
         }
-        let values = [
-            ("app.example.com", host),
-            ("127.0.0.1:3000", sojourn),
-            (EXAMPLE_SERVICE, EXAMPLE_SERVICE),
-        ];
-        Recipe::fill(configuration, &values)
+    }
+
+    /// Where the example defines or uses a name that must be unique, and what an app gets instead.
+    fn names(self) -> &'static [(&'static str, &'static str)] {
+        match self {
+            Self::Nginx => &[
+                ("upstream sojourn", "upstream sojourn-node-NAME"),
+                ("http://sojourn", "http://sojourn-node-NAME"),
+                ("upstream service", "upstream sojourn-app-NAME"),
+                ("http://service", "http://sojourn-app-NAME"),
+            ],
+            Self::Caddy => &[],
+            Self::Traefik => &[
+                ("app:", "sojourn-app-NAME:"),
+                ("service: app", "service: sojourn-app-NAME"),
+                ("sojourn:", "sojourn-node-NAME:"),
+                ("service: sojourn", "service: sojourn-node-NAME"),
+                ("agents:", "sojourn-agents-NAME:"),
+                ("no-forgeries", "sojourn-no-forgeries-NAME"),
+                ("signed-in", "sojourn-signed-in-NAME"),
+            ],
+        }
     }
 }
 
@@ -435,10 +486,56 @@ mod tests {
         }
     }
 
+    fn proxy_text(proxy: Proxy) -> String {
+        let app = ProxiedApp {
+            name: "wiki",
+            host: "wiki.example.org",
+            origin: "https://wiki.example.org:8443",
+            sojourn: "10.0.0.7:80",
+        };
+        proxy.recipe(&app).to_string()
+    }
+
+    #[test]
+    fn proxy_recipes_define_only_their_own_names() {
+        let blocks = |proxy, indent: &str| -> Vec<String> {
+            let text = proxy_text(proxy);
+            let lines = text.lines().filter_map(|line| line.strip_prefix(indent));
+            let lines = lines.filter(|line| line.starts_with(|c: char| c.is_ascii_graphic()));
+            let lines = lines.filter(|line| !line.starts_with(['#', '}']));
+            lines.map(str::to_owned).collect()
+        };
+        assert_eq!(
+            blocks(Proxy::Nginx, "    "),
+            [
+                "upstream sojourn-node-wiki {",
+                "upstream sojourn-app-wiki {",
+                "server {"
+            ]
+        );
+        assert_eq!(
+            blocks(Proxy::Caddy, ""),
+            ["https://wiki.example.org:8443 {"]
+        );
+        let roles = ["app", "agents", "no-forgeries", "signed-in", "app", "node"];
+        assert_eq!(
+            blocks(Proxy::Traefik, "    "),
+            roles.map(|role| format!("sojourn-{role}-wiki:"))
+        );
+        let traefik = proxy_text(Proxy::Traefik);
+        for reference in [
+            "middlewares: [sojourn-no-forgeries-wiki, sojourn-signed-in-wiki]\n",
+            "service: sojourn-app-wiki\n",
+            "service: sojourn-node-wiki\n",
+        ] {
+            assert!(traefik.contains(reference), "{traefik}");
+        }
+    }
+
     #[test]
     fn proxy_recipes_name_host_and_node() {
         for proxy in [Proxy::Nginx, Proxy::Caddy, Proxy::Traefik] {
-            let text = proxy.recipe("wiki.example.org", "10.0.0.7:80").to_string();
+            let text = proxy_text(proxy);
             for part in ["wiki.example.org", "10.0.0.7:80", "/api/authz/"] {
                 assert!(text.contains(part), "{part}: {text}");
             }

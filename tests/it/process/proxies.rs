@@ -1,6 +1,7 @@
 //! Proxies: forward-auth with real nginx and Caddy in front of real services. `balancers` puts
 //! proxies in front of three nodes, and `domains` shares a sign-in between root domains. `agents` runs
-//! MCP clients, and `machines` OAuth libraries. `built_in` has Sojourn's own proxy.
+//! MCP clients, and `machines` OAuth libraries. `built_in` has Sojourn's own proxy. `snippets` pastes
+//! what the console offers.
 //!
 //! The proxies run with the files in `cluster/examples`, in which the tests change only addresses
 //! and paths. The services are an echo server, WSGI, PHP and Node, because each reads headers
@@ -15,6 +16,7 @@ mod front;
 mod keys;
 mod machines;
 mod services;
+mod snippets;
 
 use reqwest::header::{ACCEPT, HOST, LOCATION};
 use reqwest::{Method, RequestBuilder, StatusCode};
@@ -455,13 +457,14 @@ async fn doctor_reports_headers_that_a_proxy_forwards() {
     let weaken = |config: String| {
         config
             .replace("underscores_in_headers off", "underscores_in_headers on")
+            .replace("proxy_set_header Remote_User \"\";", "")
             .replace("proxy_set_header Remote-Email $sojourn_email;", "")
             .replace("proxy_set_header Remote-Jwt $sojourn_jwt;", "")
             .replace("proxy_set_header Authorization $sojourn_authorization;", "")
             .replace("error_page 401 403 = @refused;", "")
             .replace("proxy_set_header X-Original-Method $request_method;", "")
             .replace("proxy_set_header X-Original-URI \"\";", "")
-            .replace("$scheme://$host$named_port", "$scheme://$http_host")
+            .replace("$scheme://$host$sojourn_port", "$scheme://$http_host")
     };
     let proxy = RunningProxy::nginx_with(&program, &upstream, weaken);
     let done = setup.run(&["doctor", &proxy.url, "--upstream", &upstream, "--json"]);

@@ -3,10 +3,11 @@
 use std::net::{Ipv4Addr, SocketAddr};
 
 use serde::Serialize;
-use sojourn_base::config::{Config, ListenAddress};
+use sojourn_base::config::{Config, ListenAddress, Member, web_origin};
 use sojourn_base::error::Result;
 use sojourn_control::recipes::{
-    ClientLibrary, ClientSettings, EXAMPLE_SERVICE, Proxy, Recipe, RedisClient,
+    ClientLibrary, ClientSettings, EXAMPLE_SERVICE, ProxiedApp, Proxy, Recipe, RedisClient,
+    SECRET_PLACEHOLDER,
 };
 use sojourn_identity::apps::{OauthDetails, TryOutcome};
 use sojourn_identity::settings::AppView;
@@ -18,9 +19,6 @@ use super::app_try;
 use super::system::Finding;
 use crate::admin::Admin;
 use crate::cluster_overview::check_upstream;
-
-/// Stands in recipes for a secret that was shown earlier.
-const SECRET_PLACEHOLDER: &str = "THE_SECRET";
 
 /// It may contain a secret, so it has no `Debug`.
 #[derive(Clone, Default, Serialize)]
@@ -117,7 +115,7 @@ impl ConnectionHelp {
                 Self::of_client(&config, &app.name, client, new_secret, &admin.user)
             }
             (Some(details), None) => Self::of_redis_app(&config, details, new_secret),
-            (None, None) => Self::of_proxy(&config, &context.settings, host, &admin.user),
+            (None, None) => Self::of_proxy(&config, &context.settings, app, &admin.user),
         };
         let last_try = app_try::find_last(context, admin, &app.name).await?;
         let chosen_groups = identity.access.choose_groups(host, &admin.user);
@@ -197,7 +195,8 @@ impl ConnectionHelp {
         }
     }
 
-    fn of_proxy(config: &Config, settings: &WebSettings, host: &str, user: &User) -> Self {
+    fn of_proxy(config: &Config, settings: &WebSettings, app: &AppView, user: &User) -> Self {
+        let host = app.hosts.first().map_or("", String::as_str);
         let node = match config.web.listen {
             // the port was chosen at the start
             listen if listen.port() == 0 => {
@@ -205,15 +204,32 @@ impl ConnectionHelp {
             }
             listen => reachable(listen),
         };
+        let url = app.text(Member::AppUrl);
+        let url = url.split_once('#').map_or(url, |(url, _)| url);
+        let proxied = ProxiedApp {
+            name: &app.name,
+            host,
+            origin: web_origin(url).unwrap_or(host),
+            sojourn: &node,
+        };
         let proxies = [
             (
                 Proxy::Nginx,
-                ("nginx", "Within the http block of nginx.conf"),
+                (
+                    "nginx",
+                    "Within the http block of nginx.conf. Set your port and certificate at “listen”.",
+                ),
             ),
-            (Proxy::Caddy, ("Caddy", "Caddyfile")),
-            (Proxy::Traefik, ("Traefik", "Dynamic configuration")),
+            (Proxy::Caddy, ("Caddy", "At the end of the Caddyfile")),
+            (
+                Proxy::Traefik,
+                (
+                    "Traefik",
+                    "A new file in the directory of the file provider. Replace “web” by your entry point.",
+                ),
+            ),
         ];
-        let tab = |(proxy, words): (Proxy, _)| RecipeTab::new(words, proxy.recipe(host, &node));
+        let tab = |(proxy, words): (Proxy, _)| RecipeTab::new(words, proxy.recipe(&proxied));
         Self {
             recipes: proxies
                 .into_iter()
@@ -277,7 +293,10 @@ fn describe_library(library: ClientLibrary) -> (&'static str, &'static str) {
         ClientLibrary::OpenidClient => ("openid-client", "Node, with openid-client and Passport"),
         ClientLibrary::ExpressOpenidConnect => ("Express", "Node, with express-openid-connect"),
         ClientLibrary::Authlib => ("Python", "Flask, Django or Starlette, with Authlib"),
-        ClientLibrary::Apache => ("Apache", "With mod_auth_openidc"),
+        ClientLibrary::Apache => (
+            "Apache",
+            "Within the app’s VirtualHost, with mod_auth_openidc",
+        ),
         ClientLibrary::Spring => ("Spring", "application.yml"),
         ClientLibrary::Grafana => ("File", "grafana.ini"),
         ClientLibrary::GrafanaEnv => ("Variables", "grafana.env"),

@@ -60,6 +60,10 @@ fn start_nginx(
                 "server_name app.example.com",
                 &format!("server_name {}", hosts.join(" ")),
             ),
+            (
+                "$host != app.example.com",
+                &format!("$host !~ ^({})$", hosts.join("|")),
+            ),
             ("/tmp/sojourn-nginx-auth", &temp_path),
         ],
     );
