@@ -36,7 +36,7 @@ fn describe_setting(setting: Setting) -> (&'static str, &'static str) {
         Setting::RedisDeleteGuard => ("Guard against late writes", "How long a deleted Express session cannot be written again. 0s turns this off."),
         Setting::RedisReads => ("Reads return", ""),
         Setting::SessionsCookie => ("Name of the cookie", "If empty, Sojourn chooses the safest name."),
-        Setting::SessionsDomain => ("Domain of the cookie", "Apps behind a proxy need it, such as example.com. If empty, only this site gets the cookie."),
+        Setting::SessionsDomain => ("Domain of the cookie", "Leave it empty unless apps read the session themselves, or your proxy cannot give hosts a cookie of their own. With a domain such as example.com, every host below it gets the session cookie, so one compromised app can open all others."),
         Setting::SessionsSecrets => ("Secrets that sign the cookie", "Separate them by commas. The first one signs, and all are accepted."),
         Setting::SessionsIdle => ("Idle timeout", "An unused session expires after this time, such as 30m, 12h or 7d."),
         Setting::SessionsLifetime => ("Lifetime", "A session expires after this time, even if it is in use."),
