@@ -221,3 +221,16 @@ async fn pages_on_the_way_to_an_app_name_its_title() {
         assert!(page.contains(part), "{part} is not in {page}");
     }
 }
+
+#[tokio::test]
+async fn app_without_title_goes_by_its_name() {
+    let node = TestNode::with(&SITE).await;
+    let url = "https://docs.example.com:8443";
+    node.done(&["app", "add", "handbook", "--url", url]).await;
+    let (_, page) = node.visitor().page(&format!("/login?next={url}/a")).await;
+    for part in ["<strong>handbook</strong>", ">docs.example.com:8443<"] {
+        assert!(page.contains(part), "{part} is not in {page}");
+    }
+    let (_, page) = node.approved("ada@example.com").await.page("/").await;
+    assert!(page.contains("<bdi>handbook</bdi>"), "{page}");
+}

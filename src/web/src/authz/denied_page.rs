@@ -43,7 +43,7 @@ pub struct AccessDeniedPage {
 pub struct Refused<'a> {
     /// The address of the user who is signed in.
     pub email: Option<&'a str>,
-    /// The title of the app, if it has one.
+    /// The title or name of the app, if the URL belongs to one.
     pub app: Option<&'a str>,
     /// The validated URL to which people return with another account; may be empty.
     pub next: &'a str,

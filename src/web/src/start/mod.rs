@@ -54,6 +54,7 @@ pub struct Service {
 #[derive(Debug, Clone)]
 pub struct AppTile {
     pub name: String,
+    /// Its title, or else its name.
     title: String,
     description: String,
     url: String,
@@ -67,9 +68,10 @@ impl AppTile {
     pub fn new(app: &AppConfig) -> Option<Self> {
         let callbacks = app.connection.callbacks.iter();
         let origins = callbacks.filter_map(|url| web_origin(url));
+        let title = Some(&app.title).filter(|title| !title.is_empty());
         let tile = Self {
             name: app.name.clone(),
-            title: app.title.clone(),
+            title: title.unwrap_or(&app.name).clone(),
             description: app.description.clone(),
             url: app.url.clone(),
             origins: origins
@@ -78,7 +80,7 @@ impl AppTile {
                 .collect(),
             logo: app.logo.as_ref().and_then(Asset::of_logo).map(Arc::new),
         };
-        let texts = [&tile.title, &tile.description, &tile.url];
+        let texts = [&app.title, &app.description, &app.url];
         (tile.logo.is_some() || texts.iter().any(|text| !text.is_empty())).then_some(tile)
     }
 
@@ -99,12 +101,11 @@ impl AppTile {
             }
             None => return None,
         };
-        let (_, host) = web_origin(&href)?.split_once("://")?;
-        let title = Some(&*self.title).filter(|title| !title.is_empty());
+        web_origin(&href)?;
         Some(ServiceLink {
             description: self.description.clone(),
             logo: self.logo.as_deref().map(Asset::app_logo_href),
-            ..ServiceLink::new(title.unwrap_or(host), &href)
+            ..ServiceLink::new(&self.title, &href)
         })
     }
 }

@@ -4,13 +4,11 @@ use super::AppTile;
 
 /// The title of the app with this name, or else the name.
 pub(crate) fn title_of_app(apps: &[AppTile], name: &str) -> String {
-    let app = apps
-        .iter()
-        .find(|app| app.name == name && !app.title.is_empty());
+    let app = apps.iter().find(|app| app.name == name);
     app.map_or(name, |app| &app.title).to_owned()
 }
 
-/// The title of the app to which this URL belongs, if it has one. If several apps share a host, the
+/// The title of the app to which this URL belongs. If several apps share a host, the
 /// longest path decides.
 pub(crate) fn find_title_by_url<'a>(apps: &'a [AppTile], url: &str) -> Option<&'a str> {
     let (host, path) = split_host(url)?;
@@ -27,7 +25,7 @@ pub(crate) fn find_title_by_url<'a>(apps: &'a [AppTile], url: &str) -> Option<&'
         .iter()
         .filter(|(_, app_path)| on_host.len() == 1 || is_below(path, app_path))
         .max_by_key(|(_, app_path)| app_path.len())?;
-    Some(app.title.as_str()).filter(|title| !title.is_empty())
+    Some(app.title.as_str())
 }
 
 /// The host of a URL with its port, and its path without a final slash.
