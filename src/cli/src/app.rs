@@ -15,7 +15,7 @@ use sojourn_control::protocol::{
     AppChange, AppDetails, AppRegistration, AppView, AppWithSecret, ChangedApp, OauthDetails,
     Password, UnauthenticatedRedisClient,
 };
-use sojourn_control::recipes::{ClientLibrary, ClientSettings};
+use sojourn_control::recipes::{ClientLibrary, ClientSettings, SECRET_PLACEHOLDER};
 
 use super::app_profile::{self, AppProfileArgs, describe_entry, list_views};
 use super::app_set::{AppSetArgs, GroupsDelivery, PreferredUsername};
@@ -56,8 +56,8 @@ auth, but never for admins or the account pages.
 If redis.password is empty, clients on this machine need no credentials until the first app is added. Then they are \
 rejected. The command lists these clients and asks before it adds the app.
 
-With --callback, the app signs people in through OpenID Connect (OIDC). The command prints settings to paste into the \
-app. Browsers return only to the callbacks that you name, so write them exactly as the app does.
+With --callback, the app signs people in through OpenID Connect (OIDC). The command prints the issuer, the client id and \
+the secret, or with --for the settings of a library. Browsers return only to the callbacks that you name, so write them exactly as the app does.
 
 With --machine, the app calls other services as itself (client credentials). It passes only where an access rule names \
 it: see --clients of `sojourn settings allow`.
@@ -72,10 +72,15 @@ With --device, people sign in to a program without a browser by typing a code at
         json: bool,
     },
     /// Show an app and who can access it
-    #[command(after_help = "Example:\n  sojourn app show wiki")]
+    #[command(
+        after_help = "Examples:\n  sojourn app show wiki\n  sojourn app show wiki --for authlib"
+    )]
     Show {
         /// Name of the app
         name: String,
+        /// Print the settings for this library or program instead, with THE_SECRET in place of the client secret
+        #[arg(long = "for", value_name = "LIBRARY", value_parser = library_parser(), conflicts_with = "json")]
+        library: Option<ClientLibrary>,
         /// Print JSON
         #[arg(long)]
         json: bool,
@@ -224,7 +229,12 @@ impl AppCommand {
         match self {
             Self::Add(add) => add.run(common, out),
             Self::List { json } => print_apps(common, json, out),
-            Self::Show { name, json } => app_profile::print_app(common, &name, json, out),
+            Self::Show {
+                name,
+                library: Some(library),
+                ..
+            } => print_recipe(common, &name, library, out),
+            Self::Show { name, json, .. } => app_profile::print_app(common, &name, json, out),
             Self::Set(set) => set.run(common, out),
             Self::Remove { name } => remove_app(common, &name, out),
             Self::Rotate {
@@ -310,7 +320,7 @@ impl AppAddArgs {
         match (client_settings(&added), library) {
             _ if json => print_with_secret(&added, out)?,
             (Some(settings), Some(library)) => write!(out, "{}", settings.recipe(library))?,
-            (Some(settings), None) => print_all_settings(&settings, out)?,
+            (Some(settings), None) => print_settings(&settings, out)?,
             (None, _) => writeln!(out, "{}", added.password.0)?,
         }
         if added.app.sees_sessions {
@@ -465,8 +475,8 @@ fn print_rotation_hint(added: &AppWithSecret) {
     eprintln!("  hint: the previous secret stays valid until `sojourn app rotate {name} --finish`");
 }
 
-/// Prints the credentials, and what to paste into the app for each suitable library.
-fn print_all_settings(settings: &ClientSettings<'_>, out: &mut dyn Write) -> io::Result<()> {
+/// Prints the credentials, and what to paste into the app if only one library or program suits it.
+fn print_settings(settings: &ClientSettings<'_>, out: &mut dyn Write) -> io::Result<()> {
     let mut credentials = vec![
         ("issuer", settings.issuer.to_owned()),
         ("client id", settings.client_id.to_owned()),
@@ -475,7 +485,8 @@ fn print_all_settings(settings: &ClientSettings<'_>, out: &mut dyn Write) -> io:
         credentials.push(("client secret", settings.client_secret.to_owned()));
     }
     output::print_pairs(out, &credentials)?;
-    for library in ClientLibrary::suitable(settings.oauth) {
+    let libraries = ClientLibrary::suitable(settings.oauth);
+    if let [library] = libraries[..] {
         let name = library.name();
         write!(out, "\n--- {name} ---\n{}", settings.recipe(library))?;
     }
@@ -487,6 +498,53 @@ fn print_all_settings(settings: &ClientSettings<'_>, out: &mut dyn Write) -> io:
             out,
             "\n--- a token, once an access rule for HOST names it in clients ---\n{recipe}"
         )?;
+    }
+    if libraries.len() > 1 {
+        let names: Vec<&str> = libraries.into_iter().map(ClientLibrary::name).collect();
+        eprintln!(
+            "  hint: `sojourn app show {} --for LIBRARY` prints settings to paste for {}",
+            replace_control_chars(settings.client_id),
+            names.join(", ")
+        );
+    }
+    Ok(())
+}
+
+/// Prints the settings of an existing app for a library. The cluster no longer knows its secret.
+fn print_recipe(
+    common: &CommonArgs,
+    name: &str,
+    library: ClientLibrary,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
+    let app = apps.into_iter().find(|app| app.name == name);
+    let oauth = app.and_then(|app| app.oauth).unwrap_or_default();
+    if oauth.callbacks.is_empty() {
+        return Err(Failure::Other(
+            "no app with this name has a callback\n  hint: `sojourn app list` shows all apps"
+                .into(),
+        ));
+    }
+    if library.find_callback(&oauth).is_none() {
+        return Err(Failure::Other(format!(
+            "no callback works with this library\n  hint: when you add the app, {}",
+            library.callback_hint()
+        )));
+    }
+    let issuer: String = common.call_node(AppRequest::Issuer)?;
+    let settings = ClientSettings {
+        issuer: &issuer,
+        client_id: name,
+        client_secret: SECRET_PLACEHOLDER,
+        oauth: &oauth,
+    };
+    write!(out, "{}", settings.recipe(library))?;
+    if !oauth.public {
+        eprintln!(
+            "  hint: replace {SECRET_PLACEHOLDER} by the client secret; if it is lost, `sojourn app rotate {}` creates a new one",
+            replace_control_chars(name)
+        );
     }
     Ok(())
 }

@@ -305,6 +305,7 @@ impl StubCommandHandler {
 
     fn answer_app(&self, request: AppRequest) -> Response {
         match request {
+            AppRequest::Issuer => Response::Issuer("https://id.example.com".into()),
             AppRequest::ShowAll => Response::AppViews(Vec::new()),
             AppRequest::Change(_) => unreachable!("tests/it/settings has it"),
             AppRequest::Add(new) => credentials::secret_of(credentials::added_app(new)),

@@ -152,6 +152,7 @@ pub enum ControlResponse {
     Group(GroupView),
     AppViews(Vec<AppView>),
     AppChanged(Box<ChangedApp>),
+    Issuer(String),
     Activity(ActivityPage),
     Certificates(Vec<CertificateView>),
     Ldap(LdapReport),
@@ -220,6 +221,7 @@ answers! {
     Vec<SettingsChange> { ControlResponse::SettingsChanges(changes) => changes, }
     Vec<GroupView> { ControlResponse::Groups(groups) => groups, }
     GroupView { ControlResponse::Group(group) => group, }
+    String { ControlResponse::Issuer(issuer) => issuer, }
     Vec<AppView> { ControlResponse::AppViews(apps) => apps, }
     ActivityPage { ControlResponse::Activity(page) => page, }
     Vec<CertificateView> { ControlResponse::Certificates(certificates) => certificates, }

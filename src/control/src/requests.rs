@@ -263,6 +263,9 @@ pub enum AppRequest {
     /// Adds or changes an app in the settings. Response: `AppChanged`.
     #[serde(rename = "app_change")]
     Change(AppChange),
+    /// The URL that identifies Sojourn in OpenID Connect. Response: `Issuer`.
+    #[serde(rename = "app_issuer")]
+    Issuer,
 }
 
 /// Requests about personal access tokens, keys and guest links.

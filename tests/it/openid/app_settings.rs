@@ -221,3 +221,27 @@ async fn introspection_gives_claims_only_as_userinfo_does() {
         );
     }
 }
+
+#[tokio::test]
+async fn hint_of_app_add_leads_to_settings() {
+    let node = node().await;
+    let add = ["app", "add", "wiki", "--callback", CALLBACK];
+    let added = node.run_with(&add, "").await;
+    assert_eq!(added.out.lines().count(), 3, "{}", added.out);
+    let hint = "`sojourn app show wiki --for LIBRARY`";
+    assert!(added.err.contains(hint), "{}", added.err);
+
+    let show = ["app", "show", "wiki", "--for", "authlib"];
+    let settings = node.done(&show).await;
+    let discovery = format!("\"{PUBLIC_URL}/.well-known/");
+    for part in [discovery.as_str(), CALLBACK, "\"wiki\"", "\"THE_SECRET\""] {
+        assert!(settings.contains(part), "{part} is not in {settings}");
+    }
+    for (name, library, reason) in [
+        ("wiki", "grafana", "/login/generic_oauth"),
+        ("shop", "authlib", "no app with this name"),
+    ] {
+        let error = node.refused(&["app", "show", name, "--for", library]).await;
+        assert!(error.contains(reason), "{error}");
+    }
+}

@@ -211,14 +211,14 @@ fn app_add_prints_settings_for_one_library() {
 }
 
 #[test]
-fn app_add_prints_credentials_and_all_settings() {
+fn app_add_prints_only_the_credentials() {
     let node = StubCommandNode::start(true);
     let output = node.run_successfully(&["app", "add", "wiki", "--callback", CALLBACK]);
-    let credentials = "issuer         https://id.example.com\nclient id      wiki\nclient secret  TheAppPassword\n\n";
-    assert!(
-        output.starts_with(credentials) && output.matches("\n--- ").count() == 5,
-        "{output}"
-    );
+    let credentials = "issuer         https://id.example.com\nclient id      wiki\nclient secret  TheAppPassword\n";
+    assert_eq!(output, credentials);
+    let callback = "https://grafana.example.com/login/generic_oauth";
+    let known = node.run_successfully(&["app", "add", "grafana", "--callback", callback]);
+    assert!(known.contains("\n--- grafana ---\n"), "{known}");
     let json = node.run_successfully(&[
         "app",
         "add",

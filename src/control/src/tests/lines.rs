@@ -217,6 +217,7 @@ fn requests() -> Vec<(ControlRequest, &'static str)> {
             r#"{"ask":"app_add","name":"shop","prefix":"shop:","may_sign_in":false,"share":50,"oauth":{"callbacks":["https://a/b"],"logout_url":"https://a/out","post_logout_urls":["https://a/"],"public":true,"native":false,"may_read_tokens":false}}"#,
         ),
         request(AppRequest::OpenClients, r#"{"ask":"open_clients"}"#),
+        request(AppRequest::Issuer, r#"{"ask":"app_issuer"}"#),
         request(AppRequest::List, r#"{"ask":"app_list"}"#),
         request(
             AppRequest::Remove { name: name() },
@@ -569,6 +570,10 @@ fn answers() -> Vec<(ControlResponse, &'static str)> {
         (
             ControlResponse::Apps(vec![app()]),
             r#"{"done":{"apps":[{"name":"shop","prefix":"shop:","prefixes":[],"may_sign_in":false,"share":50,"used_bytes":4711,"sees_sessions":true,"created_at":1,"rotating":false}]}}"#,
+        ),
+        (
+            ControlResponse::Issuer("https://a".into()),
+            r#"{"done":{"issuer":"https://a"}}"#,
         ),
         (
             ControlResponse::OpenClients(vec![UnauthenticatedRedisClient {

@@ -78,6 +78,7 @@ pub async fn execute(
             .set_app_prefixes(&name, &prefixes)
             .await
             .map(|_| ControlResponse::Done),
+        AppRequest::Issuer => Ok(ControlResponse::Issuer(issuer(identity))),
         AppRequest::OpenClients => Ok(ControlResponse::OpenClients(
             cluster::list_unauthenticated_clients(log).await,
         )),
@@ -101,14 +102,17 @@ async fn add_app(
     Ok(app_secret(identity, added))
 }
 
-fn app_secret(identity: &Identity, (app, password): (AppDetails, String)) -> ControlResponse {
-    let issuer = identity.oauth.openid_configuration()["issuer"]
+fn issuer(identity: &Identity) -> String {
+    identity.oauth.openid_configuration()["issuer"]
         .as_str()
         .unwrap_or_default()
-        .to_owned();
+        .to_owned()
+}
+
+fn app_secret(identity: &Identity, (app, password): (AppDetails, String)) -> ControlResponse {
     ControlResponse::AppSecret(AppWithSecret {
         app,
         password: Password(password),
-        issuer,
+        issuer: issuer(identity),
     })
 }

@@ -194,7 +194,10 @@ impl AuditEntry {
                 Self::named("app add", &change.name)
             }
             AppRequest::Change(change) => Self::named("app set", &change.name),
-            AppRequest::List | AppRequest::ShowAll | AppRequest::OpenClients => return None,
+            AppRequest::List
+            | AppRequest::ShowAll
+            | AppRequest::Issuer
+            | AppRequest::OpenClients => return None,
         };
         Some(entry)
     }
