@@ -66,7 +66,7 @@ signin-ask-admin = Probleme bei der Anmeldung? Ein Administrator kann Ihnen eine
 signin-new-here = Neu hier? <signup>Registrieren</signup>
 signin-back = Zurück zur Anmeldung
 signin-no-match = { $has_usernames ->
-    [true] Name und Passwort passen nicht zusammen. Prüfen Sie beides oder legen Sie ein neues Passwort fest.
+    [true] Benutzername und Passwort passen nicht zusammen. Prüfen Sie beides oder legen Sie ein neues Passwort fest.
    *[false] E-Mail-Adresse und Passwort passen nicht zusammen. Prüfen Sie beides oder legen Sie ein neues Passwort fest.
 }
 signin-passkey-refused = Dieser Passkey wurde nicht akzeptiert. Möglicherweise wurde er aus Ihrem Konto entfernt. Versuchen Sie es erneut oder melden Sie sich mit Ihrem Passwort an.
@@ -215,7 +215,7 @@ recover-button = Passwort festlegen
 recover-with-passkey = Passwort mit Passkey festlegen
 recover-use-code = Stattdessen Code verwenden
 recover-use-passkey = Passkey statt Code verwenden
-recover-lost-all = Gerät und Codes verloren? Ein Administrator kann diesen Schritt zurücksetzen.
+recover-lost-all = Gerät und Codes verloren? Ein Administrator kann die zweistufige Überprüfung zurücksetzen.
 
 ## The second step of a sign-in, and confirming that it is you.
 
@@ -230,9 +230,9 @@ second-step-recovery-code = Wiederherstellungscode
 second-step-recovery-hint = Diese Codes haben Sie beim Einrichten der zweistufigen Überprüfung gespeichert. Jeder funktioniert nur einmal.
 second-step-passkey = Dieses Konto hat einen Passkey. Ihr Gerät fragt nach Ihrem Fingerabdruck, Ihrem Gesicht oder der Geräte-PIN.
 second-step-use-app = Stattdessen Authenticator-App verwenden
-second-step-no-codes = Keine Codes mehr? Ein Administrator kann diesen Schritt zurücksetzen.
+second-step-no-codes = Keine Codes mehr? Ein Administrator kann die zweistufige Überprüfung zurücksetzen.
 second-step-lost = Gerät verloren? <recovery>Wiederherstellungscode verwenden</recovery>
-second-step-lost-without-codes = Gerät verloren? Ein Administrator kann diesen Schritt zurücksetzen.
+second-step-lost-without-codes = Gerät verloren? Ein Administrator kann die zweistufige Überprüfung zurücksetzen.
 second-step-wrong-passkey = Dieser Passkey wurde nicht akzeptiert. Versuchen Sie es erneut oder wählen Sie eine andere Methode.
 second-step-wrong-app-code = Dieser Code ist falsch oder wurde bereits verwendet. Die App zeigt alle 30 Sekunden einen neuen an.
 second-step-wrong-recovery-code = Dieser Wiederherstellungscode ist falsch oder wurde bereits verwendet. Jeder funktioniert nur einmal.
@@ -408,7 +408,7 @@ security-connected = Verknüpft am { $connected }
 security-connected-used = Verknüpft am { $connected }, zuletzt verwendet am { $used }
 security-provider-connect = { $provider } verknüpfen
 security-provider-remove-question = { $waiting ->
-    [true] Sie können sich hier dann nicht mehr mit diesem { $provider }-Konto anmelden. Alle Ihre anderen Sitzungen werden beendet, und was noch nicht per E-Mail bestätigt ist, wird entfernt.
+    [true] Sie können sich hier dann nicht mehr mit diesem { $provider }-Konto anmelden. Alle Ihre anderen Sitzungen werden beendet, und Anmeldemethoden, die Sie noch nicht per E-Mail bestätigt haben, werden entfernt.
    *[false] Sie können sich hier dann nicht mehr mit diesem { $provider }-Konto anmelden. Alle Ihre anderen Sitzungen werden beendet.
 }
 security-password-title = Passwort
@@ -417,7 +417,7 @@ security-password-explained = { $password ->
    *[false] Sie melden sich ohne Passwort an. Wenn Sie eines festlegen, werden alle Ihre anderen Sitzungen beendet.
 }
 security-password-disconnects = Außerdem wird die Verknüpfung mit Ihren externen Konten aufgehoben. Sie können sie danach erneut verknüpfen. Gruppen von dort erhalten Sie bei der nächsten Anmeldung mit diesen Konten zurück.
-security-password-removes = Außerdem wird entfernt, was noch nicht per E-Mail bestätigt ist.
+security-password-removes = Außerdem werden Anmeldemethoden entfernt, die Sie noch nicht per E-Mail bestätigt haben.
 security-password-keeps = Ihre anderen Passkeys bleiben erhalten: Entfernen Sie alle, die Sie nicht kennen.
 security-password-current = Aktuelles Passwort
 security-password-in-directory = Es gilt Ihr Passwort aus dem Verzeichnis Ihrer Organisation. Ändern Sie es dort.
@@ -721,7 +721,7 @@ error-invalid-token = Das Token ist ungültig oder abgelaufen.
 error-proof-required = Bestätigen Sie Ihre Identität und versuchen Sie es dann erneut.
 error-rate-limited = Zu viele Versuche. Versuchen Sie es in { $seconds } s erneut.
 error-store-full = Der Sitzungsspeicher ist voll. Es wurde nichts geändert.
-error-quota = Ihre Sitzungen belegen bereits den gesamten Speicher, der einer Adresse oder einem Konto zusteht. Es wurde nichts geändert. Speichern Sie weniger oder melden Sie sich dort ab, wo Sie nicht mehr angemeldet sein müssen.
+error-quota = Ihre Sitzungen belegen bereits den gesamten Speicher, der einer IP-Adresse oder einem Konto zusteht. Es wurde nichts geändert. Speichern Sie weniger oder melden Sie sich dort ab, wo Sie nicht mehr angemeldet sein müssen.
 error-outcome-unknown = Es ist unklar, ob der Vorgang ausgeführt wurde. Prüfen Sie das, bevor Sie es erneut versuchen.
 error-starting = Dieser Server startet gerade: { $reason }.
 error-internal = Interner Fehler. Bitte melden Sie { $id } den Betreibern dieses Servers.

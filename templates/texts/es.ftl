@@ -66,7 +66,7 @@ signin-ask-admin = ¿No puedes iniciar sesión? Un administrador puede darte un 
 signin-new-here = ¿No tienes cuenta? <signup>Regístrate</signup>
 signin-back = Volver al inicio de sesión
 signin-no-match = { $has_usernames ->
-    [true] El nombre y la contraseña no coinciden. Revisa ambos o establece una contraseña nueva.
+    [true] El nombre de usuario y la contraseña no coinciden. Revisa ambos o establece una contraseña nueva.
    *[false] El correo y la contraseña no coinciden. Revisa ambos o establece una contraseña nueva.
 }
 signin-passkey-refused = No se aceptó esta llave de acceso. Puede que se haya quitado de tu cuenta. Vuelve a intentarlo o inicia sesión con tu contraseña.
@@ -215,7 +215,7 @@ recover-button = Establecer contraseña
 recover-with-passkey = Establecer contraseña con tu llave de acceso
 recover-use-code = Usar un código en su lugar
 recover-use-passkey = Usar llave de acceso en vez de código
-recover-lost-all = ¿Perdiste tu dispositivo y tus códigos? Un administrador puede restablecer este paso.
+recover-lost-all = ¿Perdiste tu dispositivo y tus códigos? Un administrador puede restablecer la verificación en dos pasos.
 
 ## The second step of a sign-in, and confirming that it is you.
 
@@ -230,9 +230,9 @@ second-step-recovery-code = Código de recuperación
 second-step-recovery-hint = Guardaste estos códigos al configurar la verificación en dos pasos. Cada uno funciona una sola vez.
 second-step-passkey = Esta cuenta tiene una llave de acceso. Tu dispositivo te pedirá tu huella, tu rostro o su PIN.
 second-step-use-app = Usar tu app de autenticación en su lugar
-second-step-no-codes = ¿No te quedan códigos? Un administrador puede restablecer este paso.
+second-step-no-codes = ¿No te quedan códigos? Un administrador puede restablecer la verificación en dos pasos.
 second-step-lost = ¿Perdiste tu dispositivo? <recovery>Usa un código de recuperación</recovery>
-second-step-lost-without-codes = ¿Perdiste tu dispositivo? Un administrador puede restablecer este paso.
+second-step-lost-without-codes = ¿Perdiste tu dispositivo? Un administrador puede restablecer la verificación en dos pasos.
 second-step-wrong-passkey = No se aceptó esta llave de acceso. Vuelve a intentarlo o usa otro método.
 second-step-wrong-app-code = Este código es incorrecto o ya se usó. La app muestra uno nuevo cada 30 segundos.
 second-step-wrong-recovery-code = Este código de recuperación es incorrecto o ya se usó. Cada uno funciona una sola vez.
@@ -408,7 +408,7 @@ security-connected = Vinculada el { $connected }
 security-connected-used = Vinculada el { $connected }, último uso el { $used }
 security-provider-connect = Vincular { $provider }
 security-provider-remove-question = { $waiting ->
-    [true] Ya no podrás iniciar sesión con esta cuenta de { $provider }. Se cerrarán todas tus otras sesiones y se quitará lo que siga pendiente de confirmar por correo.
+    [true] Ya no podrás iniciar sesión con esta cuenta de { $provider }. Se cerrarán todas tus otras sesiones y se quitarán los métodos de inicio de sesión que aún no hayas confirmado por correo.
    *[false] Ya no podrás iniciar sesión con esta cuenta de { $provider }. Se cerrarán todas tus otras sesiones.
 }
 security-password-title = Contraseña
@@ -417,7 +417,7 @@ security-password-explained = { $password ->
    *[false] Inicias sesión sin contraseña. Si estableces una, se cerrarán todas tus otras sesiones.
 }
 security-password-disconnects = También se desvincularán tus cuentas externas. Podrás volver a vincularlas después. Los grupos que provienen de ellas se recuperarán la próxima vez que inicies sesión con ellas.
-security-password-removes = También se quitará lo que siga pendiente de confirmar por correo.
+security-password-removes = También se quitarán los métodos de inicio de sesión que aún no hayas confirmado por correo.
 security-password-keeps = Tus otras llaves de acceso se conservan: quita las que no reconozcas.
 security-password-current = Contraseña actual
 security-password-in-directory = Tu contraseña es la del directorio de tu organización. Cámbiala allí.
@@ -721,7 +721,7 @@ error-invalid-token = El token no es válido o venció.
 error-proof-required = Confirma que eres tú y vuelve a intentarlo.
 error-rate-limited = Demasiados intentos. Vuelve a intentarlo en { $seconds } s.
 error-store-full = El almacenamiento de sesiones está lleno. No se hizo ningún cambio.
-error-quota = Tus sesiones ocupan toda la memoria permitida para una dirección o cuenta. No se hizo ningún cambio. Guarda menos datos o cierra la sesión donde ya no la necesites.
+error-quota = Tus sesiones ocupan toda la memoria permitida para una dirección IP o cuenta. No se hizo ningún cambio. Guarda menos datos o cierra la sesión donde ya no la necesites.
 error-outcome-unknown = No se sabe si la acción se completó. Compruébalo antes de volver a intentarlo.
 error-starting = Este servidor se está iniciando: { $reason }.
 error-internal = Error interno. Comunica { $id } a los responsables de este servidor.

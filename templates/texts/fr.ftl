@@ -66,7 +66,7 @@ signin-ask-admin = Problème de connexion ? Un administrateur peut vous donner 
 signin-new-here = Pas encore de compte ? <signup>S’inscrire</signup>
 signin-back = Retour à la connexion
 signin-no-match = { $has_usernames ->
-    [true] Le nom et le mot de passe ne correspondent pas. Vérifiez-les ou définissez un nouveau mot de passe.
+    [true] Le nom d’utilisateur et le mot de passe ne correspondent pas. Vérifiez-les ou définissez un nouveau mot de passe.
    *[false] L’adresse e-mail et le mot de passe ne correspondent pas. Vérifiez-les ou définissez un nouveau mot de passe.
 }
 signin-passkey-refused = Cette clé d’accès n’a pas été acceptée. Elle a peut-être été supprimée de votre compte. Réessayez ou connectez-vous avec votre mot de passe.
@@ -215,7 +215,7 @@ recover-button = Définir le mot de passe
 recover-with-passkey = Définir le mot de passe avec votre clé d’accès
 recover-use-code = Utiliser plutôt un code
 recover-use-passkey = Utiliser une clé d’accès au lieu d’un code
-recover-lost-all = Vous avez perdu votre appareil et vos codes ? Un administrateur peut réinitialiser cette étape.
+recover-lost-all = Vous avez perdu votre appareil et vos codes ? Un administrateur peut réinitialiser la validation en deux étapes.
 
 ## The second step of a sign-in, and confirming that it is you.
 
@@ -230,9 +230,9 @@ second-step-recovery-code = Code de récupération
 second-step-recovery-hint = Vous avez enregistré ces codes en configurant la validation en deux étapes. Chacun ne fonctionne qu’une fois.
 second-step-passkey = Ce compte a une clé d’accès. Votre appareil vous demandera votre empreinte digitale, votre visage ou son code PIN.
 second-step-use-app = Utiliser plutôt l’application d’authentification
-second-step-no-codes = Vous n’avez plus de codes ? Un administrateur peut réinitialiser cette étape.
+second-step-no-codes = Vous n’avez plus de codes ? Un administrateur peut réinitialiser la validation en deux étapes.
 second-step-lost = Appareil perdu ? <recovery>Utiliser un code de récupération</recovery>
-second-step-lost-without-codes = Appareil perdu ? Un administrateur peut réinitialiser cette étape.
+second-step-lost-without-codes = Appareil perdu ? Un administrateur peut réinitialiser la validation en deux étapes.
 second-step-wrong-passkey = Cette clé d’accès n’a pas été acceptée. Réessayez ou utilisez une autre méthode.
 second-step-wrong-app-code = Ce code est incorrect ou a déjà été utilisé. L’application en affiche un nouveau toutes les 30 secondes.
 second-step-wrong-recovery-code = Ce code de récupération est incorrect ou a déjà été utilisé. Chacun ne fonctionne qu’une fois.
@@ -408,7 +408,7 @@ security-connected = Associé le { $connected }
 security-connected-used = Associé le { $connected }, dernière utilisation le { $used }
 security-provider-connect = Associer { $provider }
 security-provider-remove-question = { $waiting ->
-    [true] Vous ne pourrez plus vous connecter avec ce compte { $provider }. Toutes vos autres sessions prendront fin, et ce qui attend encore une confirmation par e-mail sera supprimé.
+    [true] Vous ne pourrez plus vous connecter avec ce compte { $provider }. Toutes vos autres sessions prendront fin, et les méthodes de connexion que vous n’avez pas encore confirmées par e-mail seront supprimées.
    *[false] Vous ne pourrez plus vous connecter avec ce compte { $provider }. Toutes vos autres sessions prendront fin.
 }
 security-password-title = Mot de passe
@@ -417,7 +417,7 @@ security-password-explained = { $password ->
    *[false] Vous vous connectez sans mot de passe. Si vous en définissez un, toutes vos autres sessions prendront fin.
 }
 security-password-disconnects = Cela dissocie aussi vos comptes externes. Vous pourrez les associer à nouveau ensuite. Les groupes qui en proviennent seront rétablis à votre prochaine connexion avec ces comptes.
-security-password-removes = Cela supprime aussi ce qui attend encore une confirmation par e-mail.
+security-password-removes = Cela supprime aussi les méthodes de connexion que vous n’avez pas encore confirmées par e-mail.
 security-password-keeps = Vos autres clés d’accès sont conservées : supprimez celles que vous ne reconnaissez pas.
 security-password-current = Mot de passe actuel
 security-password-in-directory = Votre mot de passe est celui de l’annuaire de votre organisation. Modifiez-le dans cet annuaire.
@@ -721,7 +721,7 @@ error-invalid-token = Le jeton n’est pas valide ou a expiré.
 error-proof-required = Confirmez votre identité, puis réessayez.
 error-rate-limited = Trop de tentatives. Réessayez dans { $seconds } s.
 error-store-full = L’espace de stockage des sessions est plein. Rien n’a été modifié.
-error-quota = Vos sessions occupent toute la mémoire autorisée pour une adresse ou un compte. Rien n’a été modifié. Stockez moins de données, ou déconnectez-vous là où vous n’avez plus besoin de votre session.
+error-quota = Vos sessions occupent toute la mémoire autorisée pour une adresse IP ou un compte. Rien n’a été modifié. Stockez moins de données, ou déconnectez-vous là où vous n’avez plus besoin de votre session.
 error-outcome-unknown = Impossible de savoir si l’opération a été effectuée. Vérifiez avant de réessayer.
 error-starting = Ce serveur est en cours de démarrage : { $reason }.
 error-internal = Erreur interne. Veuillez signaler { $id } aux responsables de ce serveur.

@@ -66,7 +66,7 @@ signin-ask-admin = Non riesci ad accedere? Un amministratore può darti un link 
 signin-new-here = Non hai un account? <signup>Registrati</signup>
 signin-back = Torna all’accesso
 signin-no-match = { $has_usernames ->
-    [true] Nome e password non corrispondono. Controllali entrambi o imposta una nuova password.
+    [true] Nome utente e password non corrispondono. Controllali entrambi o imposta una nuova password.
    *[false] Email e password non corrispondono. Controllale entrambe o imposta una nuova password.
 }
 signin-passkey-refused = Questa passkey non è stata accettata. Potrebbe essere stata rimossa dal tuo account. Riprova o accedi con la password.
@@ -215,7 +215,7 @@ recover-button = Imposta la password
 recover-with-passkey = Imposta la password con la passkey
 recover-use-code = Usa invece un codice
 recover-use-passkey = Usa una passkey invece di un codice
-recover-lost-all = Hai perso il dispositivo e i codici? Un amministratore può reimpostare questo passaggio.
+recover-lost-all = Hai perso il dispositivo e i codici? Un amministratore può reimpostare la verifica in due passaggi.
 
 ## The second step of a sign-in, and confirming that it is you.
 
@@ -230,9 +230,9 @@ second-step-recovery-code = Codice di recupero
 second-step-recovery-hint = Hai salvato questi codici quando hai configurato la verifica in due passaggi. Ognuno funziona una sola volta.
 second-step-passkey = Questo account ha una passkey. Il dispositivo ti chiederà l’impronta, il volto o il suo PIN.
 second-step-use-app = Usa invece l’app di autenticazione
-second-step-no-codes = Hai finito i codici? Un amministratore può reimpostare questo passaggio.
+second-step-no-codes = Hai finito i codici? Un amministratore può reimpostare la verifica in due passaggi.
 second-step-lost = Hai perso il dispositivo? <recovery>Usa un codice di recupero</recovery>
-second-step-lost-without-codes = Hai perso il dispositivo? Un amministratore può reimpostare questo passaggio.
+second-step-lost-without-codes = Hai perso il dispositivo? Un amministratore può reimpostare la verifica in due passaggi.
 second-step-wrong-passkey = Questa passkey non è stata accettata. Riprova o usa un altro metodo.
 second-step-wrong-app-code = Questo codice è errato o è già stato usato. L’app ne mostra uno nuovo ogni 30 secondi.
 second-step-wrong-recovery-code = Questo codice di recupero è errato o è già stato usato. Ognuno funziona una sola volta.
@@ -408,7 +408,7 @@ security-connected = Collegato il { $connected }
 security-connected-used = Collegato il { $connected }, ultimo utilizzo il { $used }
 security-provider-connect = Collega { $provider }
 security-provider-remove-question = { $waiting ->
-    [true] Non potrai più accedere con questo account { $provider }. Tutte le tue altre sessioni termineranno e ciò che attende ancora la conferma via email verrà rimosso.
+    [true] Non potrai più accedere con questo account { $provider }. Tutte le tue altre sessioni termineranno e i metodi di accesso che non hai ancora confermato via email verranno rimossi.
    *[false] Non potrai più accedere con questo account { $provider }. Tutte le tue altre sessioni termineranno.
 }
 security-password-title = Password
@@ -417,7 +417,7 @@ security-password-explained = { $password ->
    *[false] Attualmente accedi senza password. Se ne imposti una, tutte le tue altre sessioni terminano.
 }
 security-password-disconnects = Vengono anche scollegati i tuoi account esterni. Potrai ricollegarli in seguito. I gruppi che ne derivano torneranno al prossimo accesso con quegli account.
-security-password-removes = Viene anche rimosso ciò che attende ancora la conferma via email.
+security-password-removes = Vengono rimossi anche i metodi di accesso che non hai ancora confermato via email.
 security-password-keeps = Le altre tue passkey restano: rimuovi quelle che non riconosci.
 security-password-current = Password attuale
 security-password-in-directory = La tua password è quella della directory della tua organizzazione. Modificala lì.
@@ -721,7 +721,7 @@ error-invalid-token = Il token non è valido o è scaduto.
 error-proof-required = Conferma la tua identità, poi riprova.
 error-rate-limited = Troppi tentativi. Riprova tra { $seconds } s.
 error-store-full = L’archivio delle sessioni è pieno. Non è stato modificato nulla.
-error-quota = Le tue sessioni occupano tutta la memoria consentita a un indirizzo o a un account. Non è stato modificato nulla. Memorizza meno dati o esci dove l’accesso non ti serve più.
+error-quota = Le tue sessioni occupano tutta la memoria consentita a un indirizzo IP o a un account. Non è stato modificato nulla. Memorizza meno dati o esci dove l’accesso non ti serve più.
 error-outcome-unknown = Non si sa se l’operazione è stata eseguita. Controlla prima di riprovare.
 error-starting = Questo server si sta avviando: { $reason }.
 error-internal = Errore interno. Segnala { $id } a chi gestisce questo server.

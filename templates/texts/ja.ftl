@@ -65,7 +65,7 @@ signin-ask-admin = ログインできない場合は、新しいパスワード�
 signin-new-here = 初めての方は<signup>新規登録</signup>
 signin-back = ログインに戻る
 signin-no-match = { $has_usernames ->
-    [true] 名前とパスワードが一致しません。両方を確認するか、新しいパスワードを設定してください。
+    [true] ユーザー名とパスワードが一致しません。両方を確認するか、新しいパスワードを設定してください。
    *[false] メールアドレスとパスワードが一致しません。両方を確認するか、新しいパスワードを設定してください。
 }
 signin-passkey-refused = このパスキーは受け付けられませんでした。アカウントから削除された可能性があります。もう一度試すか、パスワードでログインしてください。
@@ -214,7 +214,7 @@ recover-button = パスワードを設定
 recover-with-passkey = パスキーでパスワードを設定
 recover-use-code = 代わりにコードを使う
 recover-use-passkey = コードの代わりにパスキーを使う
-recover-lost-all = デバイスもコードもなくした場合は、管理者にこの手順をリセットしてもらえます。
+recover-lost-all = デバイスもコードもなくした場合は、管理者に2段階認証をリセットしてもらえます。
 
 ## The second step of a sign-in, and confirming that it is you.
 
@@ -229,9 +229,9 @@ second-step-recovery-code = 復旧コード
 second-step-recovery-hint = 2段階認証の設定時に保存したコードです。各コードは1回だけ使えます。
 second-step-passkey = このアカウントにはパスキーがあります。デバイスで指紋、顔、またはPINの確認を求められます。
 second-step-use-app = 代わりに認証アプリを使う
-second-step-no-codes = コードが残っていない場合は、管理者にこの手順をリセットしてもらえます。
+second-step-no-codes = コードが残っていない場合は、管理者に2段階認証をリセットしてもらえます。
 second-step-lost = デバイスをなくした場合は<recovery>復旧コードを使う</recovery>
-second-step-lost-without-codes = デバイスをなくした場合は、管理者にこの手順をリセットしてもらえます。
+second-step-lost-without-codes = デバイスをなくした場合は、管理者に2段階認証をリセットしてもらえます。
 second-step-wrong-passkey = このパスキーは受け付けられませんでした。もう一度試すか、別の方法をお使いください。
 second-step-wrong-app-code = このコードは正しくないか、すでに使用されています。アプリには30秒ごとに新しいコードが表示されます。
 second-step-wrong-recovery-code = この復旧コードは正しくないか、すでに使用されています。各コードは1回だけ使えます。
@@ -406,7 +406,7 @@ security-connected = 連携：{ $connected }
 security-connected-used = 連携：{ $connected }、最終使用：{ $used }
 security-provider-connect = { $provider }と連携
 security-provider-remove-question = { $waiting ->
-    [true] この{ $provider }アカウントではログインできなくなります。他のセッションはすべて終了し、メールでの確認待ちのものは削除されます。
+    [true] この{ $provider }アカウントではログインできなくなります。他のセッションはすべて終了し、メールでの確認が済んでいないログイン方法は削除されます。
    *[false] この{ $provider }アカウントではログインできなくなります。他のセッションはすべて終了します。
 }
 security-password-title = パスワード
@@ -415,7 +415,7 @@ security-password-explained = { $password ->
    *[false] 現在はパスワードなしでログインしています。パスワードを設定すると、他のセッションはすべて終了します。
 }
 security-password-disconnects = 外部アカウントの連携も解除されます。後でもう一度連携できます。外部アカウント由来のグループは、次にそのアカウントでログインすると元に戻ります。
-security-password-removes = メールでの確認待ちのものも削除されます。
+security-password-removes = メールでの確認が済んでいないログイン方法も削除されます。
 security-password-keeps = 他のパスキーは残ります。心当たりのないものは削除してください。
 security-password-current = 現在のパスワード
 security-password-in-directory = パスワードは組織のディレクトリのものです。変更はディレクトリで行ってください。
@@ -717,7 +717,7 @@ error-invalid-token = トークンが無効か、有効期限が切れていま�
 error-proof-required = 本人確認をしてから、もう一度お試しください。
 error-rate-limited = 試行回数が多すぎます。{ $seconds }秒後にもう一度お試しください。
 error-store-full = セッションの保存領域がいっぱいです。何も変更されていません。
-error-quota = セッションのメモリ使用量が、1つのアドレスまたはアカウントの上限に達しています。何も変更されていません。保存するデータを減らすか、ログインが不要になった場所でログアウトしてください。
+error-quota = セッションのメモリ使用量が、1つのIPアドレスまたはアカウントの上限に達しています。何も変更されていません。保存するデータを減らすか、ログインが不要になった場所でログアウトしてください。
 error-outcome-unknown = この操作が実行されたかどうかは不明です。もう一度試す前に確認してください。
 error-starting = このサーバーは起動中です：{ $reason }。
 error-internal = 内部エラーが発生しました。このサーバーの運営者に { $id } をお知らせください。

@@ -66,7 +66,7 @@ signin-ask-admin = Lukt inloggen niet? Een beheerder kan je een link geven om ee
 signin-new-here = Nieuw hier? <signup>Registreren</signup>
 signin-back = Terug naar inloggen
 signin-no-match = { $has_usernames ->
-    [true] Naam en wachtwoord horen niet bij elkaar. Controleer beide of stel een nieuw wachtwoord in.
+    [true] Gebruikersnaam en wachtwoord horen niet bij elkaar. Controleer beide of stel een nieuw wachtwoord in.
    *[false] E-mailadres en wachtwoord horen niet bij elkaar. Controleer beide of stel een nieuw wachtwoord in.
 }
 signin-passkey-refused = Deze toegangssleutel is niet geaccepteerd. Misschien is hij uit je account verwijderd. Probeer het opnieuw of log in met je wachtwoord.
@@ -215,7 +215,7 @@ recover-button = Wachtwoord instellen
 recover-with-passkey = Instellen met je toegangssleutel
 recover-use-code = Liever een code gebruiken
 recover-use-passkey = Toegangssleutel i.p.v. code
-recover-lost-all = Je apparaat en je codes kwijt? Een beheerder kan deze stap resetten.
+recover-lost-all = Je apparaat en je codes kwijt? Een beheerder kan tweestapsverificatie resetten.
 
 ## The second step of a sign-in, and confirming that it is you.
 
@@ -230,9 +230,9 @@ second-step-recovery-code = Herstelcode
 second-step-recovery-hint = Je hebt deze codes bewaard toen je tweestapsverificatie instelde. Elke code werkt één keer.
 second-step-passkey = Dit account heeft een toegangssleutel. Je apparaat vraagt om je vingerafdruk, je gezicht of de pincode van het apparaat.
 second-step-use-app = Liever je authenticator-app gebruiken
-second-step-no-codes = Geen codes meer? Een beheerder kan deze stap resetten.
+second-step-no-codes = Geen codes meer? Een beheerder kan tweestapsverificatie resetten.
 second-step-lost = Apparaat kwijt? <recovery>Gebruik een herstelcode</recovery>
-second-step-lost-without-codes = Apparaat kwijt? Een beheerder kan deze stap resetten.
+second-step-lost-without-codes = Apparaat kwijt? Een beheerder kan tweestapsverificatie resetten.
 second-step-wrong-passkey = Deze toegangssleutel is niet geaccepteerd. Probeer het opnieuw of kies een andere manier.
 second-step-wrong-app-code = Deze code is onjuist of al gebruikt. De app toont elke 30 seconden een nieuwe.
 second-step-wrong-recovery-code = Deze herstelcode is onjuist of al gebruikt. Elke code werkt één keer.
@@ -408,7 +408,7 @@ security-connected = Gekoppeld op { $connected }
 security-connected-used = Gekoppeld op { $connected }, laatst gebruikt op { $used }
 security-provider-connect = { $provider } koppelen
 security-provider-remove-question = { $waiting ->
-    [true] Je kunt dan niet meer inloggen met dit { $provider }-account. Al je andere sessies worden beëindigd, en wat nog niet per e-mail is bevestigd, wordt verwijderd.
+    [true] Je kunt dan niet meer inloggen met dit { $provider }-account. Al je andere sessies worden beëindigd, en inlogmethoden die je nog niet per e-mail hebt bevestigd, worden verwijderd.
    *[false] Je kunt dan niet meer inloggen met dit { $provider }-account. Al je andere sessies worden beëindigd.
 }
 security-password-title = Wachtwoord
@@ -417,7 +417,7 @@ security-password-explained = { $password ->
    *[false] Je logt in zonder wachtwoord. Als je er een instelt, worden al je andere sessies beëindigd.
 }
 security-password-disconnects = Ook worden je externe accounts ontkoppeld. Je kunt ze daarna opnieuw koppelen. De groepen uit die accounts komen terug zodra je er weer mee inlogt.
-security-password-removes = Ook wordt verwijderd wat nog niet per e-mail is bevestigd.
+security-password-removes = Ook worden inlogmethoden verwijderd die je nog niet per e-mail hebt bevestigd.
 security-password-keeps = Je andere toegangssleutels blijven behouden: verwijder elke toegangssleutel die je niet kent.
 security-password-current = Huidig wachtwoord
 security-password-in-directory = Je wachtwoord is dat uit de directory van je organisatie. Wijzig het daar.
@@ -721,7 +721,7 @@ error-invalid-token = Het token is ongeldig of verlopen.
 error-proof-required = Bevestig wie je bent en probeer het daarna opnieuw.
 error-rate-limited = Te veel pogingen. Probeer het over { $seconds } s opnieuw.
 error-store-full = De sessieopslag is vol. Er is niets gewijzigd.
-error-quota = Je sessies gebruiken al het geheugen dat één adres of account mag gebruiken. Er is niets gewijzigd. Sla minder op, of log uit waar je niet meer ingelogd hoeft te zijn.
+error-quota = Je sessies gebruiken al het geheugen dat één IP-adres of account mag gebruiken. Er is niets gewijzigd. Sla minder op, of log uit waar je niet meer ingelogd hoeft te zijn.
 error-outcome-unknown = Het is niet bekend of dit is uitgevoerd. Controleer dat voordat je het opnieuw probeert.
 error-starting = Deze server wordt gestart: { $reason }.
 error-internal = Interne fout. Meld { $id } aan de mensen achter deze server.

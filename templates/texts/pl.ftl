@@ -68,7 +68,7 @@ signin-ask-admin = Nie możesz się zalogować? Administrator może dać Ci link
 signin-new-here = Nie masz konta? <signup>Zarejestruj się</signup>
 signin-back = Wróć do logowania
 signin-no-match = { $has_usernames ->
-    [true] Nazwa i hasło nie pasują do siebie. Sprawdź je lub ustaw nowe hasło.
+    [true] Nazwa użytkownika i hasło nie pasują do siebie. Sprawdź je lub ustaw nowe hasło.
    *[false] Adres e-mail i hasło nie pasują do siebie. Sprawdź je lub ustaw nowe hasło.
 }
 signin-passkey-refused = Ten klucz dostępu nie został przyjęty. Być może usunięto go z Twojego konta. Spróbuj ponownie lub zaloguj się hasłem.
@@ -217,7 +217,7 @@ recover-button = Ustaw hasło
 recover-with-passkey = Ustaw hasło kluczem dostępu
 recover-use-code = Zamiast tego użyj kodu
 recover-use-passkey = Użyj klucza dostępu zamiast kodu
-recover-lost-all = Nie masz już urządzenia ani kodów? Administrator może zresetować ten etap.
+recover-lost-all = Nie masz już urządzenia ani kodów? Administrator może zresetować weryfikację dwuetapową.
 
 ## The second step of a sign-in, and confirming that it is you.
 
@@ -232,9 +232,9 @@ second-step-recovery-code = Kod odzyskiwania
 second-step-recovery-hint = To kody zapisane przez Ciebie podczas konfigurowania weryfikacji dwuetapowej. Każdy działa tylko raz.
 second-step-passkey = To konto ma klucz dostępu. Urządzenie poprosi o odcisk palca, skan twarzy lub swój kod PIN.
 second-step-use-app = Użyj aplikacji uwierzytelniającej
-second-step-no-codes = Nie masz już kodów? Administrator może zresetować ten etap.
+second-step-no-codes = Nie masz już kodów? Administrator może zresetować weryfikację dwuetapową.
 second-step-lost = Nie masz już urządzenia? <recovery>Użyj kodu odzyskiwania</recovery>
-second-step-lost-without-codes = Nie masz już urządzenia? Administrator może zresetować ten etap.
+second-step-lost-without-codes = Nie masz już urządzenia? Administrator może zresetować weryfikację dwuetapową.
 second-step-wrong-passkey = Ten klucz dostępu nie został przyjęty. Spróbuj ponownie lub wybierz inny sposób.
 second-step-wrong-app-code = Ten kod jest nieprawidłowy lub został już użyty. Aplikacja pokazuje nowy co 30 sekund.
 second-step-wrong-recovery-code = Ten kod odzyskiwania jest nieprawidłowy lub został już użyty. Każdy działa tylko raz.
@@ -412,7 +412,7 @@ security-connected = Połączono { $connected }
 security-connected-used = Połączono { $connected }, ostatnio użyto { $used }
 security-provider-connect = Połącz konto { $provider }
 security-provider-remove-question = { $waiting ->
-    [true] Nie zalogujesz się już tym kontem { $provider }. Wszystkie Twoje pozostałe sesje zostaną zakończone, a to, co czeka na potwierdzenie e-mailem, zostanie usunięte.
+    [true] Nie zalogujesz się już tym kontem { $provider }. Wszystkie Twoje pozostałe sesje zostaną zakończone, a metody logowania, które czekają na potwierdzenie e-mailem, zostaną usunięte.
    *[false] Nie zalogujesz się już tym kontem { $provider }. Wszystkie Twoje pozostałe sesje zostaną zakończone.
 }
 security-password-title = Hasło
@@ -421,7 +421,7 @@ security-password-explained = { $password ->
    *[false] Logujesz się bez hasła. Jeśli je ustawisz, wszystkie Twoje pozostałe sesje zostaną zakończone.
 }
 security-password-disconnects = Odłączy to także Twoje konta zewnętrzne. Potem możesz połączyć je ponownie. Pochodzące z nich grupy wrócą, gdy następnym razem zalogujesz się tymi kontami.
-security-password-removes = Usunięte zostanie też to, co czeka na potwierdzenie e-mailem.
+security-password-removes = Usunięte zostaną też metody logowania, które czekają na potwierdzenie e-mailem.
 security-password-keeps = Twoje pozostałe klucze dostępu zostaną zachowane: usuń te, których nie rozpoznajesz.
 security-password-current = Obecne hasło
 security-password-in-directory = Obowiązuje Twoje hasło z katalogu Twojej organizacji. Zmień je tam.
@@ -731,7 +731,7 @@ error-invalid-token = Token jest nieprawidłowy lub wygasł.
 error-proof-required = Potwierdź, że to Ty, i spróbuj ponownie.
 error-rate-limited = Zbyt wiele prób. Spróbuj ponownie za { $seconds } s.
 error-store-full = Magazyn sesji jest pełny. Niczego nie zmieniono.
-error-quota = Twoje sesje zajmują całą pamięć dozwoloną dla jednego adresu lub konta. Niczego nie zmieniono. Zapisuj mniej danych lub wyloguj się tam, gdzie sesja nie jest Ci już potrzebna.
+error-quota = Twoje sesje zajmują całą pamięć dozwoloną dla jednego adresu IP lub konta. Niczego nie zmieniono. Zapisuj mniej danych lub wyloguj się tam, gdzie sesja nie jest Ci już potrzebna.
 error-outcome-unknown = Nie wiadomo, czy to zostało wykonane. Sprawdź, zanim spróbujesz ponownie.
 error-starting = Ten serwer się uruchamia: { $reason }.
 error-internal = Błąd wewnętrzny. Zgłoś { $id } operatorowi tego serwera.

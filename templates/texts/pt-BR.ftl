@@ -66,7 +66,7 @@ signin-ask-admin = Não consegue entrar? A administração pode fornecer um link
 signin-new-here = Primeira vez aqui? <signup>Cadastre-se</signup>
 signin-back = Voltar ao login
 signin-no-match = { $has_usernames ->
-    [true] O nome e a senha não conferem. Verifique os dois ou defina uma nova senha.
+    [true] O nome de usuário e a senha não conferem. Verifique os dois ou defina uma nova senha.
    *[false] O e-mail e a senha não conferem. Verifique os dois ou defina uma nova senha.
 }
 signin-passkey-refused = Esta chave de acesso não foi aceita. Ela pode ter sido removida da sua conta. Tente novamente ou entre com sua senha.
@@ -215,7 +215,7 @@ recover-button = Definir senha
 recover-with-passkey = Definir senha com a chave de acesso
 recover-use-code = Usar um código
 recover-use-passkey = Usar chave de acesso em vez de código
-recover-lost-all = Perdeu o dispositivo e os códigos? A administração pode redefinir esta etapa.
+recover-lost-all = Perdeu o dispositivo e os códigos? A administração pode redefinir a verificação em duas etapas.
 
 ## The second step of a sign-in, and confirming that it is you.
 
@@ -230,9 +230,9 @@ second-step-recovery-code = Código de recuperação
 second-step-recovery-hint = Você salvou esses códigos ao configurar a verificação em duas etapas. Cada um só funciona uma vez.
 second-step-passkey = Esta conta tem uma chave de acesso. Seu dispositivo pedirá sua impressão digital, seu rosto ou o PIN dele.
 second-step-use-app = Usar o app autenticador
-second-step-no-codes = Seus códigos acabaram? A administração pode redefinir esta etapa.
+second-step-no-codes = Seus códigos acabaram? A administração pode redefinir a verificação em duas etapas.
 second-step-lost = Perdeu o dispositivo? <recovery>Use um código de recuperação</recovery>
-second-step-lost-without-codes = Perdeu o dispositivo? A administração pode redefinir esta etapa.
+second-step-lost-without-codes = Perdeu o dispositivo? A administração pode redefinir a verificação em duas etapas.
 second-step-wrong-passkey = Esta chave de acesso não foi aceita. Tente novamente ou use outro método.
 second-step-wrong-app-code = Este código está incorreto ou já foi usado. O app mostra um novo a cada 30 segundos.
 second-step-wrong-recovery-code = Este código de recuperação está incorreto ou já foi usado. Cada um só funciona uma vez.
@@ -408,7 +408,7 @@ security-connected = Conectada em { $connected }
 security-connected-used = Conectada em { $connected }, último uso: { $used }
 security-provider-connect = Conectar { $provider }
 security-provider-remove-question = { $waiting ->
-    [true] Você não poderá mais entrar com esta conta { $provider }. Todas as suas outras sessões serão encerradas, e o que ainda aguarda confirmação por e-mail será removido.
+    [true] Você não poderá mais entrar com esta conta { $provider }. Todas as suas outras sessões serão encerradas, e os métodos de login que você ainda não confirmou por e-mail serão removidos.
    *[false] Você não poderá mais entrar com esta conta { $provider }. Todas as suas outras sessões serão encerradas.
 }
 security-password-title = Senha
@@ -417,7 +417,7 @@ security-password-explained = { $password ->
    *[false] Você entra sem senha. Se definir uma, todas as suas outras sessões serão encerradas.
 }
 security-password-disconnects = Isso também desconecta suas contas externas. Você pode conectá-las novamente depois. Os grupos dessas contas voltam na próxima vez que você entrar com elas.
-security-password-removes = Isso também remove o que ainda aguarda confirmação por e-mail.
+security-password-removes = Isso também remove os métodos de login que você ainda não confirmou por e-mail.
 security-password-keeps = Suas outras chaves de acesso são mantidas: remova as que você não reconhecer.
 security-password-current = Senha atual
 security-password-in-directory = Sua senha é a do diretório da sua organização. Altere-a lá.
@@ -721,7 +721,7 @@ error-invalid-token = O token é inválido ou expirou.
 error-proof-required = Confirme que é você e tente novamente.
 error-rate-limited = Muitas tentativas. Tente novamente em { $seconds } s.
 error-store-full = O armazenamento de sessões está cheio. Nada foi alterado.
-error-quota = Suas sessões já usam toda a memória permitida por endereço ou conta. Nada foi alterado. Armazene menos dados ou saia das sessões de que não precisa mais.
+error-quota = Suas sessões já usam toda a memória permitida por endereço IP ou conta. Nada foi alterado. Armazene menos dados ou saia das sessões de que não precisa mais.
 error-outcome-unknown = Não se sabe se a ação foi concluída. Verifique antes de tentar novamente.
 error-starting = Este servidor está iniciando: { $reason }.
 error-internal = Erro interno. Informe { $id } a quem cuida deste servidor.

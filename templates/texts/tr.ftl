@@ -66,7 +66,7 @@ signin-ask-admin = Oturum açamıyor musunuz? Bir yönetici, yeni şifre belirle
 signin-new-here = Hesabınız yok mu? <signup>Kaydolun</signup>
 signin-back = Oturum açma sayfasına dön
 signin-no-match = { $has_usernames ->
-    [true] Ad ve şifre eşleşmiyor. İkisini de kontrol edin veya yeni bir şifre belirleyin.
+    [true] Kullanıcı adı ve şifre eşleşmiyor. İkisini de kontrol edin veya yeni bir şifre belirleyin.
    *[false] E-posta ve şifre eşleşmiyor. İkisini de kontrol edin veya yeni bir şifre belirleyin.
 }
 signin-passkey-refused = Bu geçiş anahtarı kabul edilmedi. Hesabınızdan kaldırılmış olabilir. Tekrar deneyin veya şifrenizle oturum açın.
@@ -215,7 +215,7 @@ recover-button = Şifreyi belirle
 recover-with-passkey = Şifreyi geçiş anahtarıyla belirle
 recover-use-code = Bunun yerine kod kullan
 recover-use-passkey = Kod yerine geçiş anahtarı kullan
-recover-lost-all = Cihazınızı ve kodlarınızı mı kaybettiniz? Bir yönetici bu adımı sıfırlayabilir.
+recover-lost-all = Cihazınızı ve kodlarınızı mı kaybettiniz? Bir yönetici iki adımlı doğrulamayı sıfırlayabilir.
 
 ## The second step of a sign-in, and confirming that it is you.
 
@@ -230,9 +230,9 @@ second-step-recovery-code = Kurtarma kodu
 second-step-recovery-hint = Bu kodları iki adımlı doğrulamayı kurarken kaydetmiştiniz. Her biri bir kez kullanılabilir.
 second-step-passkey = Bu hesabın bir geçiş anahtarı var. Cihazınız parmak izinizi, yüzünüzü veya cihazın PIN kodunu isteyecek.
 second-step-use-app = Kimlik doğrulayıcı uygulamayı kullan
-second-step-no-codes = Kodunuz kalmadı mı? Bir yönetici bu adımı sıfırlayabilir.
+second-step-no-codes = Kodunuz kalmadı mı? Bir yönetici iki adımlı doğrulamayı sıfırlayabilir.
 second-step-lost = Cihazınızı mı kaybettiniz? <recovery>Kurtarma kodu kullanın</recovery>
-second-step-lost-without-codes = Cihazınızı mı kaybettiniz? Bir yönetici bu adımı sıfırlayabilir.
+second-step-lost-without-codes = Cihazınızı mı kaybettiniz? Bir yönetici iki adımlı doğrulamayı sıfırlayabilir.
 second-step-wrong-passkey = Bu geçiş anahtarı kabul edilmedi. Tekrar deneyin veya başka bir yöntem kullanın.
 second-step-wrong-app-code = Bu kod yanlış veya daha önce kullanılmış. Uygulama 30 saniyede bir yeni kod gösterir.
 second-step-wrong-recovery-code = Bu kurtarma kodu yanlış veya daha önce kullanılmış. Her kod bir kez kullanılabilir.
@@ -721,7 +721,7 @@ error-invalid-token = Belirteç geçersiz veya süresi dolmuş.
 error-proof-required = Kimliğinizi doğrulayıp tekrar deneyin.
 error-rate-limited = Çok fazla deneme yapıldı. { $seconds } sn sonra tekrar deneyin.
 error-store-full = Oturum deposu dolu. Hiçbir şey değiştirilmedi.
-error-quota = Oturumlarınız, bir adres veya hesap için izin verilen belleğin tamamını kullanıyor. Hiçbir şey değiştirilmedi. Daha az veri saklayın veya artık ihtiyaç duymadığınız yerlerde oturumu kapatın.
+error-quota = Oturumlarınız, bir IP adresi veya hesap için izin verilen belleğin tamamını kullanıyor. Hiçbir şey değiştirilmedi. Daha az veri saklayın veya artık ihtiyaç duymadığınız yerlerde oturumu kapatın.
 error-outcome-unknown = İşlemin yapılıp yapılmadığı bilinmiyor. Tekrar denemeden önce kontrol edin.
 error-starting = Bu sunucu başlatılıyor: { $reason }.
 error-internal = Dahili hata. Lütfen { $id } kodunu bu sunucunun yetkilisine bildirin.

@@ -65,7 +65,7 @@ signin-ask-admin = 无法登录？管理员可以为您提供设置新密码的�
 signin-new-here = 还没有账号？<signup>注册</signup>
 signin-back = 返回登录
 signin-no-match = { $has_usernames ->
-    [true] 登录名与密码不匹配。请检查这两项，或设置新密码。
+    [true] 用户名与密码不匹配。请检查这两项，或设置新密码。
    *[false] 邮箱与密码不匹配。请检查这两项，或设置新密码。
 }
 signin-passkey-refused = 此通行密钥未通过验证，可能已从您的账号中移除。请重试或使用密码登录。
@@ -214,7 +214,7 @@ recover-button = 设置密码
 recover-with-passkey = 使用通行密钥设置密码
 recover-use-code = 改用验证码
 recover-use-passkey = 使用通行密钥代替验证码
-recover-lost-all = 设备和恢复码都丢失了？管理员可以重置此步骤。
+recover-lost-all = 设备和恢复码都丢失了？管理员可以重置两步验证。
 
 ## The second step of a sign-in, and confirming that it is you.
 
@@ -229,9 +229,9 @@ second-step-recovery-code = 恢复码
 second-step-recovery-hint = 您在设置两步验证时保存过这些恢复码。每个只能使用一次。
 second-step-passkey = 此账号有通行密钥。您的设备会要求验证指纹、面容或设备 PIN 码。
 second-step-use-app = 改用身份验证器应用
-second-step-no-codes = 恢复码用完了？管理员可以重置此步骤。
+second-step-no-codes = 恢复码用完了？管理员可以重置两步验证。
 second-step-lost = 设备丢失了？<recovery>使用恢复码</recovery>
-second-step-lost-without-codes = 设备丢失了？管理员可以重置此步骤。
+second-step-lost-without-codes = 设备丢失了？管理员可以重置两步验证。
 second-step-wrong-passkey = 此通行密钥未通过验证。请重试或改用其他方式。
 second-step-wrong-app-code = 此验证码错误或已被使用。应用每 30 秒会显示一个新验证码。
 second-step-wrong-recovery-code = 此恢复码错误或已被使用。每个恢复码只能使用一次。
@@ -717,7 +717,7 @@ error-invalid-token = 令牌无效或已过期。
 error-proof-required = 请确认您的身份，然后重试。
 error-rate-limited = 尝试次数过多。请在 { $seconds } 秒后重试。
 error-store-full = 会话存储空间已满。未做任何更改。
-error-quota = 您的会话占用的内存已达到单个地址或账号的上限。未做任何更改。请减少存储的内容，或在不再需要登录的地方退出登录。
+error-quota = 您的会话占用的内存已达到单个 IP 地址或账号的上限。未做任何更改。请减少存储的内容，或在不再需要登录的地方退出登录。
 error-outcome-unknown = 无法确定此操作是否已完成。请先检查再重试。
 error-starting = 服务器正在启动：{ $reason }。
 error-internal = 内部错误。请将 { $id } 报告给服务器运营者。
