@@ -59,7 +59,7 @@ common-session-ends = { $fixed ->
 }
 common-device = { $browser } على { $system }
 common-device-unknown = متصفح غير معروف
-common-session-times = تسجيل الدخول: { $begun }، الانتهاء: { $ends }
+common-session-times = سُجّل الدخول في { $begun }. تنتهي الجلسة { $ends }.
 common-session-end = إنهاء جلسة { $device } من العنوان { $address }
 common-end = إنهاء
 

@@ -48,7 +48,7 @@ common-session-ends = { $fixed ->
 }
 common-device = { $browser } unter { $system }
 common-device-unknown = Unbekannter Browser
-common-session-times = Angemeldet: { $begun }, endet: { $ends }
+common-session-times = Angemeldet am { $begun }. Die Sitzung läuft { $ends } ab.
 common-session-end = Sitzung von { $device } mit der Adresse { $address } beenden
 common-end = Beenden
 

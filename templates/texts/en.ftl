@@ -49,7 +49,8 @@ common-session-ends = { $fixed ->
 }
 common-device = { $browser } on { $system }
 common-device-unknown = Unknown browser
-common-session-times = Signed in { $begun }, expires { $ends }
+# $begun is a date with a time, and $ends reads like “in 59 minutes”.
+common-session-times = Signed in on { $begun }. The session expires { $ends }.
 common-session-end = Revoke the session of { $device } at { $address }
 common-end = Revoke
 

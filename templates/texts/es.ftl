@@ -48,7 +48,7 @@ common-session-ends = { $fixed ->
 }
 common-device = { $browser } en { $system }
 common-device-unknown = Navegador desconocido
-common-session-times = Inicio: { $begun }, fin: { $ends }
+common-session-times = Iniciaste sesión el { $begun }. La sesión vence { $ends }.
 common-session-end = Revocar la sesión de { $device } en { $address }
 common-end = Revocar
 

@@ -48,7 +48,7 @@ common-session-ends = { $fixed ->
 }
 common-device = { $browser } sur { $system }
 common-device-unknown = Navigateur inconnu
-common-session-times = Connexion : { $begun }, fin : { $ends }
+common-session-times = Session ouverte le { $begun }. Elle expire { $ends }.
 common-session-end = Révoquer la session de { $device } à l’adresse { $address }
 common-end = Révoquer
 

@@ -48,7 +48,7 @@ common-session-ends = { $fixed ->
 }
 common-device = { $browser } su { $system }
 common-device-unknown = Browser sconosciuto
-common-session-times = Accesso: { $begun }, fine: { $ends }
+common-session-times = Accesso effettuato il { $begun }. La sessione scade { $ends }.
 common-session-end = Revoca la sessione di { $device } all’indirizzo { $address }
 common-end = Revoca
 

@@ -47,7 +47,7 @@ common-session-ends = { $fixed ->
 }
 common-device = { $system }の{ $browser }
 common-device-unknown = 不明なブラウザ
-common-session-times = ログイン：{ $begun }、終了：{ $ends }
+common-session-times = { $begun }にログインしました。セッションは{ $ends }に期限切れになります。
 common-session-end = { $device }（{ $address }）のセッションを終了
 common-end = 終了
 

@@ -48,7 +48,7 @@ common-session-ends = { $fixed ->
 }
 common-device = { $browser } op { $system }
 common-device-unknown = Onbekende browser
-common-session-times = Ingelogd: { $begun }, eindigt: { $ends }
+common-session-times = Ingelogd op { $begun }. De sessie verloopt { $ends }.
 common-session-end = Sessie van { $device } op { $address } beëindigen
 common-end = Beëindigen
 

@@ -50,7 +50,7 @@ common-session-ends = { $fixed ->
 }
 common-device = { $browser } w systemie { $system }
 common-device-unknown = Nieznana przeglądarka
-common-session-times = Zalogowano: { $begun }, koniec: { $ends }
+common-session-times = Zalogowano { $begun }. Sesja wygaśnie { $ends }.
 common-session-end = Zakończ sesję: { $device }, adres { $address }
 common-end = Zakończ
 

@@ -48,7 +48,7 @@ common-session-ends = { $fixed ->
 }
 common-device = { $browser } no { $system }
 common-device-unknown = Navegador desconhecido
-common-session-times = Login: { $begun }, término: { $ends }
+common-session-times = Você entrou em { $begun }. A sessão expira { $ends }.
 common-session-end = Encerrar a sessão de { $device } em { $address }
 common-end = Encerrar
 

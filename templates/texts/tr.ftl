@@ -48,7 +48,7 @@ common-session-ends = { $fixed ->
 }
 common-device = { $system } üzerinde { $browser }
 common-device-unknown = Bilinmeyen tarayıcı
-common-session-times = Oturum açma: { $begun }, bitiş: { $ends }
+common-session-times = { $begun } tarihinde oturum açıldı. Oturum { $ends } sona erecek.
 common-session-end = { $address } adresindeki { $device } oturumunu sonlandır
 common-end = Sonlandır
 

@@ -47,7 +47,7 @@ common-session-ends = { $fixed ->
 }
 common-device = { $system } 上的 { $browser }
 common-device-unknown = 未知浏览器
-common-session-times = 登录时间：{ $begun }，终止时间：{ $ends }
+common-session-times = 登录于 { $begun }。会话将于 { $ends }过期。
 common-session-end = 终止 { $device }（{ $address }）的会话
 common-end = 终止
 

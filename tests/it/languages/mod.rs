@@ -2,13 +2,15 @@
 //!
 //! `choice` has the order in which account, cookie, app and browser decide, and `switch` the form on
 //! each page. `emails` follows the language of an account. `settings` limits the languages and
-//! replaces texts. `phone` uses the pages in Chromium.
+//! replaces texts. `wording` has what differs between languages besides their words. `phone` uses the
+//! pages in Chromium.
 
 mod choice;
 mod emails;
 mod phone;
 mod settings;
 mod switch;
+mod wording;
 
 use reqwest::Response;
 use reqwest::header::LOCATION;
