@@ -10,7 +10,7 @@ use minijinja::{Environment, context};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 use sojourn_base::error::Result;
-use sojourn_identity::{Permission, User};
+use sojourn_identity::{Permission, Profile, User};
 use sojourn_languages::Language;
 use sojourn_web::layout::assets::Asset;
 use sojourn_web::layout::{PageFrame, TEMPLATE_ENVIRONMENT, render_template};
@@ -120,6 +120,9 @@ fn add_filters(environment: &mut Environment<'_>) {
         format_count(count, one, many.unwrap_or(&format!("{one}s")))
     });
     environment.add_filter("query", encode_query);
+    environment.add_filter("with_last_name", |first: &str, last: &str| {
+        Profile::with_names(first, last).full_name()
+    });
     environment.add_filter("initials", initials);
     environment.add_filter("hue", |id: &str| {
         id.bytes().map(usize::from).sum::<usize>() % HUES

@@ -35,8 +35,8 @@ static LANGUAGES: [Language; Locale::ALL.len()] = [
     Language::new(Locale::Portuguese, texts!("pt-BR"), "."),
     Language::new(Locale::Turkish, texts!("tr"), "."),
     Language::new(Locale::Arabic, texts!("ar"), ",").right_to_left(),
-    Language::new(Locale::Japanese, texts!("ja"), ","),
-    Language::new(Locale::Chinese, texts!("zh-Hans"), ","),
+    Language::new(Locale::Japanese, texts!("ja"), ",").family_name_first(),
+    Language::new(Locale::Chinese, texts!("zh-Hans"), ",").family_name_first(),
 ];
 
 static PSEUDO_LANGUAGES: [Language; 2] = [
@@ -64,6 +64,8 @@ pub struct Language {
     /// `None` for a pseudo-language, which nobody can choose or store.
     pub locale: Option<Locale>,
     is_right_to_left: bool,
+    /// Whether forms ask for the family name before the given name.
+    pub(super) has_family_name_first: bool,
     /// Stands between groups of three digits.
     digit_separator: &'static str,
     compressed: &'static [u8],
@@ -78,6 +80,7 @@ impl Language {
             tag: locale.tag(),
             locale: Some(locale),
             is_right_to_left: false,
+            has_family_name_first: false,
             digit_separator,
             compressed,
             transform: None,
@@ -95,6 +98,11 @@ impl Language {
 
     const fn right_to_left(mut self) -> Self {
         self.is_right_to_left = true;
+        self
+    }
+
+    const fn family_name_first(mut self) -> Self {
+        self.has_family_name_first = true;
         self
     }
 

@@ -23,11 +23,16 @@ struct Link(String);
 
 impl Object for Link {}
 
-/// Adds `t`, `link` and the filter `isolate`.
+/// Adds `t`, `link`, `has_family_name_first` and the filter `isolate`.
 pub fn add_to(environment: &mut Environment<'_>) {
     environment.add_function("t", write_text);
     environment.add_function("link", open_link);
+    environment.add_function("has_family_name_first", has_family_name_first);
     environment.add_filter("isolate", isolate);
+}
+
+fn has_family_name_first() -> bool {
+    language::SPOKEN.get().has_family_name_first
 }
 
 /// Keeps the direction of a value outside a text, as `t` does for its arguments.

@@ -307,7 +307,7 @@ fn describe_library(library: ClientLibrary) -> (&'static str, &'static str) {
 
 fn describe_user(user: &User, (label, login): (&'static str, &str)) -> Vec<(&'static str, String)> {
     vec![
-        ("name", user.profile.full_name()),
+        ("name", user.profile.name_for_apps()),
         ("email", verified_email(user).to_owned()),
         (label, login.to_owned()),
     ]

@@ -133,7 +133,7 @@ fn identity_claims(settings: &ActiveSettings, user: &User, host: &str) -> Value 
         "sub": user.id,
         "groups": chosen_groups.as_ref().unwrap_or(&user.groups),
     });
-    let name = user.profile.full_name();
+    let name = user.profile.name_for_apps();
     if !name.is_empty() {
         claims["name"] = json!(name);
     }

@@ -54,12 +54,46 @@ impl Profile {
         })
     }
 
-    /// First and last name; empty if the person gave none.
+    /// The name as people read it; empty if the person gave none.
+    ///
+    /// Its script decides the order, not the reader's language: 山田 太郎 has the family name first on
+    /// an English page, and Ada Stout has it last on a Japanese one.
     pub fn full_name(&self) -> String {
+        // Japanese writes foreign names in katakana, and keeps their order
+        let is_family_first = self.last_name.starts_with(is_east_asian)
+            && self
+                .first_name
+                .starts_with(|it| is_east_asian(it) || is_katakana(it));
+        if is_family_first {
+            format!("{} {}", self.last_name, self.first_name)
+        } else {
+            self.name_for_apps()
+        }
+    }
+
+    /// First and last name, for claims and headers. Apps may split or compare it, so its order is the
+    /// same in every script.
+    pub fn name_for_apps(&self) -> String {
         format!("{} {}", self.first_name, self.last_name)
             .trim()
             .to_owned()
     }
+}
+
+/// Whether this is a Chinese character, hiragana or hangul.
+fn is_east_asian(letter: char) -> bool {
+    matches!(
+        letter,
+        '\u{3041}'..='\u{309f}'
+            | '\u{3400}'..='\u{9fff}'
+            | '\u{ac00}'..='\u{d7a3}'
+            | '\u{f900}'..='\u{faff}'
+            | '\u{20000}'..='\u{3ffff}'
+    )
+}
+
+fn is_katakana(letter: char) -> bool {
+    matches!(letter, '\u{30a1}'..='\u{30ff}')
 }
 
 /// How stored records contain a profile (`#[serde(with)]`): its names alone, because nothing can
@@ -99,6 +133,23 @@ mod tests {
             json.as_object().map(serde_json::Map::len),
             Some(names.len())
         );
+    }
+
+    #[test]
+    fn script_decides_the_order_of_names() {
+        for (first, last, shown) in [
+            ("太郎", "山田", "山田 太郎"),
+            ("エリカ", "𠮷田", "𠮷田 エリカ"),
+            ("伟", "王", "王 伟"),
+            ("민준", "김", "김 민준"),
+            ("ジョン", "スミス", "ジョン スミス"),
+            ("Ada", "李", "Ada 李"),
+            ("", "山田", "山田"),
+        ] {
+            let profile = Profile::with_names(first, last);
+            assert_eq!(profile.full_name(), shown);
+            assert_eq!(profile.name_for_apps(), format!("{first} {last}").trim());
+        }
     }
 
     #[test]

@@ -117,7 +117,7 @@ impl IdentityHeaders {
 
     /// All header values, one per line.
     fn encode(&self, user: &User) -> Bytes {
-        let name = user.profile.full_name();
+        let name = user.profile.name_for_apps();
         let groups = user.groups.join(",");
         let mut values: Vec<&str> = vec![
             self.remote_user(user),

@@ -4,8 +4,8 @@ use std::io;
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::{Millis, format_rfc3339, rfc3339};
-use sojourn_store::state::Users;
 use sojourn_store::state::activity::{Action, ActivityEvent, Detail, DetailKey, Way};
+use sojourn_store::state::{Profile, Users};
 use utoipa::ToSchema;
 
 /// The first line of an export as CSV.
@@ -168,10 +168,9 @@ impl<'a> Names<'a> {
         if let Some(deletion) = self.0.find_deletion(id, event)? {
             let last = |key| Detail::find(&deletion.details, key).map(|it| it.before.clone());
             person.name = last(DetailKey::Email).unwrap_or(person.name);
-            let names = [last(DetailKey::FirstName), last(DetailKey::LastName)]
-                .into_iter()
-                .flatten();
-            person.full_name = names.collect::<Vec<_>>().join(" ");
+            let first_name = last(DetailKey::FirstName).unwrap_or_default();
+            let last_name = last(DetailKey::LastName).unwrap_or_default();
+            person.full_name = Profile::with_names(first_name, last_name).full_name();
         } else if let Some(row) = self.0.peek(id)? {
             person.name.clone_from(&row.user.email);
             person.full_name = row.user.profile.full_name();

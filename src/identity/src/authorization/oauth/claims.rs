@@ -35,7 +35,7 @@ fn user_claims(
     if scopes.contains(OauthScopes::PROFILE) {
         let username = Some(&*user.username).filter(|name| app.gets_usernames && !name.is_empty());
         // some apps, such as Dex, refuse people without this claim
-        let full_name = user.profile.full_name();
+        let full_name = user.profile.name_for_apps();
         let names = [full_name.as_str(), username.unwrap_or(email)];
         let name = names.into_iter().find(|name| !name.is_empty());
         add("name", json!(name.unwrap_or_default()));

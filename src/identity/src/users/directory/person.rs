@@ -8,7 +8,7 @@ use crate::permission::Permission;
 
 pub(crate) struct Person {
     pub email: String,
-    /// First and last name.
+    /// The full name.
     pub name: String,
     /// The folded name, or without a name the email address.
     pub sort_key: String,
