@@ -1,13 +1,15 @@
 //! Texts: all words for people stand in `templates/texts`, and nowhere else.
 //!
 //! These tests read the sources. They find words in templates, in the script and in Rust code, and
-//! compare the ids and arguments that the sources name with those of the English file.
+//! compare the ids and arguments that the sources name with those of the English file. They also
+//! notice when an English text changes without its translations.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
 use regex_lite::Regex;
+use sha2::{Digest as _, Sha256};
 
 /// The Rust code that pages and mails get their words from.
 const FOR_PEOPLE: &[&str] = &["src/web", "src/mail", "src/identity"];
@@ -333,4 +335,92 @@ fn languages_are_safe_markup_and_match_english() {
         }
     }
     assert_none(&violations);
+}
+
+/// The digests of all texts when their translations were last reviewed. Its first line names the
+/// languages, and each other line has an id and a digest for each language.
+const REVIEWED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/reviewed-texts.txt");
+
+/// The digests of all texts as they are now, in the format of [`REVIEWED`].
+fn current_digests() -> String {
+    let mut files = read_files("templates/texts", &[".ftl"]);
+    files.sort_by(|one, other| one.path.cmp(&other.path));
+    let mut table = vec![vec!["id".to_owned()]];
+    table.extend(english().into_keys().map(|id| vec![id]));
+    for Source { path, code } in files {
+        let texts = parse_texts(&code);
+        table[0].extend(find_all(r"([\w-]+)\.ftl$", &path));
+        for row in &mut table[1..] {
+            let digest = Sha256::digest(texts.get(&row[0]).map_or("", String::as_str));
+            row.push(format!("{:02x}{:02x}", digest[0], digest[1]));
+        }
+    }
+    table.iter().map(|row| row.join(" ") + "\n").collect()
+}
+
+/// The digests by id and language.
+fn parse_digests(table: &str) -> BTreeMap<(&str, &str), &str> {
+    let mut rows = table.lines().filter_map(|line| line.split_once(' '));
+    let (_, languages) = rows.next().expect("read the languages");
+    let mut digests = BTreeMap::new();
+    for (id, row) in rows {
+        for (language, digest) in languages.split(' ').zip(row.split(' ')) {
+            digests.insert((id, language), digest);
+        }
+    }
+    digests
+}
+
+/// The texts whose English has changed, each with the languages that have not.
+fn find_stale<'a>(reviewed: &'a str, current: &'a str) -> BTreeMap<&'a str, Vec<&'a str>> {
+    let reviewed = parse_digests(reviewed);
+    let current = parse_digests(current);
+    let mut stale: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for (&(id, language), digest) in &current {
+        let english_changed = reviewed.get(&(id, "en")) != current.get(&(id, "en"));
+        if english_changed && reviewed.get(&(id, language)) == Some(digest) {
+            stale.entry(id).or_default().push(language);
+        }
+    }
+    stale
+}
+
+#[test]
+fn translations_follow_their_english_text() {
+    let reviewed = fs::read_to_string(REVIEWED).expect("read the digests");
+    let current = current_digests();
+    let update = std::env::var("UPDATE_TEXTS").unwrap_or_default();
+    let mut violations = Vec::new();
+    for (id, languages) in find_stale(&reviewed, &current) {
+        if !update.split(',').any(|named| named == id) {
+            violations.push(format!(
+                "{id} has changed in English, but not in {}\n\
+                 hint: translate it again; if these are still right, run \
+                 UPDATE_TEXTS={id} cargo test --test texts (separate several ids by commas)",
+                languages.join(", ")
+            ));
+        }
+    }
+    assert_none(&violations);
+    if update.is_empty() {
+        // with old digests, the next change of an English text could go unnoticed
+        assert!(
+            reviewed == current,
+            "texts have changed since their last review\n\
+             hint: run UPDATE_TEXTS=1 cargo test --test texts"
+        );
+    } else {
+        fs::write(REVIEWED, current).expect("write the digests");
+    }
+}
+
+#[test]
+fn only_translations_left_behind_are_stale() {
+    let reviewed = "id de en fr\nall 1 1 1\ncorrected 1 1 1\nforgotten 1 1 1\nremoved 1 1 1\n";
+    let current =
+        "id de en fr it\nall 2 2 2 2\ncorrected 2 1 1 1\nforgotten 2 2 1 1\nnew 1 1 1 1\n";
+    assert_eq!(
+        find_stale(reviewed, current),
+        BTreeMap::from([("forgotten", vec!["fr"])])
+    );
 }
