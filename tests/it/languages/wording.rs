@@ -2,7 +2,7 @@
 
 use regex_lite::Regex;
 
-use super::{ADA, sign_in, site, words};
+use super::{ADA, choose, sign_in, site, words};
 
 #[tokio::test]
 async fn session_times_are_sentences() {
@@ -18,11 +18,11 @@ async fn session_times_are_sentences() {
 #[tokio::test]
 async fn family_name_comes_first_in_japanese() {
     let (node, _) = site(&[]).await;
+    let mut ada = node.person_again(ADA).await;
+    let names = [("first_name", "太郎"), ("last_name", "山田")];
+    assert_eq!(ada.form("/account/profile", &names).await.status(), 303);
     for (tag, is_first) in [("ja", true), ("zh-Hans", true), ("de", false)] {
-        let mut ada = node.visitor().speaking(tag);
-        sign_in(&mut ada, ADA).await;
-        let names = [("first_name", "太郎"), ("last_name", "山田")];
-        assert_eq!(ada.form("/account/profile", &names).await.status(), 303);
+        choose(&mut ada, tag).await;
         let (_, page) = ada.page("/account").await;
         let place = |field: &str| page.find(field).expect("find the field");
         assert_eq!(
