@@ -1,4 +1,4 @@
-//! Section: the tabs of the settings, and which values each of them has.
+//! Section: the pages of the settings, and which values each of them has.
 
 use serde::Serialize;
 use sojourn_base::config::{Collection, Config, Setting, ValueKey, ValueKind};
