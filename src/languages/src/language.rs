@@ -163,14 +163,19 @@ impl Language {
             .get_or_init(|| self.new_bundle(self.parse(), self.transform))
     }
 
-    /// The built-in texts. A test parses those of every language.
-    pub(super) fn parse(&self) -> FluentResource {
+    /// Its file, without the comments.
+    pub(super) fn source(&self) -> String {
         let mut source = String::new();
         DeflateDecoder::new(self.compressed)
             .read_to_string(&mut source)
             .expect("decompress the texts of a language");
         source.shrink_to_fit();
-        FluentResource::try_new(source)
+        source
+    }
+
+    /// The built-in texts. A test parses those of every language.
+    pub(super) fn parse(&self) -> FluentResource {
+        FluentResource::try_new(self.source())
             .map_err(|(_, errors)| errors)
             .expect("parse the texts of a language")
     }

@@ -4,6 +4,7 @@
 //! stay text: they can contain no tags but the original's, and pages escape their `&` and `"`.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use fluent_bundle::FluentResource;
 use fluent_syntax::ast::{Entry, Message};
@@ -69,9 +70,30 @@ fn to_message(id: &str, words: &str) -> String {
     format!("{id} = {}\n", lines.join("\n "))
 }
 
+/// The script and other texts depend on the form of dates and durations.
+fn is_fixed(id: &str) -> bool {
+    id.starts_with("time-")
+}
+
+impl Language {
+    /// The built-in texts that an operator can replace, by id, in the syntax of a replacement.
+    pub fn replaceable_texts(&self) -> BTreeMap<String, String> {
+        let mut texts: Vec<(String, String)> = Vec::new();
+        for line in self.source().lines().filter(|line| !line.is_empty()) {
+            let is_continued = line.starts_with([' ', '}']);
+            if is_continued && let Some((_, words)) = texts.last_mut() {
+                words.push('\n');
+                words.push_str(line);
+            } else if let Some((id, words)) = line.split_once('=') {
+                texts.push((id.trim().to_owned(), words.trim().to_owned()));
+            }
+        }
+        texts.into_iter().filter(|(id, _)| !is_fixed(id)).collect()
+    }
+}
+
 fn find_original(id: &str) -> Result<Outline<'static>, String> {
-    // the script and other texts depend on the form of these
-    if id.starts_with("time-") {
+    if is_fixed(id) {
         return Err("dates and durations cannot be replaced".into());
     }
     let hint = "use the id of a text in templates/texts/en.ftl, such as signin-title";
@@ -110,4 +132,20 @@ pub(super) fn check(id: &str, words: &str) -> Result<(), String> {
         return Err("refers to another text".into());
     }
     outline.check_against(&original)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn originals_are_valid_replacements() {
+        for locale in Locale::ALL {
+            let texts = Language::of(*locale).replaceable_texts();
+            assert!(texts["signin-no-match"].ends_with("\n}"), "{locale}");
+            for (id, words) in texts {
+                assert_eq!(check(&id, &words), Ok(()), "{locale}: {id}");
+            }
+        }
+    }
 }

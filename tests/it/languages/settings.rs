@@ -1,6 +1,6 @@
 //! Settings: operators limit the languages, and replace texts.
 
-use super::{ADA, BOB, choose, language_at, sign_in, site};
+use super::{ADA, BOB, choose, language_at, sign_in, site, words};
 use crate::harness::{TestCluster, TestNode, eventually};
 
 #[tokio::test]
@@ -117,4 +117,84 @@ en = '''
     let refused = node.visitor().form("/login", &fields).await;
     let page = refused.text().await.expect("read the page");
     assert!(page.contains("Unknown email address."), "{page}");
+}
+
+#[tokio::test]
+async fn admin_finds_text_by_its_wording() {
+    const TEXTS: &str = "/admin/settings/texts";
+    const LINK: &str = "?name=common%2Dskip\"";
+    let (node, _) = site(&[("languages.offered", "en,de")]).await;
+    node.done(&["user", "admin", ADA]).await;
+    let mut ada = node.person_again(ADA).await;
+    for (query, is_found) in [
+        ("CONTENT+skip", true),
+        ("zum+inhalt", true),
+        ("common-skip", true),
+        ("skip+nowhere", false),
+        ("", false),
+    ] {
+        let (_, page) = ada.page(&format!("{TEXTS}?q={query}")).await;
+        assert_eq!(page.contains(LINK), is_found, "{query}: {page}");
+    }
+    assert!(
+        ada.page(&format!("{TEXTS}?q=e"))
+            .await
+            .1
+            .contains("These are 50 of ")
+    );
+    for unknown in ["common-skips", "time-date"] {
+        assert_eq!(ada.page(&format!("{TEXTS}?name={unknown}")).await.0, 404);
+    }
+
+    let (_, page) = ada.page(&format!("{TEXTS}?name=common-skip")).await;
+    assert!(page.contains(&words("de", "common-skip")), "{page}");
+    assert!(
+        !page.contains("French") && !page.contains("Remove it"),
+        "{page}"
+    );
+    let fields = [("name", "common-skip"), ("de", "<b>Hopp</b>")];
+    let refused = ada.form(TEXTS, &fields).await;
+    assert_eq!(refused.status(), 422);
+    let page = refused.text().await.expect("read the page");
+    assert!(
+        page.contains("&gt;Hopp&lt;") && !page.contains("templates"),
+        "{page}"
+    );
+
+    let fields = [("name", "common-skip"), ("en", ""), ("de", "Hopp")];
+    assert_eq!(ada.form(TEXTS, &fields).await.status(), 303);
+    for query in ["", "hopp"] {
+        let (_, page) = ada.page(&format!("{TEXTS}?q={query}")).await;
+        let original = words("de", "common-skip");
+        assert!(
+            page.contains(&original) && page.contains(">Hopp<"),
+            "{page}"
+        );
+    }
+    let mut german = node.visitor().speaking("de");
+    eventually("the page shows the text", async || {
+        german.page("/login").await.1.contains(">Hopp<")
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn boxes_choose_the_offered_languages() {
+    const PATH: &str = "/admin/settings/languages";
+    const BOX: &str = "languages.offered[]";
+    let (node, _) = site(&[]).await;
+    node.done(&["user", "admin", ADA]).await;
+    let mut ada = node.person_again(ADA).await;
+    for (fields, status, checked) in [
+        (&[(BOX, "de")][..], 422, 12),
+        (&[(BOX, "en"), (BOX, "sv")], 422, 12),
+        (&[(BOX, "ja"), (BOX, "en")], 303, 2),
+        (&[("languages.default", "ja")], 303, 2),
+        (&[("languages.offered", "ja, de, fr")], 303, 3),
+        (&[("was-languages.offered", "de, fr, ja")], 303, 12),
+    ] {
+        assert_eq!(ada.form(PATH, fields).await.status(), status, "{fields:?}");
+        let (_, page) = ada.page(PATH).await;
+        assert_eq!(page.matches("\" checked").count(), checked, "{fields:?}");
+    }
 }

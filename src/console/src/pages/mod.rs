@@ -57,6 +57,7 @@ mod settings;
 mod settings_frame;
 mod setup;
 mod system;
+mod texts;
 mod value_fields;
 mod who_may_open;
 

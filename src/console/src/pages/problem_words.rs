@@ -10,7 +10,15 @@ use sojourn_base::text::{Argument, NamedText, Text};
 use super::setting_words::{name_key, show_value};
 
 /// A hint with one of these is about files or commands.
-const SIGNS_OF_SYNTAX: [&str; 6] = [" = ", "`", "[", "quotes", "the default is", "\"auto\""];
+const SIGNS_OF_SYNTAX: [&str; 7] = [
+    " = ",
+    "`",
+    "[",
+    "quotes",
+    "the default is",
+    "\"auto\"",
+    "templates/",
+];
 
 /// The message as whole sentences.
 pub(super) fn reword(message: &Text) -> String {

@@ -59,7 +59,7 @@ fn describe_setting(setting: Setting) -> (&'static str, &'static str) {
         Setting::BrandingPrivacy => ("Privacy policy", "A URL."),
         Setting::BrandingTerms => ("Terms of service", "A URL."),
         Setting::LanguagesDefault => ("Default language", "For people whose own language is unknown or not offered."),
-        Setting::LanguagesOffered => ("Offered languages", "Tags, separated by commas: en, de, es, fr, it, nl, pl, pt-BR, tr, ar, ja, zh-Hans. If empty, all are offered."),
+        Setting::LanguagesOffered => ("Offered languages", "They must include the default language. If none is chosen, all are offered."),
         Setting::AgentsCallbacks => ("Allowed callbacks", "Such as https://claude.ai/api/mcp/auth_callback, separated by commas. Agents on people’s own devices need none. Removing one revokes the agents that used it."),
         Setting::AgentsDocuments => ("Fetch metadata documents", "Some agents identify themselves by a URL. Turn this off if the nodes cannot reach the internet."),
         Setting::ActivityKeep => ("Keep events for", ""),
@@ -165,7 +165,7 @@ pub(super) fn describe_choice<'a>(key: &ValueKey, choice: &'a str) -> &'a str {
         (Setting::Apps, "email") => "Their email address",
         (Setting::Apps, "asked") => "If it asks for them",
         (Setting::Apps, "always") => "Always",
-        (Setting::LanguagesDefault, tag) => name_language(tag),
+        (Setting::LanguagesDefault | Setting::LanguagesOffered, tag) => name_language(tag),
         _ => choice,
     }
 }
@@ -191,6 +191,7 @@ pub(super) fn show_value(key: &ValueKey, value: &Json) -> String {
         kind if kind.is_secret() && text == HIDDEN_VALUE => "Stored",
         kind if kind.is_secret() => "",
         ValueKind::CookieName if text.is_empty() => "Chosen by Sojourn",
+        ValueKind::Languages if text.is_empty() => "All",
         ValueKind::Logo if !text.is_empty() => "An image",
         ValueKind::Boolean if *value == true => "Yes",
         ValueKind::Boolean => "No",

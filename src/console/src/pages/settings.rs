@@ -1,6 +1,8 @@
 //! Settings: the pages for the settings of all nodes, one for each section, provider and attribute.
 //!
-//! Email has a form of its own, in `mail_settings`.
+//! Email has a form of its own, in `mail_settings`. Texts are found by a search, in `texts`.
+
+use std::collections::BTreeMap;
 
 use serde::Serialize;
 use sojourn_base::config::{Collection, SettingValues, Value, ValueKey};
@@ -22,6 +24,7 @@ use super::setting_words::noun_of;
 use super::settings_frame::{
     SettingsFrame, actor, prove_and_repeat, read_revision, redirect_after, refuse, with_query,
 };
+use super::texts::{Original, TextList};
 use super::value_fields::ValueFields;
 use crate::admin::Admin;
 
@@ -32,8 +35,8 @@ fn read_section(admin: &Admin<'_>) -> Result<Section> {
     }
 }
 
-/// `GET /admin/settings` and `/admin/settings/{section}`. Query: `name` of a provider or an attribute;
-/// without it, the page lists them, and its form adds one.
+/// `GET /admin/settings` and `/admin/settings/{section}`. Query: `name` of a provider, an attribute or
+/// a text; without it, the page lists them, and its form adds one. `q` searches the texts.
 pub async fn show_section(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let section = read_section(admin)?;
     if section == Section::Email {
@@ -107,6 +110,10 @@ pub(super) struct SectionPage {
     noun: Option<&'static str>,
     /// The names of its tables.
     tables: Vec<String>,
+    /// What the list of texts shows in their place.
+    texts: Option<TextList>,
+    /// If the page changes a text, which need not have a table yet.
+    originals: BTreeMap<&'static str, Original>,
     /// The table that the page changes; otherwise empty.
     name: String,
     adds_table: bool,
@@ -133,7 +140,16 @@ impl SectionPage {
         let settings = context.identity.settings.show_settings().await?;
         let collection = section.collection();
         let tables = list_tables(&settings, collection);
-        if !name.is_empty() && !tables.iter().any(|table| table == name) {
+        let offered = context.settings.languages.offered();
+        let mut texts = None;
+        let mut originals = BTreeMap::new();
+        if section == Section::Texts && name.is_empty() {
+            let query = admin.request.parse_query()?;
+            texts = Some(TextList::find(query.text("q")?, &settings, offered));
+        } else if section == Section::Texts {
+            originals = Original::of_text(name, offered);
+        }
+        if !name.is_empty() && originals.is_empty() && !tables.iter().any(|table| table == name) {
             return Err(Error::NotFound("page"));
         }
         let keys = section.keys(name);
@@ -158,6 +174,8 @@ impl SectionPage {
             warnings: warnings.map(|it| reword_problem(it)).collect(),
             noun: collection.map(noun_of),
             tables,
+            texts,
+            originals,
             name: name.to_owned(),
             adds_table: collection.is_some() && name.is_empty(),
             new_name: String::new(),
@@ -184,10 +202,14 @@ impl SectionPage {
         section: Section,
         form: &Form,
     ) -> Result<HttpResponse> {
-        let values = match section.collection().filter(|_| self.adds_table) {
+        let mut values = match section.collection().filter(|_| self.adds_table) {
             Some(collection) => self.read_new_table(collection, form)?,
             None => self.fields.read(form)?,
         };
+        let is_built_in = !self.originals.is_empty() && !self.tables.contains(&self.name);
+        if is_built_in && !values.is_empty() {
+            values.insert(Collection::Texts.of(&self.name), Value::table());
+        }
         let edit = SettingsEdit {
             revision: read_revision(form),
             ..values.into()

@@ -9,6 +9,7 @@ use sojourn_base::config::{
     HIDDEN_VALUE, LdapKind, Member, Setting, SettingValues, ValueKey, ValueKind,
 };
 use sojourn_base::error::Result;
+use sojourn_base::locale::Locale;
 use sojourn_identity::settings::invalid_setting;
 use sojourn_web::server::form::Form;
 
@@ -41,6 +42,8 @@ enum Control {
     Lines,
     Choice,
     Flag,
+    /// A box for each language.
+    Languages,
     Secret,
 }
 
@@ -59,6 +62,7 @@ impl ValueField {
             ValueKind::Choice(choices) => (Control::Choice, choices),
             ValueKind::BooleanOrAuto => (Control::Choice, &["auto", "true", "false"][..]),
             ValueKind::Boolean => (Control::Flag, &[][..]),
+            ValueKind::Languages => (Control::Languages, Locale::TAGS),
             // each variant of a text has a line
             _ if key.setting() == Setting::Texts => (Control::Lines, &[][..]),
             kind if kind.is_secret() => (Control::Secret, &[][..]),
@@ -71,6 +75,10 @@ impl ValueField {
         };
         let text = match control {
             Control::Secret => String::new(),
+            Control::Languages => {
+                let tags = value.as_array().into_iter().flatten();
+                join_languages(tags.filter_map(Json::as_str).collect())
+            }
             _ => to_text(&key, value, separator),
         };
         let (label, hint) = describe_field(&key);
@@ -104,6 +112,11 @@ impl ValueField {
             Control::Flag if form.has_field(name) || shown.is_some() => {
                 Some(form.is_checked(name).to_string())
             }
+            // the tags may also come as one text
+            Control::Languages if !form.has_field(name) => {
+                let tags = form.list(name)?;
+                (shown.is_some() || !tags.is_empty()).then(|| join_languages(tags))
+            }
             Control::Secret => {
                 let is_cleared = form.is_checked(&format!("clear-{name}"));
                 return Ok(read(name)?
@@ -113,6 +126,17 @@ impl ValueField {
             _ => read(name)?,
         };
         Ok(entered.filter(|text| text != shown.as_ref().unwrap_or(&self.stored)))
+    }
+}
+
+/// The same text for the same boxes. It is empty for all languages, so that later ones are offered, too.
+fn join_languages(mut tags: Vec<&str>) -> String {
+    tags.sort_by_key(|tag| Locale::from_tag(tag));
+    tags.dedup();
+    if tags == Locale::TAGS {
+        String::new()
+    } else {
+        tags.join(", ")
     }
 }
 

@@ -7,8 +7,10 @@ use sojourn_web::{WebContext, WebSettings};
 
 use super::album::{Album, path_of, with_console};
 
-const SECTIONS: [&str; 10] = [
+const SECTIONS: [&str; 12] = [
     "branding",
+    "languages",
+    "texts",
     "users",
     "sessions",
     "mail",
@@ -78,6 +80,8 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
         ("admin-rule", "/admin/access/rule?door=wiki.example.com"),
         ("admin-settings", "/admin/settings"),
         ("admin-provider", "/admin/settings/providers?name=corp"),
+        ("admin-texts-found", "/admin/settings/texts?q=password"),
+        ("admin-text", "/admin/settings/texts?name=signin-new-here"),
         ("admin-directory", "/admin/directory"),
         ("admin-changes", "/admin/changes"),
         ("start-with-apps", "/"),
@@ -113,6 +117,11 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
             "admin-settings-wrong",
             "/admin/settings/sessions",
             [("revision", ""), ("sessions.idle", text)],
+        ),
+        (
+            "admin-text-wrong",
+            "/admin/settings/texts",
+            [("name", "signin-new-here"), ("de", text)],
         ),
         (
             "admin-directory-wrong",
@@ -204,6 +213,7 @@ async fn fill(admin: &mut TestBrowser<'_>, album: &mut Album, context: &WebConte
     let health = Target::parse("wiki.example.com/health").expect("parse the target");
     values.insert_rule(health, Policy::public());
     for (key, value) in [
+        ("texts.signin-title.en", "Staff \"Q&A\""),
         ("apps.docs.url", "https://docs.example.com"),
         ("apps.docs.upstream", "http://127.0.0.1:8080"),
         ("apps.down.url", "https://down.example.com"),
