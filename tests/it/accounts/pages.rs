@@ -395,6 +395,15 @@ async fn check_pages_of_others(pages: &mut PageCheck, node: &TestNode, mailbox: 
     pages.open_all(&[("admin-people", "/admin/people")]).await;
     pages.window.press("main a[href^='/admin/users?']").await;
     pages.check("admin-account").await;
+    pages.window.open("/admin/settings/activity").await;
+    for (width, current) in [(390, "summary strong"), (1280, "> ul [aria-current]")] {
+        pages.window.resize(width, 800).await;
+        let script = format!(
+            "const it = document.querySelector('.sections {current}'), box = it.getBoundingClientRect();
+            return it.contains(document.elementFromPoint(box.right - 9, box.top + 9)) && it.textContent"
+        );
+        assert_eq!(pages.window.run(&script).await, "Audit log", "at {width}");
+    }
     pages.window.open("/admin/access/rule").await;
     pages
         .window

@@ -80,6 +80,9 @@ impl Person<'_> {
             self.pages.window.open(path).await;
             self.check(name).await;
         }
+        let script = "return new Set([...document.querySelectorAll('.tabs a')].map(it => it.offsetTop)).size";
+        let lines = self.pages.window.run(script).await;
+        assert_eq!(lines, 1, "the tabs wrap in {}", self.tag);
     }
 
     async fn add_passkey(&mut self) {
