@@ -12,7 +12,8 @@ use sojourn_control::UserRequest;
 use sojourn_control::protocol::{Expiry, Invitation, MailDelivery};
 
 use super::account_edit::{parse_language, parse_until};
-use super::account_output::print_link;
+use super::account_import::split_all_groups;
+use super::account_output::{name_groups, print_link, warn_of_similar_groups};
 use super::output::replace_control_chars;
 use super::{CommonArgs, Failure};
 
@@ -24,6 +25,9 @@ pub(super) struct UserInviteArgs {
     /// Make the account an admin
     #[arg(long)]
     admin: bool,
+    /// Put the account into these groups, separated by commas; can be repeated
+    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
+    group: Vec<String>,
     /// Disable the account at the end of this day (UTC), or at an RFC 3339 time
     #[arg(long, value_name = "DATE", value_parser = parse_until, conflicts_with = "admin")]
     until: Option<Expiry>,
@@ -34,7 +38,7 @@ pub(super) struct UserInviteArgs {
     #[arg(long)]
     link: bool,
     /// Withdraw all invitations for the email address
-    #[arg(long, conflicts_with_all = ["admin", "until", "language", "link"])]
+    #[arg(long, conflicts_with_all = ["admin", "group", "until", "language", "link"])]
     withdraw: bool,
 }
 
@@ -43,6 +47,7 @@ impl UserInviteArgs {
         let Self {
             email,
             admin,
+            group,
             until,
             language,
             link: is_link_wanted,
@@ -63,7 +68,15 @@ impl UserInviteArgs {
                 ended.replace("{}", &shown)
             )?);
         }
+        let groups = split_all_groups(&group);
         let request = match (language, until) {
+            _ if !groups.is_empty() => UserRequest::InviteWithGroups {
+                email,
+                admin,
+                expiry: until.unwrap_or(Expiry::Never),
+                language: language.map_or("", Locale::tag).to_owned(),
+                groups: groups.clone(),
+            },
             (Some(language), _) => UserRequest::InviteInLanguage {
                 email,
                 admin,
@@ -76,7 +89,8 @@ impl UserInviteArgs {
         let Invitation { link, mailed, .. } = common.call_node(request)?;
         let role = if admin { " as an admin" } else { "" };
         let way = if mailed { "; the mail is queued" } else { "" };
-        writeln!(out, "invited {shown}{role}{way}")?;
+        writeln!(out, "invited {shown}{role}{}{way}", name_groups(&groups))?;
+        warn_of_similar_groups(common, &groups, out)?;
         if mailed && !is_link_wanted {
             Ok(())
         } else {

@@ -224,3 +224,11 @@ pub(super) fn warn_of_similar_groups(
     }
     Ok(())
 }
+
+/// The end of a line about a new account: ", in staff, sales". Empty without groups.
+pub(super) fn name_groups(groups: &[String]) -> String {
+    if groups.is_empty() {
+        return String::new();
+    }
+    format!(", in {}", replace_control_chars(&groups.join(", ")))
+}

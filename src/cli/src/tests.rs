@@ -215,10 +215,12 @@ impl StubCommandHandler {
 
     fn answer_user(&self, request: UserRequest) -> NodeResult<Response> {
         Ok(match request {
-            UserRequest::Add(new) => Response::UserAdded(AddedUser {
-                user: account(&new.email),
-                link: new.password.is_none().then(link),
-            }),
+            UserRequest::Add(new) | UserRequest::AddWithGroups(new) => {
+                Response::UserAdded(AddedUser {
+                    user: account(&new.email),
+                    link: new.password.is_none().then(link),
+                })
+            }
             UserRequest::List { after: None } => Response::Users {
                 users: vec![account("ada@example.com")],
                 next: Some("ada@example.com".into()),
@@ -254,6 +256,7 @@ impl StubCommandHandler {
             // the node of these tests sends mails if it is ready
             UserRequest::Invite { .. }
             | UserRequest::InviteUntil { .. }
+            | UserRequest::InviteWithGroups { .. }
             | UserRequest::InviteInLanguage { .. } => Response::Invited(Invitation {
                 link: link(),
                 mailed: self.ready,

@@ -16,8 +16,8 @@ use super::account_edit::{UserGroupsArgs, UserSetArgs};
 use super::account_import::{UserImportArgs, parse_pair, split_all_groups};
 use super::account_links::{UserInviteArgs, mail_link};
 use super::account_output::{
-    print_account, print_accounts, print_invitations, print_link, print_requested_link,
-    warn_of_similar_groups,
+    name_groups, print_account, print_accounts, print_invitations, print_link,
+    print_requested_link, warn_of_similar_groups,
 };
 use super::confirmation::confirm;
 use super::output::{self, replace_control_chars};
@@ -30,7 +30,7 @@ pub(super) enum UserCommand {
     #[command(after_help = "\
 Examples:
   sojourn user add ada@example.com --admin --name 'Ada Lovelace'
-  sojourn user add ada@example.com --password-stdin < password.txt
+  sojourn user add ada@example.com --group staff --password-stdin < password.txt
 
 Without --password-stdin, the command prints a one-time link for the user to set a password. It is valid for \
 one hour.")]
@@ -38,7 +38,7 @@ one hour.")]
     /// Invite someone to create an approved account
     #[command(after_help = "\
 Examples:
-  sojourn user invite bob@example.com
+  sojourn user invite bob@example.com --group staff
   sojourn user invite bob@example.com --admin --link
   sojourn user invite bob@example.com --until 2030-01-31
   sojourn user invite bob@example.com --withdraw
@@ -282,6 +282,9 @@ pub(super) struct UserAddArgs {
     /// Make the account an admin
     #[arg(long)]
     admin: bool,
+    /// Put the account into these groups, separated by commas; can be repeated
+    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
+    group: Vec<String>,
     /// Read the password from standard input
     #[arg(long)]
     password_stdin: bool,
@@ -372,6 +375,7 @@ impl UserAddArgs {
         };
         let name = self.name.trim();
         let (first, last) = name.rsplit_once(char::is_whitespace).unwrap_or((name, ""));
+        let groups = split_all_groups(&self.group);
         let account = UserAddRequest {
             email: self.email,
             profile: Profile::with_names(first.trim_end(), last),
@@ -379,10 +383,18 @@ impl UserAddArgs {
             password,
             username: self.username.unwrap_or_default(),
             attributes: self.attribute.into_iter().collect(),
+            groups: groups.clone(),
         };
-        let AddedUser { user, link } = common.call_node(UserRequest::Add(account))?;
+        let request = if groups.is_empty() {
+            UserRequest::Add(account)
+        } else {
+            UserRequest::AddWithGroups(account)
+        };
+        let AddedUser { user, link } = common.call_node(request)?;
         let role = if user.admin { " as an admin" } else { "" };
-        writeln!(out, "added {}{role}", replace_control_chars(&user.email))?;
+        let email = replace_control_chars(&user.email);
+        writeln!(out, "added {email}{role}{}", name_groups(&groups))?;
+        warn_of_similar_groups(common, &groups, out)?;
         link.map_or(Ok(()), |link| print_link(&link, out))
     }
 }

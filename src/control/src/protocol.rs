@@ -57,6 +57,8 @@ pub struct UserAddRequest {
     pub username: String,
     #[serde(default, skip_serializing_if = "Attributes::is_empty")]
     pub attributes: Attributes,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub groups: Vec<String>,
 }
 
 /// A password, or another secret that is shown once. Hidden from `Debug`.

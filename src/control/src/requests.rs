@@ -99,6 +99,9 @@ pub enum UserRequest {
     /// link if no password is given.
     #[serde(rename = "user_add")]
     Add(UserAddRequest),
+    /// The same for an account with groups, which older nodes would create without them.
+    #[serde(rename = "user_add_with_groups")]
+    AddWithGroups(UserAddRequest),
     /// A page of accounts, by e-mail address, after this cursor. Response:
     /// `Users`.
     #[serde(rename = "user_list")]
@@ -174,6 +177,15 @@ pub enum UserRequest {
         admin: bool,
         expiry: Expiry,
         language: String,
+    },
+    /// The same for an account with groups. `language` may be empty.
+    #[serde(rename = "user_invite_with_groups")]
+    InviteWithGroups {
+        email: String,
+        admin: bool,
+        expiry: Expiry,
+        language: String,
+        groups: Vec<String>,
     },
     /// Ends all invitations for an address, which may be named by the id of one of them. Response:
     /// `Done`.

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{ADA, BOB, node};
+use crate::harness::PASSWORD;
 
 #[tokio::test]
 async fn single_groups_are_added_and_removed() {
@@ -88,5 +89,54 @@ async fn file_changes_the_groups_of_existing_accounts() {
     assert!(
         rows.len() == 2 && rows[0].ends_with("GROUPS") && rows[1].ends_with("old"),
         "{table}"
+    );
+}
+
+#[tokio::test]
+async fn added_and_invited_people_get_their_groups() {
+    let node = node().await;
+    let flags = ["--group", "staff,site admins", "--group", "cooks"];
+    let added = node
+        .done(&[&["user", "add", ADA], &flags[..]].concat())
+        .await;
+    assert!(
+        added.starts_with("added ada@example.com, in staff, site admins, cooks\n"),
+        "{added}"
+    );
+    let invite = ["user", "invite", BOB, "--language", "de"];
+    let invited = node.done(&[&invite[..], &flags[..]].concat()).await;
+    let link = invited
+        .split_whitespace()
+        .find_map(|word| word.strip_prefix("http://localhost:3000"));
+    let fields = [("first_name", "Bob"), ("password", PASSWORD)];
+    node.visitor()
+        .form(link.expect("find the link"), &fields)
+        .await;
+    for email in [ADA, BOB] {
+        let account = node.account(email).await;
+        assert_eq!(
+            account["groups"],
+            json!(["cooks", "site admins", "staff"]),
+            "{email}"
+        );
+    }
+    assert_eq!(node.account(BOB).await["language"], "de");
+}
+
+#[tokio::test]
+async fn malformed_group_adds_and_invites_nobody() {
+    let node = node().await;
+    node.done(&["user", "invite", BOB]).await;
+    let invitations = node.done(&["user", "invitations", "--json"]).await;
+    for command in ["add", "invite"] {
+        let message = node
+            .refused(&["user", command, BOB, "--group", "staff,bière"])
+            .await;
+        assert!(message.contains("no comma"), "{message}");
+    }
+    node.refused(&["user", "show", BOB]).await;
+    assert_eq!(
+        node.done(&["user", "invitations", "--json"]).await,
+        invitations
     );
 }

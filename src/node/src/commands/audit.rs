@@ -81,8 +81,12 @@ impl AuditEntry {
 
     async fn for_user(request: &UserRequest, identity: &Identity) -> Option<Self> {
         let entry = match request {
-            UserRequest::Add(new) if new.admin => Self::account("user add --admin", &new.email),
-            UserRequest::Add(new) => Self::account("user add", &new.email),
+            UserRequest::Add(new) | UserRequest::AddWithGroups(new) if new.admin => {
+                Self::account("user add --admin", &new.email)
+            }
+            UserRequest::Add(new) | UserRequest::AddWithGroups(new) => {
+                Self::account("user add", &new.email)
+            }
             UserRequest::Admin { email, admin: true } => Self::account("user admin", email),
             UserRequest::Admin {
                 email,
@@ -107,6 +111,9 @@ impl AuditEntry {
             UserRequest::Invite { email, admin: true }
             | UserRequest::InviteInLanguage {
                 email, admin: true, ..
+            }
+            | UserRequest::InviteWithGroups {
+                email, admin: true, ..
             } => Self::account("user invite --admin", email),
             UserRequest::Invite {
                 email,
@@ -116,9 +123,15 @@ impl AuditEntry {
                 email,
                 expiry: Expiry::Never,
                 ..
+            }
+            | UserRequest::InviteWithGroups {
+                email,
+                expiry: Expiry::Never,
+                ..
             } => Self::account("user invite", email),
             UserRequest::InviteUntil { email, .. }
-            | UserRequest::InviteInLanguage { email, .. } => {
+            | UserRequest::InviteInLanguage { email, .. }
+            | UserRequest::InviteWithGroups { email, .. } => {
                 Self::account("user invite --until", email)
             }
             UserRequest::WithdrawInvitation { email } => Self {

@@ -21,7 +21,9 @@ pub async fn execute(
     // include changes that other nodes have just made
     identity.replica.catch_up().await?;
     match request {
-        UserRequest::Add(account) => add_account(identity, account).await,
+        UserRequest::Add(account) | UserRequest::AddWithGroups(account) => {
+            add_account(identity, account).await
+        }
         UserRequest::List { after } => {
             let page = identity
                 .administration
@@ -95,14 +97,21 @@ pub async fn execute(
             .await
             .map(ControlResponse::Invited),
         UserRequest::InviteUntil { email, expiry } => {
-            invite(identity, &email, false, expiry, "").await
+            invite(identity, &email, false, expiry, "", Vec::new()).await
         }
         UserRequest::InviteInLanguage {
             email,
             admin,
             expiry,
             language,
-        } => invite(identity, &email, admin, expiry, &language).await,
+        } => invite(identity, &email, admin, expiry, &language, Vec::new()).await,
+        UserRequest::InviteWithGroups {
+            email,
+            admin,
+            expiry,
+            language,
+            groups,
+        } => invite(identity, &email, admin, expiry, &language, groups).await,
         UserRequest::WithdrawInvitation { email } => withdraw_invitation(identity, &email).await,
         UserRequest::Invitations { after } => {
             list_invitations(identity, &after.unwrap_or_default()).await
@@ -205,11 +214,12 @@ async fn invite(
     makes_admin: bool,
     expiry: Expiry,
     language: &str,
+    groups: Vec<String>,
 ) -> Result<ControlResponse> {
     let terms = InvitationTerms {
         makes_admin,
         expiry,
-        groups: Vec::new(),
+        groups,
         language: parse_language(language)?,
     };
     let invitations = &identity.invitations;
@@ -234,6 +244,7 @@ async fn add_account(identity: &Identity, new: UserAddRequest) -> Result<Control
             form,
             admin: new.admin,
             attributes: new.attributes,
+            groups: new.groups,
         })
         .await;
     let user = added.map_err(|error| match error {

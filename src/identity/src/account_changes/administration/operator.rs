@@ -37,6 +37,7 @@ pub struct OperatorSignUp {
     pub form: SignUp,
     pub admin: bool,
     pub attributes: Attributes,
+    pub groups: Vec<String>,
 }
 
 /// What became of a mail that was just queued.
@@ -64,6 +65,7 @@ impl Administration {
         let edit = self.accounts.normalize_edit(UserEdit {
             username: Some(form.username.clone()).filter(|name| !name.is_empty()),
             attributes: account.attributes,
+            add_groups: account.groups,
             ..UserEdit::default()
         })?;
         if !edit.is_empty() {
