@@ -1,6 +1,6 @@
 //! Account edit: `sojourn user set` and `sojourn user groups`.
 
-use std::io::Write;
+use std::io::{self, IsTerminal as _, Write};
 use std::path::PathBuf;
 
 use clap::builder::NonEmptyStringValueParser;
@@ -13,6 +13,8 @@ use sojourn_control::protocol::{
 
 use super::account_import::{change_groups, parse_pair, split_all_groups};
 use super::account_output::{print_account, warn_of_similar_groups};
+use super::confirmation::confirm;
+use super::hints::quote;
 use super::output::replace_control_chars;
 use super::{CommonArgs, Failure};
 
@@ -114,6 +116,9 @@ pub(super) struct UserGroupsArgs {
     /// Show what would happen to everyone in the file, and change nothing
     #[arg(long, requires = "file", conflicts_with = "email")]
     dry_run: bool,
+    /// Do not ask before the user is removed from all groups
+    #[arg(long)]
+    yes: bool,
 }
 
 impl UserGroupsArgs {
@@ -136,19 +141,82 @@ impl UserGroupsArgs {
             return change_groups(common, file, options, out);
         }
         let email = self.email.unwrap_or_default();
-        let request = if self.add.is_empty() && self.remove.is_empty() {
+        if self.add.is_empty() && self.remove.is_empty() {
             let groups = split_all_groups(&self.groups);
-            UserRequest::Groups { email, groups }
-        } else {
-            let edit = UserEdit {
-                add_groups,
-                remove_groups,
-                ..UserEdit::default()
-            };
-            UserRequest::Edit { email, edit }
+            if groups.is_empty() && !self.yes && io::stdin().is_terminal() {
+                confirm_removal_from_all(common, &email)?;
+            }
+            return replace_groups(common, email, groups, out);
+        }
+        let edit = UserEdit {
+            add_groups,
+            remove_groups,
+            ..UserEdit::default()
         };
-        print_groups(common, &common.call_node(request)?, out)
+        let user: AccountView = common.call_node(UserRequest::Edit { email, edit })?;
+        print_groups(common, &user, out)
     }
+}
+
+/// Without names, the command looks like a query.
+fn confirm_removal_from_all(common: &CommonArgs, email: &str) -> Result<(), Failure> {
+    let email = email.to_owned();
+    let user: AccountView = common.call_node(UserRequest::Show { email })?;
+    let question = format!(
+        "Remove {} from all groups ({})?",
+        user.email,
+        user.groups.join(", ")
+    );
+    if user.groups.is_empty() || confirm(&replace_control_chars(&question))? {
+        return Ok(());
+    }
+    let hint = "`sojourn user show EMAIL` lists the groups of a user";
+    Err(Failure::Other(format!(
+        "the groups were not changed\n  hint: {hint}"
+    )))
+}
+
+/// Names the removed groups on standard error, because scripts read standard output.
+fn replace_groups(
+    common: &CommonArgs,
+    email: String,
+    groups: Vec<String>,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    let before: AccountView = common.call_node(UserRequest::Show {
+        email: email.clone(),
+    })?;
+    let user: AccountView = common.call_node(UserRequest::Groups { email, groups })?;
+    let mut removed = before.groups;
+    removed.retain(|group| !user.groups.contains(group));
+    if !removed.is_empty() {
+        let report = format!("removed {} from {}", user.email, removed.join(", "));
+        let command = write_join_command(common, &user.email, &removed);
+        eprintln!(
+            "{}\n  hint: this puts the user back: {}",
+            replace_control_chars(&report),
+            replace_control_chars(&command)
+        );
+    }
+    print_groups(common, &user, out)
+}
+
+/// The command that adds a user to these groups on the same node. Unlike other hints, it is not in
+/// backticks, because the name of a group may contain one.
+fn write_join_command(common: &CommonArgs, email: &str, groups: &[String]) -> String {
+    let mut words = vec!["sojourn user groups".to_owned()];
+    if let Some(file) = &common.config {
+        words.push(format!("--config={}", quote(&file.to_string_lossy())));
+    }
+    if let Some(directory) = &common.data {
+        words.push(format!("--data={}", quote(directory)));
+    }
+    words.push(format!("--add={}", quote(&groups.join(","))));
+    if email.starts_with('-') {
+        words.push("--".to_owned());
+    }
+    words.push(quote(email));
+    words.join(" ")
 }
 
 fn print_groups(

@@ -38,8 +38,9 @@ fn add_config(message: &str, file: &str) -> String {
     completed
 }
 
-fn quote(word: &str) -> String {
-    let is_plain = |c: char| c.is_alphanumeric() || "/._-".contains(c);
+/// A word for the shell.
+pub(super) fn quote(word: &str) -> String {
+    let is_plain = |c: char| c.is_alphanumeric() || "/._-@,".contains(c);
     if word.chars().all(is_plain) {
         word.to_owned()
     } else {

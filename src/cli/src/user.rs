@@ -234,6 +234,10 @@ Examples:
   sojourn user groups ada@example.com --add sales --remove support
   sojourn user groups --file sales.csv --add sales
 
+Without names, the command asks for confirmation on a terminal. If names replace the groups, or there are none, it \
+prints the removed groups and the command that restores them to standard error. `sojourn user show` lists a user's \
+groups.
+
 Access rules for forward auth ([[access]] in the settings) can require groups. Services receive the groups in the \
 header Remote-Groups.")]
     Groups(UserGroupsArgs),

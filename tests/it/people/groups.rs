@@ -1,5 +1,8 @@
 //! Groups: changes for one person and for everyone in a file, and the list of members.
 
+use std::io::Write as _;
+use std::process::{Command, Stdio};
+
 use serde_json::{Value, json};
 
 use super::{ADA, BOB, node};
@@ -139,4 +142,81 @@ async fn malformed_group_adds_and_invites_nobody() {
         node.done(&["user", "invitations", "--json"]).await,
         invitations
     );
+}
+
+/// Runs a shell or a terminal in which `sojourn` is the program. Returns its success and its output.
+async fn run_in(mut command: Command, input: &'static str) -> (bool, String) {
+    let program = std::path::Path::new(env!("CARGO_BIN_EXE_sojourn"));
+    let directory = program.parent().expect("find the directory");
+    command.env_clear();
+    command.env("PATH", format!("{}:/usr/bin:/bin", directory.display()));
+    command.stdin(Stdio::piped()).stdout(Stdio::piped());
+    let run = move || {
+        let mut child = command.spawn().expect("start the command");
+        // it stays open until the command has ended
+        let mut stdin = child.stdin.take().expect("take its input");
+        stdin.write_all(input.as_bytes()).expect("write the input");
+        child.wait_with_output().expect("wait for the command")
+    };
+    let output = tokio::task::spawn_blocking(run)
+        .await
+        .expect("join the thread");
+    (
+        output.status.success(),
+        String::from_utf8_lossy(&output.stdout).into_owned(),
+    )
+}
+
+#[tokio::test]
+async fn printed_command_restores_removed_groups() {
+    let node = node().await;
+    let groups = ["-x", "it's `a` $HOME", "staff"];
+    let add = format!("--group={}", groups.join(","));
+    node.done(&["user", "add", ADA, &add]).await;
+    for (names, left, removed) in [
+        (&[][..], "no group", "-x, it's `a` $HOME, staff"),
+        (&["staff"][..], "staff", "-x, it's `a` $HOME"),
+    ] {
+        let output = node
+            .run_with(&[&["user", "groups", ADA], names].concat(), "")
+            .await;
+        assert_eq!(
+            (output.status, output.out),
+            (0, format!("{ADA} is in {left}\n"))
+        );
+        let report = format!("removed {ADA} from {removed}\n");
+        assert!(output.err.starts_with(&report), "{}", output.err);
+        let (_, undo) = output.err.split_once(" back: ").expect("find the command");
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-c", undo]).current_dir(node.data());
+        assert!(run_in(shell, "").await.0, "{undo}");
+        assert_eq!(node.account(ADA).await["groups"], json!(groups));
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs `script` of util-linux (.ci/run)"]
+async fn terminal_is_asked_before_all_groups_go() {
+    let node = node().await;
+    node.done(&["user", "add", ADA]).await;
+    for (flag, answer, succeeds, left) in [
+        ("", "\n", false, json!(["staff"])),
+        ("", "y\n", true, json!([])),
+        ("--yes", "", true, json!([])),
+    ] {
+        node.done(&["user", "groups", ADA, "staff"]).await;
+        let line = format!("sojourn --data \"$PWD\" user groups {ADA} {flag}");
+        let mut terminal = Command::new("/usr/bin/script");
+        terminal
+            .args(["-qec", &line, "/dev/null"])
+            .current_dir(node.data());
+        let (has_succeeded, shown) = run_in(terminal, answer).await;
+        assert_eq!(has_succeeded, succeeds, "{shown}");
+        assert_eq!(
+            shown.contains("from all groups (staff)?"),
+            flag.is_empty(),
+            "{shown}"
+        );
+        assert_eq!(node.account(ADA).await["groups"], left);
+    }
 }
