@@ -418,3 +418,125 @@ async fn import_writes_only_after_its_preview() {
         "admins cannot disable themselves"
     );
 }
+
+const INVITE_ALL: [(&str, &str); 2] = [("do", "invite"), ("all", "yes")];
+
+async fn node_with_mail(mailbox: &TestMailbox) -> TestNode {
+    TestNode::with(&[
+        ("mail.smtp", mailbox.url.as_str()),
+        ("mail.from", "id@example.com"),
+    ])
+    .await
+}
+
+/// Asks to invite everyone, and confirms.
+async fn invite_all(admin: &mut TestBrowser) -> String {
+    let question = send(admin, "/admin/people/ask", &INVITE_ALL).await;
+    let answer = confirm(admin, &question, &[]).await;
+    answer.text().await.expect("read the page")
+}
+
+#[tokio::test]
+async fn only_people_without_a_way_in_are_invited() {
+    let mailbox = TestMailbox::start().await;
+    let node = node_with_mail(&mailbox).await;
+    let mut root = admin(&node).await;
+    node.import(PEOPLE, &[]).await;
+    assert!(
+        root.page("/admin")
+            .await
+            .1
+            .contains("5 people cannot sign in")
+    );
+    let page = invite_all(&mut root).await;
+    for part in [
+        "5 people are invited",
+        "2 people were skipped",
+        "can already sign in",
+        "account is disabled",
+    ] {
+        assert!(page.contains(part), "{part}: {page}");
+    }
+    assert!(!root.page("/admin").await.1.contains("cannot sign in"));
+    let mail = mailbox.receive("anna@example.com", "Your invitation").await;
+    redirect_target(
+        &node
+            .visitor()
+            .form(mail.path(), &[("password", PASSWORD)])
+            .await,
+    );
+    node.person_again("anna@example.com").await;
+
+    node.done(&["user", "invite", "--withdraw", "emma@example.com"])
+        .await;
+    assert!(
+        root.page("/admin")
+            .await
+            .1
+            .contains("1 person cannot sign in")
+    );
+    let page = invite_all(&mut root).await;
+    assert!(page.contains("1 person is invited"), "{page}");
+    assert_eq!(page.matches("is still valid").count(), 3, "{page}");
+}
+
+#[tokio::test]
+async fn invitations_in_bulk_need_admin_and_email() {
+    let node = TestNode::start().await;
+    let mut root = admin(&node).await;
+    node.import(PEOPLE, &[]).await;
+    let anna = node.account("anna@example.com").await;
+    let fields = [
+        ("do", "invite"),
+        ("id[]", anna["id"].as_str().expect("read the id")),
+    ];
+    for role in ["support", "auditor"] {
+        let email = format!("{role}@example.com");
+        node.add_account(&email).await;
+        node.done(&["user", "role", &email, role]).await;
+        let mut helper = node.person_again(&email).await;
+        let (_, list) = helper.page("/admin/people?view=cannot-sign-in").await;
+        assert!(!list.contains("Send invitations"), "{role}");
+        let refused = helper.form("/admin/people/change", &fields).await;
+        assert_eq!(refused.status(), StatusCode::FORBIDDEN, "{role}");
+    }
+    let question = send(&mut root, "/admin/people/ask", &fields).await;
+    assert!(
+        question.contains("Set up email") && !question.contains("people/change"),
+        "{question}"
+    );
+    let refused = root.form("/admin/people/change", &fields).await;
+    assert_eq!(refused.status(), StatusCode::CONFLICT);
+    assert!(!node.done(&["user", "invitations"]).await.contains("anna"));
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn thousands_are_invited_until_the_outbox_fills() {
+    let mailbox = TestMailbox::start().await;
+    mailbox.refuse("MAIL", "451 try again later");
+    let node = node_with_mail(&mailbox).await;
+    let mut root = admin(&node).await;
+    let rows: Vec<String> = (0..2_501).map(|n| format!("p{n}@example.org")).collect();
+    node.import(format!("email\n{}", rows.join("\n")), &[])
+        .await;
+    let fields = [
+        INVITE_ALL[0],
+        INVITE_ALL[1],
+        ("list", "view=cannot-sign-in"),
+    ];
+    let mut page = send(&mut root, "/admin/people/ask", &fields).await;
+    for _ in 0..5 {
+        let answer = confirm(&mut root, &page, &[]).await;
+        page = answer.text().await.expect("read the page");
+        assert!(page.contains("500 people are invited"), "{page}");
+    }
+    let refused = confirm(&mut root, &page, &[]).await;
+    assert_eq!(refused.status(), StatusCode::CONFLICT);
+    assert!(
+        root.page("/admin")
+            .await
+            .1
+            .contains("1 person cannot sign in")
+    );
+}

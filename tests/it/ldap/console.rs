@@ -122,3 +122,26 @@ async fn pages_of_a_directory_are_accessible() {
     pages.check_on_phone("directory-tested").await;
     pages.finish().await;
 }
+
+#[tokio::test]
+async fn people_of_the_directory_get_no_invitation() {
+    let (node, _directory) = site(&["ada"]).await;
+    node.add_account(ROOT).await;
+    node.done(&["user", "admin", ROOT]).await;
+    let mailbox = crate::harness::TestMailbox::start().await;
+    let smtp = format!("mail.smtp={}", mailbox.url);
+    node.done(&["settings", "set", &smtp, "mail.from=id@example.com"])
+        .await;
+    let mut admin = node.person_again(ROOT).await;
+    let ada = node.account(ADA).await;
+    let fields = [
+        ("do", "invite"),
+        ("id[]", ada["id"].as_str().expect("read the id")),
+    ];
+    eventually("the node skips her", async || {
+        let page = post(&mut admin, "/admin/people/change", &fields).await;
+        page.contains("their password from the directory")
+    })
+    .await;
+    assert!(!node.done(&["user", "invitations"]).await.contains(ADA));
+}

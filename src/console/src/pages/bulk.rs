@@ -157,6 +157,7 @@ struct BulkPage {
     /// The matches after these.
     more: u64,
     groups: Vec<GroupChoice>,
+    sends_mail: bool,
     form_error: Option<FormError>,
 }
 
@@ -189,6 +190,7 @@ impl BulkPage {
                 .collect(),
             more,
             groups: GroupChoices::load(context).await?.groups,
+            sends_mail: context.identity.outbox.is_enabled(),
             form_error: None,
         })
     }

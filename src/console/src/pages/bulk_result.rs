@@ -11,12 +11,13 @@ use sojourn_web::{ProblemDetails, WebContext};
 use crate::admin::Admin;
 use crate::layout::{count_people, format_count};
 
-const ACTIONS: [(&str, BulkAction); 7] = [
+const ACTIONS: [(&str, BulkAction); 8] = [
     ("approve", BulkAction::Approve),
     ("verify", BulkAction::ApproveAndVerify),
     ("decline", BulkAction::Decline),
     ("disable", BulkAction::Disable),
     ("end-sessions", BulkAction::EndSessions),
+    ("invite", BulkAction::Invite),
     ("join", BulkAction::Join),
     ("leave", BulkAction::Leave),
 ];
@@ -40,6 +41,7 @@ pub(super) fn describe_result(action: BulkAction, count: u64) -> Option<Text> {
         BulkAction::Decline => format!("{are} declined. You find them under Disabled."),
         BulkAction::Disable => format!("{are} disabled, and signed out everywhere."),
         BulkAction::EndSessions => format!("{are} signed out everywhere."),
+        BulkAction::Invite => format!("{are} invited. The emails are on their way."),
         BulkAction::Join => format!("{} joined.", count_people(count)),
         BulkAction::Leave => format!("{are} taken out."),
     };

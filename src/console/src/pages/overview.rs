@@ -41,8 +41,9 @@ pub async fn show_overview(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
     }
     let identity = &context.identity;
     let everything = ActivityQuery::default();
-    let (people, totals, system) = tokio::try_join!(
+    let (people, uninvited, totals, system) = tokio::try_join!(
         identity.administration.count_people(admin),
+        identity.administration.count_uninvited(Actor::from(admin)),
         identity.activity.add_up(Actor::from(admin), &everything),
         SystemReport::load(context, admin),
     )?;
@@ -67,6 +68,7 @@ pub async fn show_overview(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
         figures: Figures::new(&totals, &identity.config.snapshot(), &calendar, days),
         changes: load_newest(context, admin, changes).await?,
         people,
+        uninvited,
         system,
     })
 }
@@ -77,6 +79,8 @@ struct OverviewPage {
     notice: Option<Text>,
     today: String,
     people: PeopleCounts,
+    /// People who cannot sign in, and have no invitation.
+    uninvited: u64,
     waiting_since: Option<String>,
     system: SystemReport,
     setup: Option<Setup>,

@@ -170,6 +170,7 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
         "decline",
         "disable",
         "end-sessions",
+        "invite",
         "join",
         "leave",
     ] {
@@ -214,6 +215,15 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
         let reported = identity.outbox.report_mail(&mail.id, Err(failure)).await;
         reported.expect("report the failure");
     }
+    let invite = [("do", "invite"), ("all", "yes")];
+    album.keep(
+        "admin-question-invite-by-mail",
+        &admin.post("/admin/people/ask", &invite).await,
+    );
+    album.keep(
+        "admin-cannot-sign-in",
+        &admin.get("/admin/people?view=cannot-sign-in").await,
+    );
     album.keep("admin", &admin.get("/admin?did=approve").await);
     album.keep("admin-activity", &admin.get("/admin/activity").await);
     album.keep(

@@ -342,7 +342,7 @@ impl AccountImport {
         if mailed
             && options.invite == Invite::Once
             && !is_new
-            && self.invitations.is_welcome_mailed(user)
+            && self.invitations.is_welcome_mailed(&user.id, &user.email)
         {
             left_alone
                 .push("has an invitation that is still valid; --invite-again mails another".into());

@@ -28,6 +28,8 @@ pub enum BulkAction {
     EndSessions,
     Join,
     Leave,
+    /// Emails people who cannot sign in the invitation of an import.
+    Invite,
 }
 
 impl BulkAction {
@@ -43,7 +45,7 @@ impl BulkAction {
             Self::ApproveAndVerify => Some(AdminAction::ApproveAndVerify),
             Self::Decline | Self::Disable => Some(AdminAction::Disable),
             Self::EndSessions => Some(AdminAction::EndSessions),
-            Self::Join | Self::Leave => None,
+            Self::Join | Self::Leave | Self::Invite => None,
         }
     }
 
@@ -52,7 +54,7 @@ impl BulkAction {
         match self {
             Self::Approve | Self::ApproveAndVerify | Self::Join => edit.add_groups = groups,
             Self::Leave => edit.remove_groups = groups,
-            Self::Decline | Self::Disable | Self::EndSessions => {}
+            Self::Decline | Self::Disable | Self::EndSessions | Self::Invite => {}
         }
         edit
     }
@@ -62,7 +64,8 @@ impl Administration {
     /// Applies an action to the accounts with these ids. Returns the refusals, each with its id.
     ///
     /// # Errors
-    /// As for [`Actor::require`]; `Invalid` for a malformed group name. Nobody is changed then.
+    /// As for [`Actor::require`]; `Invalid` for a malformed group name; `Conflict` if no
+    /// invitations can be emailed now. Nobody is changed then.
     pub async fn change_people<'a>(
         &self,
         actor: impl Into<Actor<'a>>,
@@ -80,6 +83,9 @@ impl Administration {
         actor.require(permission, self.log.now())?;
         // another admin may have approved someone on another node
         self.log.refresh().await?;
+        if action == BulkAction::Invite {
+            self.invitations.check_can_mail_welcomes()?;
+        }
         let mut refusals = Vec::new();
         for part in ids.chunks(PARALLEL_CHANGES) {
             let changes = part
@@ -100,6 +106,9 @@ impl Administration {
         edit: &UserEdit,
     ) -> Result<()> {
         let user = self.require_user(id).await?.user.clone();
+        if action == BulkAction::Invite {
+            return self.invite_owner(actor, &user).await;
+        }
         let approves = matches!(action, BulkAction::Approve | BulkAction::ApproveAndVerify);
         if approves && user.disabled {
             return Err(Error::Conflict(text!("refusal-approve-disabled")));

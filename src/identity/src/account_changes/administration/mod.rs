@@ -14,6 +14,7 @@ mod duties;
 pub mod operator;
 pub(crate) mod search;
 mod tokens;
+mod uninvited;
 
 use std::sync::Arc;
 

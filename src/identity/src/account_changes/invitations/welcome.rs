@@ -12,7 +12,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_store::decide::{AttemptBudget, RefundAttempts};
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{Generation, Key, UserRow, Users};
+use sojourn_store::state::{Generation, Key, UserRow, Users, format};
 use tokio::time::{Duration, Instant, sleep};
 
 use super::Invitations;
@@ -25,6 +25,9 @@ use crate::email::mail_links::LinkContent;
 use crate::email::outbox::MailKind;
 
 const LIFETIME_MS: i64 = limits::INVITATION_LIFETIME.as_millis() as i64;
+/// Number of waiting mails from which a page invites no more people, because it cannot wait as an
+/// import does. With one more batch, there is still room for the mails that strangers request.
+const PAGE_MAILS_WAITING_MAX: usize = limits::REQUESTED_MAILS_MAX / 2;
 /// How often an import looks whether mails have left.
 const OUTBOX_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -118,14 +121,14 @@ impl Invitations {
         }
     }
 
-    /// Whether an invitation that was mailed to the user is still valid.
-    pub(crate) fn is_welcome_mailed(&self, user: &User) -> bool {
-        self.was_mailed_this_week(user) && !self.has_revoked_invitation(&user.email)
+    /// Whether an invitation that was mailed to the user with this id and address is still valid.
+    pub(crate) fn is_welcome_mailed(&self, id: &str, email: &str) -> bool {
+        self.was_mailed_this_week(id) && !self.has_revoked_invitation(email)
     }
 
-    fn was_mailed_this_week(&self, user: &User) -> bool {
+    fn was_mailed_this_week(&self, id: &str) -> bool {
         self.state
-            .live_entry(&mailed_key(&user.id), self.log.now())
+            .live_entry(&mailed_key(id), self.log.now())
             .is_some()
     }
 
@@ -141,7 +144,7 @@ impl Invitations {
         has_password: bool,
         event: Option<Event<'_>>,
     ) -> Result<()> {
-        if self.was_mailed_this_week(user) {
+        if self.was_mailed_this_week(&user.id) {
             let refund = RefundAttempts {
                 reset: vec![mailed_key(&user.id)],
                 decrement: Vec::new(),
@@ -169,6 +172,27 @@ impl Invitations {
             Err(Error::RateLimited { .. }) => Ok(()),
             queued => queued,
         }
+    }
+
+    /// Checks that a page can queue a batch of invitations now.
+    ///
+    /// # Errors
+    /// `Conflict` if mail is off, or too many mails wait; `Unavailable` until the cluster was upgraded.
+    pub(crate) fn check_can_mail_welcomes(&self) -> Result<()> {
+        self.log.needs(format::USERNAMES)?;
+        if !self.outbox.is_enabled() {
+            return Err(Error::Conflict(
+                "nobody was invited, because no mail server is configured".into(),
+            ));
+        }
+        let waiting = self.state.generation().entries.mail_count();
+        if waiting >= PAGE_MAILS_WAITING_MAX {
+            let why = format!(
+                "these people were not invited, because {waiting} emails still wait to be sent; try again in a few minutes"
+            );
+            return Err(Error::Conflict(why.into()));
+        }
+        Ok(())
     }
 
     /// Waits until few mails wait, so that an import of any size leaves room for other mails.

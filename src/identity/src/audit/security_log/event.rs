@@ -181,6 +181,8 @@ pub enum Event<'a> {
     },
     /// An account that existed before gets a link for its first password.
     InvitedByImport(Actor<'a>, UserId<'a>),
+    /// The owner of an account that cannot sign in yet.
+    OwnerInvited(Actor<'a>, UserId<'a>),
     ChangedByImport(Actor<'a>, UserId<'a>),
     Invited {
         actor: Actor<'a>,

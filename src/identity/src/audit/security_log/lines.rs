@@ -114,7 +114,7 @@ impl Event<'_> {
             // each has another line
             Self::SessionBegun { .. } | Self::NodeCommand { .. } | Self::ActivityForgotten(..) => {}
 
-            Self::AccountsImported { .. } | Self::InvitedByImport(..) | Self::FirstAdminLinkMade
+            Self::AccountsImported { .. } | Self::InvitedByImport(..) | Self::OwnerInvited(..) | Self::FirstAdminLinkMade
             | Self::PasswordRehashed(_) | Self::UpdatedByProvider(_) => {}
             Self::ChangedByDirectory { user, provider, action } =>
                 info!(user, provider, what = action.name(), "the directory changed an account"),

@@ -110,6 +110,7 @@ impl Event<'_> {
             Self::AccountsImported { actor, groups, invites } =>
                 by(actor, Action::UsersImported).with(DetailKey::Groups, groups.join(",")).with(DetailKey::Invited, invites),
             Self::InvitedByImport(actor, user) => by(actor, Action::InvitationMade).about(user).with(DetailKey::Source, "import"),
+            Self::OwnerInvited(actor, user) => by(actor, Action::InvitationMade).about(user),
             Self::ChangedByImport(actor, user) => by(actor, Action::UserChanged).about(user).with(DetailKey::Source, "import"),
             Self::Invited { actor, invitation, email, makes_admin, groups, account_expires_at } =>
                 by(actor, Action::InvitationMade).with(DetailKey::Email, email).with(DetailKey::Invitation, invitation).with(DetailKey::Admin, makes_admin)
