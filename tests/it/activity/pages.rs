@@ -2,7 +2,7 @@
 
 use reqwest::StatusCode;
 
-use super::{BEHIND_PROXY, BOB, WIKI, admin, events, id_of, wait_for_events};
+use super::{ADMIN, BEHIND_PROXY, BOB, WIKI, admin, events, id_of, wait_for_events};
 use crate::harness::{TestBrowser, TestNode};
 use crate::settings::may_enter;
 
@@ -188,4 +188,23 @@ async fn checklist_ticks_what_commands_and_visits_did() {
         !page.contains("of 6 done") && page.contains("Signed in today1"),
         "{page}"
     );
+}
+
+/// Imports people with the addresses `p0@example.com` and so on.
+async fn import_people(node: &TestNode, count: usize) -> Vec<String> {
+    let emails: Vec<String> = (0..count).map(|n| format!("p{n}@example.com")).collect();
+    node.import(format!("email\n{}", emails.join("\n")), &[])
+        .await;
+    emails
+}
+
+#[tokio::test]
+async fn checklist_outlasts_import_but_spares_established_site() {
+    let node = TestNode::start().await;
+    let mut ada = admin(&node).await;
+    import_people(&node, 25).await;
+    assert!(read(&mut ada, "/admin").await.contains("1 of 6 done"));
+    node.pass(31 * 86_400);
+    let mut ada = node.person_again(ADMIN).await;
+    assert!(!read(&mut ada, "/admin").await.contains("of 6 done"));
 }

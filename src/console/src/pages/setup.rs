@@ -4,6 +4,7 @@
 
 use hyper::header::{HeaderValue, SET_COOKIE};
 use serde::Serialize;
+use sojourn_base::clock::Millis;
 use sojourn_base::config::{Setting, SignupPolicy};
 use sojourn_base::error::Result;
 use sojourn_identity::activity::{ActivityKind, Totals};
@@ -14,8 +15,10 @@ use sojourn_web::{HttpResponse, WebContext};
 use super::ADMIN_PATH;
 use crate::admin::Admin;
 
-/// A site with more people is in use, whatever it lacks.
-const PEOPLE_MAX: u64 = 20;
+/// A site is established, whatever it lacks, if it has more people and an older event than this.
+/// People alone prove nothing, because importing them is one of the steps.
+const NEW_SITE_PEOPLE_MAX: u64 = 20;
+const NEW_SITE_AGE_MS_MAX: Millis = 30 * 86_400_000;
 const HIDDEN_COOKIE: &str = "sojourn_setup";
 const HIDE: HeaderValue = HeaderValue::from_static(
     "sojourn_setup=hidden; Path=/admin; Max-Age=31536000; HttpOnly; SameSite=Lax",
@@ -35,20 +38,23 @@ pub(super) struct Setup {
 }
 
 impl Setup {
-    /// `None` if all is done, or if this admin has hidden the list.
+    /// `None` if all is done, if the site is established, or if this admin has hidden the list.
     pub async fn load(
         context: &WebContext,
         admin: &Admin<'_>,
         people: &PeopleCounts,
         totals: &Totals,
     ) -> Result<Option<Self>> {
-        if people.all > PEOPLE_MAX
+        let identity = &context.identity;
+        let long_ago = identity.to_date(identity.now()) - NEW_SITE_AGE_MS_MAX;
+        let is_established = people.all > NEW_SITE_PEOPLE_MAX
+            && totals.oldest.iter().flatten().any(|at| *at < long_ago);
+        if is_established
             || admin.request.has_cookie(HIDDEN_COOKIE)
             || !Permission::Manage.is_held_by(&admin.user)
         {
             return Ok(None);
         }
-        let identity = &context.identity;
         let config = identity.config.snapshot();
         let own = identity
             .administration
