@@ -182,8 +182,11 @@ each('.languages', list => {
 const { lang } = document.documentElement;
 const locale = lang === 'en' ? 'en-GB' : lang;
 // the texts of all languages have the digits 0 to 9
-const clock = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short', numberingSystem: 'latn' });
-each('time[datetime]', time => {
+const clock = new Intl.DateTimeFormat(locale, {
+  year: 'numeric', month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit', timeZoneName: 'short', numberingSystem: 'latn',
+});
+// the admin console has one time zone for everyone
+each('body:not(.admin) time[datetime]', time => {
   const local = clock.format(new Date(time.dateTime));
   if (time.textContent.includes('UTC')) time.textContent = local;
   else time.title = local;

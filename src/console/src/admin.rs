@@ -77,7 +77,8 @@ impl<'a> Admin<'a> {
         permission.check(&owner.user)?;
         let administration = &context.identity.administration;
         let waiting = administration.count_people(&owner).await?.waiting;
-        let frame = ConsoleFrame::new(&owner.user, waiting);
+        let config = context.identity.config.snapshot();
+        let frame = ConsoleFrame::new(&owner.user, waiting, config.activity.time_zone.clone());
         Ok(Self { owner, frame })
     }
 

@@ -5,6 +5,7 @@
 
 use std::sync::LazyLock;
 
+use jiff::tz::TimeZone;
 use minijinja::value::{Serde, Value};
 use minijinja::{Environment, context};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -13,6 +14,7 @@ use sojourn_base::error::Result;
 use sojourn_identity::{Permission, Profile, User};
 use sojourn_languages::Language;
 use sojourn_web::layout::assets::Asset;
+use sojourn_web::layout::time_format::in_time_zone;
 use sojourn_web::layout::{PageFrame, TEMPLATE_ENVIRONMENT, render_template};
 use sojourn_web::{HttpResponse, Owner, Page, Request, WebContext, templates_in};
 
@@ -64,6 +66,10 @@ pub(crate) struct ConsoleFrame {
     /// How many people wait for approval.
     waiting: u64,
     can: Abilities,
+    /// That of the audit log, and so of every time on a page.
+    #[serde(skip)]
+    zone: TimeZone,
+    zone_name: String,
 }
 
 /// What templates read as `can`, to leave out the buttons that would be refused.
@@ -75,7 +81,7 @@ struct Abilities {
 }
 
 impl ConsoleFrame {
-    pub(crate) fn new(user: &User, waiting: u64) -> Self {
+    pub(crate) fn new(user: &User, waiting: u64, zone: TimeZone) -> Self {
         Self {
             style: &STYLESHEET_HREF,
             user_id: user.id.clone(),
@@ -85,6 +91,8 @@ impl ConsoleFrame {
                 help: Permission::Help.is_held_by(user),
                 manage: Permission::Manage.is_held_by(user),
             },
+            zone_name: zone.iana_name().unwrap_or("UTC").to_owned(),
+            zone,
         }
     }
 
@@ -95,11 +103,12 @@ impl ConsoleFrame {
     pub(crate) fn render<P: Page>(&self, page: &P, owner: &Owner<'_>) -> Result<String> {
         let frame = PageFrame::in_english(owner.settings, &owner.user);
         Language::english().speak(|| {
+            let page = in_time_zone(&self.zone, || Value::from(Serde(page)));
             let view = context! {
                 frame => Value::from(Serde(&frame)),
                 console => Value::from(Serde(self)),
                 can => Value::from(Serde(self.can)),
-                page => Value::from(Serde(page)),
+                page => page,
             };
             render_template(&ENVIRONMENT, P::TEMPLATE, view)
         })

@@ -208,3 +208,26 @@ async fn checklist_outlasts_import_but_spares_established_site() {
     let mut ada = node.person_again(ADMIN).await;
     assert!(!read(&mut ada, "/admin").await.contains("of 6 done"));
 }
+
+#[tokio::test]
+async fn person_page_has_one_named_time_zone() {
+    // 14:13 on 21 September in UTC
+    let node = TestNode::with(&[("activity.time_zone", "Pacific/Auckland")]).await;
+    let mut ada = admin(&node).await;
+    node.approved(BOB).await;
+    wait_for_events(&node, &["--user", BOB, "--action", "signed_in"], 1).await;
+    let path = format!("/admin/users?id={}", id_of(&node, BOB).await);
+    let page = read(&mut ada, &path).await;
+    for part in [
+        "Time zone: Pacific&#x2f;Auckland",
+        "Joined22 Sep 2026, 02:13 NZST",
+        "since 22 Sep 2026, 02:13 NZST",
+        "Last sign-in22 September 2026",
+        "Tuesday, 22 September, 02:13",
+    ] {
+        assert!(page.contains(part), "{part}: {page}");
+    }
+    assert!(!page.contains("UTC"), "{page}");
+    let list = read(&mut ada, "/admin/people").await;
+    assert!(list.contains("21 September 2026 (UTC)"), "{list}");
+}

@@ -19,7 +19,7 @@ use sojourn_web::{AgentRow, HttpResponse, Page, ProviderRow, TokenRow, WebContex
 
 use super::account_access::AccessRow;
 use super::action_names::{GONE, find_notice};
-use super::activity::{find_first_change, load_newest};
+use super::activity::{find_first_change, find_sign_in, load_newest};
 use super::event_rows::EventRow;
 use super::group_choices::{GroupChoice, GroupChoices};
 use super::history::ChangeRow;
@@ -123,7 +123,7 @@ impl AccountFactorRow {
             FactorType::Provider => (name, "provider"),
         };
         let created = DisplayTime::date(created_at);
-        let used = last_used.map(DisplayTime::date);
+        let used = last_used.map(DisplayTime::utc_day);
         Self {
             title,
             icon,
@@ -179,6 +179,10 @@ impl AccountPage {
             ..ActivityQuery::default()
         };
         let events = load_newest(context, admin, newest).await?;
+        let last_sign_in = match overview.history.last_sign_in {
+            Some(day) => Some(find_sign_in(context, admin, &account.id, day).await?),
+            None => None,
+        };
         let logged_since = find_first_change(context).await? - CLOCK_MARGIN_MS;
         let changes = overview.history.changes.into_iter();
         let older_changes = changes.filter(|it| it.at < logged_since);
@@ -218,7 +222,7 @@ impl AccountPage {
             tokens: tokens.into_iter().map(TokenRow::of).collect(),
             agents: agents.into_iter().map(AgentRow::of).collect(),
             events,
-            last_sign_in: overview.history.last_sign_in.map(DisplayTime::date),
+            last_sign_in,
             changes: older_changes.map(ChangeRow::of).collect(),
             account: AccountRow::new(account, &admin.user.id),
         })

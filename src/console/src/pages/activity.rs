@@ -8,8 +8,11 @@ use serde::Serialize;
 use sojourn_base::clock::{Millis, format_rfc3339};
 use sojourn_base::config::Config;
 use sojourn_base::error::{Error, Result};
-use sojourn_identity::activity::{ActivityKind, ActivityQuery, ActivityView, Calendar, Totals};
+use sojourn_identity::activity::{
+    Action, ActivityKind, ActivityQuery, ActivityView, Calendar, Totals,
+};
 use sojourn_identity::{Actor, Permission};
+use sojourn_web::layout::time_format::DisplayTime;
 use sojourn_web::server::form::Form;
 use sojourn_web::{HttpResponse, Page, WebContext};
 
@@ -329,6 +332,31 @@ pub(super) async fn load_newest(
         &context.identity.config.snapshot(),
         &activity.calendar(),
     ))
+}
+
+/// The date of a person's last sign-in. The account keeps only the start of its `day` in UTC, so the
+/// date in another zone is known only while the audit log has the event.
+pub(super) async fn find_sign_in(
+    context: &WebContext,
+    admin: &Admin<'_>,
+    id: &str,
+    day: Millis,
+) -> Result<DisplayTime> {
+    let newest = ActivityQuery {
+        user: id.to_owned(),
+        action: Action::SignedIn.name().to_owned(),
+        limit: Some(1),
+        ..ActivityQuery::default()
+    };
+    let activity = &context.identity.activity;
+    let events = match activity.search(Actor::from(admin), &newest).await {
+        Err(Error::Unavailable(_)) => Vec::new(),
+        found => found?.events,
+    };
+    let event = events.first().filter(|event| event.at >= day);
+    Ok(event.map_or(DisplayTime::utc_day(day), |event| {
+        DisplayTime::date(event.at)
+    }))
 }
 
 /// How far back the audit log knows the changes of admins; `Millis::MAX` if it knows none.

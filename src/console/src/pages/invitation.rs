@@ -202,7 +202,7 @@ impl InvitationRow {
     fn of(invitation: OpenInvitation) -> Self {
         Self {
             until: DisplayTime::date(invitation.expires_at),
-            account_until: invitation.account_expires_at.map(DisplayTime::date),
+            account_until: invitation.account_expires_at.map(DisplayTime::utc_day),
             invitation,
         }
     }

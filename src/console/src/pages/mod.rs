@@ -180,7 +180,7 @@ impl AccountRow {
             href: format!("{ACCOUNT_PATH}?id={}", encode_query(&account.id)),
             name: account.profile.full_name(),
             since: DisplayTime::date_and_time(account.created_at),
-            expires: account.expires_at.map(DisplayTime::date),
+            expires: account.expires_at.map(DisplayTime::utc_day),
             me: account.id == me,
             account,
         }

@@ -27,7 +27,7 @@ impl PersonRow {
         Self {
             second_factor: person.second_factor,
             can_sign_in: person.can_sign_in,
-            last_sign_in: person.last_sign_in.map(DisplayTime::date),
+            last_sign_in: person.last_sign_in.map(DisplayTime::utc_day),
             joined: DisplayTime::date(person.account.created_at),
             row: AccountRow::new(person.account, &admin.user.id),
         }

@@ -21,7 +21,7 @@ impl ProviderRow {
     pub fn of(view: ProviderAccountView) -> Self {
         Self {
             connected: DisplayTime::date(view.linked_at),
-            used: view.last_used.map(DisplayTime::date),
+            used: view.last_used.map(DisplayTime::utc_day),
             id: view.id,
             label: view.label,
             account: view.account,

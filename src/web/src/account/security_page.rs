@@ -147,7 +147,7 @@ impl FactorRow {
     pub fn of(factor: FactorView) -> Self {
         Self {
             created: DisplayTime::date(factor.created_at),
-            used: factor.last_used.map(DisplayTime::date),
+            used: factor.last_used.map(DisplayTime::utc_day),
             is_confirmed: factor.confirmed,
             id: factor.id,
             name: passkey_name(factor.name),

@@ -208,7 +208,7 @@ impl TokenRow {
             id: token.id,
             name: token.name,
             created: DisplayTime::date(token.created_at),
-            used: token.last_used.map(DisplayTime::date),
+            used: token.last_used.map(DisplayTime::utc_day),
             ends: token.expires_at.map(DisplayTime::date),
         }
     }

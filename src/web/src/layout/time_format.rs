@@ -1,69 +1,141 @@
 //! Time format: durations and times as people read them.
 //!
 //! The server does not know the reader's time zone. Times are therefore in UTC, and say so. The
-//! `datetime` attribute has the exact value, from which `app.js` shows the reader's own time.
+//! `datetime` attribute has the exact value, from which `app.js` shows the reader's own time. The admin
+//! console instead has one zone for everyone ([`in_time_zone`]).
+//!
 //! Durations have at most two units. The order of the parts, the names of months and the plurals are
 //! those of the reader's language.
 
+use std::cell::RefCell;
+
 use jiff::Timestamp;
-use jiff::tz::Offset;
-use serde::Serialize;
+use jiff::tz::TimeZone;
+use serde::ser::SerializeStruct as _;
+use serde::{Serialize, Serializer};
 use sojourn_base::clock::Millis;
 use sojourn_base::text::{Text, text};
 
-/// A time: RFC 3339 for the `datetime` attribute, text for the reader.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+thread_local! {
+    /// The zone of the page that this thread renders, if it has one.
+    static PAGE_ZONE: RefCell<Option<TimeZone>> = const { RefCell::new(None) };
+}
+
+/// Renders an English page whose times are all in this zone.
+pub fn in_time_zone<T>(zone: &TimeZone, render: impl FnOnce() -> T) -> T {
+    /// Restores the zone also after a panic, which the server survives.
+    struct Restore(Option<TimeZone>);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            PAGE_ZONE.set(self.0.take());
+        }
+    }
+    let _restore = Restore(PAGE_ZONE.replace(Some(zone.clone())));
+    render()
+}
+
+/// A time. Templates read `machine`, RFC 3339 for the `datetime` attribute, and `human`.
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DisplayTime {
-    pub machine: String,
-    pub human: Text,
+    at: Millis,
+    form: TimeForm,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum TimeForm {
+    DateAndTime,
+    Date,
+    UtcDay,
+    Relative { now: Millis },
 }
 
 impl DisplayTime {
-    /// Date, hour and minute, UTC.
+    /// Date, hour and minute.
     pub fn date_and_time(at: Millis) -> Self {
-        let stamp = to_timestamp(at);
-        let utc = Offset::UTC.to_datetime(stamp);
         Self {
-            machine: format_rfc3339(stamp),
-            human: text!(
-                "time-date-and-time",
-                year = utc.year(),
-                month = utc.month(),
-                day = utc.day(),
-                hour = format!("{:02}", utc.hour()),
-                minute = format!("{:02}", utc.minute())
-            ),
+            at,
+            form: TimeForm::DateAndTime,
         }
     }
 
-    /// The date alone, UTC.
+    /// The date alone.
     pub fn date(at: Millis) -> Self {
-        let stamp = to_timestamp(at);
-        let utc = Offset::UTC.to_datetime(stamp);
         Self {
-            machine: format_rfc3339(stamp),
-            human: text!(
-                "time-date",
-                year = utc.year(),
-                month = utc.month(),
-                day = utc.day()
-            ),
+            at,
+            form: TimeForm::Date,
+        }
+    }
+
+    /// A whole day in UTC, such as that of a last use. It has no date in another zone.
+    pub fn utc_day(at: Millis) -> Self {
+        Self {
+            at,
+            form: TimeForm::UtcDay,
         }
     }
 
     /// The time that remains until `at`: "in 59 minutes".
     pub fn relative(at: Millis, now: Millis) -> Self {
-        let secs = at.saturating_sub(now) / 1_000;
-        let human = if secs < 1 {
-            text!("time-now")
-        } else {
-            text!("time-in", duration = format_duration(secs))
-        };
         Self {
-            machine: format_rfc3339(to_timestamp(at)),
-            human,
+            at,
+            form: TimeForm::Relative { now },
         }
     }
+
+    fn machine(&self) -> String {
+        format_rfc3339(to_timestamp(self.at))
+    }
+
+    fn human(&self) -> Text {
+        let stamp = to_timestamp(self.at);
+        match (self.form, PAGE_ZONE.with_borrow(Option::clone)) {
+            (TimeForm::DateAndTime, None) => format_utc_time(stamp),
+            (TimeForm::DateAndTime, Some(zone)) => {
+                let local = stamp.to_zoned(zone);
+                local.strftime("%-d %b %Y, %H:%M %Z").to_string().into()
+            }
+            (TimeForm::Date, Some(zone)) => format_date(stamp, &zone),
+            (TimeForm::UtcDay, Some(zone)) if zone.to_offset(stamp).seconds() != 0 => {
+                format!("{} (UTC)", format_date(stamp, &TimeZone::UTC)).into()
+            }
+            (TimeForm::Date | TimeForm::UtcDay, _) => format_date(stamp, &TimeZone::UTC),
+            (TimeForm::Relative { now }, _) => match self.at.saturating_sub(now) / 1_000 {
+                secs @ 1.. => text!("time-in", duration = format_duration(secs)),
+                _ => text!("time-now"),
+            },
+        }
+    }
+}
+
+impl Serialize for DisplayTime {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut fields = serializer.serialize_struct("DisplayTime", 2)?;
+        fields.serialize_field("machine", &self.machine())?;
+        fields.serialize_field("human", &self.human())?;
+        fields.end()
+    }
+}
+
+fn format_utc_time(stamp: Timestamp) -> Text {
+    let utc = TimeZone::UTC.to_datetime(stamp);
+    text!(
+        "time-date-and-time",
+        year = utc.year(),
+        month = utc.month(),
+        day = utc.day(),
+        hour = format!("{:02}", utc.hour()),
+        minute = format!("{:02}", utc.minute())
+    )
+}
+
+fn format_date(stamp: Timestamp, zone: &TimeZone) -> Text {
+    let local = zone.to_datetime(stamp);
+    text!(
+        "time-date",
+        year = local.year(),
+        month = local.month(),
+        day = local.day()
+    )
 }
 
 /// The nearest time within the calendar's range.
@@ -155,20 +227,23 @@ mod tests {
     #[test]
     fn times_have_a_machine_and_a_human_form() {
         let at = DisplayTime::date_and_time(1_767_623_400_000);
-        assert_eq!(at.machine, "2026-01-05T14:30:00Z");
-        assert_eq!(english(&at.human), "5 Jan 2026, 14:30 UTC");
+        assert_eq!(at.machine(), "2026-01-05T14:30:00Z");
+        assert_eq!(english(&at.human()), "5 Jan 2026, 14:30 UTC");
         assert_eq!(
-            english(&DisplayTime::relative(90_000, 0).human),
+            english(&DisplayTime::relative(90_000, 0).human()),
             "in 1 minute"
         );
-        assert_eq!(english(&DisplayTime::relative(0, 90_000).human), "now");
+        assert_eq!(english(&DisplayTime::relative(0, 90_000).human()), "now");
     }
 
     #[test]
     fn times_outside_the_calendar_do_not_panic() {
         for at in [Millis::MIN, Millis::MAX] {
-            assert!(!english(&DisplayTime::date_and_time(at).human).is_empty());
-            assert!(!english(&DisplayTime::relative(at, 0).human).is_empty());
+            assert!(!english(&DisplayTime::date_and_time(at).human()).is_empty());
+            let in_console =
+                in_time_zone(&TimeZone::UTC, || DisplayTime::date_and_time(at).human());
+            assert!(english(&in_console).ends_with(" UTC"));
+            assert!(!english(&DisplayTime::relative(at, 0).human()).is_empty());
         }
     }
 }
