@@ -231,3 +231,51 @@ async fn person_page_has_one_named_time_zone() {
     let list = read(&mut ada, "/admin/people").await;
     assert!(list.contains("21 September 2026 (UTC)"), "{list}");
 }
+
+#[tokio::test]
+async fn filter_takes_names_and_lists_apps_once() {
+    let node = TestNode::start().await;
+    let mut ada = admin(&node).await;
+    add_wiki(&node).await;
+    for (email, name) in [(BOB, "Bob Berg"), ("eve@example.com", "Eve Berg")] {
+        node.done(&["user", "add", email, "--name", name]).await;
+    }
+    for filter in ["who", "user"] {
+        let path = format!("/admin/activity?{filter}=bob+berg&action=changes");
+        let found = ada.get(&path).await;
+        let target = format!("/admin/activity?{filter}=bob%40example%2Ecom&action=changes");
+        assert_eq!(found.headers()["location"], target.as_str());
+        assert!(
+            read(&mut ada, &target)
+                .await
+                .contains("An operator added Bob Berg")
+        );
+    }
+    let (status, page) = ada.page("/admin/activity?who=Berg").await;
+    assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY);
+    assert!(
+        page.contains("2 people match") && page.contains(BOB),
+        "{page}"
+    );
+
+    let (_, page) = ada.page(&format!("/admin/activity?app={WIKI}")).await;
+    assert!(page.contains(" selected>Wiki</option>"), "{page}");
+    assert!(!page.contains(&format!(">{WIKI}</option>")), "{page}");
+}
+
+#[tokio::test]
+async fn pasted_list_is_one_line_of_changes() {
+    let node = TestNode::start().await;
+    let mut ada = admin(&node).await;
+    let people = import_people(&node, 26).await.join("\n");
+    node.done(&["group", "add", "sales"]).await;
+    ada.form(
+        "/admin/groups/join",
+        &[("name", "sales"), ("people", &people)],
+    )
+    .await;
+    ada.form("/admin/setup/hide", &[]).await;
+    let page = read(&mut ada, "/admin").await;
+    assert!(page.contains(" put 26 people into sales"), "{page}");
+    assert!(page.contains("An operator imported 26 people"), "{page}");
+}

@@ -11,19 +11,22 @@ use sojourn_base::error::{Error, Result};
 use sojourn_identity::activity::{
     Action, ActivityKind, ActivityQuery, ActivityView, Calendar, Totals,
 };
-use sojourn_identity::{Actor, Permission};
+use sojourn_identity::{Actor, PeopleSearch, Permission};
 use sojourn_web::layout::time_format::DisplayTime;
 use sojourn_web::server::form::Form;
+use sojourn_web::server::response;
 use sojourn_web::{HttpResponse, Page, WebContext};
 
 use super::chart::Chart;
-use super::event_rows::{EventRow, name_app, name_day, name_person};
+use super::event_rows::{EventRow, find_app, name_app, name_day, name_person};
 use crate::admin::Admin;
 use crate::api::activity::{ExportFormat, export, read_query};
 use crate::layout::{count_people, encode_query, format_count};
 
 pub(super) const ACTIVITY_PATH: &str = "/admin/activity";
 const PAGE_EVENTS: u32 = 50;
+/// Email addresses that are suggested for a name which several people have.
+const NAMESAKES_SHOWN: usize = 5;
 /// What the chart shows of a period without a start.
 const CHART_MS: Millis = 30 * 86_400_000;
 
@@ -49,17 +52,52 @@ pub async fn show_activity(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
     let answered = async {
         read_days(&fields, &calendar, &mut query)?;
         if let Some(format) = ExportFormat::read(&fields)? {
-            return export(context, admin.user.clone(), query, format).await;
+            return export(context, admin.user.clone(), query.clone(), format).await;
         }
         page.answer = Some(Answer::load(context, admin, &query, &config, &calendar).await?);
         admin.show(&page)
     };
-    match answered.await {
-        Err(Error::Invalid { message, .. }) => {
-            page.error = message.to_string();
-            admin.show_as(StatusCode::UNPROCESSABLE_ENTITY, &page)
+    let (field, message) = match answered.await {
+        Err(Error::Invalid { field, message }) => (field, message),
+        answered => return answered,
+    };
+    page.error = message.to_string();
+    // no account has this as its email address, user name or id, so it may be a person's name
+    if let Some(name) = person_filter(&mut query, field).filter(|name| !name.contains('@')) {
+        let search = PeopleSearch {
+            text: name.clone(),
+            ..PeopleSearch::default()
+        };
+        let administration = &context.identity.administration;
+        let found = administration
+            .find_people(admin, search, 0, NAMESAKES_SHOWN)
+            .await?;
+        let emails = Vec::from_iter(found.people.into_iter().map(|it| it.account.email));
+        match &emails[..] {
+            [] => page.error = "Nobody has this name, user name or id.".to_owned(),
+            [email] => {
+                name.clone_from(email);
+                return response::redirect(link(&query).trim_end_matches('&'));
+            }
+            _ => {
+                page.error = format!(
+                    "{} match. Enter more of the name, or an email address such as {}.",
+                    count_people(found.count),
+                    emails.join(", ")
+                );
+            }
         }
-        answered => answered,
+    }
+    admin.show_as(StatusCode::UNPROCESSABLE_ENTITY, &page)
+}
+
+/// The filter that an error names, if it is one for a person.
+fn person_filter<'q>(query: &'q mut ActivityQuery, field: &str) -> Option<&'q mut String> {
+    match field {
+        "user" => Some(&mut query.user),
+        "actor" => Some(&mut query.actor),
+        "who" => Some(&mut query.who),
+        _ => None,
     }
 }
 
@@ -108,10 +146,16 @@ impl ActivityPage {
         config: &Config,
         calendar: &Calendar,
     ) -> Result<Self> {
-        let titles = config
-            .apps
-            .iter()
-            .map(|app| (app.name.clone(), name_app(config, &app.name).to_owned()));
+        // an app that the filter names by its host keeps its one entry
+        let chosen = find_app(config, &query.app).map(|app| &app.name);
+        let titles = config.apps.iter().map(|app| {
+            let value = if chosen == Some(&app.name) {
+                &query.app
+            } else {
+                &app.name
+            };
+            (value.clone(), name_app(config, &app.name).to_owned())
+        });
         let mut apps: Vec<_> = titles.collect();
         if !query.app.is_empty() && apps.iter().all(|(name, _)| *name != query.app) {
             apps.push((query.app.clone(), query.app.clone()));

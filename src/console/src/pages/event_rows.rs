@@ -3,7 +3,7 @@
 use serde::Serialize;
 use serde_json::Value as Json;
 use sojourn_base::clock::{Millis, format_rfc3339};
-use sojourn_base::config::{Collection, Config, ValueKey};
+use sojourn_base::config::{AppConfig, Collection, Config, ValueKey};
 use sojourn_identity::TokenKind;
 use sojourn_identity::activity::{
     Action, ActivityKind, ActivityView, Calendar, Detail, DetailKey, Person, Way,
@@ -85,7 +85,22 @@ impl EventRow {
             .collect()
     }
 
-    fn of(event: ActivityView, config: &Config, calendar: &Calendar) -> Self {
+    /// The row of `event` with another sentence, which also covers other events.
+    pub fn with_sentence(
+        event: ActivityView,
+        pattern: &str,
+        subject: &str,
+        config: &Config,
+        calendar: &Calendar,
+    ) -> Self {
+        let sentence = fill(pattern, subject, &event, config);
+        Self {
+            sentence,
+            ..Self::of(event, config, calendar)
+        }
+    }
+
+    pub fn of(event: ActivityView, config: &Config, calendar: &Calendar) -> Self {
         let local = calendar.local(event.at);
         let brief_format = match event.at {
             at if at >= calendar.day(0).start => "%-H:%M",
@@ -139,16 +154,20 @@ pub(super) fn name_day(calendar: &Calendar, at: Millis) -> String {
         .to_string()
 }
 
-/// The title of the app with this name or host; otherwise the host itself.
-pub(super) fn name_app<'a>(config: &'a Config, name: &'a str) -> &'a str {
+/// The app with this name, or the only one on this host.
+pub(super) fn find_app<'a>(config: &'a Config, name: &str) -> Option<&'a AppConfig> {
     let by_name = config.apps.iter().find(|app| app.name == name);
     let mut on_host = config
         .apps
         .iter()
         .filter(|app| app.hosts().iter().any(|it| it == name));
     let only_one = on_host.next().filter(|_| on_host.next().is_none());
-    let app = by_name.or(only_one);
-    app.map_or(name, |app| {
+    by_name.or(only_one)
+}
+
+/// The title of the app with this name or host; otherwise the host itself.
+pub(super) fn name_app<'a>(config: &'a Config, name: &'a str) -> &'a str {
+    find_app(config, name).map_or(name, |app| {
         if app.title.is_empty() {
             &app.name
         } else {
@@ -167,7 +186,7 @@ pub(super) fn name_person(person: &Person) -> &str {
 
 /// The sentence, with names in braces, and what stands for `{it}`.
 #[rustfmt::skip] // a table: one action in each row
-fn choose_sentence(event: &ActivityView) -> (&'static str, String) {
+pub(super) fn choose_sentence(event: &ActivityView) -> (&'static str, String) {
     let fact = |pattern, key| (pattern, event.detail(key).to_owned());
     let plain = |pattern| (pattern, String::new());
     let agent = |pattern| match event.detail(DetailKey::Name) {

@@ -41,6 +41,7 @@ mod history;
 mod import;
 mod import_form;
 mod invitation;
+mod latest_changes;
 pub(crate) mod logo;
 mod logo_form;
 mod mail_form;

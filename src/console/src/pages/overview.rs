@@ -16,16 +16,17 @@ use sojourn_web::{HttpResponse, Page, WebContext};
 
 use super::PEOPLE_PATH;
 use super::action_names::find_notice;
-use super::activity::{link_to_period, load_newest};
+use super::activity::link_to_period;
 use super::chart::{Chart, hour_of};
 use super::event_rows::{EventRow, name_app, name_day};
+use super::latest_changes::load_latest_changes;
 use super::settings_frame::SettingsFrame;
 use super::setup::Setup;
 use super::system::SystemReport;
 use crate::admin::Admin;
 
 /// Lines in each of the two lists.
-const LIST_LINES: u32 = 5;
+const LIST_LINES: usize = 5;
 
 /// `GET /admin`. Query: `days`, the period of the chart. With `q` or `after` it shows the list of
 /// people, and it leads there those who may only read people.
@@ -47,12 +48,6 @@ pub async fn show_overview(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
         identity.activity.add_up(Actor::from(admin), &everything),
         SystemReport::load(context, admin),
     )?;
-    let changes = ActivityQuery {
-        action: "changes".into(),
-        before: Some(totals.newest_change + 1),
-        limit: Some(LIST_LINES),
-        ..everything
-    };
     let calendar = identity.activity.calendar();
     let days = query
         .text("days")?
@@ -66,7 +61,7 @@ pub async fn show_overview(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
         waiting_since: people.waiting_since.map(|at| name_day(&calendar, at)),
         setup: Setup::load(context, admin, &people, &totals).await?,
         figures: Figures::new(&totals, &identity.config.snapshot(), &calendar, days),
-        changes: load_newest(context, admin, changes).await?,
+        changes: load_latest_changes(context, admin, totals.newest_change, LIST_LINES).await?,
         people,
         uninvited,
         system,
@@ -133,7 +128,7 @@ impl Figures {
         busiest.sort_by_key(|(app, people)| (Reverse(**people), *app));
         // an app behind a proxy may also use OIDC, and then has two names
         let mut apps = BTreeMap::new();
-        for (app, people) in busiest.into_iter().take(2 * LIST_LINES as usize) {
+        for (app, people) in busiest.into_iter().take(2 * LIST_LINES) {
             let title = name_app(config, app);
             apps.entry(title).or_insert_with(|| AppVisits {
                 title: title.to_owned(),
@@ -143,7 +138,7 @@ impl Figures {
         }
         let mut apps = Vec::from_iter(apps.into_values());
         apps.sort_by_key(|app| Reverse(app.people));
-        apps.truncate(LIST_LINES as usize);
+        apps.truncate(LIST_LINES);
         Self {
             people_today: totals.people_since(today.start),
             passed_today: totals.tally(today.clone()).passed,
