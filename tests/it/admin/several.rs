@@ -540,3 +540,16 @@ async fn thousands_are_invited_until_the_outbox_fills() {
             .contains("1 person cannot sign in")
     );
 }
+
+#[tokio::test]
+async fn waiting_people_are_in_no_scrolling_box() {
+    let node = TestNode::start().await;
+    let mut root = admin(&node).await;
+    node.person("eve@example.com").await;
+    let (_, page) = root.page("/admin/approve").await;
+    let (lists, _) = page.split_once("then-title").expect("find the answer");
+    assert!(
+        lists.contains("eve@example.com") && !lists.contains("scrolls"),
+        "{lists}"
+    );
+}
