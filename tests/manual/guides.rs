@@ -375,6 +375,11 @@ fn quick_start_works_as_written() {
     );
     assert_eq!(admin_page, "200");
 
+    // The cookie secret of the shared session has signed Ada out.
+    reader.run(
+        WORKSTATION,
+        "curl -fsS -c target/cookies -d email=ada@example.com -d password=$PASSWORD http://localhost:3000/login",
+    );
     let profile = reader.json(
         WORKSTATION,
         "curl -fsS -b target/cookies http://localhost:3000/profile",
@@ -402,10 +407,9 @@ fn quick_start_works_as_written() {
 
 #[test]
 #[ignore = "needs curl (.ci/run)"]
-fn local_examples_work_as_written() {
+fn examples_of_the_quick_start_work_as_written() {
     let mut reader = Reader::new();
     reader.follow("docs/start/quick-start.md");
-    reader.follow("docs/start/local-examples.md");
     reader.run(WORKSTATION, "sojourn status");
 
     // The example app would authenticate with these variables.
