@@ -52,7 +52,7 @@ fn recipes_pass_all_headers_forward_auth_reads() {
             checked.push(file);
         }
     }
-    for file in ["docs/integrate/envoy.md", "cluster/examples/envoy.yaml"] {
+    for file in ["docs/integrate/proxies.md", "cluster/examples/envoy.yaml"] {
         assert!(
             checked.contains(&file),
             "found no list of headers in {file}"
