@@ -1,4 +1,4 @@
-"""Takes settings from docs/integrate/tested-apps.md, so that the checks run what operators paste."""
+"""Takes settings from the tested apps of the manual, so that the checks run what operators paste."""
 
 import re
 import shlex
@@ -6,14 +6,16 @@ from pathlib import Path
 
 from checks import expect
 
-MANUAL = Path(__file__).resolve().parents[3] / "docs/integrate/tested-apps.md"
+MANUAL = Path(__file__).resolve().parents[3] / "docs"
+PAGES = [MANUAL / "integrate/oidc.md", MANUAL / "integrate/proxies.md"]
 
 
 def block(heading, language):
     """The code block in this language under this heading."""
-    section = MANUAL.read_text(encoding="utf-8").partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    text = "".join(page.read_text(encoding="utf-8") for page in PAGES)
+    section = text.partition(f"\n### {heading}\n")[2].partition("\n##")[0]
     found = re.search(rf"(?s)```{language}(?: fragment)?\n(.*?)```", section)
-    expect(found, f"{MANUAL.name} has no block of {language} under '{heading}'")
+    expect(found, f"the manual has no block of {language} under '{heading}'")
     return found[1]
 
 
@@ -21,7 +23,7 @@ def arguments(heading, program, replacements):
     """The arguments of the command under this heading that runs this program."""
     lines = block(heading, "sh").replace("\\\n", " ").splitlines()
     commands = [line for line in lines if line.startswith(f"{program} ")]
-    expect(len(commands) == 1, f"{MANUAL.name} has {len(commands)} commands for {program} under '{heading}'")
+    expect(len(commands) == 1, f"the manual has {len(commands)} commands for {program} under '{heading}'")
     return shlex.split(substitute(commands[0], replacements))[1:]
 
 

@@ -67,7 +67,7 @@ def _start(stage, commands, node, port, echo):
     dynamic = home.write("dynamic.yml", settings.substitute(read_example(stage, "traefik-dynamic.yml"), replacements))
     replacements = {"127.0.0.1:8082": f"127.0.0.1:{port}", "cluster/examples/traefik-dynamic.yml": dynamic}
     text = settings.substitute(read_example(stage, "traefik.yml"), replacements)
-    static = home.write("static.yml", text + "\n" + settings.block("Traefik", "yaml"))
+    static = home.write("static.yml", text + "\n" + settings.block("Traefik's usage statistics", "yaml"))
     home.start(
         commands / "traefik",
         f"--configFile={static}",
