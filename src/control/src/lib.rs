@@ -6,7 +6,7 @@
 //! `sojourn user`, `app`, `session`, `cluster`, `backup` and others are small clients. The node
 //! executes them, because only it can write to the replicated log.
 //!
-//! `recipes` has the settings to paste into an app, which the command line and the admin pages share.
+//! `recipes` has the settings to paste into an app, which the command line and the admin console share.
 //!
 //! # A request
 //! 1. The command finds `control.sock` in the data directory (`socket_path`) and connects

@@ -224,7 +224,7 @@ schema! {
     ActivitySize = "activity.size" in Cluster: Size(64 << 10, 1 << 30), "48MiB",
         "size limit of the audit log; at the limit, the oldest events of each kind are deleted";
     ActivityTimeZone = "activity.time_zone" in Cluster: TimeZone, "UTC",
-        "time zone for the days and hours of the audit log";
+        "time zone of the admin console and the audit log";
     OutboundCaFile = "outbound.ca_file" in Machine: Path, "",
         "PEM file with additional CA certificates for outgoing connections, such as to the SMTP server";
     BrandingName = "branding.name" in Cluster: BrandName, "Sojourn",
@@ -259,7 +259,7 @@ schema! {
     MetricsListen = "metrics.listen" in Machine: AddressOrOff, "127.0.0.1:3002",
         "listen address of the Prometheus endpoint; empty: off";
     Locked = "settings.locked" in Cluster: Boolean, false,
-        "whether cluster-wide settings are read-only in the admin pages and the API, so that only commands and \
+        "whether cluster-wide settings are read-only in the admin console and the API, so that only commands and \
          configuration files can change them";
 }
 

@@ -137,7 +137,7 @@ fn every_setting_is_printed_with_meaning_and_default() {
     keep = "365d"
     # size limit of the audit log; at the limit, the oldest events of each kind are deleted (default: "48MiB")
     size = "48MiB"
-    # time zone for the days and hours of the audit log (default: "UTC")
+    # time zone of the admin console and the audit log (default: "UTC")
     time_zone = "UTC"
 
     [outbound]
@@ -183,7 +183,7 @@ fn every_setting_is_printed_with_meaning_and_default() {
     listen = "127.0.0.1:3002"
 
     [settings]
-    # whether cluster-wide settings are read-only in the admin pages and the API, so that only commands and configuration files can change them (default: false)
+    # whether cluster-wide settings are read-only in the admin console and the API, so that only commands and configuration files can change them (default: false)
     locked = false
     "#);
 }

@@ -22,7 +22,7 @@ pub struct ActivityView {
     pub at: Millis,
     #[schema(value_type = String, example = "user.changed")]
     pub action: Action,
-    /// `self`, `page`, `api`, `command`, `file`, `system`, `proxy` or `oidc`.
+    /// `self`, `page`, `api`, `command`, `file`, `system`, `proxy`, `oidc` or `directory`.
     #[schema(value_type = String)]
     pub way: Way,
     /// Who acted; `null` for commands, files and what Sojourn does by itself.
