@@ -50,6 +50,17 @@ impl OptionsView {
         *self == Self::default()
     }
 
+    /// Only its conditions.
+    #[must_use]
+    pub fn conditions(&self) -> Self {
+        Self {
+            second_factor: self.second_factor,
+            max_age: self.max_age.clone(),
+            networks: self.networks.clone(),
+            ..Self::default()
+        }
+    }
+
     /// Each option in a few words, the conditions first.
     pub fn phrases(&self) -> Vec<String> {
         let any_of = |networks: &[String]| (!networks.is_empty()).then(|| networks.join(" or "));
