@@ -109,7 +109,7 @@ pub(super) fn compare_entries<'a>(
 }
 
 /// Where the pages of an app begin. A client may stand behind a proxy, too.
-fn start_page(app: &AppConfig) -> Option<AccessTarget<'_>> {
+pub(super) fn start_page(app: &AppConfig) -> Option<AccessTarget<'_>> {
     let mut callbacks = app
         .connection
         .callbacks

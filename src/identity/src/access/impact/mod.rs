@@ -14,13 +14,19 @@
 //! rule that is proposed wrongly causes a refusal, not an open service. `agents` adds the callbacks of AI
 //! agents to the report, `upstreams` the servers behind the built-in proxy, and `directory` the users from LDAP.
 //! `machines` checks whom rules name in `clients`, and reports the device flow.
+//!
+//! `app_options` prepares a change of one app's conditions, as rules for its `area`. That change is then assessed
+//! like any other.
 
 mod agents;
+mod app_options;
 mod apps;
+mod area;
 mod comparison;
 mod conditions;
 mod directory;
 mod machines;
+mod path_warnings;
 mod report;
 mod shorthand;
 #[cfg(test)]
@@ -29,7 +35,9 @@ mod upstreams;
 
 use std::collections::BTreeSet;
 
+pub use app_options::{edit_options, find_options};
 pub use apps::{find_groups, rule_on_app};
+pub use area::{find_path_rule, list_neighbours, target_of_url};
 pub use comparison::AccessChange;
 pub use conditions::copy_restriction;
 use shorthand::Expansion;

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sojourn_base::config::{Policy, RuleOptions, Site, Target};
 
 use super::comparison::Comparison;
-use super::{AccessReport, Snapshot, apps};
+use super::{AccessReport, Snapshot, apps, path_warnings};
 use crate::access::{AccessTarget, Audience, OTHER_METHOD};
 
 /// Hosts or apps that one warning names.
@@ -49,6 +49,7 @@ pub(super) fn compare(
     let mut warnings = warn_of_outranking_hosts(after, changed);
     warnings.extend(warn_of_unaffected_clients(after, changed));
     warnings.extend(warn_of_wider_apps(after));
+    warnings.extend(path_warnings::list_all(before, after, changed));
     AccessReport { changes, warnings }
 }
 
@@ -86,7 +87,7 @@ fn is_below_any(path: &str, prefixes: &BTreeSet<String>) -> bool {
     ends.any(|end| prefixes.contains(&path[..end]))
 }
 
-fn list(names: &BTreeSet<String>) -> String {
+pub(super) fn list(names: &BTreeSet<String>) -> String {
     let named: Vec<&str> = names.iter().take(NAMED_MAX).map(String::as_str).collect();
     match names.len() - named.len() {
         0 => named.join(", "),
@@ -168,13 +169,12 @@ fn warn_of_unaffected_clients(after: &Snapshot<'_>, changed: &BTreeSet<&Target>)
             names.insert(app.name.clone());
         }
     }
-    (!names.is_empty()).then(|| {
-        format!(
-            "this does not change who may sign in to {}: a client with a rule of its own is judged by that alone\n  \
-             hint: `sojourn app set NAME --allow GROUPS` changes it",
-            list(&names)
-        )
-    })
+    let name = names.first()?;
+    Some(format!(
+        "this does not change who may sign in to {}: a client with a rule of its own is judged by that alone\n  \
+         hint: to change that too, name the app, as in `sojourn app set {name} --allow GROUPS` or `sojourn app set {name} --factor 2`",
+        list(&names)
+    ))
 }
 
 /// A more specific rule can outrank the one that `groups` stands for.

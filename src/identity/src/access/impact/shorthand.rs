@@ -240,10 +240,10 @@ impl<'a> Expansion<'a> {
                 let is_so =
                     policy_of_site(&site, self.values).is_some_and(|it| it.people() == *wanted);
                 let brought = self.conditions_before_move(app);
-                if is_newcomer
-                    && brought.has_conditions()
-                    && self.values.policy_at(&target).is_none()
-                {
+                let is_first_rule = is_newcomer && self.values.policy_at(&target).is_none();
+                // at a shared host, the conditions were in the rule for its path
+                let has_followed = self.followed.contains(&site) && !app.is_client();
+                if brought.has_conditions() && (is_first_rule || has_followed) {
                     let options =
                         with_conditions_of(options_to_keep(&target, self.values), &brought);
                     insert_with_copies(target, wanted.clone().with_options(&options), self.values);
@@ -292,7 +292,7 @@ impl<'a> Expansion<'a> {
 }
 
 /// Whether any rule applies to a site.
-fn is_named(site: &Site, values: &SettingValues) -> bool {
+pub(super) fn is_named(site: &Site, values: &SettingValues) -> bool {
     site.with_wildcards()
         .any(|it| values.rules_at(it).next().is_some())
 }
@@ -331,7 +331,7 @@ pub fn stated_policy(app: &AppConfig, values: &SettingValues) -> Option<Policy> 
 }
 
 /// The rules that decide some request to a site.
-fn find_deciding(site: &Site, values: &SettingValues) -> Vec<AccessRule> {
+pub(super) fn find_deciding(site: &Site, values: &SettingValues) -> Vec<AccessRule> {
     let mut deciding: Vec<AccessRule> = Vec::new();
     for site in site.with_wildcards() {
         let mut rules = values.rules_of(std::iter::once(site));
