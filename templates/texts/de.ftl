@@ -845,7 +845,6 @@ refusal-settings-locked = Die Einstellungen sind gesperrt (settings.locked). Sie
 refusal-settings-opens = Diese Änderung würde mehr Personen Zugriff geben, daher wurde nichts gespeichert.
 refusal-settings-empty-file = Die Konfigurationsdatei enthält keine clusterweite Einstellung und würde daher alle entfernen.
 refusal-rule-no-client = { $target } bezeichnet keine App, die OpenID Connect verwendet, daher würde eine solche Regel nichts schützen. Geben Sie für eine App hinter einem Proxy deren Host an.
-refusal-rule-names-app = { $name } ist der Name einer App, kein Host. Um mehr festzulegen als die Gruppen mit Zugriff, geben Sie ihren Host an: { $hosts }
 refusal-check-url = Das ist weder eine URL noch der Name einer App mit URL oder Callback.
 refusal-app-move-opens = An ihrem neuen Ort wäre die App { $name } offen für { $audience }, und ihre Regeln lassen sich nicht dorthin übernehmen. Legen Sie in derselben Änderung fest, wer Zugriff hat: --allow, --allow-everyone oder groups in einer Datei. Oder fügen Sie zuerst eine Regel für den neuen Host und Pfad hinzu.
 refusal-app-move-opens-page = Am neuen Ort wäre eine Seite der App { $name } für mehr Personen offen als bisher: { $page }, für { $audience }. Fügen Sie zuerst eine Zugriffsregel für diesen Pfad hinzu.

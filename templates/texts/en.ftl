@@ -911,7 +911,6 @@ refusal-settings-locked = The settings are locked (settings.locked). Only comman
 refusal-settings-opens = This change would let more people in, so nothing was saved.
 refusal-settings-empty-file = The configuration file names no cluster-wide setting, so it would remove all of them.
 refusal-rule-no-client = { $target } names no app that uses OpenID Connect, so such a rule would protect nothing. For an app behind a proxy, name its host.
-refusal-rule-names-app = { $name } is the name of an app, not a host. To say more than which groups may enter it, name its host: { $hosts }
 refusal-check-url = This is neither a URL, nor the name of an app with a URL or a callback.
 refusal-app-move-opens = At its new place, the app { $name } would be open to { $audience }, and its rules cannot follow it there. Say in the same change who may enter: --allow, --allow-everyone, or groups in a file. Or first add a rule for the new host and path.
 refusal-app-move-opens-page = At its new place, a page of the app { $name } would be open to more people than before: { $page }, to { $audience }. First add an access rule for that path.

@@ -845,7 +845,6 @@ refusal-settings-locked = Los ajustes están bloqueados (settings.locked). Solo 
 refusal-settings-opens = Este cambio dejaría entrar a más personas, así que no se guardó nada.
 refusal-settings-empty-file = El archivo de configuración no contiene ningún ajuste común a todo el clúster, así que los quitaría todos.
 refusal-rule-no-client = { $target } no corresponde a ninguna app que use OpenID Connect, así que esa regla no protegería nada. Para una app detrás de un proxy, indica su host.
-refusal-rule-names-app = { $name } es el nombre de una app, no un host. Para definir algo más que los grupos que pueden entrar, indica su host: { $hosts }
 refusal-check-url = Esto no es una URL ni el nombre de una app que tenga una URL o una dirección de retorno.
 refusal-app-move-opens = En su nueva ubicación, la app { $name } quedaría abierta a { $audience }, y sus reglas no pueden trasladarse con ella. Indica en el mismo cambio quién puede entrar: --allow, --allow-everyone, o groups en un archivo. O agrega primero una regla para el host y la ruta nuevos.
 refusal-app-move-opens-page = En su nueva ubicación, una página de la app { $name } quedaría abierta a más personas que antes: { $page }, a { $audience }. Primero agrega una regla de acceso para esa ruta.

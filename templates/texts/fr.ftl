@@ -845,7 +845,6 @@ refusal-settings-locked = Les paramètres sont verrouillés (settings.locked). S
 refusal-settings-opens = Cette modification ouvrirait l’accès à davantage de personnes. Rien n’a donc été enregistré.
 refusal-settings-empty-file = Le fichier de configuration ne contient aucun paramètre commun au cluster : il les supprimerait donc tous.
 refusal-rule-no-client = { $target } ne désigne aucune application utilisant OpenID Connect : une telle règle ne protégerait donc rien. Pour une application derrière un proxy, indiquez son hôte.
-refusal-rule-names-app = { $name } est le nom d’une application, pas un hôte. Pour définir autre chose que les groupes qui peuvent y accéder, indiquez son hôte : { $hosts }
 refusal-check-url = Ce n’est ni une URL, ni le nom d’une application ayant une URL ou une adresse de rappel.
 refusal-app-move-opens = À son nouvel emplacement, l’application { $name } serait accessible à { $audience }, et ses règles ne peuvent pas l’y suivre. Précisez dans la même modification qui peut y accéder : --allow, --allow-everyone, ou groups dans un fichier. Ou ajoutez d’abord une règle pour le nouvel hôte et le nouveau chemin.
 refusal-app-move-opens-page = À son nouvel emplacement, une page de l’application { $name } serait accessible à plus de personnes qu’avant : { $page }, à { $audience }. Ajoutez d’abord une règle d’accès pour ce chemin.

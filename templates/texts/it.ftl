@@ -845,7 +845,6 @@ refusal-settings-locked = Le impostazioni sono bloccate (settings.locked). Si po
 refusal-settings-opens = Questa modifica farebbe entrare più persone, quindi non è stato salvato nulla.
 refusal-settings-empty-file = Il file di configurazione non contiene nessuna impostazione valida per l’intero cluster, quindi le rimuoverebbe tutte.
 refusal-rule-no-client = { $target } non indica nessuna app che usa OpenID Connect, quindi una regola simile non proteggerebbe nulla. Per un’app dietro un proxy, indica il suo host.
-refusal-rule-names-app = { $name } è il nome di un’app, non un host. Per definire qualcosa di più dei gruppi che possono entrarvi, indica il suo host: { $hosts }
 refusal-check-url = Non è né un URL né il nome di un’app con un URL o un callback.
 refusal-app-move-opens = Nella nuova posizione, l’app { $name } sarebbe aperta a { $audience } e le sue regole non possono seguirla. Indica nella stessa modifica chi può entrare: --allow, --allow-everyone, o groups in un file. Oppure aggiungi prima una regola per il nuovo host e il nuovo percorso.
 refusal-app-move-opens-page = Nella nuova posizione, una pagina dell’app { $name } sarebbe aperta a più persone di prima: { $page }, a { $audience }. Aggiungi prima una regola di accesso per quel percorso.

@@ -841,7 +841,6 @@ refusal-settings-locked = 設定はロックされています（settings.locked
 refusal-settings-opens = この変更ではアクセスできる人が増えるため、何も保存されませんでした。
 refusal-settings-empty-file = 構成ファイルにクラスター全体の設定が1つもないため、適用するとそれらの設定がすべて削除されてしまいます。
 refusal-rule-no-client = { $target }はOpenID Connectを使うアプリを指していないため、このルールでは何も保護されません。プロキシの背後にあるアプリの場合は、そのホストを指定してください。
-refusal-rule-names-app = { $name }はアプリの名前であり、ホストではありません。アクセスできるグループ以外も指定するには、そのホストを指定してください：{ $hosts }
 refusal-check-url = これはURLでも、URLやコールバックを持つアプリの名前でもありません。
 refusal-app-move-opens = 移動先では、アプリ{ $name }が{ $audience }に公開されてしまい、ルールも引き継げません。同じ変更の中で、--allow、--allow-everyone、またはファイル内の groups を使って、アクセスできる人を指定してください。または、先に新しいホストとパスのルールを追加してください。
 refusal-app-move-opens-page = 移動先では、アプリ{ $name }のページが以前より多くの人に公開されてしまいます（ページ：{ $page }、公開先：{ $audience }）。先にそのパスのアクセスルールを追加してください。

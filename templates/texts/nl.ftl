@@ -845,7 +845,6 @@ refusal-settings-locked = De instellingen zijn vergrendeld (settings.locked). Ze
 refusal-settings-opens = Deze wijziging zou meer mensen toegang geven, dus er is niets opgeslagen.
 refusal-settings-empty-file = Het configuratiebestand bevat geen enkele clusterbrede instelling en zou ze dus allemaal verwijderen.
 refusal-rule-no-client = { $target } is geen app die OpenID Connect gebruikt, dus zo’n regel zou niets beschermen. Noem voor een app achter een proxy de host.
-refusal-rule-names-app = { $name } is de naam van een app, geen host. Wil je meer vastleggen dan welke groepen toegang hebben, noem dan de host: { $hosts }
 refusal-check-url = Dit is geen URL en ook niet de naam van een app met een URL of callback.
 refusal-app-move-opens = Op de nieuwe plek zou de app { $name } openstaan voor { $audience }, en de regels van de app kunnen niet meeverhuizen. Geef in dezelfde wijziging aan wie toegang heeft: --allow, --allow-everyone of groups in een bestand. Of voeg eerst een regel toe voor de nieuwe host en het nieuwe pad.
 refusal-app-move-opens-page = Op de nieuwe plek zou een pagina van de app { $name } voor meer mensen openstaan dan voorheen: { $page }, voor { $audience }. Voeg eerst een toegangsregel voor dat pad toe.

@@ -855,7 +855,6 @@ refusal-settings-locked = Ustawienia są zablokowane (settings.locked). Można j
 refusal-settings-opens = Ta zmiana dałaby dostęp większej liczbie osób, więc niczego nie zapisano.
 refusal-settings-empty-file = Plik konfiguracyjny nie zawiera żadnego ustawienia dla całego klastra, więc usunąłby je wszystkie.
 refusal-rule-no-client = { $target } nie wskazuje aplikacji korzystającej z OpenID Connect, więc taka reguła niczego by nie chroniła. Dla aplikacji za serwerem proxy podaj jej host.
-refusal-rule-names-app = { $name } to nazwa aplikacji, a nie host. Aby określić coś więcej niż grupy, które mają do niej dostęp, podaj jej host: { $hosts }
 refusal-check-url = To nie jest ani adres URL, ani nazwa aplikacji z adresem URL lub adresem zwrotnym.
 refusal-app-move-opens = W nowym miejscu aplikacja { $name } byłaby otwarta dla: { $audience }, a jej reguł nie da się tam przenieść. W tej samej zmianie określ, kto ma mieć dostęp: --allow, --allow-everyone lub groups w pliku. Albo najpierw dodaj regułę dla nowego hosta i ścieżki.
 refusal-app-move-opens-page = W nowym miejscu strona aplikacji { $name } byłaby otwarta dla większej liczby osób niż dotąd: { $page }, dla: { $audience }. Najpierw dodaj regułę dostępu dla tej ścieżki.

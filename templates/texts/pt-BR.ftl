@@ -845,7 +845,6 @@ refusal-settings-locked = As configurações estão bloqueadas (settings.locked)
 refusal-settings-opens = Esta alteração daria acesso a mais pessoas, por isso nada foi salvo.
 refusal-settings-empty-file = O arquivo de configuração não contém nenhuma configuração de todo o cluster, por isso removeria todas elas.
 refusal-rule-no-client = { $target } não indica nenhum app que use OpenID Connect, por isso essa regra não protegeria nada. Para um app atrás de um proxy, informe o host dele.
-refusal-rule-names-app = { $name } é o nome de um app, não de um host. Para definir mais do que os grupos que podem acessá-lo, informe o host dele: { $hosts }
 refusal-check-url = Isto não é um URL nem o nome de um app com URL ou callback.
 refusal-app-move-opens = No novo local, o app { $name } ficaria aberto para { $audience }, e as regras dele não podem acompanhá-lo. Indique na mesma alteração quem pode acessar: --allow, --allow-everyone ou groups em um arquivo. Ou adicione primeiro uma regra para o novo host e caminho.
 refusal-app-move-opens-page = No novo local, uma página do app { $name } ficaria aberta para mais pessoas do que antes: { $page }, para { $audience }. Primeiro adicione uma regra de acesso para esse caminho.

@@ -845,7 +845,6 @@ refusal-settings-locked = Ayarlar kilitli (settings.locked). Yalnızca komutlarl
 refusal-settings-opens = Bu değişiklik daha fazla kişiye erişim vereceği için hiçbir şey kaydedilmedi.
 refusal-settings-empty-file = Yapılandırma dosyasında küme genelinde geçerli hiçbir ayar yok; bu nedenle dosya bu ayarların tümünü kaldırırdı.
 refusal-rule-no-client = { $target }, OpenID Connect kullanan bir uygulamayı belirtmiyor; bu nedenle böyle bir kural hiçbir şeyi korumaz. Proxy arkasındaki bir uygulama için ana makinesini belirtin.
-refusal-rule-names-app = { $name } bir ana makine değil, bir uygulamanın adı. Hangi grupların erişebileceğinden fazlasını belirlemek için ana makinesini belirtin: { $hosts }
 refusal-check-url = Bu ne bir URL ne de URL’si veya geri çağırma adresi olan bir uygulamanın adı.
 refusal-app-move-opens = { $name } uygulaması yeni yerinde şunlara açık olurdu: { $audience }. Kuralları da oraya taşınamaz. Kimlerin erişebileceğini aynı değişiklikte belirtin: --allow, --allow-everyone veya bir dosyada groups. Ya da önce yeni ana makine ve yol için bir kural ekleyin.
 refusal-app-move-opens-page = { $name } uygulamasının bir sayfası yeni yerinde eskisinden daha fazla kişiye açık olurdu: { $page }, erişebilecekler: { $audience }. Önce bu yol için bir erişim kuralı ekleyin.

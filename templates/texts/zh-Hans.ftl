@@ -841,7 +841,6 @@ refusal-settings-locked = 设置已锁定（settings.locked），只能通过命
 refusal-settings-opens = 此更改会让更多人获得访问权限，因此未保存任何内容。
 refusal-settings-empty-file = 配置文件中没有任何集群级设置，因此会移除所有这类设置。
 refusal-rule-no-client = { $target } 不是使用 OpenID Connect 的应用，因此这样的规则起不到任何保护作用。对于代理后面的应用，请指定其主机。
-refusal-rule-names-app = { $name } 是应用的名称，而不是主机。如果除了可访问的群组之外还要做其他规定，请指定其主机：{ $hosts }
 refusal-check-url = 这既不是 URL，也不是带有 URL 或回调地址的应用的名称。
 refusal-app-move-opens = 在新位置，应用 { $name } 将向 { $audience } 开放，且其规则无法随之迁移。请在同一次更改中指定谁可以访问：--allow、--allow-everyone，或文件中的 groups。也可以先为新的主机和路径添加规则。
 refusal-app-move-opens-page = 在新位置，应用 { $name } 的一个页面将向比以前更多的人开放：{ $page } 将向 { $audience } 开放。请先为该路径添加访问规则。

@@ -88,7 +88,10 @@ async fn rules_name_only_machines_that_exist() {
             "settings allow app:wiki --everyone --clients billing",
             "machines do not sign in",
         ),
-        ("settings allow wiki --clients-only", "name its host"),
+        (
+            "settings allow wiki --clients-only",
+            "is an app, not a host",
+        ),
         ("app set cli --machine", "cannot be a machine"),
         (
             "app set billing --prefix shop:",

@@ -76,7 +76,7 @@ async fn bad_options_are_refused_with_a_hint() {
         ("a.example.com/x --everyone --sign", "one whole host"),
         ("*.example.com --everyone --sign", "one whole host"),
         ("app:wiki --everyone --keys", "apply to forward auth"),
-        ("wiki --everyone --factor 2", "name its host"),
+        ("wiki --public", "is an app, not a host"),
     ] {
         let command = format!("settings allow {arguments}");
         let message = node.refused(&command.split(' ').collect::<Vec<_>>()).await;

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sojourn_base::config::Collection;
 use sojourn_base::error::{Error, Result};
-use sojourn_identity::settings::{AppChange, AppView, ChangedApp, SecretRotation};
+use sojourn_identity::settings::{AppChange, AppView, ChangedApp, OptionsEdit, SecretRotation};
 use sojourn_web::server::response;
 use sojourn_web::{HttpResponse, Request, WebContext};
 use utoipa::ToSchema;
@@ -63,6 +63,7 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
         name: name.to_owned(),
         is_new: None,
         groups: body.groups,
+        options: body.options,
         revision: body.revision,
     };
     let mut changed = context
@@ -131,6 +132,8 @@ pub struct AppEditBody {
     /// Who may enter; empty: every approved user. This writes the access rule for each of its hosts, or
     /// for an OIDC client that a host does not identify, its own.
     pub groups: Option<Vec<String>>,
+    /// MFA, networks, keys and the like. This changes the rule that decides about this app.
+    pub options: OptionsEdit,
     /// A value that has changed since this revision of the settings is not overwritten.
     pub revision: Option<u64>,
 }

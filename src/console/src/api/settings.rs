@@ -79,6 +79,7 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
         values: read_values("values", body.values, str::parse)?,
         revision: body.revision,
         is_dry_run: body.dry_run,
+        ..SettingsEdit::default()
     };
     let settings = &context.identity.settings;
     let mut change = settings.change_settings(actor(&admin), edit).await?;

@@ -133,9 +133,9 @@ impl MailPage {
         // the stored values can be tested while the settings are locked
         if !is_test || !values.is_empty() {
             let edit = SettingsEdit {
-                values,
                 revision: read_revision(form),
                 is_dry_run: is_test,
+                ..values.into()
             };
             let change = identity
                 .settings

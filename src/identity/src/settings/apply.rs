@@ -12,7 +12,7 @@ use sojourn_base::text::text;
 
 use super::Settings;
 use super::last_start::{LastStart, digest_all};
-use super::merge::{Cluster, find_replaced_rules, update_copies};
+use super::merge::{Cluster, find_replaced_rules, update_copies, update_path_rules};
 use super::views::SettingsChange;
 use crate::access::AccessRules;
 use crate::access::impact::{find_groups, insert_keeping_restrictions, rule_on_app};
@@ -77,6 +77,7 @@ impl Settings {
             change.extend(&variables);
             replace_rivals(&before.values, &mut change);
             update_copies(named, &before.values, &mut change);
+            update_path_rules(named, &before.values, &mut change);
             let missing = list_missing_variables(last, before.into());
             Ok(change.select(|key| !missing.contains(key)))
         })

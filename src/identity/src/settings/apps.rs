@@ -1,24 +1,25 @@
 //! Apps: everything that people can open, by whichever way it is connected.
 //!
 //! An app is a table in the settings. Who may enter is not in that table: it is in access rules,
-//! which `access::impact` writes for the `groups` of a change.
+//! which `access::impact` writes for the `groups` and `options` of a change.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sojourn_base::config::{
-    AppConfig, Collection, Member, ProxyRoute, SettingValues, Site, Target, Value, ValueKey,
+    AppConfig, Collection, Member, ProxyRoute, SettingValues, Site, Value, ValueKey,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_base::{hex, random};
 use utoipa::ToSchema;
 
+use super::app_access::enter_groups;
 use super::views::{RuleView, SettingsChange};
 use super::{Settings, check_is_unchanged};
-use crate::access::AccessRules;
-use crate::access::impact::{find_groups, rule_on_app};
+use crate::access::impact::{find_groups, find_options, rule_on_app};
+use crate::access::{AccessRules, OptionsEdit, OptionsView};
 use crate::account_changes::administration::operator::normalize_groups;
 use crate::actor::Actor;
 use crate::authorization::apps::digest_password;
@@ -35,6 +36,9 @@ pub struct AppView {
     /// Who may enter; empty: every approved user. `null` if the app has no URL and no callback, or only `rules` can say.
     #[schema(required = true)]
     pub groups: Option<Vec<String>>,
+    /// The conditions for entering it, and who else passes behind a proxy. Missing if there are none.
+    #[serde(default, skip_serializing_if = "OptionsView::is_empty")]
+    pub options: OptionsView,
     /// Its own rule, and all rules for its hosts.
     pub rules: Vec<RuleView>,
     /// The targets of the rules that decide who may enter; empty if none does.
@@ -88,6 +92,9 @@ pub struct AppChange {
     pub values: SettingValues,
     /// Who may enter from now on; empty: every approved user.
     pub groups: Option<Vec<String>>,
+    /// Changes the rules that decide who may enter.
+    #[serde(default, skip_serializing_if = "OptionsEdit::is_empty")]
+    pub options: OptionsEdit,
     /// As in [`SettingsEdit`](super::SettingsEdit).
     pub revision: Option<u64>,
 }
@@ -162,7 +169,7 @@ impl Settings {
             let mut values = change.values.select(|key| key.table() == table);
             values.insert(table.clone(), Value::table());
             if let Some(groups) = &groups {
-                values.insert(Member::AppGroups.of(&change.name), groups.clone());
+                enter_groups(&change.name, groups, &before.values, &mut values);
             }
             let mut after = before.values.clone();
             after.apply(&values);
@@ -173,6 +180,7 @@ impl Settings {
             if app.connection.needs_secret() && app.connection.secrets.is_empty() {
                 values.insert(Member::AppSecret.of(&change.name), vec![digest(&secret)]);
             }
+            self.enter_options(&change.name, &change.options, &before.values, &mut values)?;
             check_is_unchanged(before, &values, change.revision)?;
             Ok(values)
         });
@@ -258,59 +266,6 @@ fn name_taken_error() -> Error {
     }
 }
 
-/// The app that somebody means who names it in the place of a host. A host of this name wins if a rule
-/// or an app has it.
-pub(super) fn find_named_app(target: &Target, values: &SettingValues) -> Option<AppConfig> {
-    let Site::Host(host) = &target.site else {
-        return None;
-    };
-    let mut names = values.names_in(Collection::Apps.setting());
-    let name = names.find(|name| name.eq_ignore_ascii_case(host))?;
-    let is_host = values.rules_at(target.site.clone()).next().is_some()
-        || values
-            .to_apps()
-            .iter()
-            .any(|app| app.sites().contains(&target.site));
-    values.read_app(name).ok().flatten().filter(|_| !is_host)
-}
-
-/// The refusal of a rule that names an app, and says more than who may enter it.
-pub(super) fn not_a_host_error(app: &AppConfig) -> Error {
-    let hosts = app.hosts().join(", ");
-    let message = text!("refusal-rule-names-app", name = &app.name, hosts = hosts);
-    Error::Invalid {
-        field: "place",
-        message,
-    }
-}
-
-/// Turns each rule that names an app in the place of a host into the `groups` of that app.
-pub(super) fn resolve_app_names(
-    entered: &SettingValues,
-    before: &SettingValues,
-) -> Result<SettingValues> {
-    let mut groups = SettingValues::default();
-    let mut resolved = Vec::new();
-    for (target, policy) in entered.rules() {
-        let Some(app) = find_named_app(target, before) else {
-            continue;
-        };
-        let is_list_of_groups =
-            !policy.is_public() && !policy.is_clients_only() && policy.people() == *policy;
-        if !target.is_whole_site() || !is_list_of_groups {
-            return Err(not_a_host_error(&app));
-        }
-        groups.insert(
-            Member::AppGroups.of(&app.name),
-            policy.groups().collect::<Vec<_>>(),
-        );
-        resolved.push(ValueKey::Rule(target.clone()));
-    }
-    let mut values = entered.select(|key| !resolved.contains(key));
-    values.extend(&groups);
-    Ok(values)
-}
-
 fn find_app(values: &SettingValues, name: &str) -> Result<AppView> {
     let app = values
         .read_app(name)
@@ -340,6 +295,7 @@ fn describe_app(app: &AppConfig, values: &SettingValues, rules: &AccessRules) ->
         settings: table.members().map(show).collect(),
         hosts: app.hosts(),
         groups: find_groups(rules, app),
+        options: OptionsView::from(&find_options(rules, app)),
         rules: RuleView::list(&values.rules_of(sites.into_iter())),
         decided_by: deciding.map(|rule| rule.target.to_string()).collect(),
         rotating: app.connection.secrets.len() > 1,

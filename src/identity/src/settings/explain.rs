@@ -12,7 +12,7 @@ use utoipa::ToSchema;
 
 use super::Settings;
 use super::access_step::AccessStep;
-use super::apps::find_named_app;
+use super::app_access::find_named_app;
 use super::explain_conditions::{Circumstances, describe_proxy_address, list_condition_steps};
 use super::explain_credentials::AskedCredential;
 use super::explain_machines::check_machine;
@@ -105,10 +105,7 @@ impl Settings {
             None => None,
         };
         let lacks_factor = match &user {
-            Some(user) => {
-                self.config.demands_second_factor(user)
-                    && !self.users.has_second_factor(&user.id).await?
-            }
+            Some(user) => self.lacks_factor(user).await?,
             None => false,
         };
         let settings = self.config.active.load_full();
@@ -188,6 +185,12 @@ impl Settings {
             clients,
         })
     }
+
+    /// Whether `users.mfa` keeps this user from signing in.
+    pub(super) async fn lacks_factor(&self, user: &User) -> Result<bool> {
+        Ok(self.config.demands_second_factor(user)
+            && !self.users.has_second_factor(&user.id).await?)
+    }
 }
 
 fn describe_device_flow() -> AccessStep {
@@ -197,7 +200,7 @@ fn describe_device_flow() -> AccessStep {
 }
 
 /// A user who has just signed in with all that their account has.
-fn best_session(user: Option<&User>, known: Circumstances, now: Millis) -> Subject<'_> {
+pub(super) fn best_session(user: Option<&User>, known: Circumstances, now: Millis) -> Subject<'_> {
     let methods = match known.has_second_factor {
         Some(true) => AuthMethods::PASSKEY,
         Some(false) | None => AuthMethods::PASSWORD,
@@ -299,7 +302,7 @@ fn find_app(text: &str, values: &SettingValues) -> Result<Option<AppConfig>> {
     }
 }
 
-fn find_reason(
+pub(super) fn find_reason(
     decision: AccessDecision,
     ruling: &Ruling<'_>,
     user: Option<&User>,

@@ -15,10 +15,12 @@ use sojourn_base::text::text;
 use sojourn_store::state::format;
 use utoipa::ToSchema;
 
-use super::apps::{find_named_app, not_a_host_error};
+use super::app_access::{find_named_app, not_a_host_error};
 use super::views::{RuleView, SettingsChange};
 use super::{Settings, invalid_setting};
-use crate::access::impact::{insert_keeping_restrictions, stated_policy};
+use crate::access::impact::{
+    find_path_rule, insert_keeping_restrictions, list_neighbours, stated_policy,
+};
 use crate::actor::Actor;
 use crate::{AccountSearchResult, PeopleFilter, UserEdit};
 
@@ -276,16 +278,25 @@ fn edit_groups(
         Site::App(name) => before.read_app(name).ok().flatten(),
         Site::Host(_) | Site::Subdomains(_) => find_named_app(&target, before),
     };
-    if let Some(app) = app {
-        let policy = stated_policy(&app, before).filter(|_| target.is_whole_site());
-        let groups = edited(Some(&policy.ok_or_else(|| not_a_host_error(&app))?))?;
-        return Ok(SettingValues::single(
-            Member::AppGroups.of(&app.name),
-            Vec::from_iter(groups),
-        ));
+    let edit_rule = |target: Target| -> Result<SettingValues> {
+        let policy = Policy::for_groups(edited(before.policy_at(&target))?);
+        let mut after = before.clone();
+        insert_keeping_restrictions(target, policy, &mut after);
+        Ok(after.select(|key| !after.agrees_with(before, key)))
+    };
+    let Some(app) = app else {
+        return edit_rule(target);
+    };
+    let mut values = SettingValues::default();
+    if let Some(rule) = find_path_rule(&app, before).filter(|_| target.is_whole_site()) {
+        if !list_neighbours(&app, &rule.site, &before.to_apps()).is_empty() {
+            return edit_rule(rule);
+        }
+        // the app has the whole host, whose rule says whether the edit is possible
+        values = edit_rule(rule).unwrap_or_default();
     }
-    let policy = Policy::for_groups(edited(before.policy_at(&target))?);
-    let mut after = before.clone();
-    insert_keeping_restrictions(target, policy, &mut after);
-    Ok(after.select(|key| !after.agrees_with(before, key)))
+    let policy = stated_policy(&app, before).filter(|_| target.is_whole_site());
+    let groups = edited(Some(&policy.ok_or_else(|| not_a_host_error(&app))?))?;
+    values.insert(Member::AppGroups.of(&app.name), Vec::from_iter(groups));
+    Ok(values)
 }

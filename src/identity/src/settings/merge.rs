@@ -23,7 +23,7 @@ use sojourn_base::config::{
 
 use super::last_start::{LastStart, digest, digest_all, digest_implied_rules};
 use crate::access::Audience;
-use crate::access::impact::{copy_restriction, stated_policy};
+use crate::access::impact::{copy_restriction, find_path_rule, stated_policy, target_of_url};
 use crate::settings_store::SettingsRecord;
 
 /// The settings of the cluster, as a file is compared with them.
@@ -123,6 +123,7 @@ pub(super) fn merge(own: &OwnValues, last: Option<&LastStart>, cluster: Cluster<
     sides.offer_edits(&deleted, &mut merge);
     sides.offer_deletions(&deleted, &mut merge);
     update_copies(&own.values, cluster.values, &mut merge.change);
+    update_path_rules(&own.values, cluster.values, &mut merge.change);
     let former = last
         .former
         .iter()
@@ -349,6 +350,28 @@ pub(super) fn update_copies(
             .map(|it| copy_restriction(it, policy));
         if let Some(written) = written.filter(|it| !Audience::from(it).exceeds(&policy.into())) {
             change.insert_rule(copy.clone(), written);
+        }
+    }
+}
+
+/// The conditions of an app on a shared host are in a rule for its path, which repeats the groups of the host.
+/// Unless the `file` states that rule, it must not admit groups that the `change` takes from the app.
+pub(super) fn update_path_rules(
+    file: &SettingValues,
+    cluster: &SettingValues,
+    change: &mut SettingValues,
+) {
+    for app in file.to_apps() {
+        if let Some(wanted) = &app.wanted
+            && change.contains(&Member::AppGroups.of(&app.name))
+            && let Some(url) = target_of_url(&app).filter(|it| file.policy_at(it).is_none())
+            && !change.contains(&ValueKey::Rule(url.clone()))
+            && let Some(policy) = cluster.policy_at(&url)
+            && stated_policy(&app, cluster) == Some(policy.people())
+            && Audience::from(&policy.people()).exceeds(&wanted.into())
+            && find_path_rule(&app, cluster).is_some()
+        {
+            change.insert_rule(url, wanted.clone().with_options(&policy.options()));
         }
     }
 }

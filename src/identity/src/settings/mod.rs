@@ -25,6 +25,7 @@
 
 mod access_step;
 mod activation;
+mod app_access;
 mod apply;
 mod apps;
 mod census;
@@ -71,7 +72,7 @@ pub use views::{RuleView, SettingView, SettingsChange, SettingsView, TrialView, 
 
 use crate::access::impact;
 pub use crate::access::impact::{AccessChange, invalid_setting};
-pub use crate::access::{AudienceView, OptionsView};
+pub use crate::access::{AudienceView, OptionsEdit, OptionsView};
 use crate::account_changes::accounts::Accounts;
 use crate::account_changes::administration::Administration;
 use crate::account_changes::invitations::Invitations;
@@ -94,6 +95,10 @@ pub struct SettingsEdit {
     pub revision: Option<u64>,
     /// Whether the change is only checked.
     pub is_dry_run: bool,
+    /// For a rule that names an app in the place of a host: the options that change. The rule itself cannot
+    /// say that one is removed.
+    #[serde(default, skip_serializing_if = "OptionsEdit::is_empty")]
+    pub app_options: OptionsEdit,
 }
 
 impl From<SettingValues> for SettingsEdit {
@@ -189,7 +194,7 @@ impl Settings {
             if opens_port && !has_redis_app(&before.values) {
                 draft.record.has_had_redis_app = false;
             }
-            apps::resolve_app_names(&edit.values, &before.values)
+            self.resolve_app_names(&edit.values, &edit.app_options, &before.values)
         })
         .await
     }

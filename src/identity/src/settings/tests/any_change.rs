@@ -67,6 +67,7 @@ enum Step {
     /// The request of older commands.
     SetCallbacks(App),
     RemoveApp(&'static str),
+    RequireFactor(&'static str),
     /// Takes back a change, by its age.
     Undo(usize),
     /// Edits the file, and restarts the node or applies it, perhaps with `--replace`.
@@ -146,6 +147,7 @@ fn step() -> impl Strategy<Value = Step> {
         6 => app().prop_map(Step::PutApp),
         1 => app().prop_map(Step::SetCallbacks),
         1 => select(&APPS[..]).prop_map(Step::RemoveApp),
+        4 => select(&APPS[..]).prop_map(Step::RequireFactor),
         3 => (0..4_usize).prop_map(Step::Undo),
         3 => file.prop_map(|(rules, apps, apply)| Step::EditFile(rules, apps, apply)),
         1 => Just(Step::RestartWithOldFile),
@@ -449,6 +451,16 @@ impl World {
                     .map(|()| None);
             }
             Step::RemoveApp(name) => identity.settings.delete_app(actor, name).await,
+            Step::RequireFactor(name) => {
+                let mut change = AppChange {
+                    name: (*name).to_owned(),
+                    is_new: Some(false),
+                    ..AppChange::default()
+                };
+                change.options.second_factor = Some(true);
+                let changed = identity.settings.change_app(actor, change).await;
+                changed.map(|changed| changed.change)
+            }
             Step::Undo(age) => {
                 let history = identity.settings.list_settings_changes().await?;
                 let change = history.get(*age).ok_or(Error::NotFound("change"))?;
@@ -514,8 +526,25 @@ fn is_named(step: &Step, gain: Pass, apps: &[AppConfig], was_refused: bool) -> b
         Step::PutApp(app) if is_entry => app.name == place && app.groups.is_some(),
         Step::PutApp(app) | Step::SetCallbacks(app) => !is_entry && is_on_host_of(app),
         Step::RestartWithOldFile => was_refused,
-        Step::RemoveApp(_) | Step::RestartWithoutFile => false,
+        Step::RemoveApp(_) | Step::RequireFactor(_) | Step::RestartWithoutFile => false,
     }
+}
+
+/// Nobody enters the app without a second factor any more. Only they lose anything, and only at this app.
+fn check_factor(
+    app: &AppConfig,
+    before: &BTreeSet<Pass>,
+    after: &BTreeSet<Pass>,
+) -> Result<(), TestCaseError> {
+    let lacks_factor = |pass: &Pass| (LAST_WITH_FACTOR + 1..MACHINE_NUMBER).contains(&pass.3);
+    let entry = after.iter().find(|it| it.0 == app.name && lacks_factor(it));
+    prop_assert!(entry.is_none(), "{entry:?} needs no factor");
+    for loss in before.difference(after) {
+        let is_at_app = loss.0 == app.name || app.hosts().iter().any(|host| host == loss.0);
+        prop_assert!(is_at_app, "{loss:?} is not at {}", app.name);
+        prop_assert!(lacks_factor(loss), "{loss:?} has a factor");
+    }
+    Ok(())
 }
 
 async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
@@ -539,6 +568,11 @@ async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
             Ok(change) => change,
         };
         let config = world.identity.config.snapshot();
+        if let Step::RequireFactor(name) = step
+            && let Some(app) = config.apps.iter().find(|app| app.name == *name)
+        {
+            check_factor(app, &before, &passes)?;
+        }
         let places: BTreeMap<&str, _> = earlier.apps.iter().map(|it| (&*it.name, it)).collect();
         for &gain in passes.difference(&before) {
             let is_entry = gain.1.is_empty();
