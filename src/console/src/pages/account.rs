@@ -169,7 +169,8 @@ impl AccountPage {
             .show_account(admin, fields.text("id")?)
             .await?;
         let account = overview.account;
-        let GroupChoices { groups, services } = GroupChoices::load(context).await?;
+        let groups = GroupChoices::load(context).await?.groups;
+        let services = identity.settings.check_services(&account.email).await?;
         let list = PeopleQuery::of_origin(fields)?;
         let now = identity.to_date(identity.now());
         let sessions = overview.sessions.into_iter();
@@ -202,7 +203,7 @@ impl AccountPage {
             groups,
             access: services
                 .into_iter()
-                .map(|it| AccessRow::new(it, &account))
+                .map(|(service, reason)| AccessRow::new(service, reason, &account.groups))
                 .collect(),
             sends_mail: identity.outbox.is_enabled(),
             has_password: !account.password_scheme.is_empty(),

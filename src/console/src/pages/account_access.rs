@@ -1,8 +1,7 @@
-//! Account access: which services one person can open, and why.
+//! Account access: which services one user can open, and why. It only words what the access decision says.
 
 use serde::Serialize;
-use sojourn_identity::AccountView;
-use sojourn_identity::settings::ServiceView;
+use sojourn_identity::settings::{AccessReason, AudienceView, OptionsView, ServiceView};
 
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct AccessRow {
@@ -13,51 +12,66 @@ pub(super) struct AccessRow {
 }
 
 impl AccessRow {
-    pub fn new(service: ServiceView, account: &AccountView) -> Self {
-        let (is_open, why) = explain(&service, account);
+    /// `groups` are those of the user.
+    pub fn new(service: ServiceView, reason: AccessReason, groups: &[String]) -> Self {
+        let verdict = explain(reason, &service.audience, groups);
+        let options = &service.audience.options;
+        let conditions = OptionsView {
+            second_factor: options.second_factor && reason != AccessReason::RuleNeedsSecondFactor,
+            public_networks: options.public_networks.clone(),
+            ..options.conditions()
+        };
         Self {
+            is_open: verdict.is_ok(),
+            why: verdict.unwrap_or_else(|why| why) + &conditions.suffix(),
             service,
-            is_open,
-            why,
         }
     }
 }
 
-fn explain(service: &ServiceView, account: &AccountView) -> (bool, String) {
-    let audience = &service.audience;
-    let is_member = |group: &&String| account.groups.contains(group);
-    if audience.public {
-        return (true, "Open without a sign-in".into());
+/// Why the service is open, or as the error why it is closed.
+fn explain(
+    reason: AccessReason,
+    audience: &AudienceView,
+    groups: &[String],
+) -> Result<String, String> {
+    let once = |step: &str| {
+        let is_all = audience.admits(groups);
+        Err(if is_all {
+            format!("Opens once {step}")
+        } else {
+            list_lacking(audience, groups)
+        })
+    };
+    match reason {
+        _ if audience.has_no_people() => Err("The rules let nobody in".into()),
+        AccessReason::Public | AccessReason::PublicNetwork => Ok("Open without a sign-in".into()),
+        AccessReason::NoRule | AccessReason::ApprovedUser => Ok("Open to everyone".into()),
+        AccessReason::Member => {
+            let is_named = |group: &&String| audience.groups.iter().any(|it| it.contains(group));
+            let own: Vec<&str> = groups.iter().filter(is_named).map(String::as_str).collect();
+            Ok(format!("As a member of {}", own.join(" and ")))
+        }
+        AccessReason::NotMember => Err(list_lacking(audience, groups)),
+        AccessReason::RuleNeedsSecondFactor => Err("Needs a second factor".into()),
+        AccessReason::Disabled => once("the account is enabled"),
+        AccessReason::NotApproved => once("the account is approved"),
+        AccessReason::SecondFactorMissing => once("they add a second factor"),
+        AccessReason::SignInRequired
+        | AccessReason::NoRuleForPath
+        | AccessReason::Ambiguous
+        | AccessReason::OutsideNetworks
+        | AccessReason::AddressUnknown
+        | AccessReason::CredentialRefused
+        | AccessReason::Machine
+        | AccessReason::MachineNotNamed
+        | AccessReason::ClientsOnly => Err("The rules let nobody in".into()),
     }
-    if audience.has_no_people() {
-        return (false, "The rules let nobody in".into());
-    }
-    if !audience.admits(&account.groups) {
-        let lacking = audience
-            .groups
-            .iter()
-            .filter(|list| !list.iter().any(|it| is_member(&it)));
-        let lacking: Vec<String> = lacking.map(|list| list.join(" or ")).collect();
-        return (false, format!("Needs {}", lacking.join(", and also ")));
-    }
-    let mut own: Vec<&str> = audience
-        .groups
-        .iter()
-        .flatten()
-        .filter(is_member)
-        .map(String::as_str)
-        .collect();
-    own.sort_unstable();
-    own.dedup();
-    if account.disabled {
-        (false, "Opens once the account is enabled".into())
-    } else if !account.approved {
-        (false, "Opens once the account is approved".into())
-    } else if account.lacks_factor {
-        (false, "Opens once they add a second factor".into())
-    } else if own.is_empty() {
-        (true, "Open to everyone".into())
-    } else {
-        (true, format!("As a member of {}", own.join(" and ")))
-    }
+}
+
+fn list_lacking(audience: &AudienceView, groups: &[String]) -> String {
+    let lacks = |named: &&Vec<String>| !named.iter().any(|it| groups.contains(it));
+    let lacking = audience.groups.iter().filter(lacks);
+    let lacking: Vec<String> = lacking.map(|named| named.join(" or ")).collect();
+    format!("Needs {}", lacking.join(", and also "))
 }

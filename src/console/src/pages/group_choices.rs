@@ -14,7 +14,7 @@ pub(super) struct GroupChoice {
     pub name: String,
     description: String,
     members: u64,
-    /// The titles of the services whose rules name it.
+    /// The titles of the services whose rules name it, with their conditions.
     opens: Vec<String>,
 }
 
@@ -31,8 +31,9 @@ impl GroupChoices {
         for service in &services {
             for group in service.audience.groups.iter().flatten() {
                 let titles = opens.entry(group).or_default();
-                if titles.last() != Some(&service.title) {
-                    titles.push(service.title.clone());
+                let title = format!("{}{}", service.title, service.conditions);
+                if titles.last() != Some(&title) {
+                    titles.push(title);
                 }
             }
         }

@@ -1,12 +1,16 @@
 //! Services: everything that people can open, each with those whom the access rules let in.
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
-use sojourn_base::config::{AccessRule, Site};
+use sojourn_base::config::{AccessRule, SettingValues, Site};
 use sojourn_base::error::Result;
 
-use super::Settings;
+use super::explain::{best_session, find_reason};
+use super::explain_conditions::Circumstances;
+use super::{AccessReason, Settings};
 use crate::access::impact::rule_on_app;
-use crate::access::{AccessRules, AccessTarget, Audience, AudienceView};
+use crate::access::{AccessDecision, AccessRules, AccessTarget, AudienceView, Ruling, Subject};
 
 /// An app, or the target of a rule that decides for no app.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -17,9 +21,22 @@ pub struct ServiceView {
     /// The targets of the rules that decide.
     pub doors: Vec<String>,
     pub audience: AudienceView,
+    /// The conditions of the audience in parentheses, to follow the title; empty if it has none.
+    pub conditions: String,
 }
 
 impl ServiceView {
+    fn new(app: Option<String>, title: String, targets: Vec<String>, ruling: &Ruling<'_>) -> Self {
+        let audience = ruling.audience().to_view();
+        Self {
+            app,
+            title,
+            doors: targets,
+            conditions: audience.options.conditions().suffix(),
+            audience,
+        }
+    }
+
     pub fn names_group(&self, group: &str) -> bool {
         self.audience.groups.iter().flatten().any(|it| it == group)
     }
@@ -32,49 +49,85 @@ impl Settings {
     /// `Unavailable` if the leader cannot be reached.
     pub async fn list_services(&self) -> Result<Vec<ServiceView>> {
         let values = self.load_shown_values().await?;
-        let all_rules = values.to_rules();
-        let rules = AccessRules::new(&all_rules);
-        let mut services = Vec::new();
-        let mut of_apps = std::collections::BTreeSet::new();
-        for app in values.to_apps() {
-            let Some(ruling) = rule_on_app(&rules, &app) else {
-                continue;
-            };
-            of_apps.extend(ruling.rules().map(|rule| &rule.target));
-            services.push(ServiceView {
-                title: if app.title.is_empty() {
-                    app.name.clone()
-                } else {
-                    app.title
-                },
-                app: Some(app.name),
-                doors: ruling.rules().map(|rule| rule.target.to_string()).collect(),
-                audience: ruling.audience().to_view(),
-            });
-        }
-        services.sort_by_cached_key(|service| service.title.to_lowercase());
-        for rule in &all_rules {
-            if !rule.policy.is_public() && !of_apps.contains(&rule.target) {
-                services.push(ServiceView {
-                    app: None,
-                    title: rule.target.to_string(),
-                    doors: vec![rule.target.to_string()],
-                    audience: find_audience(&rules, rule).to_view(),
-                });
+        let rules = AccessRules::new(&values.to_rules());
+        let services = list_with_rulings(&values, &rules).into_iter();
+        Ok(services.map(|(service, _)| service).collect())
+    }
+
+    /// The same, each with the decision about a user who has just signed in from an allowed network.
+    ///
+    /// # Errors
+    /// `NotFound` for an unknown user; `Unavailable` if the leader cannot be reached.
+    pub async fn check_services(&self, login: &str) -> Result<Vec<(ServiceView, AccessReason)>> {
+        let values = self.load_shown_values().await?;
+        let user = self.users.require_account(login).await?.user.clone();
+        let can_sign_in = !user.disabled && !self.lacks_factor(&user).await?;
+        let signed_in = can_sign_in.then_some(&*user);
+        let known = Circumstances {
+            from: None,
+            has_second_factor: Some(self.users.has_confirmed_device(&user.id).await?),
+        };
+        let session = best_session(signed_in, known, self.log.now());
+        let decide = |ruling: &Ruling<'_>| match ruling.decide(&Subject::assumed(signed_in)) {
+            AccessDecision::Pass if !session.meets(ruling.demand()) => {
+                AccessDecision::ProofRequired
             }
-        }
-        Ok(services)
+            decision => decision,
+        };
+        let rules = AccessRules::new(&values.to_rules());
+        let services = list_with_rulings(&values, &rules).into_iter();
+        let with_reason = services.map(|(service, ruling)| {
+            let reason = find_reason(decide(&ruling), &ruling, Some(&user), None);
+            (service, reason)
+        });
+        Ok(with_reason.collect())
     }
 }
 
-/// Who passes a request for the target of this rule. Other rules may restrict it further.
-fn find_audience(rules: &AccessRules, rule: &AccessRule) -> Audience {
-    let method = rule.target.methods.first().map_or("GET", String::as_str);
-    match &rule.target.site {
-        Site::Host(host) => {
-            let request = AccessTarget::probe(host, &rule.target.path, method);
-            rules.rule_on(&request).audience()
-        }
-        Site::Subdomains(_) | Site::App(_) => Audience::from(&rule.policy),
+fn list_with_rulings<'r>(
+    values: &SettingValues,
+    rules: &'r AccessRules,
+) -> Vec<(ServiceView, Ruling<'r>)> {
+    let mut services = Vec::new();
+    let mut of_apps = BTreeSet::new();
+    for app in values.to_apps() {
+        let Some(ruling) = rule_on_app(rules, &app) else {
+            continue;
+        };
+        of_apps.extend(ruling.rules().map(|rule| &rule.target));
+        let title = if app.title.is_empty() {
+            app.name.clone()
+        } else {
+            app.title
+        };
+        let targets = ruling.rules().map(|rule| rule.target.to_string()).collect();
+        services.push((
+            ServiceView::new(Some(app.name), title, targets, &ruling),
+            ruling,
+        ));
     }
+    services.sort_by_cached_key(|(service, _)| service.title.to_lowercase());
+    for rule in values.to_rules() {
+        if !rule.policy.is_public()
+            && !of_apps.contains(&rule.target)
+            && let Some(ruling) = rule_on_target(rules, &rule)
+        {
+            let target = rule.target.to_string();
+            services.push((
+                ServiceView::new(None, target.clone(), vec![target], &ruling),
+                ruling,
+            ));
+        }
+    }
+    services
+}
+
+/// The ruling for a request to the target of this rule. Other rules may restrict it further.
+fn rule_on_target<'r>(rules: &'r AccessRules, rule: &AccessRule) -> Option<Ruling<'r>> {
+    let method = rule.target.methods.first().map_or("GET", String::as_str);
+    let host = match &rule.target.site {
+        site @ (Site::Host(_) | Site::Subdomains(_)) => site.to_string(),
+        Site::App(_) => return None,
+    };
+    Some(rules.rule_on(&AccessTarget::probe(&host, &rule.target.path, method)))
 }
