@@ -60,7 +60,7 @@ With --callback, the app signs people in through OpenID Connect (OIDC). The comm
 the secret, or with --for the settings of a library. Browsers return only to the callbacks that you name, so write them exactly as the app does.
 
 With --machine, the app calls other services as itself (client credentials). It passes only where an access rule names \
-it: see --clients of `sojourn settings allow`.
+it: see --clients of `sojourn app set`.
 
 With --device, people sign in to a program without a browser by typing a code at /device (device flow).")]
     Add(AppAddArgs),
@@ -89,6 +89,8 @@ With --device, people sign in to a program without a browser by typing a code at
     #[command(after_help = "\
 Examples:
   sojourn app set wiki --title Wiki --logo wiki.svg --allow staff,guests
+  sojourn app set wiki --factor 2
+  sojourn app set photos --networks 10.0.0.0/8 --keys
   sojourn app set wiki --upstream http://10.0.0.5:8080
   sojourn app set shop --prefix sess: --prefix rl:
   sojourn app set wiki --callback https://wiki.example.org/callback
@@ -97,6 +99,9 @@ Examples:
 
 Each option replaces all previous values of that option. The command prints what it has replaced. Changing the \
 prefixes closes the app's Redis connections, so it has to reconnect. Keys with a former prefix stay until they expire.
+
+--factor, --networks, --keys and the other options of an access rule change the rule that decides about this app. \
+Rules for longer paths of the app get new conditions too, and keep them if you remove them here.
 
 If the app identifies users by preferred_username instead of sub, rename them there at the same time.")]
     Set(AppSetArgs),
@@ -300,7 +305,7 @@ impl AppAddArgs {
         let added: AppWithSecret = match secret {
             _ if changes_settings => {
                 let change = to_app_change(&profile, new, secret.as_ref())?;
-                let changed: ChangedApp = common.call_node(AppRequest::Change(change))?;
+                let changed: ChangedApp = common.call_node(AppRequest::from(change))?;
                 let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
                 let Some(app) = apps.into_iter().find(|app| app.name == changed.app.name) else {
                     return print_app_behind_proxy(&changed, json, out);

@@ -9,10 +9,11 @@ use sojourn_control::protocol::{AppChange, AppView, RuleView, SettingsView};
 use sojourn_control::{AppRequest, ControlError, SettingsRequest};
 
 use super::output;
+use super::rule_flags::RuleFlags;
 use super::setting_input::enter_text;
 use super::{CommonArgs, Failure};
 
-/// The names of all options here, for the rules of clap.
+/// The names of the options here besides those of a rule, for the rules of clap.
 pub(super) const OPTIONS: [&str; 7] = [
     "url",
     "upstream",
@@ -46,6 +47,8 @@ pub(super) struct AppProfileArgs {
     /// Allow every approved user
     #[arg(long, conflicts_with = "allow")]
     allow_everyone: bool,
+    #[command(flatten)]
+    rule: RuleFlags,
 }
 
 impl AppProfileArgs {
@@ -83,6 +86,7 @@ impl AppProfileArgs {
             name: name.to_owned(),
             values,
             groups: groups.or(self.allow_everyone.then(Vec::new)),
+            options: self.rule.to_edit(),
             ..AppChange::default()
         })
     }
@@ -107,7 +111,7 @@ pub(super) fn describe_entry(app: &AppView) -> String {
     match &app.groups {
         _ if !app.has_entry() => String::new(),
         None => "see its rules".to_owned(),
-        Some(groups) => describe_groups(groups),
+        Some(groups) => describe_groups(groups) + &app.options.suffix(),
     }
 }
 

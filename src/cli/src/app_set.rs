@@ -16,11 +16,12 @@ use sojourn_control::protocol::{
 use super::app_profile::{AppProfileArgs, OPTIONS, are_in_cluster, list_views};
 use super::change_output::{print_change, print_dns_hint, print_warnings, session_access_warning};
 use super::output::replace_control_chars;
+use super::rule_flags::RULE_FLAGS;
 use super::{CommonArgs, Failure};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(super) enum PreferredUsername {
-    /// The user name; for people without one, the email address
+    /// The username; for people without one, the email address
     Username,
     /// The email address
     Email,
@@ -35,7 +36,7 @@ pub(super) enum GroupsDelivery {
 }
 
 #[derive(Debug, Args)]
-#[command(group = ArgGroup::new("change").args(OPTIONS).required(true).multiple(true))]
+#[command(group = ArgGroup::new("change").args(OPTIONS).args(RULE_FLAGS).required(true).multiple(true))]
 pub(super) struct AppSetArgs {
     /// Name of the app
     #[arg(value_parser = NonEmptyStringValueParser::new())]
@@ -92,7 +93,7 @@ impl AppSetArgs {
             || view.is_some_and(|app| before.is_none() || moves && has_groups(&app));
         if prints_values || moves {
             let changed: ChangedApp =
-                common.call_node(AppRequest::Change(self.into_app_change()?))?;
+                common.call_node(AppRequest::from(self.into_app_change()?))?;
             if prints_values {
                 print_change(&changed.change, out)?;
                 print_dns_hint(&changed);

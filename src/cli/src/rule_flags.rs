@@ -1,15 +1,29 @@
-//! The flags of `sojourn settings allow` for a rule's conditions, keys, guest links, agents, machines and signed
-//! identity.
+//! The flags of `settings allow`, `app add` and `app set` for a rule's conditions, keys, guest links, agents,
+//! machines and signed identity.
 //!
 //! A member that no flag names keeps its value, so that a change of the groups never drops a condition.
 
 use clap::Args;
 use serde_json::{Map, Value as Json};
 use sojourn_base::config::Policy;
+use sojourn_control::protocol::OptionsEdit;
 
-#[derive(Debug, Args)]
+/// The ids of these flags in clap, which are also the keys of a rule.
+pub(super) const RULE_FLAGS: [&str; 9] = [
+    "factor",
+    "max_age",
+    "networks",
+    "public_networks",
+    "keys",
+    "passes",
+    "agents",
+    "clients",
+    "sign",
+];
+
+#[derive(Debug, Default, PartialEq, Eq, Args)]
 pub(super) struct RuleFlags {
-    /// 2: require a passkey or a TOTP code; 1: do not
+    /// 2: require MFA, with a passkey or a TOTP code; 1: do not
     #[arg(long, value_name = "1|2", value_parser = clap::value_parser!(u8).range(1..=2))]
     factor: Option<u8>,
     /// Require an authentication within this time, such as 15m; '' removes the condition
@@ -39,45 +53,37 @@ pub(super) struct RuleFlags {
 }
 
 impl RuleFlags {
+    pub(super) fn to_edit(&self) -> OptionsEdit {
+        OptionsEdit {
+            second_factor: self.factor.map(|factors| factors == 2),
+            max_age: self.max_age.clone(),
+            networks: self.networks.as_deref().map(to_list),
+            public_networks: self.public_networks.as_deref().map(to_list),
+            keys: self.keys,
+            passes: self.passes,
+            agents: self.agents,
+            clients: self.clients.as_deref().map(to_list),
+            sign: self.sign,
+        }
+    }
+
     /// The members of the rule's table. `present` is the table of the rule that it replaces, or null. A public
     /// rule keeps only `sign`, and one without people also `clients` and their `networks`.
     pub(super) fn to_members(&self, present: &Json, people: &Policy) -> Map<String, Json> {
-        let flags = [
-            ("factor", self.factor.map(Json::from)),
-            ("max_age", self.max_age.as_deref().map(to_text)),
-            ("networks", self.networks.as_deref().map(to_list)),
-            (
-                "public_networks",
-                self.public_networks.as_deref().map(to_list),
-            ),
-            ("keys", self.keys.map(Json::from)),
-            ("passes", self.passes.map(Json::from)),
-            ("agents", self.agents.map(Json::from)),
-            ("clients", self.clients.as_deref().map(to_list)),
-            ("sign", self.sign.map(Json::from)),
-        ];
         let is_kept = |key: &str| match key {
             "sign" => true,
             "clients" => !people.is_public(),
             "networks" if people.is_clients_only() => self.clients.as_deref() != Some(""),
-            _ => !people.is_public() && !people.is_clients_only(),
+            _ => RULE_FLAGS.contains(&key) && !people.is_public() && !people.is_clients_only(),
         };
-        let mut members = Map::new();
-        for (key, flag) in flags {
-            let kept = present.get(key).filter(|_| is_kept(key));
-            if let Some(value) = flag.or(kept.cloned()).filter(|it| !it.is_null()) {
-                members.insert(key.to_owned(), value);
-            }
-        }
+        let mut members = present.as_object().cloned().unwrap_or_default();
+        members.retain(|key, value| is_kept(key) && !value.is_null());
+        self.to_edit().write_to(&mut members);
         members
     }
 }
 
-fn to_text(text: &str) -> Json {
-    Some(text).filter(|it| !it.is_empty()).into()
-}
-
-fn to_list(text: &str) -> Json {
-    let items = || text.split(',').map(str::trim).collect::<Vec<_>>();
-    (!text.is_empty()).then(items).into()
+fn to_list(text: &str) -> Vec<String> {
+    let items = text.split(',').filter(|_| !text.is_empty());
+    items.map(|item| item.trim().to_owned()).collect()
 }

@@ -75,11 +75,11 @@ Examples:
   sojourn settings allow wiki.example.com --groups staff,guests
   sojourn settings allow wiki.example.com/health --public
   sojourn settings allow 'POST,PUT wiki.example.com/pages' --groups writers
-  sojourn settings allow kubectl --groups ops
+  sojourn settings allow kubectl --groups ops --factor 2
   sojourn settings allow wiki.example.com/admin --groups admins --factor 2 --max-age 15m
   sojourn settings allow photos.example.com --everyone --keys --public-networks 10.1.0.0/16
 
-With the name of an app, the rule sets who can access that app. The most specific rule wins. Once a host has a rule, \
+With the name of an app, it changes the rule that decides about that app. The most specific rule wins. Once a host has a rule, \
 requests to it that match no rule are denied. If the rule exists, what --factor to --sign have set stays \
 until you name that flag again, as in --factor 1 or --keys=false.")]
     Allow(AllowArgs),
@@ -147,7 +147,7 @@ this file becomes the cluster-wide one.")]
         #[arg(long)]
         json: bool,
     },
-    /// Confirm a change made in the admin pages that would otherwise be undone after ten minutes
+    /// Confirm a change made in the admin console that would otherwise be undone after ten minutes
     #[command(after_help = "Example:\n  sojourn settings confirm")]
     Confirm,
 }
@@ -219,7 +219,16 @@ impl SettingsCommand {
                 let keys = keys.iter().map(|key| Ok((key.parse()?, Value::UNSET)));
                 (keys.collect::<Result<_, Failure>>()?, options)
             }
-            Self::Allow(allow) => (allow.to_values(common)?, allow.options),
+            Self::Allow(allow) => {
+                let edit = SettingsEdit {
+                    is_dry_run: allow.options.dry_run,
+                    app_options: allow.flags.to_edit(),
+                    ..allow.to_values(common)?.into()
+                };
+                return allow
+                    .options
+                    .submit(common, SettingsRequest::Change(edit), out);
+            }
             Self::Check(check) => return check.run(common, out),
             Self::Apply {
                 conflicts: true,

@@ -310,7 +310,9 @@ impl StubCommandHandler {
         match request {
             AppRequest::Issuer => Response::Issuer("https://id.example.com".into()),
             AppRequest::ShowAll => Response::AppViews(Vec::new()),
-            AppRequest::Change(_) => unreachable!("tests/it/settings has it"),
+            AppRequest::Change(_) | AppRequest::ChangeWithOptions(_) => {
+                unreachable!("tests/it/settings has it")
+            }
             AppRequest::Add(new) => credentials::secret_of(credentials::added_app(new)),
             AppRequest::Rotate { name } if name == "wiki" => {
                 credentials::secret_of(credentials::rotating_app())

@@ -16,9 +16,9 @@ pub use sojourn_identity::keys::{GuestLinkRequest, KeyRequest};
 pub use sojourn_identity::ldap::{LdapAction, LdapReport};
 pub use sojourn_identity::passwords::{ExportedHash, HASH_SCHEMES};
 pub use sojourn_identity::settings::{
-    AccessCheck, AccessQuestion, AppChange, AppView, AskedCredential, ChangedApp, ChosenFile,
-    GroupChange, GroupView, RuleView, SettingView, SettingsChange, SettingsEdit, SettingsView,
-    ValueChange, membership_edit,
+    AccessChange, AccessCheck, AccessQuestion, AppChange, AppView, AskedCredential, ChangedApp,
+    ChosenFile, GroupChange, GroupView, OptionsEdit, RuleView, SettingView, SettingsChange,
+    SettingsEdit, SettingsView, ValueChange, membership_edit,
 };
 pub use sojourn_identity::{
     AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, CertificateHealth,

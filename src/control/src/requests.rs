@@ -278,6 +278,19 @@ pub enum AppRequest {
     /// The URL that identifies Sojourn in OpenID Connect. Response: `Issuer`.
     #[serde(rename = "app_issuer")]
     Issuer,
+    /// `Change` with `options`. An older node would ignore them, and so it refuses this request.
+    #[serde(rename = "app_change_with_options")]
+    ChangeWithOptions(AppChange),
+}
+
+impl From<AppChange> for AppRequest {
+    fn from(change: AppChange) -> Self {
+        if change.options.is_empty() {
+            Self::Change(change)
+        } else {
+            Self::ChangeWithOptions(change)
+        }
+    }
 }
 
 /// Requests about personal access tokens, keys and guest links.

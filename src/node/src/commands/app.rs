@@ -38,7 +38,7 @@ pub async fn execute(
             .show_apps()
             .await
             .map(ControlResponse::AppViews),
-        AppRequest::Change(change) => {
+        AppRequest::Change(change) | AppRequest::ChangeWithOptions(change) => {
             let mut changed = identity
                 .settings
                 .change_app(Actor::Operator, change)

@@ -203,10 +203,10 @@ impl AuditEntry {
             }
             AppRequest::RotateEnd { name, undo: true } => Self::named("app rotate --undo", name),
             AppRequest::RotateEnd { name, undo: false } => Self::named("app rotate --finish", name),
-            AppRequest::Change(change) if change.is_new == Some(true) => {
-                Self::named("app add", &change.name)
+            AppRequest::Change(change) | AppRequest::ChangeWithOptions(change) => {
+                let is_new = change.is_new == Some(true);
+                Self::named(if is_new { "app add" } else { "app set" }, &change.name)
             }
-            AppRequest::Change(change) => Self::named("app set", &change.name),
             AppRequest::List
             | AppRequest::ShowAll
             | AppRequest::Issuer
