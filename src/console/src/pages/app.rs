@@ -10,6 +10,7 @@ use sojourn_web::layout::FormError;
 use sojourn_web::server::form::Form;
 use sojourn_web::{HttpResponse, Page, WebContext, WebSettings};
 
+use super::app_entry::{AppEntry, ENTRY_FIELDS, read_entry};
 use super::app_try::{self, app_href};
 use super::connection_help::ConnectionHelp;
 use super::consent::Asking;
@@ -18,7 +19,6 @@ use super::settings_frame::{
     RuleRow, SettingsFrame, actor, read_revision, redirect_after, refuse, with_query,
 };
 use super::value_fields::ValueFields;
-use super::who_may_open::{Chosen, GroupChoice, Who};
 use crate::admin::Admin;
 
 pub(super) const APPS_PATH: &str = "/admin/apps";
@@ -130,7 +130,7 @@ pub async fn try_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResp
 }
 
 /// `POST /admin/app/{action}`. Fields: `name`; for `profile` and `connection` members of its table, for
-/// `access` those of [`Chosen`]. `rotate`, `finish-rotation` and `remove` need no others.
+/// `access` those of [`read_entry`]. `rotate`, `finish-rotation` and `remove` need no others.
 pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let form = admin.request.parse_form()?;
     let action = admin.request.param("action");
@@ -156,9 +156,9 @@ pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
     let mut page = AppPage::load(context, admin, name, tab, None).await?;
     page.fields.refill(&form)?;
     let mut fields = page.fields.names();
-    if page.choice.is_some() {
-        page.choice = Some(GroupChoice::load(context, admin, Chosen::read(&form)?).await?);
-        fields.push("groups");
+    if page.entry.is_some() {
+        page.entry = Some(AppEntry::load(context, admin, &app, Some(&form)).await?);
+        fields.extend(ENTRY_FIELDS);
     }
     let load = async |form_error| Ok(AppPage { form_error, ..page });
     refuse(admin, error, &fields, load).await
@@ -183,7 +183,7 @@ async fn change(
         "rotate" => return rotate(SecretRotation::Begin).await,
         "finish-rotation" => return rotate(SecretRotation::Finish).await,
         "profile" | "connection" => change.values = list_fields(app, |_| true).read(form)?,
-        "access" => change.groups = Some(Chosen::read(form)?.to_groups()?),
+        "access" => read_entry(app, form, &mut change)?,
         _ => return Err(Error::NotFound("action")),
     }
     settings.change_app(actor, change).await
@@ -230,6 +230,8 @@ pub(super) struct AppSummary {
     has_entry: bool,
     /// As in [`AppView`].
     pub groups: Option<Vec<String>>,
+    /// Its conditions and other options in parentheses; may be empty.
+    options: String,
 }
 
 impl AppSummary {
@@ -251,6 +253,7 @@ impl AppSummary {
             upstream: app.text(Member::AppUpstream).to_owned(),
             has_entry: app.has_entry(),
             groups: app.groups.clone(),
+            options: app.options.suffix(),
         }
     }
 
@@ -271,8 +274,8 @@ pub(super) struct AppPage {
     /// Only on the first tab.
     help: Option<ConnectionHelp>,
     /// Only on the first tab, and if access rules apply.
-    choice: Option<GroupChoice>,
-    /// The rules for its hosts, other than those that the choice stands for.
+    entry: Option<AppEntry>,
+    /// The rules for its hosts, other than those that `entry` stands for.
     other_rules: Vec<RuleRow>,
     /// The rules that name it in `clients`.
     machine_rules: Vec<RuleRow>,
@@ -294,14 +297,13 @@ impl AppPage {
         let frame = SettingsFrame::load(context, admin)?;
         let app = context.identity.settings.show_app(name).await?;
         let summary = AppSummary::new(&app, &context.settings);
-        let (mut help, mut choice) = (None, None);
+        let mut help = None;
+        let mut entry = None;
         if tab == AppTab::Connect {
             help = Some(ConnectionHelp::load(context, admin, &app, new_secret).await?);
         }
         if tab == AppTab::Connect && app.has_entry() {
-            let undecided = || Chosen::without_groups(Who::Undecided);
-            let chosen = app.groups.clone().map_or_else(undecided, Chosen::of);
-            choice = Some(GroupChoice::load(context, admin, chosen).await?);
+            entry = Some(AppEntry::load(context, admin, &app, None).await?);
         }
         let rules = app.rules.iter();
         let config = context.identity.config.snapshot();
@@ -315,7 +317,7 @@ impl AppPage {
             frame,
             tab,
             help,
-            choice,
+            entry,
             other_rules: other_rules.cloned().map(RuleRow::of).collect(),
             machine_rules: machine_rules.map(RuleView::of).map(RuleRow::of).collect(),
             fields: list_fields(&app, |member| tab.has(member)),

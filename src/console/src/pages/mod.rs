@@ -21,6 +21,7 @@ pub(crate) mod action_names;
 pub(crate) mod actions;
 mod activity;
 mod app;
+mod app_entry;
 mod app_try;
 mod approve;
 mod apps;

@@ -1,11 +1,11 @@
-//! Options form: the part of a rule's form with its conditions, keys, guest links, agents, machines and signed
+//! Options form: the fields of a rule or an app for conditions, keys, guest links, agents, machines and a signed
 //! identity.
 
 use serde::Serialize;
 use serde_json::{Map, Value as Json};
-use sojourn_base::config::{Policy, RuleOptions};
+use sojourn_base::config::Policy;
 use sojourn_base::error::Result;
-use sojourn_identity::settings::{OptionsView, invalid_setting};
+use sojourn_identity::settings::{OptionsEdit, OptionsView};
 use sojourn_web::server::form::Form;
 
 /// The fields as they were entered. They have the names of a rule's members.
@@ -24,7 +24,13 @@ pub(super) struct OptionsForm {
 
 impl OptionsForm {
     pub fn of(policy: &Policy) -> Self {
-        let view = OptionsView::from(&policy.options());
+        Self {
+            sign: policy.signs,
+            ..Self::of_view(OptionsView::from(&policy.options()))
+        }
+    }
+
+    pub fn of_view(view: OptionsView) -> Self {
         Self {
             factor: view.second_factor,
             max_age: view.max_age.unwrap_or_default(),
@@ -34,7 +40,7 @@ impl OptionsForm {
             passes: view.passes,
             agents: view.agents,
             clients: view.clients.join(", "),
-            sign: policy.signs,
+            sign: false,
         }
     }
 
@@ -53,30 +59,32 @@ impl OptionsForm {
         })
     }
 
-    /// The members of the rule's table. Each is checked alone, so that an error appears at its field.
+    /// The members of the rule's table.
     pub fn to_members(&self) -> Result<Map<String, Json>> {
-        let list = |text: &str| {
-            let items = text.split([',', ' ']).filter(|it| !it.is_empty());
-            (!text.is_empty()).then(|| items.collect::<Json>())
-        };
-        let max_age = Some(self.max_age.as_str()).filter(|it| !it.is_empty());
-        let fields = [
-            ("factor", self.factor.then(|| 2.into())),
-            ("max_age", max_age.map(Json::from)),
-            ("networks", list(&self.networks)),
-            ("public_networks", list(&self.public_networks)),
-            ("keys", Some(self.keys.into())),
-            ("passes", Some(self.passes.into())),
-            ("agents", Some(self.agents.into())),
-            ("clients", list(&self.clients)),
-            ("sign", Some(self.sign.into())),
-        ];
+        let edit = self.changes_from(&Self::default());
+        edit.check()?;
         let mut members = Map::new();
-        for (name, value) in fields {
-            let member = Map::from_iter(value.map(|value| (name.to_owned(), value)));
-            RuleOptions::read(&member).map_err(|problem| invalid_setting(name, problem))?;
-            members.extend(member);
-        }
+        edit.write_to(&mut members);
         Ok(members)
+    }
+
+    /// The fields that differ from those that the form has `shown`.
+    pub fn changes_from(&self, shown: &Self) -> OptionsEdit {
+        let flag = |entered: bool, shown: bool| (entered != shown).then_some(entered);
+        let list = |entered: &str, shown: &str| {
+            let items = entered.split([',', ' ']).filter(|it| !it.is_empty());
+            (entered != shown).then(|| items.map(str::to_owned).collect())
+        };
+        OptionsEdit {
+            second_factor: flag(self.factor, shown.factor),
+            max_age: Some(self.max_age.clone()).filter(|it| *it != shown.max_age),
+            networks: list(&self.networks, &shown.networks),
+            public_networks: list(&self.public_networks, &shown.public_networks),
+            keys: flag(self.keys, shown.keys),
+            passes: flag(self.passes, shown.passes),
+            agents: flag(self.agents, shown.agents),
+            clients: list(&self.clients, &shown.clients),
+            sign: flag(self.sign, shown.sign),
+        }
     }
 }

@@ -66,6 +66,7 @@ impl Chosen {
         let names_none = groups.is_empty() && split_groups(&typed).next().is_none();
         Ok(match form.text("who")? {
             "everyone" => Self::without_groups(Who::Everyone),
+            "undecided" => Self::without_groups(Who::Undecided),
             "public" => Self::without_groups(Who::Public),
             "machines" => Self::without_groups(Who::Machines),
             "" if names_none && form.is_checked("public") => Self::without_groups(Who::Public),
@@ -86,7 +87,7 @@ impl Chosen {
         let chosen = self.groups.iter().map(String::as_str);
         let groups = check_names("groups", chosen.chain(split_groups(&self.typed)))?;
         // an empty list would mean everyone
-        if matches!(self.who, Who::Only | Who::Machines) && groups.is_empty() {
+        if matches!(self.who, Who::Only | Who::Machines | Who::Undecided) && groups.is_empty() {
             return Err(Error::Invalid {
                 field: "groups",
                 message: "Choose at least one group.".into(),
