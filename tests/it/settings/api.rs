@@ -270,3 +270,21 @@ async fn groups_and_apps_have_routes() {
         404
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn program_requires_mfa_for_an_app() {
+    let (node, program) = Program::start().await;
+    let mut body = json!({"settings": {"url": "https://wiki.example.com"}, "groups": ["staff"]});
+    body["options"] = json!({"second_factor": true, "keys": true});
+    let (status, changed) = program.call(Method::PATCH, "apps/wiki", body).await;
+    assert_eq!(status, 200, "{changed}");
+    assert_eq!(changed["app"]["options"]["second_factor"], true);
+    let rule = json!({"groups": ["staff"], "factor": 2, "keys": true});
+    assert_eq!(value(&node, "access.wiki.example.com").await, rule);
+    for wrong in [json!({"factor": 1}), json!({"networks": ["office"]})] {
+        let body = json!({"options": wrong});
+        let (status, answer) = program.call(Method::PATCH, "apps/wiki", body).await;
+        assert!(matches!(status, 400 | 422), "{answer}");
+    }
+    assert_eq!(value(&node, "access.wiki.example.com").await, rule);
+}

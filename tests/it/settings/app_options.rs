@@ -1,0 +1,459 @@
+//! App options: MFA, networks and keys for one app change the rule that decides, and leave its neighbours alone.
+
+use super::*;
+
+const STAFF: &str = "staff@example.com";
+const MEMBER: &str = "member";
+const NEEDS_FACTOR: &str = "rule_needs_second_factor";
+
+async fn node_with(commands: &[&str]) -> TestNode {
+    let node = TestNode::with(&[PROXY]).await;
+    node.add_account(STAFF).await;
+    run(&node, "user groups staff@example.com staff").await;
+    for command in commands {
+        run(&node, command).await;
+    }
+    node
+}
+
+async fn rules(node: &TestNode) -> String {
+    run(node, "settings show access").await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn factor_reaches_only_the_named_app() {
+    let node = node_with(&[
+        "settings allow *.example.com --groups staff",
+        "app add wiki --url https://wiki.example.com",
+        "app add grafana --callback https://grafana.example.com/callback",
+        "app add home --url https://tools.example.com",
+        "app add files --url https://tools.example.com/files",
+        "app add git --callback https://tools.example.com/git/callback",
+        "app add deploy --native --device --allow staff",
+    ])
+    .await;
+    let apps = ["wiki", "grafana", "home", "files", "git", "deploy"];
+    let first = rules(&node).await;
+    for app in apps {
+        let expected = apps.map(|it| if it == app { NEEDS_FACTOR } else { MEMBER });
+        run(&node, &format!("app set {app} --factor 2")).await;
+        assert_eq!(reasons(&node, STAFF, apps).await, expected, "{app}");
+        assert_has(
+            &run(&node, "app list").await,
+            &["staff (with a second factor)"],
+        );
+        run(&node, "settings undo").await;
+        assert_eq!(rules(&node).await, first, "{app}");
+    }
+    for app in apps {
+        run(&node, &format!("app set {app} --factor 2")).await;
+        run(&node, &format!("app set {app} --factor 1")).await;
+        assert_eq!(reasons(&node, STAFF, apps).await, [MEMBER; 6], "{app}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn name_of_app_takes_conditions_in_settings_allow() {
+    let node = node_with(&[
+        "app add files --url https://tools.example.com/files",
+        "app add git --callback https://tools.example.com/git/callback --allow staff",
+    ])
+    .await;
+    let apps = ["git", "files"];
+    run(
+        &node,
+        "settings allow git --groups staff --factor 2 --dry-run",
+    )
+    .await;
+    assert_eq!(reasons(&node, STAFF, apps).await, [MEMBER, "no_rule"]);
+    run(&node, "settings allow git --groups staff --factor 2").await;
+    assert_eq!(reasons(&node, STAFF, apps).await, [NEEDS_FACTOR, "no_rule"]);
+    run(&node, "settings allow git --groups staff,ops").await;
+    assert_eq!(reasons(&node, STAFF, apps).await, [NEEDS_FACTOR, "no_rule"]);
+    run(&node, "settings allow git --groups staff --factor 1").await;
+    assert_eq!(reasons(&node, STAFF, apps).await, [MEMBER, "no_rule"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn groups_change_the_rule_for_the_path() {
+    let node = node_with(&[
+        "app add files --url https://tools.example.com/files",
+        "app add notes --url https://tools.example.com/notes",
+        "app set files --factor 2",
+    ])
+    .await;
+    for (command, groups) in [
+        ("app set files --allow ops", json!(["ops"])),
+        ("group allow hr files", json!(["hr", "ops"])),
+        ("settings allow files --groups dev", json!(["dev"])),
+    ] {
+        run(&node, command).await;
+        let rule = value(&node, "access.tools.example.com/files").await;
+        assert_eq!(rule, json!({"groups": groups, "factor": 2}), "{command}");
+        assert_eq!(reasons(&node, STAFF, ["notes"]).await, ["approved_user"]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn longer_paths_get_conditions_and_keep_them() {
+    let node = node_with(&[
+        "app add billing --machine",
+        "settings allow *.example.com --groups staff --clients billing",
+        "settings allow *.example.com/health --public",
+        "settings allow *.example.com/admin --groups ops",
+        "app add wiki --url https://wiki.example.com",
+        "app set wiki --factor 2 --networks 10.0.0.0/8 --keys",
+        "app set wiki --networks 192.168.0.0/16",
+        "app set wiki --factor 1",
+    ])
+    .await;
+    let networks = json!(["192.168.0.0/16"]);
+    for (path, rule) in [
+        (
+            "",
+            json!({"groups": ["staff"], "networks": networks, "keys": true, "clients": ["billing"]}),
+        ),
+        (
+            "/admin",
+            json!({"groups": ["ops"], "networks": networks, "factor": 2}),
+        ),
+        ("/health", json!({"public": true})),
+    ] {
+        assert_eq!(value(&node, &format!("access.{WIKI}{path}")).await, rule);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_app_never_exists_without_its_conditions() {
+    let node = node_with(&[
+        "app add git --callback https://git.example.com/callback --allow staff --factor 2",
+        "app add cli --native --callback http://localhost/callback --factor 2",
+        "app set git --callback https://code.example.com/callback --max-age 1h",
+    ])
+    .await;
+    assert_eq!(
+        reasons(&node, STAFF, ["git", "cli"]).await,
+        [NEEDS_FACTOR; 2]
+    );
+    let git = json_of(&node, &["app", "show", "git"]).await;
+    assert_eq!(git["options"]["max_age"], "1h");
+    assert_eq!(value(&node, "access.localhost").await, json!(null));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn proxied_client_gets_conditions_in_both_rules() {
+    let node = node_with(&[
+        "app add git --callback https://git.example.com/callback --url https://git.example.com \
+         --upstream http://127.0.0.1:9 --allow staff",
+        "settings allow app:git --groups staff",
+        "app set git --factor 2",
+    ])
+    .await;
+    let places = ["git", "git.example.com/settings"];
+    assert_eq!(reasons(&node, STAFF, places).await, [NEEDS_FACTOR; 2]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn option_without_effect_is_refused_and_changes_nothing() {
+    let node = node_with(&[
+        "app add one --url http://localhost:8081",
+        "app add two --url http://localhost:8082",
+        "app add shop --prefix shop:",
+        "app add deploy --native --device",
+        "app add blog --url https://blog.example.com",
+        "settings allow blog.example.com --public",
+        "app add wiki --url https://wiki.example.com --allow staff",
+        "settings allow wiki.example.com/admin --groups ops --networks 192.168.0.0/16",
+        "app add git --url https://wiki.example.com:3000 --callback https://wiki.example.com:3000/callback",
+    ])
+    .await;
+    let first = run(&node, "settings show").await;
+    for (arguments, expected) in [
+        ("set one --factor 2", "who may enter the app two"),
+        (
+            "set wiki --networks 10.0.0.0/8",
+            "wiki.example.com/admin would stay open",
+        ),
+        (
+            "set wiki --public-networks 10.0.0.0/8",
+            "who may enter the app git",
+        ),
+        ("set wiki --sign", "who may enter the app git"),
+        ("set shop --factor 2", "Enter its URL first"),
+        ("set deploy --factor 2 --keys", "apply to forward auth"),
+        ("set deploy --sign", "apply to forward auth"),
+        ("set blog --factor 2", "open to everyone, without a sign-in"),
+        (
+            "set blog --allow staff --networks office",
+            "is not a network",
+        ),
+        (
+            "set blog --allow staff --networks ::ffff:10.0.0.0/104",
+            "write 10.0.0.0/8",
+        ),
+        ("set blog --allow staff --clients nobody", "no such machine"),
+        (
+            "add three --url http://localhost:8083 --factor 2",
+            "who may enter the app one",
+        ),
+    ] {
+        let command = format!("app {arguments}");
+        let message = node.refused(&command.split(' ').collect::<Vec<_>>()).await;
+        assert!(message.contains(expected), "{arguments}: {message}");
+        assert_eq!(run(&node, "settings show").await, first, "{arguments}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn page_of_app_requires_mfa_in_one_save() {
+    let node = node_with(&["app add wiki --url https://wiki.example.com --allow staff"]).await;
+    let mut admin = admin(&node).await;
+    let path = "/admin/app/access";
+    let shown = [
+        ("name", "wiki"),
+        ("options", "yes"),
+        ("who", "only"),
+        ("group[]", "staff"),
+    ];
+    let ticked = [&shown[..], &[("factor", "yes")]].concat();
+    assert_eq!(
+        admin.form(path, &ticked).await.status(),
+        StatusCode::SEE_OTHER
+    );
+    assert_eq!(reasons(&node, STAFF, ["wiki"]).await, [NEEDS_FACTOR]);
+    let page = admin.page("/admin/app?name=wiki").await.1;
+    assert_has(
+        &page,
+        &[r#"name="factor" type="checkbox" value="yes" checked"#],
+    );
+    for path in ["/admin/apps", "/admin/groups", "/admin/group?name=staff"] {
+        assert_has(&read(&mut admin, path).await, &["(with a second factor)"]);
+    }
+    let id = node.account(STAFF).await["id"].clone();
+    let person = format!("/admin/users?id={}", id.as_str().expect("find the id"));
+    assert_has(
+        &read(&mut admin, &person).await,
+        &["No access", "Needs a second factor"],
+    );
+
+    let wrong = [&ticked[..], &[("networks", "office"), ("keys", "yes")]].concat();
+    let page = refused(&mut admin, path, &wrong).await;
+    assert_has(&page, &["access-networks-error", r#"value="office""#]);
+    // a form without the boxes keeps the conditions
+    save(
+        &mut admin,
+        path,
+        &[("name", "wiki"), ("groups", "staff, ops")],
+    )
+    .await;
+    let rule = json!({"groups": ["ops", "staff"], "factor": 2});
+    assert_eq!(value(&node, "access.wiki.example.com").await, rule);
+
+    let question = admin
+        .form(path, &shown)
+        .await
+        .text()
+        .await
+        .expect("read the page");
+    assert!(find_consent(&question).is_some(), "{question}");
+    assert_eq!(value(&node, "access.wiki.example.com").await, rule);
+    save(&mut admin, path, &shown).await;
+    assert_has(&read(&mut admin, &person).await, &["As a member of staff"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn stale_page_takes_no_condition_away() {
+    let node = node_with(&["app add wiki --url https://wiki.example.com"]).await;
+    let mut admin = admin(&node).await;
+    let revision = json_of(&node, &["settings", "show"]).await["revision"].to_string();
+    run(&node, "app set wiki --factor 2").await;
+    let fields = [
+        ("name", "wiki"),
+        ("options", "yes"),
+        ("who", "everyone"),
+        ("revision", &revision),
+    ];
+    refused(&mut admin, "/admin/app/access", &fields).await;
+    assert_eq!(reasons(&node, STAFF, ["wiki"]).await, [NEEDS_FACTOR]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn callbacks_with_different_groups_keep_them() {
+    let node = node_with(&[
+        "settings allow git.example.com --groups ops",
+        "app add git --callback https://git.example.com/callback --callback https://test.example.com/callback",
+    ])
+    .await;
+    let mut admin = admin(&node).await;
+    let page = read(&mut admin, "/admin/app?name=git").await;
+    assert_has(&page, &["As the rules below say"]);
+    let fields = [
+        ("name", "git"),
+        ("options", "yes"),
+        ("who", "undecided"),
+        ("factor", "yes"),
+    ];
+    save(&mut admin, "/admin/app/access", &fields).await;
+    let rule = json!({"groups": ["ops"], "factor": 2});
+    assert_eq!(value(&node, "access.git.example.com").await, rule);
+    assert_eq!(
+        value(&node, "access.test.example.com").await,
+        json!({"factor": 2})
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn client_with_url_gets_conditions_at_that_host() {
+    let node = node_with(&[
+        "app add api --url https://api.example.com --device --allow staff --factor 2",
+        "settings allow tools.example.com --groups staff,ops",
+        "app add git --callback https://tools.example.com/callback --allow staff --factor 2",
+    ])
+    .await;
+    let places = [
+        "api",
+        "api.example.com/orders",
+        "git",
+        "tools.example.com/other",
+    ];
+    let expected = [NEEDS_FACTOR, NEEDS_FACTOR, NEEDS_FACTOR, MEMBER];
+    assert_eq!(reasons(&node, STAFF, places).await, expected);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn groups_leave_rules_of_other_paths_alone() {
+    let node = node_with(&[
+        "settings allow a.example.com --groups admins",
+        "settings allow a.example.com/home --groups staff",
+        "app add home --url https://a.example.com/home",
+        "group allow guests home",
+        "settings allow b.example.com --groups staff",
+        "settings allow b.example.com/internal --groups admins",
+        "app add wiki --url https://b.example.com/internal/wiki",
+        "app set wiki --allow staff",
+    ])
+    .await;
+    for (rule, groups) in [
+        ("a.example.com", json!(["admins", "guests"])),
+        ("a.example.com/home", json!(["guests", "staff"])),
+        ("b.example.com/internal", json!(["admins"])),
+    ] {
+        assert_eq!(
+            value(&node, &format!("access.{rule}")).await["groups"],
+            groups
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn copies_that_stay_open_are_named() {
+    let node = node_with(&[
+        "settings allow *.example.com --everyone",
+        "settings allow *.example.com/metrics --public",
+        "app add wiki --url https://wiki.example.com --factor 2",
+    ])
+    .await;
+    let warning = warnings_of(&node, "app set wiki --allow staff").await;
+    assert_has(
+        &warning,
+        &["other users can still open wiki.example.com/metrics"],
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn app_leaves_shared_host_with_its_conditions() {
+    let node = node_with(&[
+        "app add gitlab --url https://tools.example.com",
+        "app add wiki --url https://tools.example.com/wiki",
+    ])
+    .await;
+    let warning = warnings_of(&node, "app set wiki --factor 2").await;
+    assert_has(&warning, &["refuses paths with %2F"]);
+    run(
+        &node,
+        "app set wiki --url https://wiki.example.com --allow staff",
+    )
+    .await;
+    let expected = [NEEDS_FACTOR, "approved_user"];
+    assert_eq!(reasons(&node, STAFF, ["wiki", "gitlab"]).await, expected);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn groups_in_file_still_reach_app_with_conditions() {
+    let file = |group: &str| {
+        let table = |name| {
+            format!(
+                "[apps.{name}]\nurl = 'https://tools.example.com/{name}'\ngroups = ['{group}']\n"
+            )
+        };
+        table("files") + &table("notes")
+    };
+    let mut node = TestNode::with_file(&file("staff"), &[PROXY]).await;
+    run(&node, "app set files --factor 2").await;
+    restart_with(&mut node, &file("ops")).await;
+    let rule = value(&node, "access.tools.example.com/files").await;
+    assert_eq!(rule, json!({"groups": ["ops"], "factor": 2}));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn groups_in_file_leave_its_own_path_rule_alone() {
+    let file = |group: &str| {
+        format!(
+            "[apps.admin]\nurl = 'https://{WIKI}/admin'\ngroups = ['{group}']\n\
+             [[access]]\nhost = '{WIKI}'\npath = '/admin'\ngroups = ['admins']\n"
+        )
+    };
+    let mut node = TestNode::with_file(&file("admins"), &[PROXY]).await;
+    restart_with(&mut node, &file("staff")).await;
+    assert_eq!(
+        value(&node, "access.wiki.example.com").await["groups"],
+        json!(["staff"])
+    );
+    let rule = value(&node, "access.wiki.example.com/admin").await;
+    assert_eq!(rule["groups"], json!(["admins"]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn changes_name_the_copies_that_they_miss() {
+    let node = node_with(&[
+        "settings allow tools.example.com --groups staff,ops",
+        "app add files --url https://tools.example.com/files",
+        "app add notes --url https://tools.example.com/notes",
+    ])
+    .await;
+    node.done(&[
+        "settings",
+        "allow",
+        "POST tools.example.com",
+        "--groups",
+        "staff",
+    ])
+    .await;
+    run(&node, "app set files --factor 2").await;
+    let warning = warnings_of(&node, "group disallow staff tools.example.com").await;
+    assert_has(&warning, &["does not change who may open files:"]);
+    let warning = warnings_of(&node, "app set files --allow admins").await;
+    assert_has(&warning, &["can still open POST tools.example.com/files\n"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn app_shows_mfa_only_if_every_method_has_it() {
+    let node = node_with(&["app add wiki --url https://wiki.example.com --allow staff"]).await;
+    node.done(&[
+        "settings",
+        "allow",
+        "GET wiki.example.com",
+        "--groups",
+        "staff",
+        "--factor",
+        "2",
+    ])
+    .await;
+    node.done(&["settings", "allow", "OPTIONS wiki.example.com", "--public"])
+        .await;
+    let shown =
+        async || json_of(&node, &["app", "show", "wiki"]).await["options"]["second_factor"].clone();
+    assert_eq!(shown().await, json!(null));
+    run(&node, "app set wiki --factor 2").await;
+    assert_eq!(shown().await, true);
+}
