@@ -4,8 +4,11 @@ use std::io::{self, Write};
 
 use serde_json::Value as Json;
 use sojourn_base::config::Member;
-use sojourn_control::protocol::{AppDetails, ChangedApp, SettingsChange, ValueChange};
+use sojourn_control::protocol::{
+    AccessChange, AppDetails, ChangedApp, SettingsChange, ValueChange,
+};
 
+use super::hints::quote;
 use super::output::replace_control_chars;
 
 /// Changes of access that are printed one by one.
@@ -41,16 +44,7 @@ pub(super) fn print_warnings(change: &SettingsChange) {
             rest.len()
         );
     }
-    if let Some(closed) = shown
-        .iter()
-        .find(|it| it.after.is_nobody() && it.app().or(it.device_app()).is_none())
-    {
-        eprintln!(
-            "  hint: once a rule names a host, requests that match no rule are denied there; `sojourn settings allow '{}' \
-             --everyone` lets every approved user pass",
-            replace_control_chars(&closed.target)
-        );
-    }
+    print_closed_hint(shown);
     for warning in &change.warnings {
         eprintln!("warning: {warning}");
     }
@@ -60,6 +54,24 @@ pub(super) fn print_warnings(change: &SettingsChange) {
             "warning: nobody is in \"{groups}\" yet\n  hint: check the spelling, or add people with `sojourn group join`"
         );
     }
+}
+
+/// Explains a place that has closed. The suggested command never opens it further than it was.
+fn print_closed_hint(changes: &[AccessChange]) {
+    let is_closed =
+        |it: &&AccessChange| it.after.is_nobody() && it.app().or(it.device_app()).is_none();
+    let Some(closed) = changes.iter().find(is_closed) else {
+        return;
+    };
+    let mut hint =
+        "once a rule names a host, requests that match no rule are denied there".to_owned();
+    if closed.before.groups.is_empty() && closed.before.options.conditions().is_empty() {
+        let target = quote(&replace_control_chars(&closed.target));
+        hint += &format!(
+            "; `sojourn settings allow {target} --everyone` lets every approved user pass again"
+        );
+    }
+    eprintln!("  hint: {hint}");
 }
 
 pub(super) fn print_values(change: &SettingsChange, out: &mut dyn Write) -> io::Result<()> {

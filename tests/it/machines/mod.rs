@@ -27,7 +27,7 @@ impl Machine {
     }
 
     /// Asks a node for a token. `fields` are those besides the grant type.
-    async fn ask(&self, node: &TestNode, fields: &[(&str, &str)]) -> (StatusCode, Value) {
+    pub async fn ask(&self, node: &TestNode, fields: &[(&str, &str)]) -> (StatusCode, Value) {
         let fields = [&[("grant_type", "client_credentials")], fields].concat();
         let response = self.0.at_url(&node.url).send("/oauth/token", &fields).await;
         (response.status(), body(response).await)

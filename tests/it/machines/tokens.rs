@@ -152,7 +152,7 @@ async fn refused_request_says_what_to_do() {
         ),
         (
             &[("resource", "https://unnamed.example.com")],
-            "settings allow unnamed.example.com --clients billing",
+            "can add billing to the machines of that rule",
         ),
         (
             &[("resource", "https://vault.example.org")],

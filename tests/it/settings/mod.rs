@@ -4,14 +4,17 @@
 //! that running nodes follow, and `things` has groups and apps. `accidents` has changes that could open
 //! a service by accident, `reports` what operators and admins are told about access, and `versioned` a file
 //! that is kept in version control. `console` and `connecting` check what the admin pages answer.
-//! `upstreams` sets up apps behind the built-in proxy.
+//! `upstreams` sets up apps behind the built-in proxy. `app_options` requires MFA and the like for one app, and
+//! `hints` follows the advice that commands print.
 
 mod accidents;
 mod api;
+mod app_options;
 mod conditions;
 mod connecting;
 mod console;
 mod files;
+mod hints;
 mod live;
 mod pages;
 mod reports;
@@ -101,6 +104,16 @@ async fn all_admit(cluster: &TestCluster, admitted: &TestBrowser, refused: &Test
 async fn json_of(node: &TestNode, args: &[&str]) -> Value {
     let output = node.run_with(&[args, &["--json"]].concat(), "").await;
     serde_json::from_str(&output.out).unwrap_or_else(|e| panic!("{args:?}: {e}: {}", output.err))
+}
+
+/// The `reason` that `settings check` gives for this user at each URL or app.
+async fn reasons<const N: usize>(node: &TestNode, user: &str, places: [&str; N]) -> [String; N] {
+    let mut reasons = places.map(str::to_owned);
+    for reason in &mut reasons {
+        let check = json_of(node, &["settings", "check", reason, "--user", user]).await;
+        *reason = check["reason"].as_str().expect("find the reason").into();
+    }
+    reasons
 }
 
 /// A value as `settings show` prints it; `null` if there is none.

@@ -71,8 +71,8 @@ fn find_only_host(name: &str, rules: &AccessRules) -> Result<String, OauthError>
 
 pub(super) fn not_named_error(name: &str, host: &str) -> OauthError {
     let why = format!(
-        "No access rule for {host} lets this machine pass. An admin can name it there: `sojourn settings allow {host} \
-         --clients {name}`, with --groups, --everyone or --clients-only."
+        "No access rule for {host} lets this machine pass. An admin can add {name} to the machines of that \
+         rule: at /admin/access, or with `sojourn app set APP --clients MACHINES` for the app at that host."
     );
     refuse("invalid_target", why)
 }
