@@ -1,5 +1,5 @@
 # Protects a service with sign-in. Envoy asks Sojourn about each request, and adds the user to the request's headers.
-# This file has not been run with Envoy. docs/integrate/envoy.md says what was tested instead.
+# This file has not been run with Envoy. docs/integrate/proxies.md#envoy says what was tested instead.
 #
 #   envoy -c cluster/examples/envoy.yaml
 #

@@ -2,7 +2,7 @@
 #
 #   traefik --configFile=cluster/examples/traefik.yml
 #
-# docs/integrate/traefik.md has the settings for sojourn.toml.
+# docs/integrate/proxies.md#traefik has the settings for sojourn.toml.
 # To check the result: sojourn doctor https://app.example.com
 
 entryPoints:
