@@ -481,6 +481,36 @@ async fn only_people_without_a_way_in_are_invited() {
 }
 
 #[tokio::test]
+async fn corrected_address_can_be_invited_at_once() {
+    const FIRST: &str = "p1@example.com";
+    const SECOND: &str = "right@example.com";
+    let mailbox = TestMailbox::start().await;
+    let node = node_with_mail(&mailbox).await;
+    let mut root = admin(&node).await;
+    node.import(FIRST, &["--invite"]).await;
+    mailbox.receive(FIRST, "Your invitation").await;
+    let account = node.account(FIRST).await;
+    let id = account["id"].as_str().expect("read the id");
+
+    let correction = [("id", id), ("email", SECOND)];
+    redirect_target(&root.form("/admin/users/email", &correction).await);
+    let (_, overview) = root.page("/admin").await;
+    assert!(overview.contains("1 person cannot sign in"), "{overview}");
+    let page = invite_all(&mut root).await;
+    assert!(page.contains("1 person is invited"), "{page}");
+    mailbox.receive(SECOND, "Your invitation").await;
+
+    // the first link stays revoked when its address returns
+    let correction = [("id", id), ("email", FIRST)];
+    redirect_target(&root.form("/admin/users/email", &correction).await);
+    for invited in [1, 0] {
+        assert_eq!(node.import(FIRST, &["--invite"]).await["invited"], invited);
+    }
+    let mail = mailbox.receive(FIRST, "Your invitation").await;
+    assert_eq!(node.visitor().page(mail.path()).await.0, StatusCode::OK);
+}
+
+#[tokio::test]
 async fn invitations_in_bulk_need_admin_and_email() {
     let node = TestNode::start().await;
     let mut root = admin(&node).await;

@@ -239,10 +239,10 @@ impl Invitations {
         self.replace_entry(email, Some(value)).await
     }
 
-    /// Whether the list has an invitation for this address whose link no longer works.
-    pub(super) fn has_revoked_invitation(&self, email: &str) -> bool {
+    /// Whether the link of the listed invitation for this address works. `None` if none is listed.
+    pub(super) fn is_listed_link_usable(&self, email: &str) -> Option<bool> {
         self.find_listed(email)
-            .is_some_and(|listed| !self.is_usable(&listed))
+            .map(|listed| self.is_usable(&listed))
     }
 
     /// The id of the imported account that has an open invitation for this address.

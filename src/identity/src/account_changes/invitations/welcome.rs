@@ -64,9 +64,11 @@ pub(super) fn is_anyone_waiting_for_welcome(users: &Users) -> io::Result<bool> {
     }
 }
 
-/// The entry that exists for a week after an invitation was mailed to the user with this id.
-fn mailed_key(user: &str) -> Key {
-    Key::attempts("welcome", user)
+/// The key of a marker, which exists for a week after an invitation was emailed.
+///
+/// Its name begins with the user's id, which contains no space. Older releases wrote only that.
+fn marker_key(name: &str) -> Key {
+    Key::attempts("welcome", name)
 }
 
 /// Forgets who was mailed a welcome link, in a restored state. Returns the ids of those who had not
@@ -75,15 +77,16 @@ pub(super) fn forget_mailed_welcomes(
     generation: &Generation,
     now: Millis,
 ) -> io::Result<Vec<String>> {
-    let prefix = mailed_key("");
+    let prefix = marker_key("");
     let mut waiting = Vec::new();
     for entry in generation.entries.iter_entries() {
-        let Some(user) = entry.key().strip_prefix(prefix.as_bytes()) else {
+        let Some(name) = entry.key().strip_prefix(prefix.as_bytes()) else {
             continue;
         };
-        let user = String::from_utf8_lossy(user).into_owned();
+        let name = String::from_utf8_lossy(name);
+        let user = name.split(' ').next().unwrap_or_default().to_owned();
         if entry.is_live(now) && is_waiting_for_welcome(&generation.users, &user)? {
-            generation.entries.remove(&mailed_key(&user));
+            generation.entries.remove(&marker_key(&name));
             waiting.push(user);
         }
     }
@@ -121,15 +124,25 @@ impl Invitations {
         }
     }
 
-    /// Whether an invitation that was mailed to the user with this id and address is still valid.
+    /// Whether an invitation that was emailed to the user with this id and address is still valid.
     pub(crate) fn is_welcome_mailed(&self, id: &str, email: &str) -> bool {
-        self.was_mailed_this_week(id) && !self.has_revoked_invitation(email)
+        let is_marked = self.has_marker(&self.mailed_key(id, email));
+        match self.is_listed_link_usable(email) {
+            // the marker of an older release names no address, so only the list can confirm it
+            Some(is_usable) => is_usable && (is_marked || self.has_marker(&marker_key(id))),
+            None => is_marked,
+        }
     }
 
-    fn was_mailed_this_week(&self, id: &str) -> bool {
-        self.state
-            .live_entry(&mailed_key(id), self.log.now())
-            .is_some()
+    /// The marker of a link that is emailed now. Like the link, it applies only while the user has
+    /// the same epoch and email address.
+    fn mailed_key(&self, id: &str, email: &str) -> Key {
+        let epoch = self.state.epoch(id, self.log.now());
+        marker_key(&format!("{id} {epoch} {email}"))
+    }
+
+    fn has_marker(&self, key: &Key) -> bool {
+        self.state.live_entry(key, self.log.now()).is_some()
     }
 
     /// Queues the invitation: a link, or the news that the user's password works here.
@@ -144,15 +157,16 @@ impl Invitations {
         has_password: bool,
         event: Option<Event<'_>>,
     ) -> Result<()> {
-        if self.was_mailed_this_week(&user.id) {
+        let key = self.mailed_key(&user.id, &user.email);
+        if self.has_marker(&key) {
             let refund = RefundAttempts {
-                reset: vec![mailed_key(&user.id)],
+                reset: vec![key.clone()],
                 decrement: Vec::new(),
             };
             self.rate_limits.refund_attempts(refund).await;
         }
         let once = AttemptBudget {
-            key: mailed_key(&user.id),
+            key,
             free_attempts: 1,
             backoff_ms: LIFETIME_MS,
             backoff_max_ms: LIFETIME_MS,
