@@ -9,7 +9,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use sojourn_control::UserRequest;
 use sojourn_control::protocol::{
     AccountView, AddedUser, FactorType, OneTimeLink, OneTimeLinkPurpose, PeopleFilter, PeopleView,
-    Profile, RoleFilter, Since, UserAddRequest, UserRole,
+    Profile, RoleFilter, Since, UserAddRequest, UserRole, is_in_family_first_script,
 };
 
 use super::account_edit::{UserGroupsArgs, UserSetArgs};
@@ -378,7 +378,10 @@ impl UserAddArgs {
             None
         };
         let name = self.name.trim();
-        let (first, last) = name.rsplit_once(char::is_whitespace).unwrap_or((name, ""));
+        let (first, last) = name
+            .rsplit_once(char::is_whitespace)
+            .filter(|_| !is_in_family_first_script(name))
+            .unwrap_or((name, ""));
         let groups = split_all_groups(&self.group);
         let account = UserAddRequest {
             email: self.email,

@@ -26,7 +26,7 @@ pub use sojourn_identity::{
     ImportedAccount, Invitation, Invite, IssuedToken, LanguageEdit, LiveSession, MailDelivery,
     OneTimeLink, OneTimeLinkPurpose, OpenInvitation, OwnedToken, PeopleFilter, PeopleView, Profile,
     RejectedRow, Role as UserRole, RoleFilter, RowResult, Since, TokenDetails, TokenKind, UserEdit,
-    parse_expiry,
+    is_in_family_first_script, parse_expiry,
 };
 pub use sojourn_redis::keyspace::imported_key::{
     Base64Bytes, ImportedKey, ImportedValue, KeyImportChunk, KeyImportResult, OverwriteCondition,

@@ -182,6 +182,7 @@ pub use users::directory::filter::{PeopleFilter, PeopleView, RoleFilter, Since};
 pub use users::directory::folding::SearchWords;
 pub use users::directory::pasted::{ListedPerson, split_pasted_list};
 pub use users::passwords;
+pub use users::person_name::is_in_family_first_script;
 pub use users::rate_limit::{DeviceCookie, RateLimits};
 pub use users::user_store::UserStore;
 pub use visitor::{Cookies, Session, Visitor};

@@ -1,6 +1,9 @@
 //! Person names: splits a whole name, and takes an address out of `Ada <ada@example.com>`.
 //!
 //! No rule fits all names. The last name is the last word, with particles such as `van der`.
+//! A name such as 王 伟 is not split.
+
+use sojourn_identity::is_in_family_first_script;
 
 use super::column_names::has_word;
 use super::record::trim;
@@ -52,7 +55,7 @@ fn split_plain(name: &str) -> (String, String) {
     if (1..words.len()).contains(&capitals) {
         return (words[capitals..].join(" "), words[..capitals].join(" "));
     }
-    if words.len() < 2 {
+    if words.len() < 2 || is_in_family_first_script(name) {
         return (name.to_owned(), String::new());
     }
     let mut start = words.len() - 1;

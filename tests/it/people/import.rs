@@ -389,3 +389,20 @@ async fn report_hides_no_change_and_no_typo() {
     assert!(printed.contains("… and 9 more accounts"), "{printed}");
     assert!(printed.contains("no row has the group slaes"), "{printed}");
 }
+
+#[tokio::test]
+async fn east_asian_full_names_stay_as_typed() {
+    let node = node().await;
+    node.done(&["user", "add", ADA, "--name", "山田 太郎"])
+        .await;
+    // as an older release split it
+    node.import(format!("email,first_name,last_name\n{BOB},王,伟\n"), &[])
+        .await;
+    node.import(format!("email,name\n{BOB},王 伟\n"), &[]).await;
+    for (email, name) in [(ADA, "山田 太郎"), (BOB, "王 伟")] {
+        let account = node.account(email).await;
+        assert_eq!(account["first_name"], name);
+        assert_eq!(account["last_name"], "");
+        assert!(node.done(&["user", "show", email]).await.contains(name));
+    }
+}

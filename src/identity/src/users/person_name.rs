@@ -7,6 +7,7 @@
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_base::text::text;
+use sojourn_store::state::Profile;
 
 /// Trims and checks `text`, which may be empty. `field` is named in the error.
 ///
@@ -27,6 +28,21 @@ pub fn normalize(field: &'static str, text: &str) -> Result<String> {
         });
     }
     Ok(name.to_owned())
+}
+
+/// Whether a full name is in a script that puts the family name first, such as 山田 太郎.
+///
+/// Such a name is stored whole, as the first name. People also type it with the given name first,
+/// so a split could make [`Profile::full_name`] reverse it.
+pub fn is_in_family_first_script(full_name: &str) -> bool {
+    let mut words = full_name.split_whitespace();
+    let first = words.next().unwrap_or_default();
+    words.any(|other| is_reordered(first, other) || is_reordered(other, first))
+}
+
+fn is_reordered(first_name: &str, last_name: &str) -> bool {
+    let profile = Profile::with_names(first_name, last_name);
+    profile.full_name() != profile.name_for_apps()
 }
 
 /// Whether a text is free of characters that could break or reorder a line.

@@ -34,6 +34,12 @@ fn whole_names_are_split() {
         ("Eve Lager - Sales", "first=Eve last=Lager - Sales"),
         ("Eve (Sales)", "first=Eve (Sales)"),
         ("Yo Yo Ma", "first=Yo Yo last=Ma"),
+        ("王 伟", "first=王 伟"),
+        ("김 민준 (Sales)", "first=김 민준 (Sales)"),
+        ("山田 エリカ", "first=山田 エリカ"),
+        ("山田, 太郎", "first=太郎 last=山田"),
+        ("ジョン スミス", "first=ジョン last=スミス"),
+        ("Ada 李", "first=Ada last=李"),
         ("Ada", "first=Ada"),
         ("a@example.com", ""),
     ] {

@@ -16,6 +16,7 @@ use super::{ImportOptions, RejectedRow};
 use crate::account_changes::invitations::welcome::can_sign_in;
 use crate::permission::{Permission, is_privileged};
 use crate::users::passwords::{ImportedHash, scheme_name};
+use crate::users::person_name::is_in_family_first_script;
 use crate::users::user_store::changes::too_many_groups_error;
 use crate::users::username::derive_usernames;
 
@@ -485,9 +486,15 @@ fn add_differences(edit: &mut UserEdit, wanted: &UserEdit, user: &User) {
         .first_name
         .clone()
         .filter(|name| *name != user.profile.first_name);
+    // a name that was not split already contains the last name
+    let is_whole_name = wanted
+        .first_name
+        .as_deref()
+        .is_some_and(is_in_family_first_script);
     edit.last_name = wanted
         .last_name
         .clone()
+        .or_else(|| is_whole_name.then(String::new))
         .filter(|name| *name != user.profile.last_name);
     edit.expiry = wanted
         .expiry
@@ -533,7 +540,10 @@ fn describe_edit(edit: &UserEdit) -> Vec<String> {
             .iter()
             .map(|name| format!("first name is {name}")),
     );
-    changes.extend(last_name.iter().map(|name| format!("last name is {name}")));
+    changes.extend(last_name.iter().map(|name| match name.as_str() {
+        "" => "loses its last name".to_owned(),
+        name => format!("last name is {name}"),
+    }));
     changes.extend(username.iter().map(|name| format!("user name is {name}")));
     changes.extend(attributes.iter().map(|(name, text)| match text.as_str() {
         "" => format!("loses its {name}"),
