@@ -107,6 +107,27 @@ async fn new_app_gets_recipes_and_warnings() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn app_on_shared_origin_gets_no_recipe() {
+    let node = TestNode::with(&[("public_url", "http://localhost:3000")]).await;
+    let mut admin = admin(&node).await;
+    let apps = [
+        ("docs", "https://tools.example.com/docs", true),
+        ("payroll", "https://tools.example.com:443/payroll", true),
+        ("beside", "http://localhost:3000/tool", true),
+        ("one", "http://localhost:8081", false),
+        ("two", "http://localhost:8082", false),
+    ];
+    for (name, url, _) in apps {
+        node.done(&["app", "add", name, "--url", url]).await;
+    }
+    for (name, _, is_shared) in apps {
+        let page = read(&mut admin, &format!("/admin/app?name={name}")).await;
+        assert_eq!(page.contains("needs one block"), is_shared, "{page}");
+        assert_eq!(page.contains("proxy_pass"), !is_shared, "{page}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn try_of_a_client_continues_on_any_node() {
     let cluster = three_nodes().await;
     let [one, two, three] = &cluster.nodes[..] else {

@@ -2,6 +2,7 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 
+use hyper::Uri;
 use serde::Serialize;
 use sojourn_base::config::{Config, ListenAddress, Member, web_origin};
 use sojourn_base::error::Result;
@@ -39,6 +40,8 @@ pub(super) struct ConnectionHelp {
     /// Whether other hosts can get a cookie of their own.
     has_tickets: bool,
     example_service: &'static str,
+    /// Whether it gets no recipes, because they would send all paths of a shared origin to this app.
+    shares_origin: bool,
     /// Only behind the built-in proxy.
     built_in: Option<BuiltInProxy>,
     /// Redis port.
@@ -229,11 +232,12 @@ impl ConnectionHelp {
                 ),
             ),
         ];
+        let shares_origin = is_origin_shared(config, &app.name, url);
         let tab = |(proxy, words): (Proxy, _)| RecipeTab::new(words, proxy.recipe(&proxied));
         Self {
             recipes: proxies
                 .into_iter()
-                .filter(|_| !host.is_empty())
+                .filter(|_| !host.is_empty() && !shares_origin)
                 .map(tab)
                 .collect(),
             learns: describe_user(user, ("user", settings.identity_headers.remote_user(user))),
@@ -244,6 +248,7 @@ impl ConnectionHelp {
                 .collect(),
             gets_cookie: settings.shares_session_cookie(host),
             example_service: EXAMPLE_SERVICE,
+            shares_origin,
             ..Self::default()
         }
     }
@@ -284,6 +289,29 @@ impl ConnectionHelp {
             ..Self::default()
         }
     }
+}
+
+/// Whether Sojourn itself, or another app behind a proxy, has the host and port of this app's URL.
+fn is_origin_shared(config: &Config, name: &str, url: &str) -> bool {
+    let Some(own) = read_host_and_port(url) else {
+        return false;
+    };
+    let public_url = config.public_url.to_string();
+    config
+        .apps
+        .iter()
+        .filter(|app| app.name != name && !app.connection.is_direct())
+        .map(|app| app.url.as_str())
+        .chain([public_url.as_str()])
+        .filter_map(read_host_and_port)
+        .any(|other| other == own)
+}
+
+fn read_host_and_port(url: &str) -> Option<(String, u16)> {
+    let url: Uri = url.parse().ok()?;
+    let is_https = url.scheme_str() == Some("https");
+    let port = url.port_u16().unwrap_or(if is_https { 443 } else { 80 });
+    Some((url.host()?.to_ascii_lowercase(), port))
 }
 
 /// The label of a tab, and the caption of its recipe.
