@@ -28,6 +28,9 @@ http {
     uwsgi_temp_path unused;
     scgi_temp_path unused;
     underscores_in_headers on;
+    ignore_invalid_headers off;
+    proxy_intercept_errors on;
+    error_page 401 /old-error.html;
     client_max_body_size 10m;
     proxy_buffer_size 128k;
     proxy_buffers 4 256k;
@@ -46,6 +49,15 @@ SNIPPETS
     }
 }
 "#;
+
+/// Headers that nginx passes on with the settings above, unless a snippet removes them.
+const NGINX_FORGERIES: [&str; 5] = [
+    "X_Original_URL",
+    "X_Rewrite_URL",
+    "X_Forwarded_Host",
+    "X_Forwarded_For",
+    "X_Forwarded_Proto",
+];
 
 const CADDY: &str = r#"{
 	admin off
@@ -121,12 +133,15 @@ impl Stage {
         jar
     }
 
-    async fn check(&self, proxy: &RunningProxy) {
+    async fn check(&self, proxy: &RunningProxy, more_forgeries: &[&str]) {
         for number in 0..APPS.len() {
             let host = host_of(number, &self.listen);
             let jar = self.sign_in(proxy, &host).await;
             // nginx reads the headers before `Host` with the settings of its default server
-            let forged = forgeries().into_iter();
+            let more = more_forgeries
+                .iter()
+                .map(|name| ((*name).to_owned(), "forged"));
+            let forged = forgeries().into_iter().chain(more);
             let forged = forged.map(|(name, value)| [name.as_str(), ": ", value, "\r\n"].concat());
             let forged: String = forged.collect();
             let cookies = jar.cookie_header();
@@ -142,6 +157,7 @@ impl Stage {
 
             let neighbour = get(&host_of((number + 1) % APPS.len(), &self.listen));
             assert!(neighbour.starts_with("HTTP/1.1 401"), "{neighbour}");
+            assert!(!neighbour.contains("<center>nginx"), "{neighbour}");
             // nginx closes the connection, and Caddy answers with an empty page
             let unknown = get("unknown.example.com");
             let is_empty = unknown.is_empty() || unknown.contains("Content-Length: 0\r\n");
@@ -182,7 +198,7 @@ async fn three_pasted_apps_work_in_nginx() {
     let config = config.replace("127.0.0.1:8081", &stage.listen);
     let args = ["-p", ".", "-c", "config", "-e", "stderr"];
     let proxy = stage.start_proxy("nginx", &args, &config);
-    stage.check(&proxy).await;
+    stage.check(&proxy, &NGINX_FORGERIES).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -194,5 +210,5 @@ async fn three_pasted_apps_work_in_caddy() {
     let config = CADDY.replace("8081", port).replace("SNIPPETS", &snippets);
     let args = ["run", "--adapter", "caddyfile", "--config", "config"];
     let proxy = stage.start_proxy("caddy", &args, &config);
-    stage.check(&proxy).await;
+    stage.check(&proxy, &[]).await;
 }
