@@ -202,8 +202,17 @@ async fn import_people(node: &TestNode, count: usize) -> Vec<String> {
 async fn checklist_outlasts_import_but_spares_established_site() {
     let node = TestNode::start().await;
     let mut ada = admin(&node).await;
+    assert!(!read(&mut ada, "/admin").await.contains("Latest changes"));
     import_people(&node, 25).await;
-    assert!(read(&mut ada, "/admin").await.contains("1 of 6 done"));
+    let page = read(&mut ada, "/admin").await;
+    for part in [
+        "1 of 6 done",
+        "with a role has no second factor",
+        "Signed in today",
+        "Latest changes",
+    ] {
+        assert!(page.contains(part), "{part}: {page}");
+    }
     node.pass(31 * 86_400);
     let mut ada = node.person_again(ADMIN).await;
     assert!(!read(&mut ada, "/admin").await.contains("of 6 done"));

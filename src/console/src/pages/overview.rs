@@ -1,5 +1,6 @@
 //! Overview: the console's first page. It says what needs an admin, and then shows figures, a chart
-//! and the latest changes. On a new site, the checklist of `setup` takes their place.
+//! and the latest changes. On a new site, the checklist of `setup` comes before them, or takes their
+//! place while there are few people.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

@@ -15,7 +15,7 @@ use sojourn_web::{HttpResponse, WebContext};
 use super::ADMIN_PATH;
 use crate::admin::Admin;
 
-/// A site is established, whatever it lacks, if it has more people and an older event than this.
+/// A site is established, whatever it lacks, if it has more people and an older admin account than this.
 /// People alone prove nothing, because importing them is one of the steps.
 const NEW_SITE_PEOPLE_MAX: u64 = 20;
 const NEW_SITE_AGE_MS_MAX: Millis = 30 * 86_400_000;
@@ -33,6 +33,8 @@ pub(super) struct Setup {
     is_signup_open: bool,
     approves_all: bool,
     is_single_node: bool,
+    /// Whether the site has so few people that the list replaces the rest of the overview.
+    is_shown_alone: bool,
     /// Second factor, public URL, first app, email, branding, colleagues.
     done: [bool; 6],
 }
@@ -47,8 +49,8 @@ impl Setup {
     ) -> Result<Option<Self>> {
         let identity = &context.identity;
         let long_ago = identity.to_date(identity.now()) - NEW_SITE_AGE_MS_MAX;
-        let is_established = people.all > NEW_SITE_PEOPLE_MAX
-            && totals.oldest.iter().flatten().any(|at| *at < long_ago);
+        let is_small = people.all <= NEW_SITE_PEOPLE_MAX;
+        let is_established = !is_small && people.oldest_admin_at.is_some_and(|at| at < long_ago);
         if is_established
             || admin.request.has_cookie(HIDDEN_COOKIE)
             || !Permission::Manage.is_held_by(&admin.user)
@@ -86,6 +88,7 @@ impl Setup {
             is_signup_open: config.users.signup == SignupPolicy::Open,
             approves_all: config.users.auto_approve,
             is_single_node: identity.replica.is_single_node(),
+            is_shown_alone: is_small,
             done,
         }))
     }

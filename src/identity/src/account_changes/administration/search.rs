@@ -77,6 +77,8 @@ pub struct PeopleCounts {
     pub admins: u64,
     /// The list `view=no-factor&role=any`.
     pub admins_without_factor: u64,
+    /// When the oldest account of an admin was created.
+    pub oldest_admin_at: Option<Millis>,
     pub new_this_week: u64,
 }
 
@@ -323,6 +325,10 @@ fn count(people: &People, now: Millis) -> PeopleCounts {
         counts.admins += is_in(PeopleView::Admins);
         counts.admins_without_factor += is_in(PeopleView::Admins) & is_in(PeopleView::NoFactor);
         counts.new_this_week += is_in(PeopleView::New);
+        if person.is_admin {
+            let oldest = counts.oldest_admin_at.unwrap_or(Millis::MAX);
+            counts.oldest_admin_at = Some(oldest.min(person.created_at));
+        }
         if PeopleView::Waiting.selects(person, now) {
             counts.waiting += 1;
             let since = counts.waiting_since.unwrap_or(Millis::MAX);
