@@ -288,3 +288,34 @@ async fn pasted_list_is_one_line_of_changes() {
     assert!(page.contains(" put 26 people into sales"), "{page}");
     assert!(page.contains("An operator imported 26 people"), "{page}");
 }
+
+#[tokio::test]
+async fn latest_changes_keep_order_and_name_admins() {
+    let node = TestNode::start().await;
+    let mut ada = admin(&node).await;
+    ada.form("/admin/setup/hide", &[]).await;
+    import_people(&node, 2).await;
+    for command in [
+        "user groups p0@example.com --add payroll",
+        "user groups p0@example.com --remove payroll",
+        "user groups p1@example.com --add payroll",
+        "user invite boss@example.com --admin",
+        "user invite eve@example.com",
+    ] {
+        node.done(&Vec::from_iter(command.split(' '))).await;
+    }
+    wait_for_events(&node, &["--action", "invitation.made"], 2).await;
+    let page = read(&mut ada, "/admin").await;
+    let mut rest = page.as_str();
+    for line in [
+        "invited eve@example.com",
+        "invited boss@example.com",
+        "put p1@example.com into payroll",
+        "took p0@example.com out of payroll",
+        "put p0@example.com into payroll",
+    ] {
+        (_, rest) = rest
+            .split_once(line)
+            .unwrap_or_else(|| panic!("{line}: {page}"));
+    }
+}

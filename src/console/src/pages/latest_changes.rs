@@ -1,7 +1,7 @@
 //! Latest changes: the newest changes by admins and operators, with one line for each action.
 //!
 //! An action on several people records an event for each, and nothing that ties them together. So
-//! events share a line if the same admin did the same thing without a pause.
+//! adjacent events share a line if the same admin did the same thing without a pause.
 
 use std::collections::HashSet;
 
@@ -9,7 +9,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::config::Config;
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::Actor;
-use sojourn_identity::activity::{Action, ActivityQuery, ActivityView, Calendar, Way};
+use sojourn_identity::activity::{Action, ActivityQuery, ActivityView, Calendar, DetailKey, Way};
 use sojourn_web::WebContext;
 
 use super::event_rows::{EventRow, choose_sentence};
@@ -20,6 +20,17 @@ use crate::layout::count_people;
 const PAUSE_MS_MAX: Millis = 60_000;
 /// Events in each search. The first usually fills the list; together they bound the work.
 const SEARCHES: [u32; 4] = [20, 500, 1_000, 1_000];
+/// What can be done to several people at once. The sentence of each names the person as `{user}`.
+const BULK_ACTIONS: [Action; 8] = [
+    Action::InvitationMade,
+    Action::UserAdded,
+    Action::UserApproved,
+    Action::UserChanged,
+    Action::UserDeleted,
+    Action::UserDisabled,
+    Action::UserEnabled,
+    Action::UserSessionsRevoked,
+];
 
 /// Up to `count` lines for the changes up to the id `newest`. There are none while no leader answers.
 pub(super) async fn load_latest_changes(
@@ -53,9 +64,10 @@ pub(super) async fn load_latest_changes(
     let has_unread = before.is_some() && lines.len() <= count;
     let config = context.identity.config.snapshot();
     let calendar = activity.calendar();
-    let lines = lines.into_iter().take(count);
+    let last = lines.len().saturating_sub(1);
+    let lines = lines.into_iter().take(count).enumerate();
     Ok(lines
-        .map(|line| line.into_row(has_unread, &config, &calendar))
+        .map(|(index, line)| line.into_row(has_unread && index == last, &config, &calendar))
         .collect())
 }
 
@@ -69,17 +81,21 @@ struct SharedChange {
 }
 
 impl SharedChange {
-    /// Also returns the id or the email address of the person. `None` if it is no change to a person.
+    /// Also returns the id or the email address of the person. `None` if the event needs its own line.
     fn of(event: &ActivityView) -> Option<(Self, String)> {
-        let (pattern, subject) = choose_sentence(event);
-        let (pattern, subject, person) = match &event.user {
-            Some(user) if pattern.starts_with("{actor}") && pattern.contains("{user}") => {
-                (pattern, subject, user.id.clone())
-            }
-            None if event.action == Action::InvitationMade => {
-                ("{actor} invited {user}", String::new(), subject)
-            }
-            _ => return None,
+        let has_actor = !matches!(event.way, Way::Own | Way::System);
+        // a count must not hide who became an admin
+        let makes_admin = event.detail(DetailKey::Admin) == "true";
+        if !BULK_ACTIONS.contains(&event.action) || !has_actor || makes_admin {
+            return None;
+        }
+        let (person, (pattern, subject)) = match &event.user {
+            Some(user) => (user.id.clone(), choose_sentence(event)),
+            None if event.action == Action::InvitationMade => (
+                event.detail(DetailKey::Email).to_owned(),
+                ("{actor} invited {user}", String::new()),
+            ),
+            None => return None,
         };
         let change = Self {
             actor: event.actor.as_ref().map(|actor| actor.id.clone()),
@@ -101,13 +117,12 @@ struct Line {
 /// Adds an event that is older than all before it.
 fn add_event(lines: &mut Vec<Line>, event: ActivityView, lines_max: usize) {
     let (change, person) = SharedChange::of(&event).unzip();
-    // not only the last line: an approval with groups records two events for each person
-    let same = lines.iter().position(|line| {
+    let same = lines.last_mut().filter(|line| {
         change.is_some() && line.change == change && line.oldest_at - event.at <= PAUSE_MS_MAX
     });
-    if let Some(index) = same {
-        lines[index].oldest_at = event.at;
-        lines[index].people.extend(person);
+    if let Some(line) = same {
+        line.oldest_at = event.at;
+        line.people.extend(person);
     } else if lines.len() < lines_max {
         lines.push(Line {
             oldest_at: event.at,
