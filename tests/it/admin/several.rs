@@ -511,6 +511,21 @@ async fn corrected_address_can_be_invited_at_once() {
 }
 
 #[tokio::test]
+async fn expired_account_gets_no_invitation() {
+    let mailbox = TestMailbox::start().await;
+    let node = node_with_mail(&mailbox).await;
+    let mut root = admin(&node).await;
+    node.import("anna@example.com", &[]).await;
+    let soon = sojourn_base::clock::format_rfc3339(node.wall_ms() + 60_000);
+    node.done(&["user", "set", "anna@example.com", "--until", &soon])
+        .await;
+    node.pass(61);
+    let page = invite_all(&mut root).await;
+    assert!(page.contains("2 people were skipped"), "{page}");
+    assert!(!node.done(&["user", "invitations"]).await.contains("anna"));
+}
+
+#[tokio::test]
 async fn invitations_in_bulk_need_admin_and_email() {
     let node = TestNode::start().await;
     let mut root = admin(&node).await;

@@ -39,6 +39,10 @@ impl Administration {
     pub(super) async fn invite_owner(&self, actor: Actor<'_>, user: &User) -> Result<()> {
         let invitations = &self.invitations;
         check_is_enabled(user)?;
+        // the leader disables it a little later
+        if user.is_due_to_expire(self.log.to_date(self.log.now())) {
+            return Err(Error::Conflict("this account has expired".into()));
+        }
         if self.ldap.manages(&user.id).await? {
             return Err(Error::Conflict(
                 "this person signs in with their password from the directory".into(),
