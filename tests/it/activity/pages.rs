@@ -260,6 +260,11 @@ async fn filter_takes_names_and_lists_apps_once() {
                 .contains("An operator added Bob Berg")
         );
     }
+    let found = ada.get("/admin/activity?user=Eve&export=csv").await;
+    assert_eq!(
+        found.headers()["location"],
+        "/admin/activity?user=eve%40example%2Ecom&export=csv"
+    );
     let (status, page) = ada.page("/admin/activity?who=Berg").await;
     assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY);
     assert!(

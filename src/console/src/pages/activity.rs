@@ -77,7 +77,11 @@ pub async fn show_activity(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
             [] => page.error = "Nobody has this name, user name or id.".to_owned(),
             [email] => {
                 name.clone_from(email);
-                return response::redirect(link(&query).trim_end_matches('&'));
+                let target = match fields.text("export")? {
+                    "" => link(&query),
+                    format => format!("{}export={}", link(&query), encode_query(format)),
+                };
+                return response::redirect(target.trim_end_matches('&'));
             }
             _ => {
                 page.error = format!(
