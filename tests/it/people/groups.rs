@@ -98,7 +98,7 @@ async fn file_changes_the_groups_of_existing_accounts() {
 #[tokio::test]
 async fn added_and_invited_people_get_their_groups() {
     let node = node().await;
-    let flags = ["--group", "staff,site admins", "--group", "cooks"];
+    let flags = ["--group", "staff,site admins", "--group", "cooks,staff"];
     let added = node
         .done(&[&["user", "add", ADA], &flags[..]].concat())
         .await;

@@ -6,6 +6,7 @@
 mod input;
 mod report;
 
+use std::collections::HashSet;
 use std::io::Write;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
@@ -104,10 +105,14 @@ fn print_warning(warning: &str) {
     eprintln!("{}", replace_control_chars(warning));
 }
 
-/// The groups in some arguments, each of which may be a list with commas.
+/// The groups in some arguments, each of which may be a list with commas. Repeats are left out.
 pub(super) fn split_all_groups(arguments: &[String]) -> Vec<String> {
     let names = arguments.iter().flat_map(|text| split_groups(text));
-    names.map(str::to_owned).collect()
+    let mut seen = HashSet::new();
+    names
+        .filter(|name| seen.insert(*name))
+        .map(str::to_owned)
+        .collect()
 }
 
 /// Adds the accounts that a file names to groups, and removes them from others.
