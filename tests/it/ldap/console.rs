@@ -129,9 +129,10 @@ async fn people_of_the_directory_get_no_invitation() {
     node.add_account(ROOT).await;
     node.done(&["user", "admin", ROOT]).await;
     let mailbox = crate::harness::TestMailbox::start().await;
-    let smtp = format!("mail.smtp={}", mailbox.url);
-    node.done(&["settings", "set", &smtp, "mail.from=id@example.com"])
-        .await;
+    let from = "mail.from=id@example.com";
+    let args = ["settings", "set", from, "--stdin", "mail.smtp"];
+    let output = node.run_with(&args, &mailbox.url).await;
+    assert_eq!(output.status, 0, "{}", output.err);
     let mut admin = node.person_again(ROOT).await;
     let ada = node.account(ADA).await;
     let fields = [
