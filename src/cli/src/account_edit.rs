@@ -191,7 +191,7 @@ fn replace_groups(
     removed.retain(|group| !user.groups.contains(group));
     if !removed.is_empty() {
         let report = format!("removed {} from {}", user.email, removed.join(", "));
-        let command = write_join_command(common, &user.email, &removed);
+        let command = format_join_command(common, &user.email, &removed);
         eprintln!(
             "{}\n  hint: this puts the user back: {}",
             replace_control_chars(&report),
@@ -203,7 +203,7 @@ fn replace_groups(
 
 /// The command that adds a user to these groups on the same node. Unlike other hints, it is not in
 /// backticks, because the name of a group may contain one.
-fn write_join_command(common: &CommonArgs, email: &str, groups: &[String]) -> String {
+fn format_join_command(common: &CommonArgs, email: &str, groups: &[String]) -> String {
     let mut words = vec!["sojourn user groups".to_owned()];
     if let Some(file) = &common.config {
         words.push(format!("--config={}", quote(&file.to_string_lossy())));

@@ -24,7 +24,7 @@ macro_rules! example {
     };
 }
 
-/// Stands in recipes for a secret that was shown earlier.
+/// What recipes contain instead of a secret that was shown earlier.
 pub const SECRET_PLACEHOLDER: &str = "THE_SECRET";
 /// Where the examples for proxies expect the service.
 pub const EXAMPLE_SERVICE: &str = "127.0.0.1:9000";

@@ -62,7 +62,7 @@ pub async fn show_activity(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
         answered => return answered,
     };
     page.error = message.to_string();
-    // no account has this as its email address, user name or id, so it may be a person's name
+    // no account has this as its email address, username or id, so it may be a person's name
     if let Some(name) = person_filter(&mut query, field).filter(|name| !name.contains('@')) {
         let search = PeopleSearch {
             text: name.clone(),
@@ -74,7 +74,7 @@ pub async fn show_activity(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
             .await?;
         let emails = Vec::from_iter(found.people.into_iter().map(|it| it.account.email));
         match &emails[..] {
-            [] => page.error = "Nobody has this name, user name or id.".to_owned(),
+            [] => page.error = "Nobody has this name, username or id.".to_owned(),
             [email] => {
                 name.clone_from(email);
                 let target = match fields.text("export")? {
@@ -97,12 +97,14 @@ pub async fn show_activity(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
 
 /// The filter that an error names, if it is one for a person.
 fn person_filter<'q>(query: &'q mut ActivityQuery, field: &str) -> Option<&'q mut String> {
-    match field {
-        "user" => Some(&mut query.user),
-        "actor" => Some(&mut query.actor),
-        "who" => Some(&mut query.who),
-        _ => None,
-    }
+    let filters = [
+        ("user", &mut query.user),
+        ("actor", &mut query.actor),
+        ("who", &mut query.who),
+    ];
+    filters
+        .into_iter()
+        .find_map(|(name, filter)| (name == field).then_some(filter))
 }
 
 #[derive(Debug, Clone, Serialize)]

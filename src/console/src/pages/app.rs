@@ -275,7 +275,7 @@ pub(super) struct AppPage {
     help: Option<ConnectionHelp>,
     /// Only on the first tab, and if access rules apply.
     entry: Option<AppEntry>,
-    /// The rules for its hosts, other than those that `entry` stands for.
+    /// The rules for its hosts, other than those that `entry` shows.
     other_rules: Vec<RuleRow>,
     /// The rules that name it in `clients`.
     machine_rules: Vec<RuleRow>,

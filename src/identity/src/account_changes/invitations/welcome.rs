@@ -25,8 +25,8 @@ use crate::email::mail_links::LinkContent;
 use crate::email::outbox::MailKind;
 
 const LIFETIME_MS: i64 = limits::INVITATION_LIFETIME.as_millis() as i64;
-/// Number of waiting mails from which a page invites no more people, because it cannot wait as an
-/// import does. With one more batch, there is still room for the mails that strangers request.
+/// Number of queued emails from which a page invites no more people, because it cannot wait as an
+/// import does. With one more batch, there is still room for the emails that strangers request.
 const PAGE_MAILS_WAITING_MAX: usize = limits::REQUESTED_MAILS_MAX / 2;
 /// How often an import looks whether mails have left.
 const OUTBOX_CHECK_INTERVAL: Duration = Duration::from_millis(250);
@@ -191,7 +191,7 @@ impl Invitations {
     /// Checks that a page can queue a batch of invitations now.
     ///
     /// # Errors
-    /// `Conflict` if mail is off, or too many mails wait; `Unavailable` until the cluster was upgraded.
+    /// `Conflict` if email is off, or too many emails are queued; `Unavailable` until the cluster was upgraded.
     pub(crate) fn check_can_mail_welcomes(&self) -> Result<()> {
         self.log.needs(format::USERNAMES)?;
         if !self.outbox.is_enabled() {
