@@ -15,7 +15,7 @@ use super::{CommonArgs, Failure};
 pub(super) struct CheckArgs {
     /// A URL, or the name of an app
     url: String,
-    /// Email address or user name [default: an anonymous visitor]
+    /// Email address or username [default: an anonymous visitor]
     #[arg(long, value_name = "EMAIL")]
     user: Option<String>,
     /// HTTP method of the request

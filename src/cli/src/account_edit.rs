@@ -21,10 +21,10 @@ use super::{CommonArgs, Failure};
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("fields").required(true).multiple(true)))]
 pub(super) struct UserSetArgs {
-    /// Email address or user name of the account
+    /// Email address or username of the account
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     email: String,
-    /// New user name; '' removes it
+    /// New username; '' removes it
     #[arg(long, value_name = "NAME", group = "fields")]
     username: Option<String>,
     /// New first name
@@ -98,7 +98,7 @@ fn ignored_by_old_node(what: &'static str) -> Failure {
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("changes").multiple(true).conflicts_with("groups")))]
 pub(super) struct UserGroupsArgs {
-    /// Email address or user name of the account
+    /// Email address or username of the account
     #[arg(value_parser = NonEmptyStringValueParser::new(), required_unless_present = "file")]
     email: Option<String>,
     /// All groups of the user, each as an argument or separated by commas; other groups are removed

@@ -23,7 +23,7 @@ const FOLLOW_INTERVAL: Duration = Duration::from_millis(500);
 pub(super) struct ActivityArgs {
     #[command(subcommand)]
     command: Option<ActivityCommand>,
-    /// Only events about this account: email address, user name or id, also after it was deleted
+    /// Only events about this account: email address, username or id, also after it was deleted
     #[arg(long, value_name = "ACCOUNT", value_parser = NonEmptyStringValueParser::new())]
     user: Option<String>,
     /// Only changes that this admin made

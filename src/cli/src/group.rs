@@ -45,7 +45,7 @@ pub(super) enum GroupCommand {
     Join {
         /// Name of the group
         name: String,
-        /// Email addresses or user names
+        /// Email addresses or usernames
         #[arg(required = true, value_name = "PERSON")]
         people: Vec<String>,
     },
@@ -54,7 +54,7 @@ pub(super) enum GroupCommand {
     Leave {
         /// Name of the group
         name: String,
-        /// Email addresses or user names
+        /// Email addresses or usernames
         #[arg(required = true, value_name = "PERSON")]
         people: Vec<String>,
     },

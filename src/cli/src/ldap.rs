@@ -44,7 +44,7 @@ Example:
 Whoever has the password of the entry gets the account, with its role. The account keeps its id, groups, keys and \
 second factors, and loses its local password and its sessions.")]
     Link {
-        /// Email addresses or user names of the accounts
+        /// Email addresses or usernames of the accounts
         #[arg(value_name = "EMAIL", required = true)]
         emails: Vec<String>,
         /// Print JSON

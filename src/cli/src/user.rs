@@ -90,7 +90,7 @@ Examples:
   sojourn user show ada@example.com
   sojourn session list --user ada@example.com      shows where the user is signed in")]
     Show {
-        /// Email address or user name of the account
+        /// Email address or username of the account
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         email: String,
         /// Print JSON
@@ -112,7 +112,7 @@ Examples:
 On a terminal, the command asks for confirmation. Services keep what they have stored about the user. `sojourn user \
 disable` closes an account, but keeps its data.")]
     Delete {
-        /// Email address or user name of the account
+        /// Email address or username of the account
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         email: String,
         /// Do not ask for confirmation
@@ -124,7 +124,7 @@ disable` closes an account, but keeps its data.")]
         after_help = "Example:\n  sojourn user set-password ada@example.com --password-stdin < password.txt"
     )]
     SetPassword {
-        /// Email address or user name of the account
+        /// Email address or username of the account
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         email: String,
         /// Read the password from standard input, which keeps it out of the process list
@@ -154,7 +154,7 @@ With --mail, the command waits for the mail server's reply, so it also tests mai
 If no account has the email address, the command fails, unless there is no admin yet. In that case, the person who \
 opens the link becomes the first admin.")]
     Link {
-        /// Email address or user name of the account
+        /// Email address or username of the account
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         email: String,
         /// Send a link by email instead of printing one. That link asks for a second factor, and
@@ -173,7 +173,7 @@ Examples:
 
 Users can enter any email address when they sign up, so services receive it only after it is verified.")]
     Approve {
-        /// Email address or user name of the account
+        /// Email address or username of the account
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         email: String,
         /// Also mark the email address as verified
@@ -191,7 +191,7 @@ The command also approves the account and marks its email address as verified.
 
 If users.mfa requires MFA, a new admin must add a second factor before doing anything else.")]
     Admin {
-        /// Email address or user name of the account
+        /// Email address or username of the account
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         email: String,
         /// Remove the admin role, and revoke all sessions
@@ -207,21 +207,21 @@ Examples:
 A user has at most one role. Giving one also approves the account and marks its email address as verified, so first \
 make sure that the account belongs to the right person. A user who loses a role is signed out everywhere.")]
     Role {
-        /// Email address or user name of the account
+        /// Email address or username of the account
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         email: String,
         /// The new role
         role: RoleArg,
     },
-    /// Change the user name, the names, the attributes or the expiry date of an account
+    /// Change the username, the names, the attributes or the expiry date of an account
     #[command(after_help = "\
 Examples:
   sojourn user set ada@example.com --username ada
   sojourn user set ada --attribute department=Sales --attribute phone=
   sojourn user set guest@example.com --until 2030-01-31
 
-A user name has letters from a to z, digits, dots, - and _. It is never given to another account, even after this one \
-is renamed or deleted. Services that identify users by user name may treat a renamed user as a new one.
+A username has letters from a to z, digits, dots, - and _. It is never given to another account, even after this one \
+is renamed or deleted. Services that identify users by username may treat a renamed user as a new one.
 
 Attributes are defined in the settings, for example [attributes.department].")]
     Set(UserSetArgs),
@@ -254,7 +254,7 @@ expires_at, language, verified and your attributes, also in German, French or Sp
 replaced by argon2id at the next sign-in. Blocked and expired accounts are imported as disabled, and a future \
 expires_at becomes the expiry date.
 
-You can run the import again. It then changes names, user names and attributes, adds groups and disables accounts as \
+You can run the import again. It then changes names, usernames and attributes, adds groups and disables accounts as \
 the file says. It never replaces a password, an email address or an id, and never enables an account.")]
     Import(Box<UserImportArgs>),
 }
@@ -273,7 +273,7 @@ pub(super) enum RoleArg {
 
 #[derive(Debug, Args)]
 pub(super) struct AccountEmailArg {
-    /// Email address or user name of the account
+    /// Email address or username of the account
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     email: String,
 }
@@ -295,7 +295,7 @@ pub(super) struct UserAddArgs {
     /// First and last name
     #[arg(long, default_value = "", hide_default_value = true)]
     name: String,
-    /// User name, which also works for signing in
+    /// Username, which also works for signing in
     #[arg(long, value_name = "NAME")]
     username: Option<String>,
     /// Value of a custom attribute defined in the settings; can be repeated

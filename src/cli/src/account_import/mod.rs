@@ -51,7 +51,7 @@ pub(super) struct UserImportArgs {
     /// Print the invitation links even if they are sent by email
     #[arg(long, requires = "invites")]
     link: bool,
-    /// Derive missing user names from email addresses
+    /// Derive missing usernames from email addresses
     #[arg(long)]
     derive_usernames: bool,
     /// Mark all email addresses as verified, even if the file says otherwise

@@ -93,7 +93,7 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
 #[utoipa::path(get, path = "/api/v1/settings/check", tag = "settings", operation_id = "checkAccess", security(("token" = ["settings"])),
     params(
         ("url" = String, Query, description = "a URL, or the name of an app"),
-        ("user" = Option<String>, Query, description = "an email address or a user name; without it, somebody who is not signed in"),
+        ("user" = Option<String>, Query, description = "an email address or a username; without it, somebody who is not signed in"),
         ("method" = Option<String>, Query, description = "the method of the request; by default `GET`"),
         ("from" = Option<String>, Query, description = "the client's IP address, for rules with `networks` or `public_networks`"),
         ("with" = Option<String>, Query, description = "what the user sends instead of a session's cookie: `token`, `key`, `guest-link` or `agent`"),

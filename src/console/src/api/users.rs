@@ -41,7 +41,7 @@ pub(super) async fn authenticate_admin(
 /// Lists accounts by email address, with pagination.
 #[utoipa::path(get, path = "/api/v1/users", tag = "admin", operation_id = "listUsers", security(("token" = ["admin"])),
     params(
-        ("q" = Option<String>, Query, description = "a part of the address or user name to search for"),
+        ("q" = Option<String>, Query, description = "a part of the address or username to search for"),
         ("view" = Option<String>, Query, description = "only one kind of account: `waiting`, `no-factor`, `cannot-sign-in`, `away`, `expiring`, `disabled`, `admins` or `new`"),
         ("role" = Option<String>, Query, description = "only people with this role: `admin`, `support`, `auditor` or `any`"),
         ("group" = Option<String>, Query, description = "only members of any of these groups, separated by commas"),
@@ -76,7 +76,7 @@ pub async fn list(context: &WebContext, request: &Request) -> Result<HttpRespons
 
 /// Shows an account, how its user signs in, and where.
 #[utoipa::path(get, path = "/api/v1/users/{id}", tag = "admin", operation_id = "getUser", security(("token" = ["admin"])),
-    params(("id" = String, Path, description = "the id, the email address or the user name")),
+    params(("id" = String, Path, description = "the id, the email address or the username")),
     responses(
         (status = 200, description = "the account", body = UserDetailsBody),
         (status = 404, description = "there is no such account"),
@@ -113,7 +113,7 @@ pub async fn show(context: &WebContext, request: &Request) -> Result<HttpRespons
 /// without a role, and never gets a link.
 #[utoipa::path(post, path = "/api/v1/users/{id}/{action}", tag = "admin", operation_id = "changeUser", security(("token" = ["admin"])),
     params(
-        ("id" = String, Path, description = "the id, the email address or the user name"),
+        ("id" = String, Path, description = "the id, the email address or the username"),
         ("action" = String, Path, description = "one of the names above"),
     ),
     responses(
@@ -139,16 +139,16 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
     )
 }
 
-/// Changes the names, the user name, the attributes, single groups or the expiry date of an
+/// Changes the names, the username, the attributes, single groups or the expiry date of an
 /// account. What the body does not name stays. Support can change only the first and last name.
 #[utoipa::path(patch, path = "/api/v1/users/{id}", tag = "admin", operation_id = "editUser", security(("token" = ["admin"])),
-    params(("id" = String, Path, description = "the id, the email address or the user name")),
+    params(("id" = String, Path, description = "the id, the email address or the username")),
     request_body = UserEditBody,
     responses(
         (status = 200, description = "the account as it is now", body = UserDetailsBody),
         (status = 404, description = "there is no such account"),
         (status = 409, description = "this is the id of one account and the address of another"),
-        (status = 422, description = "a field is invalid, or the user name is taken"),
+        (status = 422, description = "a field is invalid, or the username is taken"),
     ))]
 pub async fn edit(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let admin = authenticate_admin(context, request).await?;
@@ -210,7 +210,7 @@ pub struct ManagedUserBody<'a> {
     pub email: &'a str,
     /// Whether the user or an admin has confirmed that the address belongs to the account.
     pub email_verified: bool,
-    /// The user name, if there is one.
+    /// The username, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub username: Option<&'a str>,
     #[serde(flatten)]

@@ -105,7 +105,7 @@ pub struct ProfileBody<'a> {
     pub id: &'a str,
     #[serde(flatten)]
     pub status: AccountStatusBody<'a>,
-    /// The user name, if there is one. It is never another person's, but admins can change it.
+    /// The username, if there is one. It is never another person's, but admins can change it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub username: Option<&'a str>,
     #[serde(flatten)]

@@ -230,7 +230,7 @@ pub struct SignUpBody {
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(default)]
 pub struct SignInBody {
-    /// The email address, or the user name.
+    /// The email address, or the username.
     #[schema(example = "ada@example.com", required = true)]
     pub email: String,
     #[schema(format = Password, required = true)]
@@ -275,7 +275,7 @@ pub struct SignedInBody<'a> {
 pub struct UserBody<'a> {
     pub id: &'a str,
     pub email: &'a str,
-    /// The user name, if there is one.
+    /// The username, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub username: Option<&'a str>,
     #[serde(flatten)]

@@ -18,7 +18,7 @@ use crate::users::username::normalize_username;
 #[serde(default)]
 #[into_params(parameter_in = Query)]
 pub struct ActivityQuery {
-    /// Events about this account: its email address, user name or id, also after it was deleted.
+    /// Events about this account: its email address, username or id, also after it was deleted.
     pub user: String,
     /// Changes that this admin made.
     pub actor: String,
