@@ -78,6 +78,7 @@ impl Server {
     fn try_run(&self, script: &str) -> Output {
         let script = script
             .replace("/etc/", &format!("{}/", self.path("etc").display()))
+            .replace("/var/", &format!("{}/", self.path("var").display()))
             .replace("127.0.0.1:8080", &self.wiki.to_string());
         let mut command = self.command("timeout");
         command.arg(PATIENCE.as_secs().to_string());
@@ -198,6 +199,7 @@ async fn guide_for_one_server_works_as_written() {
     let transcript = server.follow_guide();
     assert!(transcript.contains("all is well"), "{transcript}");
     server.run("sojourn backup --check var/lib/sojourn-backups/*.age --key backup.key");
+    server.run("test -z \"$(find var/lib/sojourn-backups -name '*.backup')\"");
 
     let link = Regex::new(r"https://id\.example\.com(/link/[\w-]+)").expect("compile the pattern");
     let link = &link.captures(&transcript).expect("find the link")[1];
