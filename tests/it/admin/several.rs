@@ -498,10 +498,15 @@ async fn corrected_address_can_be_invited_at_once() {
     assert!(overview.contains("1 person cannot sign in"), "{overview}");
     let page = invite_all(&mut root).await;
     assert!(page.contains("1 person is invited"), "{page}");
+    let (_, list) = root.page("/admin/people?view=cannot-sign-in").await;
+    assert!(
+        list.contains("All of them have an open invitation"),
+        "{list}"
+    );
     mailbox.receive(SECOND, "Your invitation").await;
 
     // the first link stays revoked when its address returns
-    let correction = [("id", id), ("email", FIRST)];
+    let correction = [("id", id), ("email", FIRST), ("email_verified", "yes")];
     redirect_target(&root.form("/admin/users/email", &correction).await);
     for invited in [1, 0] {
         assert_eq!(node.import(FIRST, &["--invite"]).await["invited"], invited);

@@ -39,12 +39,15 @@ pub async fn show_people(context: &WebContext, admin: &Admin<'_>) -> Result<Http
     let mut groups = context.identity.settings.show_groups().await?;
     // support sees only the groups that the list shows beside their members
     groups.retain(|group| group.members > 0 || Permission::ReadAll.is_held_by(&admin.user));
+    let are_all_invited = search.filter.view == PeopleView::CannotSignIn
+        && administration.count_uninvited(admin.into()).await? == 0;
     let sorted = |order| query.href_with(|search| search.order = order);
     admin.show(&PeoplePage {
         notice: find_notice(parameters.text("did")?).or_else(|| find_bulk_notice(&parameters)),
         views: list_views(&query, &counts),
         all: counts.all,
         waiting: counts.waiting,
+        are_all_invited,
         text: search.text.clone(),
         filter: search.filter.to_parameters().into_iter().collect(),
         is_filtered: !search.filter.selects_everyone(),
@@ -69,6 +72,8 @@ struct PeoplePage {
     views: Vec<ViewTab>,
     all: u64,
     waiting: u64,
+    /// Only in the view of those who cannot sign in.
+    are_all_invited: bool,
     text: String,
     filter: std::collections::BTreeMap<&'static str, String>,
     is_filtered: bool,
