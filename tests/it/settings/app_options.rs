@@ -379,18 +379,18 @@ async fn app_leaves_shared_host_with_its_conditions() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn groups_in_file_still_reach_app_with_conditions() {
-    let file = |group: &str| {
+async fn groups_in_file_only_narrow_rule_for_path() {
+    let file = |groups: [&str; 2]| {
         let table = |name| {
             format!(
-                "[apps.{name}]\nurl = 'https://tools.example.com/{name}'\ngroups = ['{group}']\n"
+                "[apps.{name}]\nurl = 'https://tools.example.com/{name}'\ngroups = {groups:?}\n"
             )
         };
         table("files") + &table("notes")
     };
-    let mut node = TestNode::with_file(&file("staff"), &[PROXY]).await;
+    let mut node = TestNode::with_file(&file(["staff", "ops"]), &[PROXY]).await;
     run(&node, "app set files --factor 2").await;
-    restart_with(&mut node, &file("ops")).await;
+    restart_with(&mut node, &file(["ops", "guests"])).await;
     let rule = value(&node, "access.tools.example.com/files").await;
     assert_eq!(rule, json!({"groups": ["ops"], "factor": 2}));
 }

@@ -355,7 +355,8 @@ pub(super) fn update_copies(
 }
 
 /// The conditions of an app on a shared host are in a rule for its path, which repeats the groups of the host.
-/// Unless the `file` states that rule, it must not admit groups that the `change` takes from the app.
+/// Unless the `file` states that rule, it loses the groups that the `change` takes from the app. Like the
+/// copies, it never widens.
 pub(super) fn update_path_rules(
     file: &SettingValues,
     cluster: &SettingValues,
@@ -368,12 +369,21 @@ pub(super) fn update_path_rules(
             && !change.contains(&ValueKey::Rule(url.clone()))
             && let Some(policy) = cluster.policy_at(&url)
             && stated_policy(&app, cluster) == Some(policy.people())
-            && Audience::from(&policy.people()).exceeds(&wanted.into())
+            && let Some(narrower) = narrow(&policy.people(), wanted)
             && find_path_rule(&app, cluster).is_some()
         {
-            change.insert_rule(url, wanted.clone().with_options(&policy.options()));
+            change.insert_rule(url, narrower.with_options(&policy.options()));
         }
     }
+}
+
+/// Those of `people` who are also `wanted`. `None` if that is all of them, or no group.
+fn narrow(people: &Policy, wanted: &Policy) -> Option<Policy> {
+    let is_kept =
+        |group: &&str| *people == Policy::everyone() || people.groups().any(|it| it == *group);
+    let kept: Vec<&str> = wanted.groups().filter(is_kept).collect();
+    let narrower = (!kept.is_empty()).then(|| Policy::for_groups(kept));
+    narrower.filter(|it| it != people)
 }
 
 /// The keys that take effect together with this one or not at all: a provider's server with its secret,
