@@ -434,6 +434,14 @@ async fn changes_name_the_copies_that_they_miss() {
     assert_has(&warning, &["does not change who may open files:"]);
     let warning = warnings_of(&node, "app set files --allow admins").await;
     assert_has(&warning, &["can still open POST tools.example.com/files\n"]);
+    // `app set files` would no longer change that rule
+    run(
+        &node,
+        "app add inner --url https://tools.example.com/files/inner",
+    )
+    .await;
+    let warning = warnings_of(&node, "group allow hr tools.example.com").await;
+    assert!(!warning.contains("app set files"), "{warning}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sojourn_base::config::{AppConfig, Policy, Site, Target};
 
 use super::Snapshot;
-use super::area::{Area, target_of_url};
+use super::area::{Area, find_path_rule, target_of_url};
 use super::report::list;
 use crate::access::Audience;
 
@@ -59,13 +59,16 @@ fn warn_of_wider_rules(
 fn warn_of_unaffected_apps(after: &Snapshot<'_>, changed: &BTreeSet<&Target>) -> Option<String> {
     let is_missed = |url: Target| {
         changed.contains(&Target::from(url.site.clone()))
-            && !changed.contains(&url)
             && after.values.policy_at(&url).is_some()
+            && !changed
+                .iter()
+                .any(|it| it.site == url.site && it.path == url.path)
     };
     let apps = after.apps.iter();
     let names: BTreeSet<String> = apps
         .filter(|app| !app.is_client() && app.wanted.is_none())
         .filter(|app| target_of_url(app).is_some_and(is_missed))
+        .filter(|app| find_path_rule(app, after.values).is_some())
         .map(|app| app.name.clone())
         .collect();
     let name = names.first()?;
