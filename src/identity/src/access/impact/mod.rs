@@ -16,7 +16,7 @@
 //! `machines` checks whom rules name in `clients`, and reports the device flow.
 //!
 //! `app_options` prepares a change of one app's conditions, as rules for its `area`. That change is then assessed
-//! like any other.
+//! like any other. `path_warnings` says where rules for paths give a change another reach than it seems to have.
 
 mod agents;
 mod app_options;
@@ -150,6 +150,9 @@ fn assess_rules(
     }
     let changed = list_rules(&keys).chain(list_rules(&added)).collect();
     let mut report = report::compare(&before, &after, &changed);
+    report
+        .warnings
+        .extend(path_warnings::list_all(&before, &after, &changed));
     report.changes.extend(upstreams::compare(&before, &after));
     report
         .changes

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sojourn_base::config::{Policy, RuleOptions, Site, Target};
 
 use super::comparison::Comparison;
-use super::{AccessReport, Snapshot, apps, path_warnings};
+use super::{AccessReport, Snapshot, apps};
 use crate::access::{AccessTarget, Audience, OTHER_METHOD};
 
 /// Hosts or apps that one warning names.
@@ -49,7 +49,6 @@ pub(super) fn compare(
     let mut warnings = warn_of_outranking_hosts(after, changed);
     warnings.extend(warn_of_unaffected_clients(after, changed));
     warnings.extend(warn_of_wider_apps(after));
-    warnings.extend(path_warnings::list_all(before, after, changed));
     AccessReport { changes, warnings }
 }
 
