@@ -41,14 +41,14 @@ pub fn edit_options(name: &str, edit: &OptionsEdit, values: &mut SettingValues) 
     let earlier = values.clone();
     let before = Snapshot::new(&earlier, &apps);
     let app = before.app(name).ok_or(Error::NotFound("app"))?;
-    let ruling = rule_on_app(&before.rules, app).ok_or_else(|| Error::Invalid {
+    rule_on_app(&before.rules, app).ok_or_else(|| Error::Invalid {
         field: "url",
         message: text!("refusal-app-no-host"),
     })?;
     for area in list_areas(app, &before) {
         edit_area(&area, app, edit, values)?;
     }
-    edit_own_rule(app, &edit.conditions(), &ruling.audience(), values)?;
+    edit_own_rule(app, &edit.conditions(), &before.rules, values)?;
     keep_other_clients(app, &before, values);
 
     let after = AccessRules::new(&values.to_rules());
@@ -136,21 +136,34 @@ fn tighten(
     ))
 }
 
-/// Gives the conditions to a client that still lacks them. A new rule starts with its `earlier` audience.
+/// Gives the conditions to a client that still lacks them. A new rule is a copy of what the `earlier` rules said.
 fn edit_own_rule(
     app: &AppConfig,
     conditions: &OptionsEdit,
-    earlier: &Audience,
+    earlier: &AccessRules,
     values: &mut SettingValues,
 ) -> Result<()> {
     if let Some(own) = own_target(app)
         && !holds_at_entries(conditions, &AccessRules::new(&values.to_rules()), app)?
-        && let Some(policy) = values.policy_at(&own).cloned().or(earlier.to_policy())
+        && let Some(policy) = values
+            .policy_at(&own)
+            .cloned()
+            .or_else(|| copy_entry_policy(earlier, app))
     {
         let options = conditions.apply(&policy.options())?;
         values.insert_rule(own, policy.with_options(&options));
     }
     Ok(())
+}
+
+/// The policy that admits the same users as these rules do at each entry of a client. `None` if its entries differ.
+fn copy_entry_policy(rules: &AccessRules, app: &AppConfig) -> Option<Policy> {
+    let mut audiences = audiences(rules, app);
+    audiences.dedup();
+    let [audience] = audiences.as_slice() else {
+        return None;
+    };
+    audience.to_policy()
 }
 
 fn own_target(app: &AppConfig) -> Option<Target> {
@@ -162,11 +175,8 @@ fn own_target(app: &AppConfig) -> Option<Target> {
 fn keep_other_clients(app: &AppConfig, before: &Snapshot<'_>, values: &mut SettingValues) {
     let after = AccessRules::new(&values.to_rules());
     for other in list_affected(app, before, &after) {
-        let mut audiences = audiences(&before.rules, other);
-        audiences.dedup();
         if let Some(own) = own_target(other)
-            && let [audience] = audiences.as_slice()
-            && let Some(policy) = audience.to_policy()
+            && let Some(policy) = copy_entry_policy(&before.rules, other)
         {
             values.insert_rule(own, policy);
         }
