@@ -1,5 +1,5 @@
 ### Arabic. Machine-translated from en.ftl; no native speaker has reviewed it.
-### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#languages.
+### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#replace-a-text.
 ### Modern Standard Arabic, second person singular (generic masculine), Western digits. sign in = تسجيل الدخول, passkey = مفتاح مرور, second step = التحقق بخطوتين, authenticator app = تطبيق المصادقة, recovery code = رمز استرداد, token = رمز وصول, key = مفتاح, guest link = رابط ضيف, session = جلسة, admin = مسؤول.
 
 ## What several pages share: the frame, fields and buttons.

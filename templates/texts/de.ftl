@@ -1,5 +1,5 @@
 ### German. Machine-translated from en.ftl; no native speaker has reviewed it.
-### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#languages.
+### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#replace-a-text.
 ### Address: “Sie”. Terms: anmelden, Konto, Passkey, zweistufige Überprüfung, Authenticator-App, Wiederherstellungscode, Sitzung, Token, Schlüssel, Gastlink, freischalten (approve). Durations are in the dative (“in 3 Tagen”).
 
 ## What several pages share: the frame, fields and buttons.

@@ -1,5 +1,5 @@
 ### Spanish. Machine-translated from en.ftl; no native speaker has reviewed it.
-### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#languages.
+### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#replace-a-text.
 ### Address: “tú”, neutral between Spain and Latin America. Terms: iniciar sesión (sign in), llave de acceso (passkey), verificación en dos pasos (second step), app de autenticación (authenticator app), código de recuperación (recovery code), token, clave de app (key), enlace de invitado (guest link), revocar (end), vincular (connect).
 
 ## What several pages share: the frame, fields and buttons.

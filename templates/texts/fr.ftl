@@ -1,5 +1,5 @@
 ### French. Machine-translated from en.ftl; no native speaker has reviewed it.
-### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#languages.
+### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#replace-a-text.
 ### Address: “vous”. Terms: se connecter (sign in), clé d’accès (passkey), validation en deux étapes (second step), application d’authentification (authenticator app), code de récupération (recovery code), jeton (token), clé d’application (key), lien d’invité (guest link), révoquer (end), associer (connect).
 
 ## What several pages share: the frame, fields and buttons.

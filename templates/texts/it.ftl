@@ -1,5 +1,5 @@
 ### Italian. Machine-translated from en.ftl; no native speaker has reviewed it.
-### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#languages.
+### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#replace-a-text.
 ### Address: “tu”. Terms: accedere (sign in), uscire (sign out), passkey, verifica in due passaggi (second step), app di autenticazione (authenticator app), codice di recupero (recovery code), token, chiave (key), link ospite (guest link), revocare (end), collegare (connect).
 
 ## What several pages share: the frame, fields and buttons.

@@ -1,5 +1,5 @@
 ### Japanese. Machine-translated from en.ftl; no native speaker has reviewed it.
-### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#languages.
+### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#replace-a-text.
 ### Polite です・ます. sign in = ログイン, sign up = 新規登録, passkey = パスキー, second step = 2段階認証, authenticator app = 認証アプリ, recovery code = 復旧コード, confirm that it is you = 本人確認, token = トークン, key = キー, guest link = ゲストリンク, session = セッション, admin = 管理者.
 
 ## What several pages share: the frame, fields and buttons.

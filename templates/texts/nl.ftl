@@ -1,5 +1,5 @@
 ### Dutch. Machine-translated from en.ftl; no native speaker has reviewed it.
-### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#languages.
+### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#replace-a-text.
 ### Address: “je”. Terms: inloggen, uitloggen, account, toegangssleutel (passkey), tweestapsverificatie, authenticator-app, herstelcode, sessie, token, app-sleutel (key), gastlink, beheerder, beëindigen (end).
 
 ## What several pages share: the frame, fields and buttons.

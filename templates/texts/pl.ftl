@@ -1,5 +1,5 @@
 ### Polish. Machine-translated from en.ftl; no native speaker has reviewed it.
-### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#languages.
+### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#replace-a-text.
 ### Address: informal “Ty”, gender-neutral forms. Terms: zaloguj się, konto, klucz dostępu (passkey), weryfikacja dwuetapowa, aplikacja uwierzytelniająca, kod odzyskiwania, sesja, token, klucz aplikacji (key), link dla gości. Durations are in the accusative (“za 1 minutę”).
 
 ## What several pages share: the frame, fields and buttons.

@@ -1,5 +1,5 @@
 ### Brazilian Portuguese. Machine-translated from en.ftl; no native speaker has reviewed it.
-### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#languages.
+### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#replace-a-text.
 ### Address: “você”. Terms: entrar (noun: login), sair, chave de acesso (passkey), verificação em duas etapas, app autenticador, código de recuperação, chave de app (key), link de visitante, encerrar (end), a administração (an administrator), admin (the role).
 
 ## What several pages share: the frame, fields and buttons.

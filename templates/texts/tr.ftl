@@ -1,5 +1,5 @@
 ### Turkish. Machine-translated from en.ftl; no native speaker has reviewed it.
-### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#languages.
+### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#replace-a-text.
 ### Address: “siz”; no suffix on a placeholder. Terms: oturum açma, oturumu kapatma, şifre, geçiş anahtarı (passkey), iki adımlı doğrulama, kimlik doğrulayıcı uygulama, kurtarma kodu, belirteç (token), uygulama anahtarı (key), misafir bağlantısı, sonlandırma (end), doğrulama (confirm), onay (approval), yönetici.
 
 ## What several pages share: the frame, fields and buttons.

@@ -1,5 +1,5 @@
 ### Simplified Chinese. Machine-translated from en.ftl; no native speaker has reviewed it.
-### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#languages.
+### To correct a text, edit it here and open a pull request, or replace it in your own cluster: docs/users/branding.md#replace-a-text.
 ### Address: “您”. Terms: 登录, 退出登录, 账号, 通行密钥 (passkey), 两步验证, 身份验证器应用, 恢复码, 验证码, 令牌, 应用密钥 (key), 访客链接, 会话, 终止 (end), 批准, 管理员.
 
 ## What several pages share: the frame, fields and buttons.
