@@ -7,9 +7,10 @@
 use std::io;
 use std::sync::Arc;
 
+use sha2::{Digest as _, Sha256};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
-use sojourn_base::limits;
+use sojourn_base::{hex, limits};
 use sojourn_store::decide::{AttemptBudget, RefundAttempts};
 use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{Generation, Key, UserRow, Users, format};
@@ -135,10 +136,11 @@ impl Invitations {
     }
 
     /// The marker of a link that is emailed now. Like the link, it applies only while the user has
-    /// the same epoch and email address.
+    /// the same epoch and email address. It has only a digest of that, because it can outlive the account.
     fn mailed_key(&self, id: &str, email: &str) -> Key {
         let epoch = self.state.epoch(id, self.log.now());
-        marker_key(&format!("{id} {epoch} {email}"))
+        let digest = hex::encode(&Sha256::digest(email)[..8]);
+        marker_key(&format!("{id} {epoch} {digest}"))
     }
 
     fn has_marker(&self, key: &Key) -> bool {
