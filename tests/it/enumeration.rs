@@ -132,17 +132,17 @@ async fn unknown_addresses_are_throttled_like_known_ones() {
     for email in [KNOWN, UNKNOWN, DISABLED, WITHOUT_PASSWORD, INVALID] {
         let mut visitor = node.visitor();
         let before = node.status().await.applied;
-        for _ in 0..10 {
-            assert_eq!(
-                by_json(&mut visitor, email, "wrong horse battery")
-                    .await
-                    .status(),
-                StatusCode::UNAUTHORIZED
-            );
+        for attempt in 1..=10 {
+            let response = by_json(&mut visitor, email, "wrong horse battery").await;
+            assert_eq!(response.status(), StatusCode::UNAUTHORIZED);
+            // Clients can see the log index, in the cookie that lets them read their writes. Without
+            // the wait, the audit log's write could share its log entry with the next attempt.
+            let what = format!("{email}: each attempt is one write, and the audit log adds one");
+            eventually(&what, async || {
+                node.status().await.applied - before == attempt + 1
+            })
+            .await;
         }
-        // clients can see the log index, in the cookie that lets them read their writes
-        let what = format!("{email}: each attempt is one write, and the audit log adds one");
-        eventually(&what, async || node.status().await.applied - before == 11).await;
         refusals.push(
             visible_parts(
                 by_json(&mut visitor, email, "wrong horse battery").await,

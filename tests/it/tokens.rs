@@ -533,6 +533,8 @@ async fn token_records_day_of_last_use() {
         last_used_is("2026-09-21").await
     })
     .await;
+    // the day can be visible before `applied` includes its write
+    node.add_account("bob@example.com").await;
     let before = node.status().await.applied;
     for _ in 0..50 {
         assert_eq!(profile_status(&node, &token).await, StatusCode::OK);
