@@ -91,8 +91,8 @@ async fn next_nights_backup_exists_without_its_node() {
     cluster.nodes[at].stop().await;
     let other = (at + 1) % 3;
     eventually("another node has the duty", async || {
-        // longer than a restart takes
-        cluster.pass(200_000);
+        // in all, longer than a restart takes, but not until the next backup is due
+        cluster.pass(10_000);
         let backup = report(&cluster.nodes[other]).await.backup;
         backup.is_some_and(|backup| backup.node != first.node)
     })

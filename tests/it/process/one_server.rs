@@ -198,7 +198,8 @@ async fn guide_for_one_server_works_as_written() {
     let mut server = Server::new(https, &pebble);
     let transcript = server.follow_guide();
     assert!(transcript.contains("all is well"), "{transcript}");
-    server.run("sojourn backup --check var/lib/sojourn-backups/*.age --key backup.key");
+    // at 03:00, there is also a scheduled one
+    server.run("for f in var/lib/sojourn-backups/*.age; do sojourn backup --check $f --key backup.key || exit; done");
     server.run("test -z \"$(find var/lib/sojourn-backups -name '*.backup')\"");
 
     let link = Regex::new(r"https://id\.example\.com(/link/[\w-]+)").expect("compile the pattern");

@@ -8,6 +8,7 @@
 //! | `begin` | begins a device flow | the user code |
 //! | `finish` | polls until it has tokens, and asks who the user is | the ID token and the email address |
 
+use jiff::tz::TimeZone;
 use serde_json::Value;
 
 use super::agents::Script;
@@ -155,7 +156,14 @@ async fn libraries_work_behind_the_built_in_proxy() {
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
 async fn ten_thousand_tokens_write_one_event() {
-    let setup = place();
+    // each day has an event of its own
+    let is_near_midnight = jiff::Timestamp::now().to_zoned(TimeZone::UTC).hour() == 23;
+    let zone = if is_near_midnight {
+        "Asia/Tokyo"
+    } else {
+        "UTC"
+    };
+    let setup = place().with("SOJOURN_ACTIVITY_TIME_ZONE", zone);
     let node = setup.start();
     let secret = add_machine(&setup);
     let billing = TestApp {
