@@ -106,13 +106,14 @@ fn check_accounts(data: &Data, accounts: &[AccountView], owners: &mut BTreeMap<S
 }
 
 /// Repeats what an election, or the new leader's own sync, has interrupted.
-async fn sync_completely(node: &TestNode) {
+async fn sync_completely(node: &TestNode) -> LdapReport {
+    let mut report = None;
     eventually("a sync is complete", async || {
-        try_sync(node, true)
-            .await
-            .is_ok_and(|report| report.postponed == 0)
+        report = try_sync(node, true).await.ok();
+        report.as_ref().is_some_and(|it| it.postponed == 0)
     })
     .await;
+    report.expect("keep the report")
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -152,7 +153,7 @@ async fn accounts_converge_to_a_changing_directory() {
         sync_completely(node).await;
         let accounts = list_accounts(node).await;
         check_accounts(&directory.data(), &accounts, &mut owners);
-        assert_eq!(sync(node).await.changes, []);
+        assert_eq!(sync_completely(node).await.changes, []);
         for account in accounts
             .iter()
             .filter(|it| it.disabled && rng.below(2) == 0)
