@@ -28,6 +28,8 @@ use crate::{AuthMethod, User};
 const LEADER_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// The shortest pause between two looks at all sessions.
 const PAUSE_MIN: Duration = Duration::from_secs(60);
+/// The longest one. A look is also slow if it has waited for the log.
+const PAUSE_MAX: Duration = Duration::from_secs(300);
 /// How many times longer the pause is than the look before it, so that many sessions use little of
 /// a processor.
 const PAUSE_FACTOR: u32 = 100;
@@ -89,7 +91,8 @@ impl Sessions {
                     // there may be more
                     Ok(BATCH_MAX) => {}
                     Ok(_) => {
-                        next_look = Instant::now() + PAUSE_MIN.max(now.elapsed() * PAUSE_FACTOR)
+                        let pause = now.elapsed() * PAUSE_FACTOR;
+                        next_look = Instant::now() + pause.clamp(PAUSE_MIN, PAUSE_MAX);
                     }
                     Err(error) => {
                         tracing::debug!(%error, "could not check whom apps see; the next try follows")

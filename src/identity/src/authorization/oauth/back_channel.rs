@@ -37,6 +37,8 @@ use crate::visitor::session_handle;
 
 /// The shortest pause between two looks at all grants: people expect to be signed out at once.
 const PAUSE_MIN: Duration = Duration::from_millis(500);
+/// The longest one. A look is also slow if it has waited for the log, or created a signing key.
+const PAUSE_MAX: Duration = Duration::from_secs(5);
 /// How many times longer the pause is than the look before it, so that many grants use little of a
 /// processor.
 const PAUSE_FACTOR: u32 = 20;
@@ -304,7 +306,8 @@ impl LogoutSender {
             if can_work && let Err(error) = self.work().await {
                 tracing::warn!(%error, "could not look for ended sessions of apps; this is tried again");
             }
-            tokio::time::sleep(PAUSE_MIN.max(started.elapsed() * PAUSE_FACTOR)).await;
+            let pause = started.elapsed() * PAUSE_FACTOR;
+            tokio::time::sleep(pause.clamp(PAUSE_MIN, PAUSE_MAX)).await;
         }
     }
 
