@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sojourn_base::config::{AppConfig, Policy, Site, Target};
 
 use super::Snapshot;
+use super::apps::rule_on_app;
 use super::area::{Area, find_path_rule, target_of_url};
 use super::report::list;
 use crate::access::Audience;
@@ -57,25 +58,33 @@ fn warn_of_wider_rules(
 
 /// A rule for a host says nothing about the apps there whose path has its own.
 fn warn_of_unaffected_apps(after: &Snapshot<'_>, changed: &BTreeSet<&Target>) -> Option<String> {
-    let is_missed = |url: Target| {
-        changed.contains(&Target::from(url.site.clone()))
-            && after.values.policy_at(&url).is_some()
+    let is_missed = |rule: &Target| {
+        changed.contains(&Target::from(rule.site.clone()))
             && !changed
                 .iter()
-                .any(|it| it.site == url.site && it.path == url.path)
+                .any(|it| it.site == rule.site && it.path == rule.path)
     };
-    let apps = after.apps.iter();
-    let names: BTreeSet<String> = apps
-        .filter(|app| !app.is_client() && app.wanted.is_none())
-        .filter(|app| target_of_url(app).is_some_and(is_missed))
-        .filter(|app| find_path_rule(app, after.values).is_some())
-        .map(|app| app.name.clone())
-        .collect();
-    let name = names.first()?;
+    let mut missed = Vec::new();
+    for app in after.apps {
+        if !app.is_client()
+            && app.wanted.is_none()
+            && let Some(ruling) = rule_on_app(&after.rules, app)
+            && ruling.rules().any(|rule| is_missed(&rule.target))
+        {
+            missed.push(app);
+        }
+    }
+    let first = missed.first()?;
+    let name = &first.name;
+    let hint = match find_path_rule(first, after.values) {
+        Some(_) => format!(
+            "to change that too, name the app, as in `sojourn app set {name} --allow GROUPS`"
+        ),
+        None => format!("`sojourn app show {name}` names that rule"),
+    };
     Some(format!(
-        "this does not change who may open {}: the rule for an app's path outranks that for its host\n  hint: to \
-         change that too, name the app, as in `sojourn app set {name} --allow GROUPS`",
-        list(&names)
+        "this does not change who may open {}: the rule for an app's path outranks that for its host\n  hint: {hint}",
+        list(&missed.iter().map(|app| app.name.clone()).collect())
     ))
 }
 
