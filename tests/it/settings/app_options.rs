@@ -386,41 +386,6 @@ async fn app_leaves_shared_host_with_its_conditions() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn groups_in_file_only_narrow_rule_for_path() {
-    let file = |groups: [&str; 2]| {
-        let table = |name| {
-            format!(
-                "[apps.{name}]\nurl = 'https://tools.example.com/{name}'\ngroups = {groups:?}\n"
-            )
-        };
-        table("files") + &table("notes")
-    };
-    let mut node = TestNode::with_file(&file(["staff", "ops"]), &[PROXY]).await;
-    run(&node, "app set files --factor 2").await;
-    restart_with(&mut node, &file(["ops", "guests"])).await;
-    let rule = value(&node, "access.tools.example.com/files").await;
-    assert_eq!(rule, json!({"groups": ["ops"], "factor": 2}));
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn groups_in_file_leave_its_own_path_rule_alone() {
-    let file = |group: &str| {
-        format!(
-            "[apps.admin]\nurl = 'https://{WIKI}/admin'\ngroups = ['{group}']\n\
-             [[access]]\nhost = '{WIKI}'\npath = '/admin'\ngroups = ['admins']\n"
-        )
-    };
-    let mut node = TestNode::with_file(&file("admins"), &[PROXY]).await;
-    restart_with(&mut node, &file("staff")).await;
-    assert_eq!(
-        value(&node, "access.wiki.example.com").await["groups"],
-        json!(["staff"])
-    );
-    let rule = value(&node, "access.wiki.example.com/admin").await;
-    assert_eq!(rule["groups"], json!(["admins"]));
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn changes_name_the_copies_that_they_miss() {
     let node = node_with(&[
         "settings allow tools.example.com --groups staff,ops",
@@ -448,7 +413,10 @@ async fn changes_name_the_copies_that_they_miss() {
     )
     .await;
     let warning = warnings_of(&node, "group allow hr tools.example.com").await;
-    assert!(!warning.contains("app set files"), "{warning}");
+    assert_has(
+        &warning,
+        &["who may open files, inner:", "`sojourn app show files`"],
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -17,6 +17,7 @@ mod files;
 mod hints;
 mod live;
 mod pages;
+mod path_rules;
 mod reports;
 mod things;
 mod upstreams;

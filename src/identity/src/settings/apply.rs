@@ -12,7 +12,8 @@ use sojourn_base::text::text;
 
 use super::Settings;
 use super::last_start::{LastStart, digest_all};
-use super::merge::{Cluster, find_replaced_rules, update_copies, update_path_rules};
+use super::merge::{Cluster, find_replaced_rules, update_copies};
+use super::path_rules::update_path_rules;
 use super::views::SettingsChange;
 use crate::access::AccessRules;
 use crate::access::impact::{find_groups, insert_keeping_restrictions, rule_on_app};

@@ -22,8 +22,9 @@ use sojourn_base::config::{
 };
 
 use super::last_start::{LastStart, digest, digest_all, digest_implied_rules};
+use super::path_rules::update_path_rules;
 use crate::access::Audience;
-use crate::access::impact::{copy_restriction, find_path_rule, stated_policy, target_of_url};
+use crate::access::impact::{copy_restriction, stated_policy};
 use crate::settings_store::SettingsRecord;
 
 /// The settings of the cluster, as a file is compared with them.
@@ -352,38 +353,6 @@ pub(super) fn update_copies(
             change.insert_rule(copy.clone(), written);
         }
     }
-}
-
-/// The conditions of an app on a shared host are in a rule for its path, which repeats the groups of the host.
-/// Unless the `file` states that rule, it loses the groups that the `change` takes from the app. Like the
-/// copies, it never widens.
-pub(super) fn update_path_rules(
-    file: &SettingValues,
-    cluster: &SettingValues,
-    change: &mut SettingValues,
-) {
-    for app in file.to_apps() {
-        if let Some(wanted) = &app.wanted
-            && change.contains(&Member::AppGroups.of(&app.name))
-            && let Some(url) = target_of_url(&app).filter(|it| file.policy_at(it).is_none())
-            && !change.contains(&ValueKey::Rule(url.clone()))
-            && let Some(policy) = cluster.policy_at(&url)
-            && stated_policy(&app, cluster) == Some(policy.people())
-            && let Some(narrower) = narrow(&policy.people(), wanted)
-            && find_path_rule(&app, cluster).is_some()
-        {
-            change.insert_rule(url, narrower.with_options(&policy.options()));
-        }
-    }
-}
-
-/// Those of `people` who are also `wanted`. `None` if that is all of them, or no group.
-fn narrow(people: &Policy, wanted: &Policy) -> Option<Policy> {
-    let is_kept =
-        |group: &&str| *people == Policy::everyone() || people.groups().any(|it| it == *group);
-    let kept: Vec<&str> = wanted.groups().filter(is_kept).collect();
-    let narrower = (!kept.is_empty()).then(|| Policy::for_groups(kept));
-    narrower.filter(|it| it != people)
 }
 
 /// The keys that take effect together with this one or not at all: a provider's server with its secret,

@@ -40,6 +40,7 @@ mod ldap_preview;
 mod listed_members;
 mod merge;
 mod offer;
+mod path_rules;
 mod services;
 #[cfg(test)]
 mod tests;

@@ -5,13 +5,14 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
-use sojourn_base::config::{SettingValues, ValueKey};
+use sojourn_base::config::{Member, SettingValues, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 
 use super::Settings;
 use super::apply::replace_rivals;
 use super::last_start::LastStart;
 use super::merge::{Cluster, Merge, merge, select_or_unset, unit_of, update_copies};
+use super::path_rules::{find_wider_rule, update_path_rules};
 use super::views::SettingsChange;
 use crate::actor::Actor;
 use crate::settings_store::StoredSettings;
@@ -153,6 +154,7 @@ impl Settings {
             let mut change = select_or_unset(own, &keys.collect());
             replace_rivals(&before.values, &mut change);
             update_copies(own, &before.values, &mut change);
+            update_path_rules(own, &before.values, &mut change);
             Ok(change)
         })
         .await
@@ -207,13 +209,35 @@ fn compare(start: &LastStart, own: &SettingValues, cluster: Cluster<'_>) -> Disa
         file: key.show(own.get(key)),
         cluster: key.show(cluster.get(key).as_ref()),
     };
+    let mut drift: Vec<Conflict> = drift.into_iter().map(describe).collect();
+    // first, because `status` names only a few
+    drift.splice(..0, describe_wider_apps(own, cluster));
     let vanished = findings.iter().filter(|key| !own.contains(key));
     Disagreements {
         conflicts: conflicts.into_iter().map(describe).collect(),
         refusal: start.refusal.clone(),
         vanished: vanished.map(ValueKey::to_string).collect(),
         absent: absent.collect(),
-        drift: drift.into_iter().map(describe).collect(),
+        drift,
         problems: Vec::new(),
     }
+}
+
+/// The apps whose host has the `groups` of the file, while the rule for their path admits more.
+fn describe_wider_apps(own: &SettingValues, cluster: Cluster<'_>) -> Vec<Conflict> {
+    let mut wider = Vec::new();
+    for app in own.to_apps() {
+        let key = Member::AppGroups.of(&app.name);
+        if let Some(policy) = find_wider_rule(&app, own, cluster.values)
+            && !cluster.differs(own, &key)
+        {
+            let groups = Value::from(policy.groups().collect::<Vec<_>>());
+            wider.push(Conflict {
+                key: key.to_string(),
+                file: key.show(own.get(&key)),
+                cluster: key.show(Some(&groups)),
+            });
+        }
+    }
+    wider
 }

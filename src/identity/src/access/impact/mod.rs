@@ -39,7 +39,7 @@ pub use app_options::{edit_options, find_options};
 pub use apps::{find_groups, rule_on_app};
 pub use area::{find_path_rule, list_neighbours, target_of_url};
 pub use comparison::AccessChange;
-pub use conditions::copy_restriction;
+pub use conditions::{copy_restriction, remove_lost_groups};
 use shorthand::Expansion;
 pub use shorthand::{insert_keeping_restrictions, stated_policy};
 use sojourn_base::config::{

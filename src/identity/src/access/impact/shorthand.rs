@@ -14,7 +14,10 @@ use sojourn_base::text::text;
 
 use super::Snapshot;
 use super::apps::{audiences, compare_entries, has_moved, rule_on_app};
-use super::conditions::{copy_restriction, options_to_keep, with_conditions_of};
+use super::area::target_of_url;
+use super::conditions::{
+    copy_restriction, options_to_keep, remove_lost_groups, with_conditions_of,
+};
 use crate::access::{AccessRules, AccessTarget, Audience, is_on_device};
 
 /// Adds rules to the settings after a change.
@@ -188,13 +191,28 @@ impl<'a> Expansion<'a> {
                     ..rule.policy.options()
                 };
                 let options = with_conditions_of(own, &options_to_keep(&target, self.values));
-                copies.push((target, rule.policy.clone().with_options(&options)));
+                let narrower = self.narrow_path_rule(rule, earlier, app);
+                let policy = narrower.unwrap_or_else(|| rule.policy.clone());
+                copies.push((target, policy.with_options(&options)));
             }
             for (target, policy) in copies {
                 insert_with_copies(target, policy, self.values);
             }
             self.followed.insert(site.clone());
         }
+    }
+
+    /// If this is the rule for the app's earlier path: its policy without the groups that the app loses as it moves.
+    fn narrow_path_rule(
+        &self,
+        rule: &AccessRule,
+        earlier: &AppConfig,
+        app: &AppConfig,
+    ) -> Option<Policy> {
+        let wanted = app.wanted.as_ref()?;
+        target_of_url(earlier).filter(|it| *it == rule.target && !it.is_whole_site())?;
+        let stated = stated_policy(earlier, self.before.values)?;
+        remove_lost_groups(&rule.policy, &stated, wanted)
     }
 
     /// Writes the rule for each host of an app. Returns false if the app is new at a host whose rule it had

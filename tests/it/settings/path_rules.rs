@@ -1,0 +1,106 @@
+//! Path rules: the `groups` of an app in a file narrow the rule for its path, and never widen it.
+
+use super::*;
+
+const FILES: &str = "tools.example.com/files";
+
+/// A file with the app `files` at this place, and its neighbour `notes`. Both have these groups.
+fn file(place: &str, groups: &[&str]) -> String {
+    format!(
+        "[apps.files]\nurl = 'https://{place}'\ngroups = {groups:?}\n\
+         [apps.notes]\nurl = 'https://tools.example.com/notes'\ngroups = {groups:?}\n"
+    )
+}
+
+/// A node on which `files` has a rule for its path, for staff and ops.
+async fn node_with_path_rule() -> TestNode {
+    let node = TestNode::with_file(&file(FILES, &["staff", "ops"]), &[PROXY]).await;
+    run(&node, "app set files --factor 2").await;
+    node
+}
+
+async fn assert_groups(node: &TestNode, place: &str, groups: &[&str]) {
+    let rule = value(node, &format!("access.{place}")).await;
+    assert_eq!(rule, json!({"groups": groups, "factor": 2}));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn groups_in_file_only_narrow_rule_for_path() {
+    let mut node = node_with_path_rule().await;
+    restart_with(&mut node, &file(FILES, &["ops", "guests"])).await;
+    assert_groups(&node, FILES, &["ops"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rule_that_differs_from_host_loses_groups_too() {
+    let mut node = node_with_path_rule().await;
+    run(&node, "group allow guests files").await;
+    restart_with(&mut node, &file(FILES, &["staff", "ops", "hr"])).await;
+    assert_groups(&node, FILES, &["guests", "ops", "staff"]).await;
+    restart_with(&mut node, &file(FILES, &["ops", "hr"])).await;
+    assert_groups(&node, FILES, &["guests", "ops"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn resolved_conflict_narrows_rule_for_path() {
+    let mut node = node_with_path_rule().await;
+    run(&node, "group allow hr tools.example.com").await;
+    restart_with(&mut node, &file(FILES, &["ops"])).await;
+    assert_groups(&node, FILES, &["ops", "staff"]).await;
+    run(&node, "settings apply --conflicts").await;
+    assert_groups(&node, FILES, &["ops"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn removed_group_does_not_move_with_the_app() {
+    let mut node = node_with_path_rule().await;
+    let place = "files.example.com/files";
+    restart_with(&mut node, &file(place, &["ops"])).await;
+    assert_groups(&node, place, &["ops"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn narrower_groups_do_not_excuse_a_move() {
+    let mut node = TestNode::with_file(&file(FILES, &["staff", "ops"]), &[PROXY]).await;
+    for rule in [
+        "tools.example.com/files/admin --groups admins",
+        "tools.example.com/new --groups staff,ops --networks 10.0.0.0/8",
+    ] {
+        run(&node, &format!("settings allow {rule}")).await;
+    }
+    restart_with(&mut node, &file("tools.example.com/new", &["staff"])).await;
+    let url = value(&node, "apps.files.url").await;
+    assert_eq!(url, format!("https://{FILES}"));
+    let status = node.run_with(&["status"], "").await;
+    assert_has(&status.out, &["refused", "tools.example.com/new/admin"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn status_names_groups_that_keep_access() {
+    let mut node = node_with_path_rule().await;
+    let note = r#"apps.files.groups is ["hr"] there, and ["ops","staff"] in the cluster"#;
+    restart_with(&mut node, &file(FILES, &["hr"])).await;
+    assert_has(&run(&node, "status").await, &[note]);
+    run(&node, "app set files --allow hr").await;
+    assert_groups(&node, FILES, &["hr"]).await;
+    let status = run(&node, "status").await;
+    assert!(!status.contains("apps.files.groups"), "{status}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn groups_in_file_leave_its_own_path_rule_alone() {
+    let file = |group: &str| {
+        format!(
+            "[apps.admin]\nurl = 'https://{WIKI}/admin'\ngroups = ['{group}']\n\
+             [[access]]\nhost = '{WIKI}'\npath = '/admin'\ngroups = ['admins']\n"
+        )
+    };
+    let mut node = TestNode::with_file(&file("admins"), &[PROXY]).await;
+    restart_with(&mut node, &file("staff")).await;
+    assert_eq!(
+        value(&node, "access.wiki.example.com").await["groups"],
+        json!(["staff"])
+    );
+    let rule = value(&node, "access.wiki.example.com/admin").await;
+    assert_eq!(rule["groups"], json!(["admins"]));
+}
