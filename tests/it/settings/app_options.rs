@@ -420,6 +420,18 @@ async fn changes_name_the_copies_that_they_miss() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn app_that_both_rules_decide_is_not_missed() {
+    let node = node_with(&[
+        "app add files --url https://tools.example.com/files.php --allow staff",
+        "settings allow tools.example.com/files --groups staff,ops",
+    ])
+    .await;
+    let warning = warnings_of(&node, "settings allow tools.example.com --groups ops").await;
+    assert_has(&warning, &["the app files is now"]);
+    assert!(!warning.contains("does not change who"), "{warning}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn app_shows_mfa_only_if_every_method_has_it() {
     let node = node_with(&["app add wiki --url https://wiki.example.com --allow staff"]).await;
     node.done(&[

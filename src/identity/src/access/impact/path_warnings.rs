@@ -69,7 +69,8 @@ fn warn_of_unaffected_apps(after: &Snapshot<'_>, changed: &BTreeSet<&Target>) ->
         if !app.is_client()
             && app.wanted.is_none()
             && let Some(ruling) = rule_on_app(&after.rules, app)
-            && ruling.rules().any(|rule| is_missed(&rule.target))
+            && ruling.rules().next().is_some()
+            && ruling.rules().all(|rule| is_missed(&rule.target))
         {
             missed.push(app);
         }
