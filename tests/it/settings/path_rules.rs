@@ -60,19 +60,52 @@ async fn removed_group_does_not_move_with_the_app() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn rule_at_the_new_path_loses_groups_too() {
+    let mut node = node_with_path_rule().await;
+    let place = "tools.example.com/new";
+    run(
+        &node,
+        &format!("settings allow {place} --groups staff,ops --factor 2"),
+    )
+    .await;
+    restart_with(&mut node, &file(place, &["ops"])).await;
+    assert_groups(&node, place, &["ops"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn narrower_groups_do_not_excuse_a_move() {
-    let mut node = TestNode::with_file(&file(FILES, &["staff", "ops"]), &[PROXY]).await;
-    for rule in [
-        "tools.example.com/files/admin --groups admins",
-        "tools.example.com/new --groups staff,ops --networks 10.0.0.0/8",
+    // the rule at the new place is that of the app itself, or that of its neighbour
+    for (rule, place) in [
+        ("tools.example.com/new", "tools.example.com/new"),
+        ("tools.example.com/notes", "tools.example.com/notes/files"),
     ] {
-        run(&node, &format!("settings allow {rule}")).await;
+        let mut node = TestNode::with_file(&file(FILES, &["staff", "ops"]), &[PROXY]).await;
+        run(
+            &node,
+            &format!("settings allow {FILES}/admin --groups admins"),
+        )
+        .await;
+        run(
+            &node,
+            &format!("settings allow {rule} --groups staff,ops --factor 2"),
+        )
+        .await;
+        restart_with(&mut node, &file(place, &["staff"])).await;
+        let url = value(&node, "apps.files.url").await;
+        assert_eq!(url, format!("https://{FILES}"));
+        let status = node.run_with(&["status"], "").await;
+        assert_has(&status.out, &["refused", &format!("{place}/admin")]);
     }
-    restart_with(&mut node, &file("tools.example.com/new", &["staff"])).await;
-    let url = value(&node, "apps.files.url").await;
-    assert_eq!(url, format!("https://{FILES}"));
-    let status = node.run_with(&["status"], "").await;
-    assert_has(&status.out, &["refused", "tools.example.com/new/admin"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn status_names_groups_of_a_shorter_path() {
+    let place = "tools.example.com/old/files";
+    let mut node = TestNode::with_file(&file(place, &["staff", "ops"]), &[PROXY]).await;
+    run(&node, "settings allow tools.example.com/old --groups staff").await;
+    restart_with(&mut node, &file(place, &["ops"])).await;
+    let note = r#"apps.files.groups is ["ops"] there, and ["staff"] in the cluster"#;
+    assert_has(&run(&node, "status").await, &[note]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

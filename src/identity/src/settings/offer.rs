@@ -230,6 +230,7 @@ fn describe_wider_apps(own: &SettingValues, cluster: Cluster<'_>) -> Vec<Conflic
         let key = Member::AppGroups.of(&app.name);
         if let Some(policy) = find_wider_rule(&app, own, cluster.values)
             && !cluster.differs(own, &key)
+            && !cluster.differs(own, &Member::AppUrl.of(&app.name))
         {
             let groups = Value::from(policy.groups().collect::<Vec<_>>());
             wider.push(Conflict {

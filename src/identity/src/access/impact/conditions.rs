@@ -77,22 +77,3 @@ pub fn copy_restriction(restriction: &Policy, people: &Policy) -> Policy {
     let named = if limits_people { restriction } else { people };
     named.people().with_options(&restriction.options())
 }
-
-/// The rule for the path of an app whose `groups` change from `stated` to `wanted`, without the groups that the
-/// app loses. `None` if it has none of them, or no other: a rule without groups would admit everyone.
-pub fn remove_lost_groups(rule: &Policy, stated: &Policy, wanted: &Policy) -> Option<Policy> {
-    let everyone = Policy::everyone();
-    let admits =
-        |people: &Policy, group| *people == everyone || people.groups().any(|it| it == group);
-    let people = rule.people();
-    let kept: Vec<&str> = if people == everyone && *stated == everyone {
-        wanted.groups().collect()
-    } else {
-        let groups = people.groups();
-        groups
-            .filter(|it| admits(wanted, *it) || !admits(stated, *it))
-            .collect()
-    };
-    let narrower = (!kept.is_empty()).then(|| Policy::for_groups(kept))?;
-    (narrower != people).then(|| narrower.with_options(&rule.options()))
-}

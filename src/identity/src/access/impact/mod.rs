@@ -16,7 +16,8 @@
 //! `machines` checks whom rules name in `clients`, and reports the device flow.
 //!
 //! `app_options` prepares a change of one app's conditions, as rules for its `area`. That change is then assessed
-//! like any other. `path_warnings` says where rules for paths give a change another reach than it seems to have.
+//! like any other. `narrowing` lets the rule for an app's path follow its `groups`. `path_warnings` says where rules
+//! for paths give a change another reach than it seems to have.
 
 mod agents;
 mod app_options;
@@ -26,6 +27,7 @@ mod comparison;
 mod conditions;
 mod directory;
 mod machines;
+mod narrowing;
 mod path_warnings;
 mod report;
 mod shorthand;
@@ -39,7 +41,8 @@ pub use app_options::{edit_options, find_options};
 pub use apps::{find_groups, rule_on_app};
 pub use area::{find_path_rule, list_neighbours, target_of_url};
 pub use comparison::AccessChange;
-pub use conditions::{copy_restriction, remove_lost_groups};
+pub use conditions::copy_restriction;
+pub use narrowing::narrow_path_rule;
 use shorthand::Expansion;
 pub use shorthand::{insert_keeping_restrictions, stated_policy};
 use sojourn_base::config::{
@@ -122,9 +125,17 @@ fn assess_rules(
     }
     let (earlier_apps, apps) = (before.to_apps(), take_apps(after)?);
     let before = Snapshot::new(before, &earlier_apps);
-    let written: BTreeSet<&Target> = list_rules(&keys)
+    let mut written: BTreeSet<&Target> = list_rules(&keys)
         .filter(|it| after.policy_at(it).is_some())
         .collect();
+    // a rule that only follows the `groups` of its app is no consent to what a move opens
+    for app in &apps {
+        if let Some((target, narrower)) = narrow_path_rule(app, before.values)
+            && after.policy_at(&target) == Some(&narrower)
+        {
+            written.remove(&target);
+        }
+    }
     check_keeps_sign_in(&before, after, &apps)?;
     drop_rules_without_client(after, &apps, &written)?;
     machines::check_named(after, &apps)?;

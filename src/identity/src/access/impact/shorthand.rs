@@ -15,9 +15,8 @@ use sojourn_base::text::text;
 use super::Snapshot;
 use super::apps::{audiences, compare_entries, has_moved, rule_on_app};
 use super::area::target_of_url;
-use super::conditions::{
-    copy_restriction, options_to_keep, remove_lost_groups, with_conditions_of,
-};
+use super::conditions::{copy_restriction, options_to_keep, with_conditions_of};
+use super::narrowing::remove_lost_groups;
 use crate::access::{AccessRules, AccessTarget, Audience, is_on_device};
 
 /// Adds rules to the settings after a change.
@@ -191,7 +190,7 @@ impl<'a> Expansion<'a> {
                     ..rule.policy.options()
                 };
                 let options = with_conditions_of(own, &options_to_keep(&target, self.values));
-                let narrower = self.narrow_path_rule(rule, earlier, app);
+                let narrower = self.narrow_copy(rule, earlier, app);
                 let policy = narrower.unwrap_or_else(|| rule.policy.clone());
                 copies.push((target, policy.with_options(&options)));
             }
@@ -203,7 +202,7 @@ impl<'a> Expansion<'a> {
     }
 
     /// If this is the rule for the app's earlier path: its policy without the groups that the app loses as it moves.
-    fn narrow_path_rule(
+    fn narrow_copy(
         &self,
         rule: &AccessRule,
         earlier: &AppConfig,
