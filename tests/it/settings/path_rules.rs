@@ -24,6 +24,16 @@ async fn assert_groups(node: &TestNode, place: &str, groups: &[&str]) {
     assert_eq!(rule, json!({"groups": groups, "factor": 2}));
 }
 
+/// Checks that `files` has not moved, because that would open its page `/admin`.
+async fn assert_move_is_refused(node: &TestNode, place: &str) {
+    let url = value(node, "apps.files.url").await;
+    assert_eq!(url, format!("https://{FILES}"));
+    let status = node.run_with(&["status"], "").await.out;
+    assert_has(&status, &["refused", &format!("{place}/admin")]);
+    // no hint may suggest removing a rule that the file never had
+    assert!(!status.contains("settings unset"), "{status}");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn groups_in_file_only_narrow_rule_for_path() {
     let mut node = node_with_path_rule().await;
@@ -91,11 +101,42 @@ async fn narrower_groups_do_not_excuse_a_move() {
         )
         .await;
         restart_with(&mut node, &file(place, &["staff"])).await;
-        let url = value(&node, "apps.files.url").await;
-        assert_eq!(url, format!("https://{FILES}"));
-        let status = node.run_with(&["status"], "").await;
-        assert_has(&status.out, &["refused", &format!("{place}/admin")]);
+        assert_move_is_refused(&node, place).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn narrower_copy_does_not_excuse_a_move() {
+    let with_wildcard = |place, groups: &[&str]| {
+        let wiki = format!("[apps.wiki]\nurl = 'https://{WIKI}'\ngroups = ['staff', 'ops']\n");
+        let rule =
+            format!("[[access]]\nhost = '*.example.com'\npath = '/int'\ngroups = {groups:?}\n");
+        file(place, &["staff", "ops"]) + &wiki + &rule
+    };
+    let first = with_wildcard(FILES, &["staff", "ops"]);
+    let mut node = TestNode::with_file(&first, &[PROXY]).await;
+    run(
+        &node,
+        &format!("settings allow {FILES}/admin --groups admins"),
+    )
+    .await;
+    let place = "wiki.example.com/int/files";
+    restart_with(&mut node, &with_wildcard(place, &["staff"])).await;
+    assert_move_is_refused(&node, place).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn groups_reach_app_that_a_command_moved() {
+    let mut node = node_with_path_rule().await;
+    let place = "tools.example.com/new";
+    run(
+        &node,
+        &format!("settings allow {place} --groups staff,ops --factor 2"),
+    )
+    .await;
+    run(&node, &format!("app set files --url https://{place}")).await;
+    restart_with(&mut node, &file(FILES, &["ops"])).await;
+    assert_groups(&node, place, &["ops"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -63,7 +63,8 @@ impl Settings {
         // the same change can add or move the app, and so decide which rules it has
         let mut after = before.clone();
         after.apply(entered);
-        impact::assess(before, &mut after, self.log.format() >= format::APP_RULES)?;
+        let has_app_rules = self.log.format() >= format::APP_RULES;
+        impact::assess(before, &mut after, &SettingValues::default(), has_app_rules)?;
         edit_options(name, options, &mut after)?;
         let is_rule = |key: &ValueKey| matches!(key, ValueKey::Rule(_));
         for key in before.differences(&after).into_iter().filter(is_rule) {

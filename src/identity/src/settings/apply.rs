@@ -11,9 +11,9 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
 use super::Settings;
+use super::derived_rules::derive_rules;
 use super::last_start::{LastStart, digest_all};
-use super::merge::{Cluster, find_replaced_rules, update_copies};
-use super::path_rules::update_path_rules;
+use super::merge::{Cluster, find_replaced_rules};
 use super::views::SettingsChange;
 use crate::access::AccessRules;
 use crate::access::impact::{find_groups, insert_keeping_restrictions, rule_on_app};
@@ -77,10 +77,10 @@ impl Settings {
             let variables = own.values.select(is_overridden);
             change.extend(&variables);
             replace_rivals(&before.values, &mut change);
-            update_copies(named, &before.values, &mut change);
-            update_path_rules(named, &before.values, &mut change);
             let missing = list_missing_variables(last, before.into());
-            Ok(change.select(|key| !missing.contains(key)))
+            let change = change.select(|key| !missing.contains(key));
+            draft.derived_rules = derive_rules(named, &before.values, &change);
+            Ok(change)
         })
         .await
     }

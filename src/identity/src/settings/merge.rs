@@ -22,9 +22,7 @@ use sojourn_base::config::{
 };
 
 use super::last_start::{LastStart, digest, digest_all, digest_implied_rules};
-use super::path_rules::update_path_rules;
-use crate::access::Audience;
-use crate::access::impact::{copy_restriction, stated_policy};
+use crate::access::impact::stated_policy;
 use crate::settings_store::SettingsRecord;
 
 /// The settings of the cluster, as a file is compared with them.
@@ -123,8 +121,6 @@ pub(super) fn merge(own: &OwnValues, last: Option<&LastStart>, cluster: Cluster<
     let deleted = sides.sort_out_absent(&mut merge.start);
     sides.offer_edits(&deleted, &mut merge);
     sides.offer_deletions(&deleted, &mut merge);
-    update_copies(&own.values, cluster.values, &mut merge.change);
-    update_path_rules(&own.values, cluster.values, &mut merge.change);
     let former = last
         .former
         .iter()
@@ -317,40 +313,6 @@ fn keep_hosts_closed(removed: &[(&Target, &Policy)], cluster: &SettingValues, me
             let policy = (*policy).clone().with_permits_of(Policy::everyone());
             merge.change.insert_rule((*target).clone(), policy);
             merge.held.insert(ValueKey::Rule((*target).clone()));
-        }
-    }
-}
-
-/// The `groups` of an app have copied restrictions of wildcards to its hosts. No file names these copies, so
-/// they follow when a change of this `file` narrows the wildcard rule. They never widen: an operator may have
-/// written the same rule by hand.
-pub(super) fn update_copies(
-    file: &SettingValues,
-    cluster: &SettingValues,
-    change: &mut SettingValues,
-) {
-    let apps = file
-        .to_apps()
-        .into_iter()
-        .filter(|app| app.wanted.is_some());
-    let rules = apps
-        .flat_map(|app| app.sites())
-        .flat_map(|site| cluster.rules_at(site));
-    for (copy, policy) in
-        rules.filter(|(it, _)| !it.is_whole_site() && file.policy_at(it).is_none())
-    {
-        let mut originals = copy.site.wildcards().map(|site| Target {
-            site,
-            ..copy.clone()
-        });
-        let is_original = |it: &Policy| it == policy || copy_restriction(it, policy) == *policy;
-        let original = originals.find(|it| cluster.policy_at(it).is_some_and(is_original));
-        let written = original.and_then(|it| change.policy_at(&it));
-        let written = written
-            .filter(|it| it.restricts())
-            .map(|it| copy_restriction(it, policy));
-        if let Some(written) = written.filter(|it| !Audience::from(it).exceeds(&policy.into())) {
-            change.insert_rule(copy.clone(), written);
         }
     }
 }

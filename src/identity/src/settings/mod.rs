@@ -4,7 +4,7 @@
 //! # The path of a change
 //! 1. A page, a command or the JSON API sends values; `groups` and `apps` express their changes as
 //!    values, too. At startup, a node submits the edits in its configuration file (`offer`,
-//!    `merge`), and an operator can `apply` a whole file.
+//!    `merge`), and an operator can `apply` a whole file. `derived_rules` follow such a change.
 //! 2. `access::impact` adds the rules that the change needs, and finds who gains and who loses access.
 //! 3. `check` looks at the settings as they would be, as a whole.
 //! 4. `settings_store` writes them, unless another change came first. Then steps 2 and 3 run again.
@@ -30,6 +30,7 @@ mod apply;
 mod apps;
 mod census;
 mod check;
+mod derived_rules;
 mod explain;
 mod explain_conditions;
 mod explain_credentials;
@@ -40,7 +41,6 @@ mod ldap_preview;
 mod listed_members;
 mod merge;
 mod offer;
-mod path_rules;
 mod services;
 #[cfg(test)]
 mod tests;
@@ -122,7 +122,8 @@ pub fn are_in_cluster(state: &State) -> bool {
 /// `Invalid` if the `groups` of one app would open another one.
 pub fn check_own_access(config: &Config) -> Result<()> {
     let mut values = config.own_values().values;
-    impact::assess(&SettingValues::default(), &mut values, true).map(drop)
+    let none = SettingValues::default();
+    impact::assess(&none, &mut values, &none, true).map(drop)
 }
 
 /// Like [`check_own_access`], for a file that may belong to an existing cluster. Returns a warning for each
@@ -146,7 +147,8 @@ pub fn check_file_access(config: &Config) -> Result<Vec<SettingsProblem>> {
             format!("the cluster must already have it; for a new cluster, set machine = true in [apps.{name}]"),
         ));
     }
-    impact::assess(&SettingValues::default(), &mut values, true)?;
+    let none = SettingValues::default();
+    impact::assess(&none, &mut values, &none, true)?;
     Ok(warnings)
 }
 

@@ -10,9 +10,9 @@ use sojourn_base::error::{Error, Result};
 
 use super::Settings;
 use super::apply::replace_rivals;
+use super::derived_rules::{derive_rules, find_wider_rule};
 use super::last_start::LastStart;
-use super::merge::{Cluster, Merge, merge, select_or_unset, unit_of, update_copies};
-use super::path_rules::{find_wider_rule, update_path_rules};
+use super::merge::{Cluster, Merge, merge, select_or_unset, unit_of};
 use super::views::SettingsChange;
 use crate::actor::Actor;
 use crate::settings_store::StoredSettings;
@@ -81,7 +81,7 @@ impl Settings {
     ) -> Result<(LastStart, Option<SettingsChange>)> {
         let own = &self.own_values;
         let planned = parking_lot::Mutex::new(None);
-        let offered = self.submit_settings(Actor::File, false, |before, _| {
+        let offered = self.submit_settings(Actor::File, false, |before, draft| {
             before.check_is_in_cluster()?;
             let merged = merge(own, last, before.into());
             // naming a value confirms its trial
@@ -93,6 +93,7 @@ impl Settings {
                 .values
                 .select(|it| is_on_trial(it) && own.values.agrees_with(&before.values, it));
             change.extend(&merged.change);
+            draft.derived_rules = derive_rules(&own.values, &before.values, &merged.change);
             *planned.lock() = Some(merged);
             Ok(change)
         });
@@ -146,15 +147,14 @@ impl Settings {
         is_dry_run: bool,
     ) -> Result<SettingsChange> {
         let own = &self.own_values.values;
-        self.submit_settings(Actor::Operator, is_dry_run, |before, _| {
+        self.submit_settings(Actor::Operator, is_dry_run, |before, draft| {
             before.check_is_in_cluster()?;
             let findings = open_findings(start, own, before.into());
             let conflicts = findings.filter(|(key, _)| own.contains(key));
             let keys = conflicts.flat_map(|(key, _)| unit_of(&key, own, &before.values));
             let mut change = select_or_unset(own, &keys.collect());
             replace_rivals(&before.values, &mut change);
-            update_copies(own, &before.values, &mut change);
-            update_path_rules(own, &before.values, &mut change);
+            draft.derived_rules = derive_rules(own, &before.values, &change);
             Ok(change)
         })
         .await

@@ -70,6 +70,7 @@ impl SettingsStore {
             draft.access = Some(impact::assess(
                 &before.values,
                 &mut draft.values,
+                &draft.derived_rules,
                 has_app_rules,
             )?);
         }

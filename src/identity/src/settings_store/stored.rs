@@ -41,6 +41,8 @@ pub(crate) struct Draft {
     pub rewritten: BTreeSet<ValueKey>,
     /// Records of apps that are written as they are, instead of being derived from the values.
     pub app_records: BTreeMap<String, AppRecord>,
+    /// Rules that follow a file's change, although the file does not name them. The assessment adds them to `values`.
+    pub derived_rules: SettingValues,
     /// `None` until its impact on access was assessed.
     pub access: Option<AccessReport>,
 }
@@ -68,6 +70,7 @@ impl StoredSettings {
             record: self.record.clone(),
             rewritten: BTreeSet::new(),
             app_records: BTreeMap::new(),
+            derived_rules: SettingValues::default(),
             access: None,
         }
     }

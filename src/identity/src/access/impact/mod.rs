@@ -98,14 +98,17 @@ pub fn invalid_setting(field: &'static str, problem: SettingsProblem) -> Error {
 /// Completes `after` with the rules that it needs, and reports who gains and who loses access.
 /// `has_app_rules` is whether the cluster can store the rule of an OIDC client.
 ///
+/// It adds the `derived` rules too. Unlike a rule that the author wrote, they are no consent to what a move opens.
+///
 /// # Errors
 /// `Invalid` if the change would let people into an app for which it names none.
 pub fn assess(
     before: &SettingValues,
     after: &mut SettingValues,
+    derived: &SettingValues,
     has_app_rules: bool,
 ) -> Result<AccessReport> {
-    let mut report = assess_rules(before, after, has_app_rules)?;
+    let mut report = assess_rules(before, after, derived, has_app_rules)?;
     report
         .changes
         .extend(agents::compare_callbacks(before, after));
@@ -117,25 +120,20 @@ pub fn assess(
 fn assess_rules(
     before: &SettingValues,
     after: &mut SettingValues,
+    derived: &SettingValues,
     has_app_rules: bool,
 ) -> Result<AccessReport> {
+    let entered = before.differences(after);
+    let written: BTreeSet<&Target> = list_rules(&entered)
+        .filter(|it| after.policy_at(it).is_some())
+        .collect();
+    after.apply(derived);
     let keys = before.differences(after);
     if !keys.iter().any(affects_access) {
         return Ok(AccessReport::default());
     }
     let (earlier_apps, apps) = (before.to_apps(), take_apps(after)?);
     let before = Snapshot::new(before, &earlier_apps);
-    let mut written: BTreeSet<&Target> = list_rules(&keys)
-        .filter(|it| after.policy_at(it).is_some())
-        .collect();
-    // a rule that only follows the `groups` of its app is no consent to what a move opens
-    for app in &apps {
-        if let Some((target, narrower)) = narrow_path_rule(app, before.values)
-            && after.policy_at(&target) == Some(&narrower)
-        {
-            written.remove(&target);
-        }
-    }
     check_keeps_sign_in(&before, after, &apps)?;
     drop_rules_without_client(after, &apps, &written)?;
     machines::check_named(after, &apps)?;

@@ -32,7 +32,12 @@ impl World {
     fn try_change(&mut self, change: Json) -> Result<AccessReport> {
         let mut after = self.values.clone();
         after.apply(&values(&change));
-        let report = assess(&self.values, &mut after, self.has_app_rules)?;
+        let report = assess(
+            &self.values,
+            &mut after,
+            &SettingValues::default(),
+            self.has_app_rules,
+        )?;
         self.values = after;
         Ok(report)
     }

@@ -6,6 +6,7 @@ use sojourn_base::config::{OwnValues, Setting, SettingValues, Value, ValueKey};
 
 use super::seeded;
 use crate::settings::LastStart;
+use crate::settings::derived_rules::derive_rules;
 use crate::settings::merge::{Cluster, Merge, merge};
 use crate::settings_store::SettingsRecord;
 
@@ -37,9 +38,14 @@ impl World {
     }
 
     fn change(&mut self, change: &SettingValues) {
+        self.change_with(change, &SettingValues::default());
+    }
+
+    fn change_with(&mut self, change: &SettingValues, derived: &SettingValues) {
         let before = self.values.clone();
         self.values.apply(change);
-        crate::access::impact::assess(&before, &mut self.values, true).expect("assess the change");
+        crate::access::impact::assess(&before, &mut self.values, derived, true)
+            .expect("assess the change");
         self.record.revision += 1;
         for key in before.differences(&self.values) {
             self.record
@@ -61,7 +67,8 @@ impl World {
             held,
             start,
         } = merge(own, self.last.as_ref(), cluster);
-        self.change(&change);
+        let derived = derive_rules(&own.values, &self.values, &change);
+        self.change_with(&change, &derived);
         self.last = Some(LastStart {
             revision: self.record.revision,
             ..start
