@@ -113,16 +113,34 @@ async fn narrower_copy_does_not_excuse_a_move() {
             format!("[[access]]\nhost = '*.example.com'\npath = '/int'\ngroups = {groups:?}\n");
         file(place, &["staff", "ops"]) + &wiki + &rule
     };
-    let first = with_wildcard(FILES, &["staff", "ops"]);
+    let admin =
+        "[[access]]\nhost = 'tools.example.com'\npath = '/files/admin'\ngroups = ['admins']\n";
+    let first = with_wildcard(FILES, &["staff", "ops"]) + admin;
     let mut node = TestNode::with_file(&first, &[PROXY]).await;
-    run(
-        &node,
-        &format!("settings allow {FILES}/admin --groups admins"),
-    )
-    .await;
     let place = "wiki.example.com/int/files";
-    restart_with(&mut node, &with_wildcard(place, &["staff"])).await;
+    let moved = with_wildcard(place, &["staff"]) + admin;
+    node.write_file("new.toml", &moved);
+    for flags in [&[][..], &["--replace"]] {
+        let apply = [&["settings", "apply", "new.toml"], flags].concat();
+        assert_has(&node.refused(&apply).await, &[&format!("{place}/admin")]);
+    }
+    restart_with(&mut node, &moved).await;
     assert_move_is_refused(&node, place).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn copy_for_the_path_loses_groups_too() {
+    let rule = "[[access]]\nhost = '*.example.com'\npath = '/files'\nfactor = 2\n";
+    for command in [
+        "settings apply new.toml",
+        "settings apply new.toml --replace",
+    ] {
+        let node = TestNode::with_file(&(file(FILES, &["staff", "ops"]) + rule), &[PROXY]).await;
+        assert_groups(&node, FILES, &["ops", "staff"]).await;
+        node.write_file("new.toml", &(file(FILES, &["ops"]) + rule));
+        run(&node, command).await;
+        assert_groups(&node, FILES, &["ops"]).await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

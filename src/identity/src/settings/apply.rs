@@ -80,6 +80,10 @@ impl Settings {
             let missing = list_missing_variables(last, before.into());
             let change = change.select(|key| !missing.contains(key));
             draft.derived_rules = derive_rules(named, &before.values, &change);
+            if file.replaces_all {
+                let copies = copy_restrictions(named, &before.values);
+                draft.derived_rules.extend(&copies);
+            }
             Ok(change)
         })
         .await
@@ -205,7 +209,6 @@ fn plan_removals(
             change.insert(Member::AppGroups.of(&app.name), groups);
         }
     }
-    change.extend(&copy_restrictions(named, cluster));
     change
 }
 

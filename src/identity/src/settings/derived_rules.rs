@@ -15,13 +15,15 @@ pub(super) fn derive_rules(
     change: &SettingValues,
 ) -> SettingValues {
     let mut derived = narrow_copies(file, cluster, change);
+    // the rule for an app's path can be such a copy, too
+    let mut with_copies = cluster.clone();
+    with_copies.apply(&derived);
     // a command may have moved an app away from the URL in the file
     let mut after = cluster.clone();
     after.apply(change);
     for app in after.to_apps() {
-        if let Some((url, narrower)) = narrow_path_rule(&app, cluster)
+        if let Some((url, narrower)) = narrow_path_rule(&app, &with_copies)
             && file.policy_at(&url).is_none()
-            && derived.policy_at(&url).is_none()
             && !change.contains(&ValueKey::Rule(url.clone()))
         {
             derived.insert_rule(url, narrower);
