@@ -183,13 +183,24 @@ async fn large_replies_do_not_block_other_clients() {
     );
     // a pipeline larger than a log entry is written as several
     let lines: Vec<String> = (0..60).map(|n| format!("SETRANGE k{n} 999999 x")).collect();
-    let replies = large
-        .pipeline(&lines.iter().map(String::as_str).collect::<Vec<_>>())
-        .await;
-    assert!(
-        replies.iter().all(|reply| reply == ":1000000"),
-        "{replies:?}"
-    );
+    let mut left: Vec<&str> = lines.iter().map(String::as_str).collect();
+    // on a slow machine, the leader pauses the app, and some writes must be repeated
+    for _ in 0..10 {
+        let replies = large.pipeline(&left).await;
+        let mut deferred = Vec::new();
+        for (line, reply) in left.into_iter().zip(replies) {
+            if reply.starts_with("-TRYAGAIN") {
+                deferred.push(line);
+            } else {
+                assert_eq!(reply, ":1000000", "{line}");
+            }
+        }
+        if deferred.is_empty() {
+            return;
+        }
+        left = deferred;
+    }
+    panic!("the leader keeps deferring {left:?}");
 }
 
 #[tokio::test]
