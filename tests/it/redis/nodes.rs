@@ -183,24 +183,20 @@ async fn large_replies_do_not_block_other_clients() {
     );
     // a pipeline larger than a log entry is written as several
     let lines: Vec<String> = (0..60).map(|n| format!("SETRANGE k{n} 999999 x")).collect();
-    let mut left: Vec<&str> = lines.iter().map(String::as_str).collect();
-    // on a slow machine, the leader pauses the app, and some writes must be repeated
-    for _ in 0..10 {
-        let replies = large.pipeline(&left).await;
-        let mut deferred = Vec::new();
-        for (line, reply) in left.into_iter().zip(replies) {
+    let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
+    let replies = large.pipeline(&lines).await;
+    assert_eq!(replies.len(), lines.len());
+    for (line, mut reply) in lines.into_iter().zip(replies) {
+        // on a slow machine, the leader pauses the app and defers some writes
+        eventually("the write is done", async || {
             if reply.starts_with("-TRYAGAIN") {
-                deferred.push(line);
-            } else {
-                assert_eq!(reply, ":1000000", "{line}");
+                reply = large.run_line(line).await;
             }
-        }
-        if deferred.is_empty() {
-            return;
-        }
-        left = deferred;
+            !reply.starts_with("-TRYAGAIN")
+        })
+        .await;
+        assert_eq!(reply, ":1000000", "{line}");
     }
-    panic!("the leader keeps deferring {left:?}");
 }
 
 #[tokio::test]
