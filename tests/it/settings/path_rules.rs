@@ -181,18 +181,10 @@ async fn status_names_groups_that_keep_access() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn groups_in_file_leave_its_own_path_rule_alone() {
-    let file = |group: &str| {
-        format!(
-            "[apps.admin]\nurl = 'https://{WIKI}/admin'\ngroups = ['{group}']\n\
-             [[access]]\nhost = '{WIKI}'\npath = '/admin'\ngroups = ['admins']\n"
-        )
-    };
-    let mut node = TestNode::with_file(&file("admins"), &[PROXY]).await;
-    restart_with(&mut node, &file("staff")).await;
-    assert_eq!(
-        value(&node, "access.wiki.example.com").await["groups"],
-        json!(["staff"])
-    );
-    let rule = value(&node, "access.wiki.example.com/admin").await;
-    assert_eq!(rule["groups"], json!(["admins"]));
+    let rule = "[[access]]\nhost = 'tools.example.com'\npath = '/files'\ngroups = ['staff', 'ops']\nfactor = 2\n";
+    let mut node = TestNode::with_file(&(file(FILES, &["staff", "ops"]) + rule), &[PROXY]).await;
+    restart_with(&mut node, &(file(FILES, &["ops"]) + rule)).await;
+    let host = value(&node, "access.tools.example.com").await;
+    assert_eq!(host["groups"], json!(["ops"]));
+    assert_groups(&node, FILES, &["ops", "staff"]).await;
 }
