@@ -12,4 +12,5 @@ pub mod listen;
 pub mod locale;
 pub mod logging;
 pub mod random;
+pub mod tasks;
 pub mod text;
