@@ -15,11 +15,15 @@ use std::path::{Path, PathBuf};
 /// `state` must not use `decide`: every node applies changes, but only the leader decides them.
 const MODULES: &[(&str, &[&str])] = &[
     ("redis", &["resp", "keyspace"]),
-    ("store", &["raft", "replicated_log", "decide", "state"]),
+    (
+        "store",
+        &["raft", "jobs", "replicated_log", "decide", "state"],
+    ),
     (
         "base",
         &[
             "listen",
+            "tasks",
             "logging",
             "config",
             "error",

@@ -1,0 +1,183 @@
+//! Every background job, and when and where it runs.
+
+use std::time::Duration;
+
+use crate::state::format;
+
+/// Defines [`Job`], so that its list and its names cannot miss a variant.
+macro_rules! jobs {
+    ($($(#[$doc:meta])* $job:ident = $name:literal,)*) => {
+        /// Work that a node repeats in the background.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+        pub enum Job {$($(#[$doc])* $job,)*}
+
+        impl Job {
+            pub const ALL: &[Self] = &[$(Self::$job,)*];
+
+            /// Its name in `status`, metrics and logs, which never changes.
+            pub fn name(self) -> &'static str {
+                match self {$(Self::$job => $name,)*}
+            }
+        }
+    };
+}
+
+jobs! {
+    /// Disables the accounts whose expiry date has come.
+    AccountExpiry = "account_expiry",
+    /// Tells the admins that people wait for approval.
+    ApprovalReminders = "approval_reminders",
+    /// Deletes old events from the audit log.
+    AuditTrim = "audit_trim",
+    /// Writes the queued events to the audit log.
+    AuditWrites = "audit_writes",
+    /// Makes the scheduled backup if this node has that duty.
+    Backups = "backups",
+    /// Orders and renews certificates by ACME.
+    Certificates = "certificates",
+    /// Compares cluster time with the wall clocks.
+    Clocks = "clocks",
+    /// Counts accounts and sessions for the metrics.
+    Counts = "counts",
+    /// Sends the queued emails.
+    Email = "email",
+    /// Publishes the events of expired sessions and keys.
+    ExpiryEvents = "expiry_events",
+    /// Follows the cluster's data format, and raises it.
+    FormatUpgrade = "format_upgrade",
+    /// Makes the accounts follow the LDAP directory.
+    LdapSync = "ldap_sync",
+    /// Promotes learners, and writes timestamps and snapshots.
+    LogMaintenance = "log_maintenance",
+    /// Sends back-channel logout tokens.
+    Logouts = "logouts",
+    /// Notices unreachable nodes, and this node's removal.
+    Members = "members",
+    /// Keeps histograms small and some gauges current.
+    Metrics = "metrics",
+    /// Corrects which users the apps see in sessions.
+    Passports = "passports",
+    /// Removes an identity provider's groups from users who have stopped signing in there.
+    ProviderGroups = "provider_groups",
+    /// Deletes the identity providers' tokens of ended sessions.
+    ProviderTokens = "provider_tokens",
+    /// Advances a rotation of the cluster's secret.
+    SecretRotation = "secret_rotation",
+    /// Submits the edits of this node's file, and undoes unconfirmed changes of settings.
+    Settings = "settings",
+    /// Adds the next key that signs ID tokens.
+    SigningKeys = "signing_keys",
+    /// Runs the checks of `status` for logs and metrics.
+    Status = "status",
+    /// Connects to the upstream of each app.
+    UpstreamProbes = "upstream_probes",
+}
+
+impl Job {
+    pub(super) fn schedule(self) -> Schedule {
+        let millis = |count| Schedule::every(Duration::from_millis(count));
+        let seconds = |count| Schedule::every(Duration::from_secs(count));
+        let minutes = |count| Schedule::every(Duration::from_mins(count));
+        match self {
+            Self::AccountExpiry => minutes(1).on_leader().since(format::ACTIVITY).long(),
+            Self::ApprovalReminders => minutes(1).on_leader().since(format::ACTIVITY),
+            Self::AuditTrim => minutes(1).on_leader().since(format::ACTIVITY).long(),
+            Self::AuditWrites | Self::FormatUpgrade | Self::LogMaintenance | Self::Members => {
+                seconds(1)
+            }
+            Self::Backups => Schedule {
+                // `backup.command` may take three hours
+                stuck_after: Duration::from_hours(4),
+                ..seconds(1)
+            },
+            Self::Certificates => Schedule {
+                pause_after_error: Duration::from_mins(1),
+                ..millis(500).on_leader().long()
+            },
+            Self::Clocks => seconds(1).on_leader(),
+            // a million sessions take 0.1 s
+            Self::Counts => seconds(15),
+            // only the leader sends, but a former leader must still record what it has sent
+            Self::Email => millis(500).long(),
+            // a follower must free its queue of deadlines
+            Self::ExpiryEvents => millis(100).long(),
+            Self::LdapSync => minutes(5).on_leader().since(format::LDAP_SOURCE).long(),
+            // people expect to be signed out at once
+            Self::Logouts => Schedule {
+                pause_factor: 20,
+                pause_max: Duration::from_secs(5),
+                ..millis(500).on_leader().since(format::OPENID)
+            },
+            Self::Metrics | Self::Status => seconds(5),
+            Self::Passports => Schedule {
+                pause_factor: 100,
+                pause_max: Duration::from_mins(5),
+                pause_after_error: Duration::from_secs(1),
+                ..minutes(1).on_leader().long()
+            },
+            Self::ProviderGroups => minutes(60).on_leader().since(format::OPENID).long(),
+            Self::ProviderTokens => minutes(1).on_leader().long(),
+            Self::SecretRotation | Self::Settings => millis(250),
+            Self::SigningKeys => minutes(1).on_leader().since(format::OPENID),
+            Self::UpstreamProbes => seconds(10).long(),
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Schedule {
+    pub is_leader_only: bool,
+    /// The job waits until the cluster writes this format.
+    pub since_format: u32,
+    /// From the end of one run to the start of the next.
+    pub pause: Duration,
+    /// The pause is at least this many times as long as the run before it, up to `pause_max`. So a
+    /// job that scans much data uses little of a processor.
+    pause_factor: u32,
+    pause_max: Duration,
+    /// The pause after an error that an election does not explain.
+    pub pause_after_error: Duration,
+    /// A run that takes longer is reported.
+    pub stuck_after: Duration,
+}
+
+impl Schedule {
+    fn every(pause: Duration) -> Self {
+        Self {
+            is_leader_only: false,
+            since_format: 0,
+            pause,
+            pause_factor: 0,
+            pause_max: pause,
+            pause_after_error: pause.min(Duration::from_mins(5)),
+            stuck_after: Duration::from_mins(5),
+        }
+    }
+
+    fn on_leader(self) -> Self {
+        Self {
+            is_leader_only: true,
+            ..self
+        }
+    }
+
+    fn since(self, since_format: u32) -> Self {
+        Self {
+            since_format,
+            ..self
+        }
+    }
+
+    /// For a job that waits for other servers, or may write once for each account or session.
+    fn long(self) -> Self {
+        Self {
+            stuck_after: Duration::from_hours(1),
+            ..self
+        }
+    }
+
+    /// The pause after a successful run that took this long.
+    pub fn pause_after(&self, took: Duration) -> Duration {
+        (took * self.pause_factor).clamp(self.pause, self.pause_max)
+    }
+}
