@@ -172,7 +172,8 @@ pub use sessions::{SessionGrant, Sessions};
 pub use settings::Settings;
 pub use settings_store::{ChangeWay, Consent, SettingsStore};
 use sojourn_base::locale::Locale;
-pub use sojourn_store::replicated_log::Consistency;
+pub use sojourn_store::jobs::Worker;
+pub use sojourn_store::replicated_log::{BoxFuture, Consistency};
 pub use sojourn_store::state::{
     Attributes, AuthMethod, ChangeKind, Expiry, LanguageEdit, Profile, Proof, Role, Scopes,
     SessionEvent, TokenKind, User, UserEdit, UserOutcome,

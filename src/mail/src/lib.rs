@@ -34,7 +34,9 @@ use std::time::Duration;
 use sojourn_base::config::{Config, MailConfig};
 use sojourn_base::error::Result;
 use sojourn_base::logging::LogLimit;
-use sojourn_identity::{Identity, MailFailure, MailFailureCause, RenderableMail};
+use sojourn_identity::{
+    BoxFuture, Identity, MailFailure, MailFailureCause, RenderableMail, Worker,
+};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -42,8 +44,6 @@ use message::Sender;
 pub use smtp::MailStage;
 use smtp::SmtpServer;
 
-/// Interval at which the outbox is read: people wait for their mail.
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Pause after a failure that concerns all mails.
 const SERVER_PAUSE: Duration = Duration::from_secs(15);
 /// Age up to which prepared mails are sent. Later, their links have lost time, and another node may
@@ -121,41 +121,50 @@ pub async fn send_test(
 /// The settings as they change; `None` while no mail server is configured.
 pub type CurrentSettings = watch::Receiver<Option<Arc<MailSettings>>>;
 
-/// Sends mails until it is dropped. A mail that is being sent then may be sent again after the next
-/// start.
-pub async fn run(identity: Arc<Identity>, settings: CurrentSettings) {
-    let server_log_limit = LogLimit::new(SERVER_LOG_INTERVAL);
-    let mut mailer = Mailer {
-        identity,
-        settings,
-        unreported: HashMap::new(),
-        server_log_limit,
-    };
-    mailer.run().await;
-}
-
-struct Mailer {
+/// Sends the queued emails. One that is being sent when the node stops may be sent again after the
+/// next start.
+pub struct Mailer {
     identity: Arc<Identity>,
     settings: CurrentSettings,
     /// Results that the log has not accepted yet, by the ids of the mails. These mails must not be
     /// sent again.
     unreported: HashMap<String, Result<(), MailFailure>>,
     server_log_limit: LogLimit,
+    /// The end of the pause after a failure of the mail server.
+    paused_until: Instant,
+}
+
+impl Worker for Mailer {
+    fn run(&mut self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(async {
+            let may_send = Instant::now() >= self.paused_until || self.is_urgent();
+            if may_send {
+                let is_server_usable = self.send_due_mails().await;
+                let pause = if is_server_usable {
+                    Duration::ZERO
+                } else {
+                    SERVER_PAUSE
+                };
+                self.paused_until = Instant::now() + pause;
+            }
+            Ok(())
+        })
+    }
+
+    /// Another server need not wait for the pause of this one.
+    fn is_urgent(&self) -> bool {
+        self.settings.has_changed().unwrap_or(false)
+    }
 }
 
 impl Mailer {
-    async fn run(&mut self) {
-        loop {
-            let pause = if self.send_due_mails().await {
-                POLL_INTERVAL
-            } else {
-                SERVER_PAUSE
-            };
-            // another server need not wait for the pause of this one
-            tokio::select! {
-                () = tokio::time::sleep(pause) => {}
-                Ok(()) = self.settings.changed() => {}
-            }
+    pub fn new(identity: Arc<Identity>, settings: CurrentSettings) -> Self {
+        Self {
+            identity,
+            settings,
+            unreported: HashMap::new(),
+            server_log_limit: LogLimit::new(SERVER_LOG_INTERVAL),
+            paused_until: Instant::now(),
         }
     }
 
@@ -269,7 +278,7 @@ mod tests {
         let (identity, _) = Identity::with_in_memory_log();
         identity.enable_mail();
         let identity = Arc::new(identity);
-        let mailer = tokio::spawn(run(identity.clone(), settings(&server)));
+        let mut mailer = Mailer::new(identity.clone(), settings(&server));
         let address = [192, 0, 2, 7].into();
         let client = Client {
             language: None,
@@ -282,6 +291,7 @@ mod tests {
             .request_sign_up("Ada@example.org", &client, None)
             .await
             .expect("ask for a link");
+        mailer.run().await.expect("send the email");
 
         let mail = server.next_conversation().await;
         assert!(mail.contains("RCPT TO:<ada@example.org>"), "{mail}");
@@ -296,7 +306,6 @@ mod tests {
             (link.purpose, link.email.as_str()),
             (MailLinkPurpose::SignUp, "ada@example.org")
         );
-        mailer.abort();
     }
 
     #[tokio::test]
@@ -310,14 +319,7 @@ mod tests {
             .queue_mail(MailKind::Approved, "ada@example.org", None)
             .await
             .expect("queue a mail");
-        let settings = settings(&server);
-        let server_log_limit = LogLimit::new(SERVER_LOG_INTERVAL);
-        let mut mailer = Mailer {
-            identity,
-            settings,
-            unreported: HashMap::new(),
-            server_log_limit,
-        };
+        let mut mailer = Mailer::new(identity, settings(&server));
         log.refuse_ops(|op| matches!(op, Op::UpdateMail { .. }));
         for _ in 0..3 {
             assert!(mailer.send_due_mails().await);

@@ -1,25 +1,19 @@
-//! Certificates: the leader's task that orders them by ACME. `identity::Certificates` has the steps.
+//! Certificates: the leader's job that orders them by ACME. `identity::Certificates` has the steps.
 //!
-//! The leader need not serve HTTPS itself, so the task runs on every node. It orders only while some
+//! The leader need not serve HTTPS itself, so every node has the job. It orders only while some
 //! node has `web.acme`, because no other answers the challenge.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use sojourn_base::config::Config;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::Result;
 use sojourn_base::listen::{AcmeAcceptor, CertificateSource as _};
 use sojourn_identity::{Certificates, temporary_certificate};
+use sojourn_store::jobs::Worker;
 use sojourn_store::raft::RaftLog;
-use sojourn_store::replicated_log::ReplicatedLog as _;
-use tokio::time::sleep;
+use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog as _};
 
 use super::status::StatusNote;
-
-/// How often the leader looks for a host that is due.
-const CHECK_INTERVAL: Duration = Duration::from_millis(500);
-/// The pause after an error that does not pass by itself, so that it does not fill the log.
-const INTERNAL_ERROR_PAUSE: Duration = Duration::from_secs(60);
 
 /// The acceptor of a node with `web.acme`. It presents a temporary certificate until it has a source.
 pub fn new_acceptor(config: &Config) -> Result<Option<AcmeAcceptor>> {
@@ -49,20 +43,16 @@ pub fn log_missing(certificates: &Certificates, config: &Config, has_first_admin
     }
 }
 
-/// Orders certificates whenever this node leads. Never returns.
-pub async fn run(certificates: Arc<Certificates>, log: Arc<RaftLog>) {
-    loop {
-        if log.is_leader() {
-            match do_what_is_due(&certificates, &log).await {
-                Ok(()) => {}
-                Err(error @ Error::Internal(_)) => {
-                    tracing::error!(%error, "certificates cannot be ordered");
-                    sleep(INTERNAL_ERROR_PAUSE).await;
-                }
-                Err(error) => tracing::debug!(%error, "certificates cannot be ordered now"),
-            }
-        }
-        sleep(CHECK_INTERVAL).await;
+/// Orders one certificate in each run, if one is due.
+#[derive(Clone)]
+pub struct CertificateWorker {
+    pub certificates: Arc<Certificates>,
+    pub log: Arc<RaftLog>,
+}
+
+impl Worker for CertificateWorker {
+    fn run(&mut self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(do_what_is_due(&self.certificates, &self.log))
     }
 }
 

@@ -12,7 +12,7 @@
 //! 4. `identity` is opened with the cluster's `settings`, and the node submits any edits of its
 //!    configuration file to the cluster.
 //! 5. `keyspace` is opened, then the servers for HTTP, the Redis protocol, metrics
-//!    and the control socket, and the tasks for email and apps. The first start creates the link
+//!    and the control socket, and the background `jobs`. The first start creates the link
 //!    that makes the first admin (`first_admin`).
 //!
 //! # While it runs
@@ -42,6 +42,7 @@ mod commands;
 mod data_dir;
 mod disk_room;
 pub mod first_admin;
+mod jobs;
 mod joining;
 pub mod memory_limit;
 mod ports;
@@ -79,6 +80,7 @@ use sojourn_base::config::{Config, ListenAddress, Origin};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_base::listen::{self, PortTls};
+use sojourn_base::tasks::Tasks;
 use sojourn_control::ControlServer;
 use sojourn_identity::passwords::HashPool;
 pub use sojourn_identity::restore::{RestoreOptions, RestoreReport};
@@ -95,7 +97,6 @@ use starting::StartingServers;
 pub use starting::{NodeProgress, NodeStage, NodeState};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 
 /// How long a node of a cluster ends HTTP connections with its responses before it closes them.
 /// Proxies use their connections more often than this, so hardly a request meets a connection that
@@ -129,7 +130,7 @@ pub struct RunningNode {
     /// Whether it ended because the disk was full. The process does not end then, but starts again.
     will_start_again: bool,
     stop_signal: watch::Sender<bool>,
-    servers: JoinSet<()>,
+    servers: Tasks,
     _data_dir: DataDir,
 }
 
@@ -152,12 +153,23 @@ impl RunningNode {
         NodePulse(Arc::downgrade(&self.log))
     }
 
-    /// Waits until the log fails or the node leaves its cluster. Cancel-safe.
+    /// Its replicated log, through which tests run jobs and elections.
+    pub fn log(&self) -> &RaftLog {
+        &self.log
+    }
+
+    /// Waits until the log fails, an essential task ends, or the node leaves its cluster. Cancel-safe.
     ///
     /// # Errors
-    /// Why the log failed, or that the node was removed from its cluster.
+    /// What has failed, or that the node was removed from its cluster.
     pub async fn wait_until_ended(&mut self) -> Result<()> {
-        let ended = self.wait_for_failure_or_removal().await;
+        let ended = tokio::select! {
+            // a failed log ends tasks, too
+            biased;
+            ended = self.wait_for_failure_or_removal() => ended,
+            // the log still works, so the node stops in the usual way
+            error = self.wait_for_lost_task() => return Err(error),
+        };
         self.has_ended = true;
         self.will_start_again = ended
             .as_ref()
@@ -180,8 +192,18 @@ impl RunningNode {
         }
     }
 
+    async fn wait_for_lost_task(&self) -> Error {
+        let name = tokio::select! {
+            name = self.servers.wait_for_end() => name,
+            name = self.log.wait_for_lost_task() => name,
+            name = self.identity.sessions.wait_for_lost_task() => name,
+        };
+        let hint = "start the node again, and please report this bug with its log";
+        Error::Internal(format!("the task for {name} has ended\nhint: {hint}"))
+    }
+
     /// Drains, closes the servers, lets running requests finish, and closes the log.
-    pub async fn stop(mut self) {
+    pub async fn stop(self) {
         // the service manager kills a process that says that it stops, and then runs on
         let stage = if self.will_start_again {
             NodeStage::Starting
@@ -201,7 +223,7 @@ impl RunningNode {
         }
         self.identity.sessions.close_event_streams();
         self.stop_signal.send_replace(true);
-        let drained = async { while self.servers.join_next().await.is_some() {} };
+        let drained = self.servers.join_all();
         if tokio::time::timeout(limits::DRAIN_TIMEOUT + Duration::from_secs(5), drained)
             .await
             .is_err()
@@ -415,13 +437,14 @@ impl Startup {
             servers: std::mem::take(&mut servers.tasks),
             _data_dir: directory,
         };
+        node.start_email_job();
         let doctor_log = node.open_ports(&config, ports, keyspace, servers)?;
-        node.run_until_stop(keeper.run());
-        node.run_until_stop(identity.recorder.clone().run());
-        node.start_ldap_sync();
-        node.start_certificates(&config);
+        if config.web.acme {
+            let has_link = node.first_admin_link.is_some();
+            certificates::log_missing(&identity.certificates, &config, has_link);
+        }
         let backup_maker = BackupMaker::new(log.clone(), &config);
-        node.start_backups(backup_maker.clone());
+        node.start_jobs(keeper, &backup_maker);
         servers.commands.open(ControlService {
             identity,
             log,

@@ -1,4 +1,4 @@
-//! Ports: the servers of a ready node, and its tasks for mail and apps.
+//! Ports: the servers of a ready node. If the task of one ends, the node stops.
 //!
 //! The HTTP port opens last: when it says that the node is ready, all others accept connections. Each
 //! server follows the settings of the cluster; its listener holds it weakly, because `identity` keeps
@@ -10,22 +10,21 @@ use sojourn_base::config::Config;
 use sojourn_base::error::Result;
 use sojourn_base::listen::{AcmeAcceptor, Port, PortAcceptor, PortTls, wait_for_stop};
 use sojourn_http::HttpListener;
-use sojourn_mail::MailSettings;
 use sojourn_redis::keyspace::Keyspace;
 use sojourn_redis::resp::sentinel::{self, Topology};
 use sojourn_redis::resp::{self, RedisContext, RedisListener};
+use sojourn_web::server::metrics_listener;
 use sojourn_web::{DoctorLog, WebContext, WebServer};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
 use super::addresses::{address_error, open_port, start_listening};
-use super::backups::BackupMaker;
 use super::commands::cluster;
 use super::redis_endpoints::RedisEndpoints;
 use super::starting::StartingServers;
-use super::status::{self, StatusNote};
-use super::{RunningNode, certificates, redirect, redis_topology, staleness_limits};
+use super::status::StatusNote;
+use super::{RunningNode, redirect, redis_topology, staleness_limits};
 
 /// What the servers need: their sockets, and the settings that were checked before the start.
 pub struct Ports {
@@ -52,7 +51,7 @@ impl Ports {
 }
 
 impl RunningNode {
-    /// Starts all servers and tasks. Returns the record of `sojourn doctor` probes.
+    /// Starts all servers. Returns the record of `sojourn doctor` probes.
     ///
     /// # Errors
     /// A port cannot be opened.
@@ -66,11 +65,7 @@ impl RunningNode {
         // the Redis port creates its counters when it is opened, and they need a recorder
         sojourn_web::server::metrics::install_recorder();
         sojourn_identity::describe_sign_ins();
-        self.measure_people();
-        self.watch_hosts();
         self.follow_staleness();
-        self.start_mail();
-        self.start_openid_tasks();
         let web_acceptor = ports.web_acceptor();
         if let Some(port) = ports.redis {
             let tls = ports
@@ -85,9 +80,11 @@ impl RunningNode {
                 }
             }
         } else {
-            self.run_until_stop(keyspace.run_leader_tasks());
+            self.run_until_stop("Redis subscriptions", keyspace.run_leader_tasks());
         }
-        self.open_metrics(ports.metrics);
+        if let Some(listener) = ports.metrics {
+            self.open_metrics(listener);
+        }
         if let Some(socket) = ports.redirect {
             self.open_redirect(config, socket)?;
         }
@@ -105,19 +102,11 @@ impl RunningNode {
         port.exempt_networks
             .extend_from_slice(&config.web.trusted_proxies);
         let stop = Box::pin(wait_for_stop(self.stop_signal.subscribe()));
-        self.servers
-            .spawn(redirect::serve(port, self.identity.config.clone(), stop));
+        self.servers.spawn_essential(
+            "the redirect port",
+            redirect::serve(port, self.identity.config.clone(), stop),
+        );
         Ok(())
-    }
-
-    /// Starts the task that orders certificates. The HTTP port must be open, because the CA connects
-    /// to it.
-    pub(super) fn start_certificates(&mut self, config: &Config) {
-        let service = self.identity.certificates.clone();
-        if config.web.acme {
-            certificates::log_missing(&service, config, self.first_admin_link.is_some());
-        }
-        self.run_until_stop(certificates::run(service, self.log.clone()));
     }
 
     /// Starts the HTTP server. Returns its record of `sojourn doctor` probes.
@@ -144,7 +133,7 @@ impl RunningNode {
         });
         let stop = Box::pin(wait_for_stop(self.stop_signal.subscribe()));
         self.servers
-            .spawn(sojourn_web::serve(server, listener, stop));
+            .spawn_essential("the HTTP port", sojourn_web::serve(server, listener, stop));
         Ok(doctor_log)
     }
 
@@ -156,46 +145,25 @@ impl RunningNode {
             certificate,
         } = tls;
         let stop = self.stop_signal.subscribe();
-        self.servers
-            .spawn(certificate.reload_after_renewals(port, wait_for_stop(stop)));
+        self.servers.spawn_essential(
+            "reloading certificates",
+            certificate.reload_after_renewals(port, wait_for_stop(stop)),
+        );
         acceptor
     }
 
-    fn open_metrics(&mut self, listener: Option<TcpListener>) {
-        let stop = self.stop_signal.subscribe();
-        self.servers.spawn(async move {
-            sojourn_web::server::metrics::run_upkeep(wait_for_stop(stop)).await
-        });
-        if let Some(listener) = listener {
-            let stop = self.stop_signal.subscribe();
-            self.servers.spawn(async move {
-                sojourn_web::server::metrics_listener::serve(
-                    HttpListener::plain(listener),
-                    wait_for_stop(stop),
-                )
-                .await
-            });
-        }
-    }
-
-    fn measure_people(&mut self) {
+    fn open_metrics(&self, listener: TcpListener) {
         let stop = wait_for_stop(self.stop_signal.subscribe());
-        self.servers
-            .spawn(status::measure_people(self.identity.clone(), stop));
-    }
-
-    fn watch_hosts(&mut self) {
-        self.run_until_stop(status::watch_hosts(self.identity.clone(), &self.log));
-    }
-
-    /// Starts the task that makes backups.
-    pub(super) fn start_backups(&mut self, maker: Arc<BackupMaker>) {
-        let stop = wait_for_stop(self.stop_signal.subscribe());
-        self.servers.spawn(maker.run(stop));
+        let server = metrics_listener::serve(HttpListener::plain(listener), stop);
+        self.servers.spawn_essential("the metrics port", server);
     }
 
     /// Passes the settings to `target`: now, and after each change.
-    fn follow_settings<T: Send + Sync + 'static>(&self, target: &Arc<T>, update: fn(&T, &Config)) {
+    pub(super) fn follow_settings<T: Send + Sync + 'static>(
+        &self,
+        target: &Arc<T>,
+        update: impl Fn(&T, &Config) + Send + Sync + 'static,
+    ) {
         let target = Arc::downgrade(target);
         self.identity.settings.on_settings(move |config| {
             if let Some(target) = target.upgrade() {
@@ -210,43 +178,6 @@ impl RunningNode {
         });
     }
 
-    /// Starts the task that sends mails whenever a mail server is configured.
-    fn start_mail(&mut self) {
-        let (sender, settings) = watch::channel(None);
-        let identity = Arc::downgrade(&self.identity);
-        self.identity.settings.on_settings(move |config| {
-            let settings = MailSettings::new(config).unwrap_or_else(|error| {
-                tracing::error!(%error, "the settings for mail cannot be used, so this node sends none");
-                None
-            });
-            if let Some(identity) = identity.upgrade() {
-                identity.outbox.set_enabled(settings.is_some());
-            }
-            sender.send_replace(settings.map(Arc::new));
-        });
-        self.run_until_stop(sojourn_mail::run(self.identity.clone(), settings));
-    }
-
-    /// Starts the tasks that sign people out of apps, renew the signing keys, remove old tokens of
-    /// providers, keep sessions right for apps that read them, and disable expired accounts.
-    fn start_openid_tasks(&mut self) {
-        let stop = || wait_for_stop(self.stop_signal.subscribe());
-        self.servers
-            .spawn(self.identity.oauth.clone().run_openid_tasks(stop()));
-        self.servers
-            .spawn(self.identity.providers.clone().run_provider_tasks(stop()));
-        self.servers
-            .spawn(self.identity.sessions.clone().run_session_tasks(stop()));
-        self.servers
-            .spawn(self.identity.administration.clone().run_duties(stop()));
-    }
-
-    pub(super) fn start_ldap_sync(&mut self) {
-        let stop = wait_for_stop(self.stop_signal.subscribe());
-        self.servers
-            .spawn(self.identity.ldap_sync.clone().run(stop));
-    }
-
     fn open_redis(
         &mut self,
         config: &Config,
@@ -259,8 +190,10 @@ impl RunningNode {
             tls,
         };
         let stop = wait_for_stop(self.stop_signal.subscribe());
-        self.servers
-            .spawn(keyspace.clone().run_tasks(Box::pin(stop)));
+        self.servers.spawn_essential(
+            "Redis subscriptions",
+            keyspace.clone().run_tasks(Box::pin(stop)),
+        );
         self.follow_settings(&keyspace, |keyspace, config| {
             keyspace.set_read_mode(config.redis.reads);
         });
@@ -274,13 +207,15 @@ impl RunningNode {
         StatusNote::publish(&self.log, move || {
             cluster::note_unauthenticated_clients(id, weak_context.upgrade())
         });
-        self.run_until_stop(resp::watch_leader_contact(context.clone()));
+        self.run_until_stop(
+            "the Redis port",
+            resp::watch_leader_contact(context.clone()),
+        );
         let stop = wait_for_stop(self.stop_signal.subscribe());
-        self.servers.spawn(resp::serve_listener(
-            context.clone(),
-            listener,
-            Box::pin(stop),
-        ));
+        self.servers.spawn_essential(
+            "the Redis port",
+            resp::serve_listener(context.clone(), listener, Box::pin(stop)),
+        );
         Ok(context)
     }
 
@@ -300,17 +235,26 @@ impl RunningNode {
             master: own.redis,
             other_sentinels: Vec::new(),
         });
-        self.run_until_stop(redis_topology::follow(self.log.clone(), sender));
+        self.run_until_stop(
+            "the Sentinel port",
+            redis_topology::follow(self.log.clone(), sender),
+        );
         let stop = wait_for_stop(self.stop_signal.subscribe());
-        self.servers
-            .spawn(sentinel::serve_sentinel(context, listener, topology, stop));
+        self.servers.spawn_essential(
+            "the Sentinel port",
+            sentinel::serve_sentinel(context, listener, topology, stop),
+        );
         Ok(())
     }
 
-    /// Starts a task that has nothing to finish when the node stops.
-    pub(super) fn run_until_stop(&mut self, task: impl Future<Output = ()> + Send + 'static) {
+    /// Starts an essential task that has nothing to finish when the node stops.
+    pub fn run_until_stop(
+        &self,
+        name: &'static str,
+        task: impl Future<Output = ()> + Send + 'static,
+    ) {
         let stop = wait_for_stop(self.stop_signal.subscribe());
-        self.servers.spawn(async move {
+        self.servers.spawn_essential(name, async move {
             tokio::select! {
                 () = task => {}
                 () = stop => {}

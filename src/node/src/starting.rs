@@ -20,6 +20,7 @@ use std::time::Duration;
 use sojourn_base::config::Config;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::listen::{BACKLOG, PortAcceptor, wait_for_stop};
+use sojourn_base::tasks::Tasks;
 use sojourn_control::protocol::{
     ClusterRequest, ControlRequest, ControlResponse, Health, MAJORITY_LOST, NodeRequest,
 };
@@ -29,7 +30,6 @@ use sojourn_store::raft::RaftLog;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog as _};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::addresses::address_error;
@@ -110,7 +110,7 @@ impl NodeProgress {
 /// The servers of a node that starts. Those of the control socket and the metrics remain when it is
 /// ready.
 pub struct StartingServers {
-    pub tasks: JoinSet<()>,
+    pub tasks: Tasks,
     pub stop_signal: watch::Sender<bool>,
     pub commands: Arc<CommandGate>,
     /// Ends the answers on the HTTP port.
@@ -122,8 +122,11 @@ impl StartingServers {
     pub fn open(control: ControlServer, progress: &NodeProgress) -> Self {
         let stop_signal = watch::Sender::new(false);
         let commands = Arc::new(CommandGate::new(progress.subscribe()));
-        let mut tasks = JoinSet::new();
-        tasks.spawn(control.run(commands.clone(), stop_signal.subscribe()));
+        let tasks = Tasks::default();
+        tasks.spawn_essential(
+            "the control socket",
+            control.run(commands.clone(), stop_signal.subscribe()),
+        );
         Self {
             tasks,
             stop_signal,
@@ -187,13 +190,13 @@ impl StartingServers {
     }
 
     /// Closes all servers, because the node cannot start.
-    pub async fn close(mut self) {
+    pub async fn close(self) {
         self.release_http();
         self.stop_signal.send_replace(true);
-        let closed = async { while self.tasks.join_next().await.is_some() {} };
-        if timeout(CLOSE_TIMEOUT, closed).await.is_err() {
+        if timeout(CLOSE_TIMEOUT, self.tasks.join_all()).await.is_err() {
             // a command still waits for the start
-            self.tasks.shutdown().await;
+            self.tasks.abort_all();
+            self.tasks.join_all().await;
         }
     }
 }

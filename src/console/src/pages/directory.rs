@@ -4,7 +4,7 @@ use serde::Serialize;
 use sojourn_base::config::{Collection, SettingValues, Value, ValueKind};
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::Consent;
-use sojourn_identity::ldap::{LdapProblemKind, LdapReport, LdapStatus};
+use sojourn_identity::ldap::{DoubtfulPlan, LdapProblemKind, LdapReport, LdapStatus};
 use sojourn_identity::settings::{SettingsChange, SettingsEdit};
 use sojourn_web::layout::FormError;
 use sojourn_web::layout::time_format::DisplayTime;
@@ -53,7 +53,11 @@ pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
 
 /// `POST /admin/directory/sync`. A sync that is held needs an operator, who also sees all of its changes.
 pub async fn sync(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
-    let synced = context.identity.ldap_sync.sync(actor(admin), false).await;
+    let synced = context
+        .identity
+        .ldap_sync
+        .sync(actor(admin), DoubtfulPlan::Hold)
+        .await;
     let mut page = DirectoryPage::load(context, admin).await?;
     match synced {
         Ok(report) => {

@@ -49,8 +49,8 @@ use sojourn_base::text::text;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{ProviderAccount, State};
 pub use status::{LdapProblem, LdapProblemKind, LdapStatus};
-pub use sync::LdapSync;
 pub(crate) use sync::no_directory_error;
+pub use sync::{DoubtfulPlan, LdapSync};
 use tokio::sync::Semaphore;
 
 use crate::User;

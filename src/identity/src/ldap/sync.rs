@@ -5,15 +5,15 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{LdapConfig, Setting, ValueKey};
 use sojourn_base::error::{Error, Result};
-use sojourn_base::limits::ldap::{READ_TIMEOUT, SYNC_INTERVAL};
+use sojourn_base::limits::ldap::READ_TIMEOUT;
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
-use sojourn_store::replicated_log::ReplicatedLog;
+use sojourn_store::jobs::Worker;
+use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog};
 use sojourn_store::state::codec::{self, Framed};
 use sojourn_store::state::{Key, State, UserChange, UserOutcome, format};
 use tokio::sync::Semaphore;
@@ -38,8 +38,6 @@ use crate::settings_store::SettingsStore;
 use crate::users::admins::Admins;
 use crate::users::user_store::UserStore;
 
-/// How often a node looks whether a sync is due.
-const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Steps in one entry of the log. Other writes wait while a node applies it.
 const BATCH_STEPS: usize = 50;
 
@@ -62,13 +60,62 @@ pub struct LdapSync {
 /// A plan, and the URL of the server that it is based on.
 type Planned = Result<(Plan, String), LdapProblem>;
 
+/// What a sync does with a plan that finds no users, or takes access from many.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum DoubtfulPlan {
+    Hold,
+    /// An operator has confirmed it.
+    Apply,
+}
+
+/// The leader's scheduled sync. New settings do not wait for the schedule.
+struct SyncWorker {
+    sync: Arc<LdapSync>,
+    /// The directory of the last attempt.
+    directory: Option<LdapConfig>,
+    /// Whether the last run was skipped because the settings were on trial.
+    is_postponed: bool,
+}
+
+impl SyncWorker {
+    async fn sync(&mut self) -> Result<()> {
+        self.is_postponed = self.sync.is_on_trial();
+        if self.is_postponed {
+            return Ok(());
+        }
+        self.directory = self.sync.ldap.directory();
+        if self.directory.is_none() {
+            return self.sync.remove_record().await;
+        }
+        match self.sync.sync(Actor::System, DoubtfulPlan::Hold).await {
+            // the job itself works, and `status` reports the directory's problem
+            Err(error @ Error::Conflict(_)) => {
+                tracing::warn!(%error, "could not sync with the directory; the next try follows in five minutes");
+                Ok(())
+            }
+            result => result.map(drop),
+        }
+    }
+}
+
+impl Worker for SyncWorker {
+    fn run(&mut self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(self.sync())
+    }
+
+    fn is_urgent(&self) -> bool {
+        let is_needed = self.is_postponed || self.directory != self.sync.ldap.directory();
+        is_needed && !self.sync.is_on_trial()
+    }
+}
+
 impl LdapSync {
-    /// Syncs now. A plan that is held is written only if `is_confirmed`.
+    /// Syncs now.
     ///
     /// # Errors
     /// Those of [`Actor::require`] and of the log; `Conflict` if there is no directory, if its settings
     /// are on trial, or if it cannot be read.
-    pub async fn sync(&self, actor: Actor<'_>, is_confirmed: bool) -> Result<LdapReport> {
+    pub async fn sync(&self, actor: Actor<'_>, doubtful: DoubtfulPlan) -> Result<LdapReport> {
         actor.require(Permission::Manage, self.log.now())?;
         let _turn = self.turn.acquire().await;
         let directory = self.require_directory().await?;
@@ -80,7 +127,9 @@ impl LdapSync {
                 return Err(problem.into());
             }
         };
-        if let Some(hold) = plan.hold.as_ref().filter(|_| !is_confirmed) {
+        if let Some(hold) = &plan.hold
+            && doubtful == DoubtfulPlan::Hold
+        {
             self.record(&directory, started_at, Err(hold)).await?;
             return Ok(describe(plan, server));
         }
@@ -138,41 +187,12 @@ impl LdapSync {
         })
     }
 
-    /// Syncs while this node leads the cluster, until `stop` is ready.
-    ///
-    /// A new leader begins at once, because the cluster may have been down or restored. So do new settings.
-    pub async fn run(self: Arc<Self>, stop: impl Future<Output = ()>) {
-        let repeat = async {
-            let mut last = None;
-            loop {
-                if !self.log.is_leader() || self.log.format() < format::LDAP_SOURCE {
-                    last = None;
-                } else if let Err(error) = self.sync_if_due(&mut last).await {
-                    tracing::warn!(%error, "could not sync with the directory; the next try follows in five minutes");
-                }
-                tokio::time::sleep(CHECK_INTERVAL).await;
-            }
-        };
-        tokio::select! {
-            () = stop => {}
-            () = repeat => {}
-        }
-    }
-
-    /// `last` has the settings and the cluster time of this leader's last attempt.
-    async fn sync_if_due(&self, last: &mut Option<(Option<LdapConfig>, Millis)>) -> Result<()> {
-        let directory = self.ldap.directory();
-        let due_before = self.log.now() - SYNC_INTERVAL.as_millis() as Millis;
-        let is_recent = |(known, at): &(_, Millis)| *known == directory && *at > due_before;
-        if last.as_ref().is_some_and(is_recent) || self.is_on_trial() {
-            return Ok(());
-        }
-        let has_directory = directory.is_some();
-        *last = Some((directory, self.log.now()));
-        if has_directory {
-            self.sync(Actor::System, false).await.map(drop)
-        } else {
-            self.remove_record().await
+    /// The worker of the scheduled sync.
+    pub fn worker(self: &Arc<Self>) -> impl Worker + use<> {
+        SyncWorker {
+            sync: self.clone(),
+            directory: None,
+            is_postponed: false,
         }
     }
 

@@ -12,29 +12,51 @@
 //! `passport.since` tells when Sojourn has added the user to the value of a live session.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use sojourn_base::clock::Millis;
+use sojourn_base::config::MfaPolicy;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::foreign_session::claimed_user;
 use sojourn_store::decide::{EditSession, Op, Outcome};
+use sojourn_store::jobs::Worker;
+use sojourn_store::replicated_log::BoxFuture;
 use sojourn_store::state::{Entry, Key, Proof};
 
 use super::Sessions;
 use crate::{AuthMethod, User};
 
-/// How often a node asks itself whether it leads, and whether the settings have changed.
-const LEADER_CHECK_INTERVAL: Duration = Duration::from_millis(500);
-/// The shortest pause between two looks at all sessions.
-const PAUSE_MIN: Duration = Duration::from_secs(60);
-/// The longest one. A look is also slow if it has waited for the log.
-const PAUSE_MAX: Duration = Duration::from_secs(300);
-/// How many times longer the pause is than the look before it, so that many sessions use little of
-/// a processor.
-const PAUSE_FACTOR: u32 = 100;
 /// Most sessions that change between two looks.
 const BATCH_MAX: usize = 1_000;
+
+/// Looks through all sessions.
+struct PassportWorker {
+    sessions: Arc<Sessions>,
+    /// `users.mfa` and `users.auto_approve` at the last look; `None` if that has left work undone.
+    applied_policy: Option<(MfaPolicy, bool)>,
+}
+
+impl PassportWorker {
+    fn policy(&self) -> (MfaPolicy, bool) {
+        let config = self.sessions.config.load();
+        (config.users.mfa, config.users.auto_approve)
+    }
+}
+
+impl Worker for PassportWorker {
+    fn run(&mut self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(async {
+            let policy = self.policy();
+            let changed = self.sessions.update_all_passports().await?;
+            self.applied_policy = (changed < BATCH_MAX).then_some(policy);
+            Ok(())
+        })
+    }
+
+    fn is_urgent(&self) -> bool {
+        self.applied_policy != Some(self.policy())
+    }
+}
 
 impl Sessions {
     /// Whether apps see the user of a session with this proof. If accounts need no approval, older
@@ -63,42 +85,11 @@ impl Sessions {
         }
     }
 
-    /// Looks through all sessions again and again while this node leads the cluster, until `stop`
-    /// is ready.
-    pub async fn run_session_tasks(self: Arc<Self>, stop: impl Future<Output = ()>) {
-        tokio::select! {
-            () = stop => {}
-            () = self.update_passports_repeatedly() => {}
-        }
-    }
-
-    async fn update_passports_repeatedly(self: &Arc<Self>) {
-        let mut next_look = Instant::now();
-        let mut last_policy = None;
-        loop {
-            tokio::time::sleep(LEADER_CHECK_INTERVAL).await;
-            let now = Instant::now();
-            let config = self.config.snapshot();
-            let policy = Some((config.users.mfa, config.users.auto_approve));
-            if policy != last_policy {
-                last_policy = policy;
-                next_look = now;
-            }
-            if !self.log.is_leader() {
-                next_look = now;
-            } else if now >= next_look {
-                match self.update_all_passports().await {
-                    // there may be more
-                    Ok(BATCH_MAX) => {}
-                    Ok(_) => {
-                        let pause = now.elapsed() * PAUSE_FACTOR;
-                        next_look = Instant::now() + pause.clamp(PAUSE_MIN, PAUSE_MAX);
-                    }
-                    Err(error) => {
-                        tracing::debug!(%error, "could not check whom apps see; the next try follows")
-                    }
-                }
-            }
+    /// The worker that corrects all sessions.
+    pub fn passport_worker(self: &Arc<Self>) -> impl Worker + use<> {
+        PassportWorker {
+            sessions: self.clone(),
+            applied_policy: None,
         }
     }
 

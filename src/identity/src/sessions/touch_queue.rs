@@ -19,6 +19,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
+use sojourn_base::tasks::Tasks;
 use sojourn_store::decide::Op;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{Entry, Key, UserChange};
@@ -48,13 +49,15 @@ pub struct TouchQueue {
     wakeup: Notify,
     /// Held while batches are written: a node that stops also waits for the one that is under way.
     writing: tokio::sync::Mutex<()>,
+    writer: Tasks,
 }
 
 impl TouchQueue {
     /// Starts the task that submits the batches. It ends after the queue is dropped.
     pub fn start(log: Arc<dyn ReplicatedLog>) -> Arc<Self> {
         let queue = Arc::new(Self::default());
-        tokio::spawn(write_forever(Arc::downgrade(&queue), log));
+        let writer = write_forever(Arc::downgrade(&queue), log);
+        queue.writer.spawn_essential("session renewals", writer);
         queue
     }
 
@@ -131,6 +134,11 @@ impl Sessions {
             Err(Error::OutcomeUnknown) => Err(Error::Unavailable("no leader answers".into())),
             result => result.map(|_| ()),
         }
+    }
+
+    /// Waits until the task that renews sessions has ended, and returns its name. The node must then stop.
+    pub async fn wait_for_lost_task(&self) -> &'static str {
+        self.touch_queue.writer.wait_for_end().await
     }
 
     /// Writes which sessions and tokens were used last. Call it after the last request, while the

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 use sojourn_base::config::MfaPolicy;
+use sojourn_store::jobs::Worker as _;
 use sojourn_store::state::{Entry, SessionMeta, SignedIn};
 
 use super::*;
@@ -127,27 +128,22 @@ async fn leader_applies_changed_settings_once() {
 async fn changed_settings_reach_apps_without_a_pause() {
     let (identity, _) = with_ada().await;
     let visitor = ada(&identity).await;
-    let identity = Arc::new(identity);
-    let changes = async {
-        for (auto_approve, mfa, expected) in [
-            (true, MfaPolicy::Optional, name_of(&visitor)),
-            (false, MfaPolicy::Optional, json!(null)),
-            (true, MfaPolicy::Optional, name_of(&visitor)),
-            (true, MfaPolicy::Required, json!(null)),
-        ] {
-            identity.edit_config(|config| {
-                config.users.auto_approve = auto_approve;
-                config.users.mfa = mfa;
-            });
-            while passport(&identity, &visitor) != expected {
-                tokio::time::sleep(Duration::from_millis(10)).await;
-            }
-        }
-    };
-    let tasks = identity.sessions.clone().run_session_tasks(changes);
-    tokio::time::timeout(Duration::from_secs(30), tasks)
-        .await
-        .expect("see each change before the next regular look");
+    let mut worker = identity.sessions.passport_worker();
+    for (auto_approve, mfa, expected) in [
+        (true, MfaPolicy::Optional, name_of(&visitor)),
+        (false, MfaPolicy::Optional, json!(null)),
+        (true, MfaPolicy::Optional, name_of(&visitor)),
+        (true, MfaPolicy::Required, json!(null)),
+    ] {
+        identity.edit_config(|config| {
+            config.users.auto_approve = auto_approve;
+            config.users.mfa = mfa;
+        });
+        assert!(worker.is_urgent());
+        worker.run().await.expect("look through the sessions");
+        assert_eq!(passport(&identity, &visitor), expected);
+        assert!(!worker.is_urgent());
+    }
 }
 
 #[tokio::test]

@@ -769,7 +769,8 @@ async fn kept_tokens_end_with_session_or_consent() {
     identity
         .provider_tokens
         .remove_tokens_of_ended_sessions()
-        .await;
+        .await
+        .expect("remove the tokens");
     assert_eq!(count(), 1);
     identity.sessions.sign_out(&bob).await.expect("sign out");
     // a service may have asked just before
@@ -786,7 +787,8 @@ async fn kept_tokens_end_with_session_or_consent() {
     identity
         .provider_tokens
         .remove_tokens_of_ended_sessions()
-        .await;
+        .await
+        .expect("remove the tokens");
     assert_eq!(count(), 0);
 }
 
@@ -802,7 +804,8 @@ async fn leader_that_stood_still_removes_no_tokens() {
     site.identity
         .provider_tokens
         .remove_tokens_of_ended_sessions()
-        .await;
+        .await
+        .expect("remove the tokens");
     assert_eq!(
         site.identity
             .replica

@@ -16,7 +16,6 @@ mod folder;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{BackupConfig, Config};
@@ -25,14 +24,11 @@ use sojourn_control::protocol::{BackupFailure, BackupStatus, FinishedBackup};
 use sojourn_store::raft::RaftLog;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use tokio::sync::Mutex;
-use tokio::time::{MissedTickBehavior, interval};
 
 use super::data_dir::TempBackup;
 use folder::BackupFolder;
 
-/// How often this node looks whether a backup is due.
-const CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// How long it waits after a failure.
+/// How long this node waits after a failure.
 const RETRY_MS: i64 = 15 * 60_000;
 /// Most characters of a failure that are stored.
 const REASON_CHARS_MAX: usize = 500;
@@ -58,35 +54,31 @@ impl BackupMaker {
         })
     }
 
-    /// Makes backups when they are due, until `stop` is ready.
-    pub async fn run(self: Arc<Self>, stop: impl Future<Output = ()>) {
-        let make_backups = async {
-            let mut ticks = interval(CHECK_INTERVAL);
-            ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-            loop {
-                ticks.tick().await;
-                if let Ok(_busy) = self.busy.try_lock()
-                    && self.is_due().await
-                    // after a restart, this node may not know yet that another one has the duty
-                    && self.log.refresh().await.is_ok()
-                    && self.is_due().await
-                {
-                    let is_current = |backup: &FinishedBackup| {
-                        self.config.schedule.next_after(backup.begun_at) > self.log.now()
-                    };
-                    let made = match self.find_uncopied().filter(is_current) {
-                        Some(backup) => Ok(backup),
-                        None => self.write().await,
-                    };
-                    // logged and stored
-                    let _ = self.copy_and_report(made).await;
-                }
-            }
+    /// Makes a backup if one is due. If that fails, `status` reports it as a problem of its own.
+    ///
+    /// # Errors
+    /// `Unavailable` if no leader answers.
+    pub async fn make_if_due(&self) -> Result<()> {
+        let Ok(_busy) = self.busy.try_lock() else {
+            return Ok(());
         };
-        tokio::select! {
-            () = stop => {}
-            () = make_backups => {}
+        if !self.is_due().await {
+            return Ok(());
         }
+        // after a restart, this node may not know yet that another one has the duty
+        self.log.refresh().await?;
+        if !self.is_due().await {
+            return Ok(());
+        }
+        let is_current = |backup: &FinishedBackup| {
+            self.config.schedule.next_after(backup.begun_at) > self.log.now()
+        };
+        let made = match self.find_uncopied().filter(is_current) {
+            Some(backup) => Ok(backup),
+            None => self.write().await,
+        };
+        let _logged_and_stored = self.copy_and_report(made).await;
+        Ok(())
     }
 
     /// Makes a backup now. This node has the duty from then on.

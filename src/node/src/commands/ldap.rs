@@ -3,6 +3,7 @@
 use sojourn_base::config::SettingValues;
 use sojourn_base::error::Result;
 use sojourn_control::{ControlResponse, LdapRequest};
+use sojourn_identity::ldap::DoubtfulPlan;
 use sojourn_identity::{Actor, Identity};
 
 /// Executes a request. This node reads the directory, whether or not it leads.
@@ -12,7 +13,14 @@ use sojourn_identity::{Actor, Identity};
 pub async fn execute(identity: &Identity, request: LdapRequest) -> Result<ControlResponse> {
     let (settings, sync) = (&identity.settings, &identity.ldap_sync);
     let report = match request {
-        LdapRequest::Sync { is_confirmed } => sync.sync(Actor::Operator, is_confirmed).await,
+        LdapRequest::Sync { is_confirmed } => {
+            let doubtful = if is_confirmed {
+                DoubtfulPlan::Apply
+            } else {
+                DoubtfulPlan::Hold
+            };
+            sync.sync(Actor::Operator, doubtful).await
+        }
         LdapRequest::Preview { file: Some(values) } => settings.preview_sync_of_file(&values).await,
         LdapRequest::Preview { file: None } => {
             let unchanged = SettingValues::default();

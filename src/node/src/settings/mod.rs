@@ -17,20 +17,20 @@ use parking_lot::Mutex;
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::Identity;
 use sojourn_identity::settings::{ChosenFile, LastStart, SettingsChange, are_in_cluster};
+use sojourn_store::jobs::Worker;
 use sojourn_store::raft::RaftLog;
-use sojourn_store::replicated_log::ReplicatedLog as _;
+use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog as _};
 use sojourn_store::state::format;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 pub use in_files::agree_on_settings;
 
 use super::status::{self, SettingsNote, StatusNote};
 
-/// How often a node looks for what is due.
-const TICK: Duration = Duration::from_millis(250);
 /// How often the leader asks whether all files agree.
 const COMPARE_INTERVAL: Duration = Duration::from_secs(2);
 
+#[derive(Clone)]
 pub struct SettingsKeeper {
     identity: Arc<Identity>,
     log: Arc<RaftLog>,
@@ -38,6 +38,8 @@ pub struct SettingsKeeper {
     last_start: Option<LastStart>,
     progress: Arc<Mutex<Progress>>,
     next_comparison: Instant,
+    /// What `maintain_settings` has last returned.
+    checked_at: (u64, u64),
 }
 
 /// How far this start has come.
@@ -47,6 +49,23 @@ struct Progress {
     start: Option<LastStart>,
     /// Why the cluster could not take this node's settings as its first ones.
     refusal: String,
+}
+
+impl Worker for SettingsKeeper {
+    /// Completes the offer, and does what is due.
+    fn run(&mut self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(async {
+            let has_offered = self.progress.lock().start.is_some();
+            let offered = if has_offered {
+                Ok(())
+            } else {
+                self.offer().await
+            };
+            let settings = &self.identity.settings;
+            self.checked_at = settings.maintain_settings(self.checked_at).await?;
+            offered
+        })
+    }
 }
 
 impl SettingsKeeper {
@@ -60,28 +79,17 @@ impl SettingsKeeper {
             last_start: last_start::read(data),
             progress: Arc::default(),
             next_comparison: Instant::now(),
+            checked_at: Default::default(),
         };
         keeper.publish_note();
         let last = keeper.last_start.as_ref();
         let has_edits = last.is_some_and(|last| keeper.identity.settings.has_edited_settings(last));
         // otherwise nothing is worth waiting for a leader
-        if has_edits || keeper.log.is_single_node() || keeper.log.has_just_joined() {
-            log_failure(keeper.offer().await);
+        let should_offer = has_edits || keeper.log.is_single_node() || keeper.log.has_just_joined();
+        if should_offer && let Err(error) = keeper.offer().await {
+            tracing::debug!(%error, "the edits of this node's file are submitted later");
         }
         keeper
-    }
-
-    /// Completes the offer, and does what is due.
-    pub async fn run(mut self) {
-        let mut checked_at = Default::default();
-        loop {
-            if self.progress.lock().start.is_none() {
-                log_failure(self.offer().await);
-            }
-            let maintained = self.identity.settings.maintain_settings(checked_at).await;
-            log_failure(maintained.map(|at| checked_at = at));
-            sleep(TICK).await;
-        }
     }
 
     async fn offer(&mut self) -> Result<()> {
@@ -183,11 +191,4 @@ pub async fn apply_conflicts(
 ) -> Result<SettingsChange> {
     let start = last_start::read(data).unwrap_or_default();
     identity.settings.apply_conflicts(&start, is_dry_run).await
-}
-
-/// All steps are tried again.
-fn log_failure(result: Result<()>) {
-    if let Err(error) = result {
-        tracing::debug!(%error, "the settings of the cluster cannot be maintained now");
-    }
 }

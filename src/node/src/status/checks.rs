@@ -11,6 +11,7 @@ use sojourn_control::protocol::{ClusterFinding, ClusterNodeDetails, MAJORITY_LOS
 use super::ClusterFacts;
 use super::certificate_checks::{check_failing_renewals, check_pending_certificates};
 use super::finding::{Check, Finding};
+use super::job_checks::check_restarted_jobs;
 use super::ldap_checks::{check_conflicts, check_local_admin};
 use super::resource_checks::{
     RESOURCE_CHECKS, check_backup_commands, check_backups_are_configured,
@@ -38,7 +39,7 @@ const CLUSTER_CHECKS: [Check; 7] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 11] = [
+const NOTE_CHECKS: [Check; 12] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
@@ -50,6 +51,7 @@ const NOTE_CHECKS: [Check; 11] = [
     ("proxy_off", check_proxy_off),
     ("ldap_conflicts", check_conflicts),
     ("ldap_no_local_admin", check_local_admin),
+    ("job_restarted", check_restarted_jobs),
 ];
 
 /// Runs all checks. Returns the problems and the notes.
@@ -308,6 +310,7 @@ pub mod tests {
             differing_files: Vec::new(),
             settings_notes: Vec::new(),
             upstream_notes: Vec::new(),
+            job_notes: Vec::new(),
             certificates: Default::default(),
             upgrade,
             mails: OutboxSummary::default(),

@@ -4,19 +4,14 @@
 //! the cluster.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
-use std::time::Duration;
 
 use metrics::{describe_gauge, gauge};
+use sojourn_base::error::Result;
 use sojourn_control::protocol::{ClusterFinding, ClusterNodeDetails, NodeResources, Role};
 use sojourn_identity::Identity;
-use tokio::time::{MissedTickBehavior, interval};
 
 use super::ClusterFacts;
 use super::checks;
-
-/// How often people and sessions are counted. With a million sessions, that takes 0.1 s.
-const COUNT_INTERVAL: Duration = Duration::from_secs(15);
 
 const PROBLEM: &str = "sojourn_problem";
 const INFO: &str = "sojourn_info";
@@ -182,8 +177,8 @@ fn measure(facts: &ClusterFacts) -> Vec<GaugeValue> {
     ]
 }
 
-/// Counts people and sessions, and tells whether this node is ready, until `stop` is ready.
-pub async fn measure_people(identity: Arc<Identity>, stop: impl Future<Output = ()>) {
+/// Counts people and sessions, and tells whether this node is ready.
+pub async fn measure_people(identity: &Identity) -> Result<()> {
     describe_gauge!(
         "sojourn_ready",
         "whether this node can answer requests, as /readyz says"
@@ -193,23 +188,13 @@ pub async fn measure_people(identity: Arc<Identity>, stop: impl Future<Output = 
         "sojourn_sessions",
         "active sessions, including anonymous sessions and those of apps"
     );
-    let measure = async {
-        let mut ticks = interval(COUNT_INTERVAL);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        loop {
-            ticks.tick().await;
-            let is_ready = identity.replica.check_serving().await.is_ok();
-            gauge!("sojourn_ready").set(f64::from(u8::from(is_ready)));
-            if let Ok(accounts) = identity.administration.count_accounts().await {
-                gauge!("sojourn_accounts").set(accounts as f64);
-            }
-            if let Ok(sessions) = identity.sessions.count_sessions().await {
-                gauge!("sojourn_sessions").set(sessions as f64);
-            }
-        }
-    };
-    tokio::select! {
-        () = stop => {}
-        () = measure => {}
+    let is_ready = identity.replica.check_serving().await.is_ok();
+    gauge!("sojourn_ready").set(f64::from(u8::from(is_ready)));
+    let accounts = identity.administration.count_accounts().await;
+    let sessions = identity.sessions.count_sessions().await;
+    if let Ok(sessions) = sessions {
+        gauge!("sojourn_sessions").set(sessions as f64);
     }
+    gauge!("sojourn_accounts").set(accounts? as f64);
+    sessions.map(drop)
 }

@@ -14,8 +14,10 @@ mod certificate_checks;
 mod checks;
 mod finding;
 mod hosts;
+mod job_checks;
 mod ldap_checks;
 mod metrics;
+mod metrics_upkeep;
 mod notes;
 mod resource_checks;
 mod self_report;
@@ -37,8 +39,10 @@ use sojourn_store::replicated_log::ReplicatedLog as _;
 use super::backups::duty;
 use certificate_checks::CertificatesNote;
 pub use hosts::watch_hosts;
+use job_checks::JobsNote;
 use ldap_checks::LdapFacts;
 pub use metrics::measure_people;
+pub use metrics_upkeep::MetricsUpkeep;
 pub use notes::StatusNote;
 use self_report::SelfReport;
 use settings::DifferingSetting;
@@ -63,6 +67,7 @@ struct ClusterFacts {
     differing_files: Vec<DifferingSetting>,
     settings_notes: Vec<(u64, SettingsNote)>,
     upstream_notes: Vec<(u64, UpstreamsNote)>,
+    job_notes: Vec<(u64, JobsNote)>,
     /// Empty unless a node with `web.acme` answers.
     certificates: CertificatesNote,
     upgrade: UpgradeStatus,
@@ -90,6 +95,7 @@ impl ClusterFacts {
         let differing_files = settings::find_differing_files(&collect_reports(&members));
         let settings_notes = collect_notes(&members, StatusNote::into_settings);
         let upstream_notes = collect_notes(&members, StatusNote::into_upstreams);
+        let job_notes = collect_notes(&members, StatusNote::into_jobs);
         // all nodes have the same certificates, and this one has seen its own writes
         let mut certificate_notes = collect_notes(&members, StatusNote::into_certificates);
         certificate_notes.sort_by_key(|(id, _)| *id == log.node_id());
@@ -110,6 +116,7 @@ impl ClusterFacts {
             differing_files,
             settings_notes,
             upstream_notes,
+            job_notes,
             certificates,
             upgrade,
             mails: OutboxSummary::of_state(log.state(), log.now()),

@@ -8,6 +8,7 @@ use sojourn_control::protocol::UnauthenticatedRedisClient;
 use sojourn_store::raft::RaftLog;
 
 use super::certificate_checks::CertificatesNote;
+use super::job_checks::JobsNote;
 use super::self_report::SelfReport;
 use super::settings_checks::SettingsNote;
 use super::upstream_probes::UpstreamsNote;
@@ -25,6 +26,7 @@ pub enum StatusNote {
     Settings(SettingsNote),
     Upstreams(UpstreamsNote),
     Certificates(CertificatesNote),
+    Jobs(JobsNote),
 }
 
 impl StatusNote {
@@ -85,6 +87,7 @@ selectors! {
     into_settings: Settings(SettingsNote);
     into_upstreams: Upstreams(UpstreamsNote);
     into_certificates: Certificates(CertificatesNote);
+    into_jobs: Jobs(JobsNote);
 }
 
 #[cfg(test)]

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures_util::{StreamExt as _, stream};
 use metrics::describe_gauge;
@@ -13,13 +12,16 @@ use parking_lot::Mutex;
 use ring::digest;
 use serde::{Deserialize, Serialize};
 use sojourn_base::config::{Config, Origin};
+use sojourn_base::error::Result;
 use sojourn_base::hex;
+use sojourn_http::upstream::{UpstreamError, check_upstream};
+use sojourn_identity::LiveConfig;
+use sojourn_store::jobs::Worker;
+use sojourn_store::replicated_log::BoxFuture;
 use tokio::sync::watch;
-use tokio::time::timeout;
 
 use super::metrics::LabelledGauge;
 
-const PROBE_INTERVAL: Duration = Duration::from_secs(10);
 /// Probes at once. Each may wait for the whole connect timeout.
 const PROBES_MAX: usize = 64;
 /// Failures that a node reports. Every answer about its status carries them.
@@ -75,51 +77,80 @@ impl Upstreams {
     }
 }
 
-/// Keeps `note` and the metrics up to date, for as long as `upstreams` has a sender.
-pub async fn run<Probe: Future<Output = Result<(), FailureCause>>>(
-    mut upstreams: watch::Receiver<Upstreams>,
-    probe: impl Fn(Origin) -> Probe,
+/// Keeps the note and the metrics up to date.
+pub struct UpstreamProber {
+    config: Arc<LiveConfig>,
+    upstreams: watch::Receiver<Upstreams>,
     note: Arc<Mutex<UpstreamsNote>>,
-) {
-    describe_gauge!(
-        UPSTREAM_UP,
-        "whether this node can connect to the upstream of the app; NaN once the app has none"
-    );
-    let mut gauge = LabelledGauge::new(UPSTREAM_UP, "app");
-    loop {
-        let current = upstreams.borrow_and_update().clone();
-        let changed = tokio::select! {
-            mut failures = probe_all(&current, &probe) => {
-                gauge.replace(measure(&current, &failures));
-                failures.truncate(REPORTED_MAX);
-                *note.lock() = UpstreamsNote {
-                    probed_upstreams: current.digest(),
-                    failures,
-                };
-                None
+    gauge: LabelledGauge,
+}
+
+impl UpstreamProber {
+    pub fn new(
+        config: Arc<LiveConfig>,
+        upstreams: watch::Receiver<Upstreams>,
+        note: Arc<Mutex<UpstreamsNote>>,
+    ) -> Self {
+        describe_gauge!(
+            UPSTREAM_UP,
+            "whether this node can connect to the upstream of the app; NaN once the app has none"
+        );
+        Self {
+            config,
+            upstreams,
+            note,
+            gauge: LabelledGauge::new(UPSTREAM_UP, "app"),
+        }
+    }
+
+    /// One round, which starts over if the upstreams change meanwhile.
+    async fn probe_current(&mut self) -> (Upstreams, Vec<UpstreamFailure>) {
+        loop {
+            let current = self.upstreams.borrow_and_update().clone();
+            tokio::select! {
+                failures = probe_all(&current, self.config.snapshot()) => return (current, failures),
+                Ok(()) = self.upstreams.changed() => {}
             }
-            changed = upstreams.changed() => Some(changed),
-        };
-        let changed = match changed {
-            Some(changed) => changed,
-            None => timeout(PROBE_INTERVAL, upstreams.changed())
-                .await
-                .unwrap_or(Ok(())),
-        };
-        if changed.is_err() {
-            return;
         }
     }
 }
 
+impl Worker for UpstreamProber {
+    fn run(&mut self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(async {
+            let (probed, mut failures) = self.probe_current().await;
+            self.gauge.replace(measure(&probed, &failures));
+            failures.truncate(REPORTED_MAX);
+            *self.note.lock() = UpstreamsNote {
+                probed_upstreams: probed.digest(),
+                failures,
+            };
+            Ok(())
+        })
+    }
+
+    fn is_urgent(&self) -> bool {
+        self.upstreams.has_changed().unwrap_or(false)
+    }
+}
+
+async fn probe(config: Arc<Config>, upstream: Origin) -> Result<(), FailureCause> {
+    let result = check_upstream(&config, &upstream).await;
+    result.map_err(|error| match error {
+        UpstreamError::ProxyOff => FailureCause::ProxyOff,
+        UpstreamError::OutsideNetworks(_) => FailureCause::OutsideNetworks(error.to_string()),
+        UpstreamError::ReservedAddress(_) | UpstreamError::OwnPort(_) => {
+            FailureCause::NeverAllowed(error.to_string())
+        }
+        UpstreamError::Unreachable(why) => FailureCause::Unreachable(why),
+    })
+}
+
 /// The failures, sorted by app.
-async fn probe_all<Probe: Future<Output = Result<(), FailureCause>>>(
-    upstreams: &Upstreams,
-    probe: &impl Fn(Origin) -> Probe,
-) -> Vec<UpstreamFailure> {
+async fn probe_all(upstreams: &Upstreams, config: Arc<Config>) -> Vec<UpstreamFailure> {
     let mut probes = Vec::new();
     for (app, upstream) in upstreams.0.clone() {
-        let result = probe(upstream.clone());
+        let result = probe(config.clone(), upstream.clone());
         probes.push(async move {
             Some(UpstreamFailure {
                 cause: result.await.err()?,

@@ -1,31 +1,30 @@
 //! Watch: keeps the others informed about this node, and looks for problems before an operator asks.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use metrics::{describe_gauge, gauge};
 use parking_lot::Mutex;
 use sojourn_base::config::Config;
+use sojourn_base::error::Result;
 use sojourn_control::protocol::ClusterFinding;
-use sojourn_store::raft::RaftLog;
+use sojourn_store::jobs::Job;
+use sojourn_store::raft::{LogWorker, RaftLog};
 use sojourn_store::replicated_log::ReplicatedLog as _;
-use tokio::time::{MissedTickBehavior, interval};
 
+use super::job_checks::JobsNote;
 use super::notes::StatusNote;
 use super::resource_checks::RESOURCE_CHECKS;
 use super::self_report::{FileDigests, SelfReport};
 use super::settings::{DifferenceAlarm, DifferenceChange, DifferingSetting};
-use super::{ClusterFacts, checks};
+use super::{ClusterFacts, checks, job_checks};
 use crate::backups::duty::DutyRoster;
 use crate::resources::ResourceMonitor;
 
-/// How often this node asks the others how they are.
-const CHECK_INTERVAL: Duration = Duration::from_secs(5);
-
 const SETTING_DIFFERS: &str = "sojourn_setting_differs";
 
-/// Adds this node's report to its status, and starts the task that watches the cluster. The task
+/// Adds this node's report to its status, and starts the job that watches the cluster. The job
 /// ends with the log.
 pub fn start(log: &Arc<RaftLog>, config: &Config, monitor: ResourceMonitor) {
     let name = config.cluster.name.clone();
@@ -47,48 +46,60 @@ pub fn start(log: &Arc<RaftLog>, config: &Config, monitor: ResourceMonitor) {
             .map(|log| SelfReport::new(&log, &own_name, &settings, own_resources.lock().clone()));
         report.map(StatusNote::SelfReport).into_iter().collect()
     });
-    let update_resources = move || {
+    let weak_log = Arc::downgrade(log);
+    StatusNote::publish(log, move || {
+        let note = weak_log.upgrade().and_then(|log| JobsNote::of(log.jobs()));
+        note.map(StatusNote::Jobs).into_iter().collect()
+    });
+    let update_resources = Arc::new(move || {
         if let Some(current) = read_resources() {
             *resources.lock() = current;
         }
-    };
-    log.spawn(run(Arc::downgrade(log), name, update_resources));
+    });
+    log.start_job(Job::Status, move || ClusterWatch {
+        name: name.clone(),
+        update_resources: update_resources.clone(),
+        differences: DifferenceReports::default(),
+        resource_log: ResourceLog::default(),
+        duty_roster: DutyRoster::default(),
+    });
 }
 
-async fn run(log: Weak<RaftLog>, name: String, update_resources: impl Fn()) {
-    describe_gauge!(
-        SETTING_DIFFERS,
-        "1 for each node and setting whose value differs although it must be the same on all nodes"
-    );
-    let mut ticks = interval(CHECK_INTERVAL);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut differences = DifferenceReports::default();
-    let mut resource_log = ResourceLog::default();
-    let mut duty_roster = DutyRoster::default();
-    loop {
-        ticks.tick().await;
-        let Some(log) = log.upgrade() else { return };
-        update_resources();
-        let facts = ClusterFacts::collect(&log).await;
+struct ClusterWatch {
+    name: String,
+    update_resources: Arc<dyn Fn() + Send + Sync>,
+    differences: DifferenceReports,
+    resource_log: ResourceLog,
+    duty_roster: DutyRoster,
+}
+
+impl LogWorker for ClusterWatch {
+    async fn run(&mut self, log: &Arc<RaftLog>) -> Result<()> {
+        (self.update_resources)();
+        // so that a failure of the job `metrics` shows, too
+        job_checks::measure_jobs(log.jobs());
+        let facts = ClusterFacts::collect(log).await;
         let (problems, _) = checks::run_all(&facts);
         super::metrics::update(&facts, &problems);
         if log.is_leader() {
-            resource_log.update(&problems);
+            self.resource_log.update(&problems);
         }
-        duty_roster.check(&log, &facts.nodes).await;
+        self.duty_roster.check(log, &facts.nodes).await;
         // a single node needs no name
         if log.is_single_node() {
-            differences.update(log.uptime(), None);
-            continue;
+            self.differences.update(log.uptime(), None);
+            return Ok(());
         }
-        match log.publish_name(&name).await {
+        let name = &self.name;
+        match log.publish_name(name).await {
             Ok(true) => tracing::info!(name, "the cluster knows the name of this node"),
             Ok(false) => {}
             Err(e) => {
                 tracing::debug!(error = %e, "the name of this node is not stored in the cluster yet")
             }
         }
-        differences.update(log.uptime(), Some(&facts));
+        self.differences.update(log.uptime(), Some(&facts));
+        Ok(())
     }
 }
 
@@ -150,6 +161,10 @@ impl DifferenceReports {
 
     /// Sets the gauge of each setting and node that differ to 1, and of those that did before to 0.
     fn update_metrics(&mut self, facts: Option<&ClusterFacts>) {
+        describe_gauge!(
+            SETTING_DIFFERS,
+            "1 for each node and setting whose value differs although it must be the same on all nodes"
+        );
         let mut current = BTreeSet::new();
         if let Some(facts) = facts {
             for DifferingSetting { setting, nodes } in &facts.differing_settings {

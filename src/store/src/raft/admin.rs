@@ -79,11 +79,6 @@ impl RaftLog {
         self.context.members.add_operator_notes(notes);
     }
 
-    /// Runs a task until the log shuts down.
-    pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
-        self.tasks.lock().spawn(task);
-    }
-
     /// How far this node's wall clock is ahead of cluster time, milliseconds.
     pub fn clock_offset_ms(&self) -> i64 {
         self.context.clock.wall_offset_ms()

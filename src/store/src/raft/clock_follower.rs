@@ -6,11 +6,13 @@
 //! fails, the next one, a second later, continues.
 
 use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
 
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 
 use super::cluster_clock::ClockJump;
+use super::log_jobs::LogWorker;
 use super::propose::proposer;
 use super::stamp::write_stamp;
 use super::{RaftLog, run_blocking};
@@ -30,20 +32,17 @@ pub struct ClockFollower {
     done: HashSet<(Key, Millis)>,
 }
 
-impl ClockFollower {
+impl LogWorker for ClockFollower {
     /// Compares the wall clocks with cluster time, which may jump then. A stamp in the log tells
     /// the other nodes. Sessions that have ended by the right time end with it.
-    pub async fn follow_wall_clocks(&mut self, log: &RaftLog) {
+    async fn run(&mut self, log: &Arc<RaftLog>) -> Result<()> {
         let clock = &log.context.clock;
         let mut other_voters = log.context.members.voters();
         other_voters.retain(|id| *id != log.context.id);
         let Some(jump) = clock.follow_wall_clocks(&other_voters) else {
-            return;
+            return Ok(());
         };
-        if let Err(error) = self.postpone_sessions(log, &jump).await {
-            tracing::warn!(%error, "cluster time cannot jump forward with the wall clocks yet, retrying");
-            return;
-        }
+        self.postpone_sessions(log, &jump).await?;
         self.done.clear();
         clock.jump(&jump);
         write_stamp(&log.context).await;
@@ -52,8 +51,11 @@ impl ClockFollower {
             "cluster time has jumped forward with the wall clocks, because the machine was paused, or started with a \
              clock that was behind; sessions that should have ended meanwhile have ended now"
         );
+        Ok(())
     }
+}
 
+impl ClockFollower {
     /// Postpones the sessions that began while cluster time was in doubt, also those that begin
     /// meanwhile.
     async fn postpone_sessions(&mut self, log: &RaftLog, jump: &ClockJump) -> Result<()> {

@@ -1,20 +1,19 @@
 //! Maintenance: what the log does by itself, once a second.
 //!
-//! The leader keeps cluster time right and writes it to the log (`stamp`). Every node writes a snapshot when its log has
+//! The leader writes cluster time to the log (`stamp`). Every node writes a snapshot when its log has
 //! grown enough to make a start slow, and finds out when it was removed from the cluster.
 
 use std::collections::HashSet;
-use std::sync::Weak;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
 
 use openraft::async_runtime::WatchReceiver as _;
+use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection;
 
-use super::clock_follower::ClockFollower;
 use super::cluster_clock::ClockMonitor;
 use super::context::RaftContext;
-use super::log_ticks::LogTicks;
+use super::log_jobs::LogWorker;
 use super::node_names::node_name;
 use super::stamp::{STAMP_INTERVAL_MS, write_stamp};
 use super::types::NodeId;
@@ -30,49 +29,46 @@ const SNAPSHOT_LOG_BYTES_MIN: u64 = if fault_injection::FREQUENT_SNAPSHOTS {
 };
 const SNAPSHOT_STATE_DIVISOR: u64 = 4;
 
-/// How often members are checked, and maintenance is done.
-const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(1);
-
-/// Watches once a second whether other nodes are reachable, and whether this node was removed.
+/// Watches whether other nodes are reachable, and whether this node was removed.
 ///
-/// Runs apart from [`run_maintenance`]: a leader that was removed may wait there forever for the
+/// Runs apart from [`Maintenance`]: a leader that was removed may wait there forever for the
 /// log, and must still find out.
-pub async fn monitor_members(log: Weak<RaftLog>) {
-    let mut ticks = LogTicks::every(MAINTENANCE_INTERVAL, log);
-    let mut removal_detector = RemovalDetector::default();
-    let mut unreachable = HashSet::new();
-    while let Some(log) = ticks.next().await {
+#[derive(Default)]
+pub struct MemberMonitor {
+    removal_detector: RemovalDetector,
+    unreachable: HashSet<NodeId>,
+}
+
+impl LogWorker for MemberMonitor {
+    async fn run(&mut self, log: &Arc<RaftLog>) -> Result<()> {
         log.context
             .connections
             .retain_members(|id| log.context.members.contains(id));
-        log_reachability(&log.context, &mut unreachable);
-        if removal_detector.is_removed(&log).await {
+        log_reachability(&log.context, &mut self.unreachable);
+        if self.removal_detector.is_removed(log).await {
             log.membership.removal_notice.record().await;
         }
+        Ok(())
     }
 }
 
-/// Does all other maintenance once a second, until the log is dropped.
-pub async fn run_maintenance(log: Weak<RaftLog>) {
-    let mut ticks = LogTicks::every(MAINTENANCE_INTERVAL, log);
-    let mut clock_follower = ClockFollower::default();
-    let mut clock_monitor = ClockMonitor::default();
-    while let Some(log) = ticks.next().await {
+/// Does all other maintenance.
+#[derive(Default)]
+pub struct Maintenance {
+    clock_monitor: ClockMonitor,
+}
+
+impl LogWorker for Maintenance {
+    async fn run(&mut self, log: &Arc<RaftLog>) -> Result<()> {
         let context = &log.context;
         let is_leading = log.op_queues.may_propose();
         if let Err(e) = log.update_own_member().await {
             tracing::debug!(error = %e, "this node's new address or key is not in the membership yet");
         }
         if is_leading {
-            clock_follower.follow_wall_clocks(&log).await;
             log.membership.controller.promote_caught_up_learners().await;
-            if let Err(e) = log.wrap_restored_data_key().await {
-                tracing::warn!(error = %e, "the data key from the backup is not encrypted yet, retrying");
-            }
-        } else {
-            clock_follower = ClockFollower::default();
         }
-        clock_monitor.check(&context.clock);
+        self.clock_monitor.check(&context.clock);
         if is_leading && context.clock.now() - context.state.stamp() >= STAMP_INTERVAL_MS {
             write_stamp(context).await;
         }
@@ -87,10 +83,14 @@ pub async fn run_maintenance(log: Weak<RaftLog>) {
         // openraft ignores the trigger while it writes a snapshot
         if log.snapshots.bytes_since_snapshot.load(Ordering::Relaxed) > snapshot_threshold
             && !log.snapshots.last_attempt.borrow().has_failed_recently()
-            && let Err(e) = context.raft.trigger().snapshot().await
         {
-            tracing::warn!(error = %e, "a snapshot could not be started");
+            let started = context.raft.trigger().snapshot().await;
+            started.map_err(|e| Error::internal("a snapshot could not be started", e))?;
         }
+        if is_leading {
+            log.wrap_restored_data_key().await?;
+        }
+        Ok(())
     }
 }
 

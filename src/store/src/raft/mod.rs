@@ -52,7 +52,7 @@ mod clock_follower;
 mod cluster_clock;
 mod context;
 mod hand_off;
-mod log_ticks;
+mod log_jobs;
 mod maintenance;
 pub(crate) mod membership;
 mod metrics;
@@ -79,13 +79,15 @@ use openraft::async_runtime::WatchReceiver as _;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::hex;
-use tokio::task::JoinSet;
+use sojourn_base::tasks::Tasks;
 
 use crate::decide::redis::ReceiverCounter;
 use crate::decide::{Op, Outcome};
+use crate::jobs::Jobs;
 use crate::replicated_log::{BoxFuture, Confirmation, Consistency, QuestionHandler, ReplicatedLog};
 pub use admin::MemberStatus;
 use context::RaftContext;
+pub use log_jobs::LogWorker;
 use membership::LocalMembership;
 pub use membership::join::{prepare_join, was_made_to_join};
 pub use membership::removal::{Removal, check_not_removed};
@@ -123,13 +125,19 @@ pub struct RaftLog {
     membership: LocalMembership,
     rpc_server: RpcServer,
     /// Aborted when the log shuts down.
-    tasks: parking_lot::Mutex<JoinSet<()>>,
+    tasks: Tasks,
+    jobs: Jobs,
 }
 
 impl RaftLog {
     /// Totals of what was written to the log since it was opened.
     pub fn counters(&self) -> &WriteCounters {
         self.store.counters()
+    }
+
+    /// All background jobs of this node, also those of higher layers.
+    pub fn jobs(&self) -> &Jobs {
+        &self.jobs
     }
 
     /// This node's id.
@@ -190,6 +198,16 @@ impl RaftLog {
         }
     }
 
+    /// Waits until a task of the log has ended, and returns its name. The node must then stop. If the
+    /// log has failed, [`Self::wait_for_failure`] has the cause.
+    pub async fn wait_for_lost_task(&self) -> &'static str {
+        tokio::select! {
+            name = self.tasks.wait_for_end() => name,
+            name = self.rpc_server.wait_for_end() => name,
+            () = self.freshness.wait_for_end() => "read indexes",
+        }
+    }
+
     async fn wait_for_raft_failure(&self) -> String {
         // `metrics` has the reason, but changes with every write; the sender of both is dropped
         // when the Raft task ends
@@ -243,7 +261,7 @@ impl RaftLog {
     pub async fn shutdown(&self) {
         self.step_down().await;
         self.rpc_server.stop().await;
-        self.tasks.lock().abort_all();
+        self.tasks.abort_all();
         if let Err(e) = self.context.raft.shutdown().await {
             tracing::warn!(error = %e, "Raft did not stop cleanly");
         }

@@ -101,6 +101,11 @@ impl Freshness {
         freshness
     }
 
+    /// Waits until the task that asks the leader has ended.
+    pub async fn wait_for_end(&self) {
+        self.waiters.closed().await;
+    }
+
     /// Uses other limits from now on, unless this node refuses all reads.
     pub fn set_limits(&self, limits: StalenessLimits) {
         let replace = |us| (us != NEVER_FRESH_US).then(|| to_us(limits.max_staleness));

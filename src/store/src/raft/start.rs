@@ -13,25 +13,27 @@ use openraft::{Config, SnapshotPolicy};
 use sojourn_base::clock::Clock;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection::{self, Fault};
+use sojourn_base::tasks::Tasks;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 
+use super::clock_follower::ClockFollower;
 use super::cluster_clock::ClusterClock;
 use super::context::RaftContext;
+use super::maintenance::{Maintenance, MemberMonitor};
 use super::membership::LocalMembership;
 use super::membership::join::{self, JoinRequest};
 use super::membership::members::ClusterMembers;
 use super::membership::removal::{self, RemovalNotice};
 use super::membership::requests::MembershipController;
-use super::propose::expiry;
+use super::propose::expiry::ExpiryPublisher;
 use super::propose::op_queues::OpQueues;
 use super::read_index::{Freshness, ReadIndexClient, StalenessLimits};
 use super::rpc::network::PeerClientFactory;
 use super::rpc::round_trip::RoundTrips;
 use super::rpc::server::{PeerService, RpcServer};
 use super::secret::cluster_secret::ClusterSecret;
-use super::secret::rotation;
+use super::secret::rotation::RotationFollower;
 use super::snapshot::backup;
 use super::state_machine::StateMachine;
 use super::store::{LogStore, NodeIdentity};
@@ -41,7 +43,9 @@ use super::transport::keys::{Ed25519PublicKey, PrivateKey};
 use super::transport::pool::ConnectionPool;
 use super::transport::tls;
 use super::types::{Member, StoredMembership};
-use super::{Raft, RaftLog, maintenance, recovery, run_blocking, stamp, upgrade};
+use super::upgrade::FormatUpgrader;
+use super::{Raft, RaftLog, recovery, run_blocking, stamp, upgrade};
+use crate::jobs::{Job, Jobs, NodeRole};
 use crate::replicated_log::BoxFuture;
 use crate::state::State;
 use crate::state::format::NEWEST;
@@ -165,13 +169,13 @@ impl RaftLog {
         let (op_queues, op_tasks) = OpQueues::new(&context);
         let removal_notice = RemovalNotice::new(dir);
         let rpc_server = RpcServer::new();
-        let mut tasks = JoinSet::new();
+        let tasks = Tasks::default();
         if let Some((listener, _)) = settings.listener {
             let service =
                 PeerService::new(&context, &op_queues, &removal_notice, &store, &snapshots);
             rpc_server.start(listener, service)?;
         }
-        tasks.spawn(op_tasks.leadership_monitor);
+        tasks.spawn_essential("leadership", op_tasks.leadership_monitor);
         context.raft.run();
         let join_request = JoinRequest {
             id: context.id,
@@ -202,6 +206,7 @@ impl RaftLog {
             context: context.clone(),
             op_queues: op_queues.clone(),
         };
+        let jobs = new_jobs(&context, &op_queues, Vec::new());
         let log = Arc::new(Self {
             context,
             store,
@@ -215,7 +220,8 @@ impl RaftLog {
                 removal_notice,
             },
             rpc_server,
-            tasks: parking_lot::Mutex::new(tasks),
+            tasks,
+            jobs,
         });
         if is_only_voter && log.context.state.applied() == 0 {
             // a new cluster has no node that could go back to an older program
@@ -283,17 +289,31 @@ async fn start_raft(
     }))
 }
 
-/// Starts the tasks that run until the log is dropped.
+fn new_jobs(context: &RaftContext, op_queues: &OpQueues, unscheduled: Vec<Job>) -> Jobs {
+    let state = context.state.clone();
+    let leading_term = op_queues.leading_term.clone();
+    let read_role = move || {
+        let leading_term = *leading_term.borrow();
+        NodeRole {
+            leading_term,
+            format: state.format().number,
+        }
+    };
+    Jobs::new(read_role, unscheduled)
+}
+
+/// Starts the jobs and tasks that run until the log shuts down.
 fn spawn_background_tasks(log: &Arc<RaftLog>, dir: &Path) {
-    tokio::spawn(maintenance::run_maintenance(Arc::downgrade(log)));
-    tokio::spawn(maintenance::monitor_members(Arc::downgrade(log)));
-    tokio::spawn(backup::purge_after_snapshots(
-        log.snapshots.last_attempt.subscribe(),
-        Arc::downgrade(log),
-    ));
-    tokio::spawn(rotation::run_rotation(Arc::downgrade(log)));
-    tokio::spawn(upgrade::run_upgrades(Arc::downgrade(log), dir.to_owned()));
-    tokio::spawn(expiry::run_expiry(Arc::downgrade(log)));
+    log.start_job(Job::Clocks, ClockFollower::default);
+    log.start_job(Job::LogMaintenance, Maintenance::default);
+    log.start_job(Job::Members, MemberMonitor::default);
+    log.start_job(Job::SecretRotation, || RotationFollower);
+    log.start_job(Job::ExpiryEvents, || ExpiryPublisher);
+    let dir = dir.to_owned();
+    log.start_job(Job::FormatUpgrade, move || FormatUpgrader::new(dir.clone()));
+    let snapshots = log.snapshots.last_attempt.subscribe();
+    let purging = backup::purge_after_snapshots(snapshots, Arc::downgrade(log));
+    log.tasks.spawn_essential("purging the log", purging);
 }
 
 /// Returns whether this node is the only voter; if so, it leads by then.

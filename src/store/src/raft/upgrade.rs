@@ -9,7 +9,7 @@
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Weak;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -20,7 +20,7 @@ use sojourn_base::fault_injection::{self, Fault};
 use tokio::time::timeout;
 
 use super::context::RaftContext;
-use super::log_ticks::LogTicks;
+use super::log_jobs::LogWorker;
 use super::membership::requests::{MembershipController, MembershipRequest};
 use super::rpc::messages::FormatReport;
 use super::rpc::routes;
@@ -37,8 +37,6 @@ use crate::state::{Key, codec, files};
 /// The file in the data directory with the format that the cluster writes. Without it, that is the
 /// first one.
 const FORMAT_FILE: &str = "format";
-/// How often a node looks for a new format in the log.
-const FOLLOW_INTERVAL: Duration = Duration::from_secs(1);
 /// How often the leader asks whether all members can read a newer format.
 const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// How long every node must have run before the leader raises the format by itself.
@@ -123,28 +121,41 @@ pub async fn follow_format(context: &RaftContext, dir: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Follows the format in the log, and raises it while this node leads. Returns when the log is
-/// dropped or has failed.
-pub async fn run_upgrades(log: Weak<RaftLog>, dir: PathBuf) {
-    let mut ticks = LogTicks::every(FOLLOW_INTERVAL, log);
-    let mut checked_at = Duration::ZERO;
-    while let Some(log) = ticks.next().await {
+/// Follows the format in the log, and raises it while this node leads.
+pub struct FormatUpgrader {
+    dir: PathBuf,
+    /// The uptime at which the members were last asked.
+    checked_at: Duration,
+}
+
+impl FormatUpgrader {
+    pub fn new(dir: PathBuf) -> Self {
+        Self {
+            dir,
+            checked_at: Duration::ZERO,
+        }
+    }
+}
+
+impl LogWorker for FormatUpgrader {
+    async fn run(&mut self, log: &Arc<RaftLog>) -> Result<()> {
         let context = &log.context;
-        if let Err(e) = follow_format(context, &dir).await {
+        if let Err(e) = follow_format(context, &self.dir).await {
             log.store.fail(&e.to_string());
-            return;
+            return Ok(());
         }
         let uptime = context.clock.uptime();
-        let is_due = uptime >= UPTIME_MIN && uptime - checked_at >= CHECK_INTERVAL;
+        let is_due = uptime >= UPTIME_MIN && uptime - self.checked_at >= CHECK_INTERVAL;
         if is_due
             && log.op_queues.may_propose()
             && context.formats.written() < context.formats.newest
         {
-            checked_at = uptime;
+            self.checked_at = uptime;
             if let Err(e) = log.membership.controller.upgrade_format(UPTIME_MIN).await {
                 tracing::debug!(error = %e, "the cluster cannot write a newer format yet");
             }
         }
+        Ok(())
     }
 }
 

@@ -13,9 +13,6 @@ use metrics_process::Collector;
 /// Upper bounds of the duration buckets, seconds.
 const DURATION_BUCKETS_SECS: [f64; 8] = [0.0005, 0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10.0];
 
-/// How often recorded durations are folded into buckets.
-const UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
-
 pub(super) const REQUESTS: &str = "sojourn_http_requests_total";
 pub(super) const DURATIONS: &str = "sojourn_http_request_seconds";
 pub(super) const ERRORS: &str = "sojourn_http_errors_total";
@@ -84,18 +81,8 @@ pub fn open_connections_gauge() -> Gauge {
     metrics::gauge!(CONNECTIONS)
 }
 
-/// Folds recorded durations into buckets until `stop` is ready. Without this, memory grows with
-/// every request if the metrics are not read.
-pub async fn run_upkeep(stop: impl Future<Output = ()>) {
-    let handle = install_recorder();
-    let upkeep = async {
-        loop {
-            tokio::time::sleep(UPKEEP_INTERVAL).await;
-            handle.run_upkeep();
-        }
-    };
-    tokio::select! {
-        () = stop => {}
-        () = upkeep => {}
-    }
+/// Folds recorded durations into buckets. Without this, memory grows with every request if the
+/// metrics are not read.
+pub fn run_upkeep() {
+    install_recorder().run_upkeep();
 }

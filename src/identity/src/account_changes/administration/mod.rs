@@ -10,7 +10,7 @@
 
 pub(crate) mod action;
 pub(crate) mod bulk;
-mod duties;
+mod expired;
 pub mod operator;
 pub(crate) mod search;
 mod tokens;

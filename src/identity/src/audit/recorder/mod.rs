@@ -31,7 +31,8 @@ use sojourn_base::clock::Millis;
 use sojourn_base::config::ActivityConfig;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::Op;
-use sojourn_store::replicated_log::ReplicatedLog;
+use sojourn_store::jobs::Worker;
+use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog};
 use sojourn_store::state::activity::{
     Action, ActivityEvent, ActivityFilter, Detail, DetailKey, Way,
 };
@@ -49,8 +50,6 @@ use crate::audit::calendar::Calendar;
 use crate::audit::security_log::event::Event;
 use crate::local::live_config::LiveConfig;
 
-/// How often the events that wait are written.
-const WRITE_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a command, or a node that stops, waits for them: enough for the election of a leader.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(3);
 /// Marks a queued event that is not stored.
@@ -177,29 +176,23 @@ impl Recorder {
         }
     }
 
-    /// Writes the queue and trims the audit log, until the future is dropped.
-    pub async fn run(self: Arc<Self>) {
-        let follower = VisitFollower(Arc::downgrade(&self));
+    /// Learns of the visits that other nodes record from now on.
+    pub fn follow_visits(self: &Arc<Self>) {
+        let follower = VisitFollower(Arc::downgrade(self));
         self.state.subscribe(Arc::new(follower));
-        log_failure(self.load_visits().await);
-        let mut trimmer = Trimmer::default();
-        loop {
-            tokio::time::sleep(WRITE_INTERVAL).await;
-            self.queue.lock().release_repeats(self.date());
-            log_failure(self.write_batch().await.map(drop));
-            log_failure(self.publish_losses().await);
-            if self.log.is_leader() && self.log.format() >= format::ACTIVITY {
-                log_failure(self.trim(&mut trimmer).await);
-            }
+    }
+
+    /// The worker that writes the queue.
+    pub fn write_worker(self: &Arc<Self>) -> impl Worker + use<> {
+        QueueWriter {
+            recorder: self.clone(),
+            has_begun: false,
         }
     }
 
-    async fn trim(&self, trimmer: &mut Trimmer) -> Result<()> {
-        let config = self.config.snapshot();
-        let auto_approves = config.users.auto_approve;
-        trimmer
-            .trim_if_due(&self.state, &*self.log, &config.activity, auto_approves)
-            .await
+    /// The worker that trims the audit log.
+    pub fn trim_worker(&self) -> impl Worker + use<> {
+        Trimmer::new(self.state.clone(), self.log.clone(), self.config.clone())
     }
 
     /// Returns `false` if the event was dropped.
@@ -295,6 +288,27 @@ impl Recorder {
     }
 }
 
+struct QueueWriter {
+    recorder: Arc<Recorder>,
+    has_begun: bool,
+}
+
+impl Worker for QueueWriter {
+    fn run(&mut self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(async {
+            let recorder = &self.recorder;
+            if !self.has_begun {
+                self.has_begun = true;
+                log_failure(recorder.load_visits().await);
+            }
+            recorder.queue.lock().release_repeats(recorder.date());
+            let written = recorder.write_batch().await;
+            let published = recorder.publish_losses().await;
+            written.and(published)
+        })
+    }
+}
+
 /// Tells this node of the visits that other nodes have recorded.
 struct VisitFollower(Weak<Recorder>);
 
@@ -347,9 +361,9 @@ fn find_visitor(event: &ActivityEvent) -> Option<&str> {
     (event.action == Action::Entered).then_some(&event.user)
 }
 
-/// Failures of the cluster are reported elsewhere, and the next round tries again.
+/// Failures of the cluster are reported elsewhere.
 fn log_failure(result: Result<()>) {
     if let Err(Error::Internal(error)) = result {
-        tracing::warn!(%error, "could not maintain the audit log, retrying");
+        tracing::warn!(%error, "could not maintain the audit log");
     }
 }

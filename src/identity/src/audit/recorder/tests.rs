@@ -170,7 +170,7 @@ impl Site {
 
     async fn write_and_trim(&self) {
         self.write().await;
-        let trimmed = self.identity.recorder.trim(&mut Trimmer::default()).await;
+        let trimmed = self.identity.recorder.trim_worker().run().await;
         trimmed.expect("trim the audit log");
     }
 

@@ -47,8 +47,6 @@ const LEASE_MS: i64 = 25_000;
 /// does.
 const LEASE_PAUSE: Duration = Duration::from_millis(250);
 const LEASE_PAUSES_MAX: u32 = 60;
-/// How often the leader removes the tokens of ended sessions.
-const CLEANUP_INTERVAL: Duration = Duration::from_secs(60);
 /// Age from which tokens are removed if their session is not live. Younger ones may wait for a
 /// session to begin.
 const REMOVED_FROM_AGE_MS: i64 = 60_000;
@@ -458,16 +456,11 @@ impl ProviderTokens {
         }
     }
 
-    pub(crate) async fn clean_up_tokens_repeatedly(&self) {
-        loop {
-            tokio::time::sleep(CLEANUP_INTERVAL).await;
-            if self.log.is_leader() {
-                self.remove_tokens_of_ended_sessions().await;
-            }
-        }
-    }
-
-    pub(crate) async fn remove_tokens_of_ended_sessions(&self) {
+    /// Deletes the tokens whose session has expired or was revoked.
+    ///
+    /// # Errors
+    /// Those of the log.
+    pub async fn remove_tokens_of_ended_sessions(&self) -> Result<()> {
         let entries = self
             .state
             .generation()
@@ -482,11 +475,9 @@ impl ProviderTokens {
             else {
                 continue;
             };
-            if let Err(error) = self.remove_tokens_if_ended(&session, &id, &entry).await {
-                tracing::debug!(%error, "could not remove the tokens of an ended session; the next try follows");
-                return;
-            }
+            self.remove_tokens_if_ended(&session, &id, &entry).await?;
         }
+        Ok(())
     }
 
     /// Looks again in a fresh state, and removes the tokens only if the session has ended there,

@@ -9,19 +9,15 @@
 //! last longer: their owner must sign in at the provider within that time, or they lose the groups,
 //! too.
 
-use std::time::Duration;
-
 use sojourn_base::clock::{DAY_MS, Millis};
 use sojourn_base::error::Result;
 use sojourn_base::limits;
-use sojourn_store::state::{ProviderAccount, UserChange, format};
+use sojourn_store::state::{ProviderAccount, UserChange};
 
 use super::Providers;
 use crate::User;
 use crate::audit::security_log::event::Event;
 
-/// How often the leader looks for such groups.
-const INTERVAL: Duration = Duration::from_secs(3_600);
 /// Users that are read at once.
 const PAGE_ROWS: u32 = 1_000;
 
@@ -67,19 +63,11 @@ impl Rule {
 }
 
 impl Providers {
-    /// Ends lapsed groups while this node leads the cluster.
-    pub(super) async fn end_lapsed_groups_repeatedly(&self) {
-        loop {
-            tokio::time::sleep(INTERVAL).await;
-            let can_work = self.log.is_leader() && self.log.format() >= format::OPENID;
-            if can_work && let Err(error) = self.end_lapsed_groups().await {
-                tracing::warn!(%error, "could not look for lapsed groups of providers; the next try follows");
-            }
-        }
-    }
-
     /// Removes the groups of providers from users who have not signed in there for too long.
-    pub(crate) async fn end_lapsed_groups(&self) -> Result<()> {
+    ///
+    /// # Errors
+    /// Those of the log and the database.
+    pub async fn end_lapsed_groups(&self) -> Result<()> {
         let mut after = String::new();
         loop {
             let rule = self.lapse_rule();

@@ -123,14 +123,4 @@ impl Providers {
             .find(name)
             .ok_or(Error::NotFound("provider"))
     }
-
-    /// Removes the tokens of ended sessions, and lapsed groups, while this node leads the cluster,
-    /// until `stop` is ready.
-    pub async fn run_provider_tasks(self: Arc<Self>, stop: impl Future<Output = ()>) {
-        tokio::select! {
-            () = stop => {}
-            () = self.provider_tokens.clean_up_tokens_repeatedly() => {}
-            () = self.end_lapsed_groups_repeatedly() => {}
-        }
-    }
 }

@@ -13,13 +13,12 @@
 //! because they expire. Status 400 is a failure like others: an app must answer so whenever it
 //! could not sign the user out (2.8), also if only its database was away.
 //!
-//! This task also adds the next signing key in time, and removes the revoked grants of agents, which
-//! get no logout token.
+//! This job also removes the revoked grants of agents, which get no logout token.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use hyper::Uri;
 use sojourn_base::clock::Millis;
@@ -27,21 +26,16 @@ use sojourn_base::config::AgentCallbacks;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_base::logging::LogLimit;
-use sojourn_store::state::{Entries, Key, format};
-use tokio::task::JoinSet;
+use sojourn_store::jobs::Worker;
+use sojourn_store::replicated_log::BoxFuture;
+use sojourn_store::state::{Entries, Key};
+use tokio::task::{JoinError, JoinSet};
 
 use super::OAuth;
 use super::client::OauthApp;
 use super::grant::{Grant, GrantEnd, StoredGrant};
 use crate::visitor::session_handle;
 
-/// The shortest pause between two looks at all grants: people expect to be signed out at once.
-const PAUSE_MIN: Duration = Duration::from_millis(500);
-/// The longest one. A look is also slow if it has waited for the log, or created a signing key.
-const PAUSE_MAX: Duration = Duration::from_secs(5);
-/// How many times longer the pause is than the look before it, so that many grants use little of a
-/// processor.
-const PAUSE_FACTOR: u32 = 20;
 /// Most logout tokens that an app gets before the next look.
 const BATCH_MAX: usize = 100;
 /// Most sessions for which an app may fail before the next look.
@@ -79,7 +73,7 @@ struct AppReport {
     reason: String,
 }
 
-/// The state of the task. A new leader begins without it.
+/// The state of the job. A new leader begins without it.
 struct LogoutSender {
     service: Arc<OAuth>,
     running: JoinSet<AppReport>,
@@ -92,13 +86,9 @@ struct LogoutSender {
 }
 
 impl OAuth {
-    /// Runs on every node until `stop` is ready, and works while the node leads the cluster.
-    pub async fn run_openid_tasks(self: Arc<Self>, stop: impl Future<Output = ()>) {
-        let mut sender = LogoutSender::new(self);
-        tokio::select! {
-            () = stop => {}
-            () = sender.run() => {}
-        }
+    /// The worker that sends logout tokens.
+    pub fn logout_worker(self: &Arc<Self>) -> impl Worker + use<> {
+        LogoutSender::new(self.clone())
     }
 
     /// The grants whose session has ended, by app.
@@ -286,6 +276,21 @@ impl EndedGrant {
     }
 }
 
+impl Worker for LogoutSender {
+    fn run(&mut self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(self.start_deliveries())
+    }
+
+    fn finish(&mut self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(async {
+            while let Some(joined) = self.running.join_next().await {
+                self.end_delivery(joined);
+            }
+            Ok(())
+        })
+    }
+}
+
 impl LogoutSender {
     fn new(service: Arc<OAuth>) -> Self {
         Self {
@@ -298,34 +303,10 @@ impl LogoutSender {
         }
     }
 
-    async fn run(&mut self) {
-        loop {
-            let started = Instant::now();
-            let can_work =
-                self.service.log.is_leader() && self.service.log.format() >= format::OPENID;
-            if can_work && let Err(error) = self.work().await {
-                tracing::warn!(%error, "could not look for ended sessions of apps; this is tried again");
-            }
-            let pause = started.elapsed() * PAUSE_FACTOR;
-            tokio::time::sleep(pause.clamp(PAUSE_MIN, PAUSE_MAX)).await;
+    async fn start_deliveries(&mut self) -> Result<()> {
+        while let Some(joined) = self.running.try_join_next() {
+            self.end_delivery(joined);
         }
-    }
-
-    async fn work(&mut self) -> Result<()> {
-        while let Some(report) = self.running.try_join_next() {
-            match report {
-                Ok(report) => self.record(report),
-                Err(e) => {
-                    // the error does not say which app this was
-                    self.busy.clear();
-                    return Err(Error::internal(
-                        "telling an app that a session has ended",
-                        e,
-                    ));
-                }
-            }
-        }
-        self.service.signing_keys.rotate_signing_keys().await?;
         let mut ended = self.service.find_ended_grants().await?;
         self.mark_retries(&mut ended);
         let now = self.service.log.now();
@@ -345,6 +326,16 @@ impl LogoutSender {
             }
         }
         Ok(())
+    }
+
+    fn end_delivery(&mut self, joined: Result<AppReport, JoinError>) {
+        match joined.map_err(JoinError::try_into_panic) {
+            Ok(report) => self.record(report),
+            // the runner reports it, and starts over with a new worker
+            Err(Ok(panic)) => std::panic::resume_unwind(panic),
+            // only a runtime that shuts down cancels a delivery
+            Err(Err(_)) => {}
+        }
     }
 
     /// Marks the grants for which their app has failed, and gives up on them after an hour.

@@ -232,7 +232,10 @@ impl SigningKeyStore {
     }
 
     /// Adds the next key in time. Only the leader calls this.
-    pub(super) async fn rotate_signing_keys(&self) -> Result<()> {
+    ///
+    /// # Errors
+    /// Those of the log; `Internal` if no key can be created.
+    pub async fn rotate_signing_keys(&self) -> Result<()> {
         match self.read_signing_keys().await? {
             Some(keys) if keys.needs_successor(self.log.now()) => {
                 self.add_signing_key(

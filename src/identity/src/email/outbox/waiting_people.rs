@@ -17,7 +17,7 @@ const WAITING_ROWS_MAX: u32 = 1_000;
 
 impl Outbox {
     /// Queues the email for each admin who is due one.
-    pub(crate) async fn report_waiting_people(&self) -> Result<()> {
+    pub async fn report_waiting_people(&self) -> Result<()> {
         if !self.is_enabled() {
             return Ok(());
         }

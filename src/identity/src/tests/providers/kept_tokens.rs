@@ -27,7 +27,8 @@ async fn tokens_are_there_when_session_continues() {
         identity
             .provider_tokens
             .remove_tokens_of_ended_sessions()
-            .await;
+            .await
+            .expect("remove the tokens");
         site.log.refuse_ops(|op| matches!(op, Op::PutGrant { .. }));
     });
     let (changed, ()) = tokio::join!(identity.renewal.end_other_sessions(&bob, &client), event);
@@ -45,7 +46,8 @@ async fn tokens_are_there_when_session_continues() {
     identity
         .provider_tokens
         .remove_tokens_of_ended_sessions()
-        .await;
+        .await
+        .expect("remove the tokens");
     assert_eq!(
         identity
             .replica

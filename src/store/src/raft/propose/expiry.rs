@@ -4,33 +4,33 @@
 //! Events need one, so that every node publishes each event once and in the same order. Only the
 //! leader looks for expired keys; a new leader starts by looking through all entries.
 
-use std::sync::Weak;
-use std::time::Duration;
+use std::sync::Arc;
+
+use sojourn_base::error::{Error, Result};
 
 use super::proposer;
 use crate::decide::Op;
 use crate::decide::notify;
 use crate::raft::RaftLog;
-use crate::raft::log_ticks::LogTicks;
+use crate::raft::log_jobs::LogWorker;
 use crate::replicated_log::ReplicatedLog as _;
 use crate::state::Key;
 
-/// How often the leader looks for expired keys.
-const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// How many expired keys are taken from the queue at a time.
 const BATCH_MAX: usize = 256;
 
-/// Removes expired keys and publishes their events, until the log is dropped.
-pub async fn run_expiry(log: Weak<RaftLog>) {
-    let mut ticks = LogTicks::every(CHECK_INTERVAL, log);
-    while let Some(log) = ticks.next().await {
+/// Removes expired keys and publishes their events.
+pub struct ExpiryPublisher;
+
+impl LogWorker for ExpiryPublisher {
+    async fn run(&mut self, log: &Arc<RaftLog>) -> Result<()> {
         let generation = log.context.state.generation();
-        let enabled = EnabledExpiryEvents::read(&log);
+        let enabled = EnabledExpiryEvents::read(log);
         if !log.op_queues.may_propose()
             || !(enabled.sessions || enabled.keyspace.has_expired_events())
         {
             generation.entries.disable_expiry_queue_if_unused();
-            continue;
+            return Ok(());
         }
         loop {
             let searched = generation.clone();
@@ -39,20 +39,18 @@ pub async fn run_expiry(log: Weak<RaftLog>) {
             let due =
                 tokio::task::spawn_blocking(move || searched.entries.take_due(now, BATCH_MAX))
                     .await;
-            let Ok(mut due) = due else { break };
+            let mut due = due.map_err(|e| Error::internal("looking for expired keys", e))?;
             let is_last_batch = due.len() < BATCH_MAX;
             due.retain(|key| enabled.sessions || enabled.keyspace.has_expired_event_for(key));
-            let mut is_submitted = true;
             for chunk in proposer::chunk_keys(due, &generation.entries) {
                 if let Err(error) = log.submit(Op::ExpireKeys(chunk)).await {
-                    tracing::debug!(%error, "expiry events were not published; the search starts again");
+                    // the next search starts from the beginning
                     generation.entries.disable_expiry_queue();
-                    is_submitted = false;
-                    break;
+                    return Err(error);
                 }
             }
-            if is_last_batch || !is_submitted {
-                break;
+            if is_last_batch {
+                return Ok(());
             }
         }
     }

@@ -16,14 +16,13 @@ use openraft::ReadPolicy;
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest,
 };
-use parking_lot::Mutex;
 use serde::Serialize;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::hex;
 use sojourn_base::random;
+use sojourn_base::tasks::Tasks;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 
 use super::access::PeerAccess;
 use super::append_order::AppendOrder;
@@ -65,7 +64,7 @@ const SMALL_REQUEST_BYTES_MAX: usize = 64 << 10;
 
 /// The server on the cluster port, if this node has one.
 pub struct RpcServer {
-    tasks: Mutex<JoinSet<()>>,
+    tasks: Tasks,
     /// Set when this node shall answer no more peers.
     stop: watch::Sender<bool>,
 }
@@ -74,7 +73,7 @@ impl RpcServer {
     /// Creates a server that does not listen yet.
     pub fn new() -> Self {
         Self {
-            tasks: Mutex::default(),
+            tasks: Tasks::default(),
             stop: watch::Sender::new(false),
         }
     }
@@ -86,20 +85,20 @@ impl RpcServer {
     pub fn start(&self, listener: TcpListener, service: PeerService) -> Result<()> {
         let certificates = &service.context.cluster_secret.certificates;
         let acceptor = tls::build_acceptor(certificates, Arc::new(service.access.clone()))?;
-        self.tasks.lock().spawn(listener::serve(
-            listener,
-            acceptor,
-            Arc::new(service),
-            self.stop.subscribe(),
-        ));
+        let server = listener::serve(listener, acceptor, Arc::new(service), self.stop.subscribe());
+        self.tasks.spawn_essential("the cluster port", server);
         Ok(())
     }
 
     /// Answers the requests that it has received, and stops.
     pub async fn stop(&self) {
         self.stop.send_replace(true);
-        let mut tasks = std::mem::take(&mut *self.tasks.lock());
-        while tasks.join_next().await.is_some() {}
+        self.tasks.join_all().await;
+    }
+
+    /// Waits until the listener's task has ended, and returns its name.
+    pub async fn wait_for_end(&self) -> &'static str {
+        self.tasks.wait_for_end().await
     }
 }
 

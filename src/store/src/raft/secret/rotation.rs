@@ -9,7 +9,7 @@
 //! Before a stage that ends the use of a secret, the leader encrypts the data key for the secrets
 //! that remain ([`data_key`](super::data_key)).
 
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -21,7 +21,7 @@ use tokio::time::timeout;
 use super::cluster_secret::{Rotation, RotationStage};
 use crate::decide::{CompareAndSet, Op, Outcome};
 use crate::raft::RaftLog;
-use crate::raft::log_ticks::LogTicks;
+use crate::raft::log_jobs::LogWorker;
 use crate::raft::rpc::messages::TrustStatus;
 use crate::raft::rpc::routes;
 use crate::raft::transport::keys::Ed25519PublicKey;
@@ -30,7 +30,7 @@ use crate::raft::types::{Member, NodeId};
 use crate::replicated_log::ReplicatedLog as _;
 use crate::state::{Key, State, codec, format};
 
-/// How often a node looks for a rotation in the log.
+/// How often an operator's command looks whether the rotation has ended.
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// How long a member may take to report its trusted authorities.
 const TRUST_STATUS_TIMEOUT: Duration = Duration::from_secs(1);
@@ -63,16 +63,14 @@ pub fn rotation_key() -> Key {
     Key::setting("rotation")
 }
 
-/// Follows the rotation in the log, and advances it while this node leads. Returns when the log is
-/// dropped.
-pub async fn run_rotation(log: Weak<RaftLog>) {
-    let mut ticks = LogTicks::every(CHECK_INTERVAL, log);
-    while let Some(log) = ticks.next().await {
-        let Some(rotation) = current_rotation(&log.context.state) else {
-            continue;
-        };
-        if let Err(e) = log.follow_rotation(rotation).await {
-            tracing::warn!(error = %e, "the rotation of the cluster's secret cannot continue, retrying");
+/// Follows the rotation in the log, and advances it while this node leads.
+pub struct RotationFollower;
+
+impl LogWorker for RotationFollower {
+    async fn run(&mut self, log: &Arc<RaftLog>) -> Result<()> {
+        match current_rotation(&log.context.state) {
+            Some(rotation) => log.follow_rotation(rotation).await,
+            None => Ok(()),
         }
     }
 }

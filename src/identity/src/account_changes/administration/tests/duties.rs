@@ -35,6 +35,11 @@ async fn is_disabled(identity: &Identity) -> bool {
     bob.expect("find the account").disabled
 }
 
+async fn disable_expired(identity: &Identity) {
+    let disabled = identity.administration.disable_expired_accounts().await;
+    disabled.expect("disable the expired accounts");
+}
+
 #[tokio::test]
 async fn account_is_disabled_at_its_date() {
     let (identity, log) = Identity::with_in_memory_log();
@@ -42,11 +47,11 @@ async fn account_is_disabled_at_its_date() {
     expire_in(&identity, 1_000).await;
     for (ms, is_due) in [(999, false), (1, true)] {
         log.advance(ms);
-        identity.administration.do_duties().await;
+        disable_expired(&identity).await;
         assert_eq!(is_disabled(&identity).await, is_due);
     }
     let decided = log.decided_count();
-    identity.administration.do_duties().await;
+    disable_expired(&identity).await;
     assert_eq!(log.decided_count(), decided, "it expires once");
 }
 
@@ -58,7 +63,7 @@ async fn later_date_wins_against_the_duty() {
     log.advance(1_000);
     let held = log.hold_op(|_| true);
     tokio::join!(
-        identity.administration.do_duties(),
+        disable_expired(&identity),
         held.interrupt(expire_in(&identity, DAY_MS))
     );
     assert!(!is_disabled(&identity).await);
@@ -84,7 +89,8 @@ async fn admins_get_one_mail_a_day_about_new_people() {
             log.advance(i64::from(is_mailed));
         }
         identity.enable_mail();
-        identity.administration.do_duties().await;
+        let reported = identity.outbox.report_waiting_people().await;
+        reported.expect("tell the admins");
         let mails = identity.outbox.due_mails().await;
         assert_eq!(mails.len(), usize::from(is_mailed), "after {ms} ms");
         for mail in mails {

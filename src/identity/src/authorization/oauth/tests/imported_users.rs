@@ -44,7 +44,8 @@ async fn user_with_the_id_token_enters_apps() {
         identity
             .provider_tokens
             .remove_tokens_of_ended_sessions()
-            .await;
+            .await
+            .expect("remove the tokens");
         assert!(site.is_valid(&tokens).await, "{id}");
         assert_eq!(
             identity

@@ -1,13 +1,13 @@
 //! Signing out: by an app, from an app, and how apps hear of it.
 
 use std::sync::atomic::{AtomicU16, Ordering};
-use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use parking_lot::Mutex;
 use serde_json::Value;
 use sojourn_store::decide::Op;
+use sojourn_store::jobs::Worker;
 use sojourn_store::state::Key;
 
 use super::*;
@@ -37,16 +37,11 @@ impl Receiver {
         }
     }
 
-    /// Lets time pass until the next logout token comes, and returns its header and its claims.
-    async fn next_token(&self, site: &Site) -> [Value; 2] {
-        for _ in 0..1_000 {
-            if let Some(request) = self.server.take_requests().pop() {
-                return read_token(&request.body);
-            }
-            site.log.advance(1_000);
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        panic!("no logout token came")
+    /// The header and the claims of the one logout token that has come since the last call.
+    fn take_token(&self) -> [Value; 2] {
+        let requests = self.server.take_requests();
+        assert_eq!(requests.len(), 1, "one token for each session is enough");
+        read_token(&requests[0].body)
     }
 }
 
@@ -63,33 +58,16 @@ fn read_token(form: &str) -> [Value; 2] {
     parts.try_into().expect("split the token")
 }
 
+/// One complete run of the leader's job.
+async fn send_logouts(worker: &mut impl Worker) {
+    worker.run().await.expect("look for ended sessions");
+    worker.finish().await.expect("deliver the tokens");
+}
+
 impl Site {
-    /// Runs the leader's task for as long as the test.
-    fn start_tasks(&self) {
-        tokio::spawn(
-            self.identity
-                .oauth
-                .clone()
-                .run_openid_tasks(std::future::pending()),
-        );
-    }
-
-    /// Lets time pass until the visitor's user has no grants.
-    async fn wait_until_grants_end(&self, visitor: &Visitor) {
-        self.wait_for_grants(visitor, 0).await;
-    }
-
-    /// Lets time pass until the visitor's user has only this many grants.
-    async fn wait_for_grants(&self, visitor: &Visitor, count: usize) {
+    fn count_grants(&self, visitor: &Visitor) -> usize {
         let (user, _) = visitor.require_account_cookie().expect("get the user");
-        for _ in 0..1_000 {
-            if self.identity.oauth.grants_of(&user.id).len() == count {
-                return;
-            }
-            self.log.advance(1_000);
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        panic!("the grants were not removed")
+        self.identity.oauth.grants_of(&user.id).len()
     }
 }
 
@@ -97,7 +75,7 @@ impl Site {
 async fn apps_hear_of_ended_sessions() {
     let receiver = Receiver::start().await;
     let site = Site::new(receiver.registration()).await;
-    site.start_tasks();
+    let mut worker = site.identity.oauth.logout_worker();
     let ada = site.sign_in(ADA).await;
     let (_, session) = ada.require_account_cookie().expect("get the session");
     for _ in 0..2 {
@@ -110,7 +88,8 @@ async fn apps_hear_of_ended_sessions() {
         .sign_out(&ada)
         .await
         .expect("sign out");
-    let [header, claims] = receiver.next_token(&site).await;
+    send_logouts(&mut worker).await;
+    let [header, claims] = receiver.take_token();
     assert_eq!(header["typ"], "logout+jwt");
     assert_eq!(
         (&claims["aud"], &claims["sid"]),
@@ -125,7 +104,8 @@ async fn apps_hear_of_ended_sessions() {
         claims.get("nonce").is_none(),
         "it cannot pass for an ID token"
     );
-    site.wait_until_grants_end(&ada).await;
+    send_logouts(&mut worker).await;
+    assert_eq!(site.count_grants(&ada), 0);
     assert!(
         receiver.server.take_requests().is_empty(),
         "one token for each session is enough"
@@ -157,13 +137,8 @@ async fn leader_that_stood_still_signs_nobody_out() {
         !is_live(),
         "this node already knows that the session was renewed"
     );
-    site.start_tasks();
-    for _ in 0..1_000 {
-        if is_live() {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    let mut worker = site.identity.oauth.logout_worker();
+    send_logouts(&mut worker).await;
     assert!(is_live(), "the leader did not catch up");
     assert!(
         receiver.server.take_requests().is_empty(),
@@ -240,15 +215,25 @@ async fn refused_logout_token_is_sent_again() {
         .sign_out(&ada)
         .await
         .expect("sign out");
-    site.start_tasks();
-    let [_, first] = receiver.next_token(&site).await;
-    let [_, second] = receiver.next_token(&site).await;
+    let mut worker = site.identity.oauth.logout_worker();
+    send_logouts(&mut worker).await;
+    let [_, first] = receiver.take_token();
+    send_logouts(&mut worker).await;
+    assert!(
+        receiver.server.take_requests().is_empty(),
+        "it pauses first"
+    );
+    site.log.advance(2_000);
+    send_logouts(&mut worker).await;
+    let [_, second] = receiver.take_token();
     assert_ne!(
         first["jti"], second["jti"],
         "each attempt has a token of its own"
     );
     receiver.status.store(204, Ordering::SeqCst);
-    site.wait_until_grants_end(&ada).await;
+    site.log.advance(4_000);
+    send_logouts(&mut worker).await;
+    assert_eq!(site.count_grants(&ada), 0);
 }
 
 #[tokio::test]
@@ -278,15 +263,16 @@ async fn failing_session_holds_up_no_other() {
         .end_sessions_of(user, None)
         .await
         .expect("end all sessions");
-    site.start_tasks();
-    site.wait_for_grants(&ada, 1).await;
+    let mut worker = site.identity.oauth.logout_worker();
+    send_logouts(&mut worker).await;
+    assert_eq!(site.count_grants(&ada), 1);
 }
 
 #[tokio::test]
 async fn user_disconnects_an_app_everywhere() {
     let receiver = Receiver::start().await;
     let site = Site::new(receiver.registration()).await;
-    site.start_tasks();
+    let mut worker = site.identity.oauth.logout_worker();
     let ada = site.sign_in(ADA).await;
     let phone = site.sign_in(ADA).await;
     let tokens = site
@@ -319,7 +305,8 @@ async fn user_disconnects_an_app_everywhere() {
             .expect("list the apps")
             .is_empty()
     );
-    let [_, claims] = receiver.next_token(&site).await;
+    send_logouts(&mut worker).await;
+    let [_, claims] = receiver.take_token();
     assert_eq!(
         claims["sid"],
         phone.session.expect("get the session").handle()

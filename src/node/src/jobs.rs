@@ -1,0 +1,126 @@
+//! Jobs: gives each background job of a ready node its worker.
+//!
+//! `sojourn_store::jobs` has their schedules. The log starts its own jobs, and `status` the one that
+//! watches the cluster, because these must also run while the node starts.
+
+use std::sync::Arc;
+
+use sojourn_mail::{MailSettings, Mailer};
+use sojourn_store::jobs::{Job, Worker, calling};
+use tokio::sync::watch;
+
+use super::RunningNode;
+use super::backups::BackupMaker;
+use super::certificates::CertificateWorker;
+use super::settings::SettingsKeeper;
+use super::status::{self, MetricsUpkeep};
+
+impl RunningNode {
+    /// Starts the job that sends emails whenever a mail server is configured. Requests queue none
+    /// before that, so call it before the ports open.
+    pub(super) fn start_email_job(&self) {
+        let (sender, settings) = watch::channel(None);
+        self.follow_settings(&self.identity, move |identity, config| {
+            let settings = MailSettings::new(config).unwrap_or_else(|error| {
+                tracing::error!(%error, "the settings for mail cannot be used, so this node sends none");
+                None
+            });
+            identity.outbox.set_enabled(settings.is_some());
+            sender.send_replace(settings.map(Arc::new));
+        });
+        let identity = self.identity.clone();
+        self.start_job(Job::Email, move || {
+            Mailer::new(identity.clone(), settings.clone())
+        });
+    }
+
+    /// Starts all other jobs. The HTTP port must be open, because a CA connects to it.
+    pub(super) fn start_jobs(&self, keeper: SettingsKeeper, backup_maker: &Arc<BackupMaker>) {
+        self.start_job(Job::Settings, move || keeper.clone());
+        self.start_job(
+            Job::Backups,
+            calling(backup_maker, |it| Box::pin(it.make_if_due())),
+        );
+        let orders = CertificateWorker {
+            certificates: self.identity.certificates.clone(),
+            log: self.log.clone(),
+        };
+        self.start_job(Job::Certificates, move || orders.clone());
+        self.start_account_jobs();
+        self.start_session_jobs();
+        self.start_audit_jobs();
+        self.start_monitoring_jobs();
+        // last, so that the workers' own listeners have seen the change
+        self.follow_settings(&self.log, |log, _| log.jobs().wake());
+    }
+
+    fn start_account_jobs(&self) {
+        let identity = &self.identity;
+        self.start_job(
+            Job::AccountExpiry,
+            calling(&identity.administration, |it| {
+                Box::pin(it.disable_expired_accounts())
+            }),
+        );
+        self.start_job(
+            Job::ApprovalReminders,
+            calling(&identity.outbox, |it| Box::pin(it.report_waiting_people())),
+        );
+        self.start_job(
+            Job::ProviderGroups,
+            calling(&identity.providers, |it| Box::pin(it.end_lapsed_groups())),
+        );
+        let ldap_sync = identity.ldap_sync.clone();
+        self.start_job(Job::LdapSync, move || ldap_sync.worker());
+    }
+
+    fn start_session_jobs(&self) {
+        let identity = &self.identity;
+        let oauth = identity.oauth.clone();
+        self.start_job(Job::Logouts, move || oauth.logout_worker());
+        let sessions = identity.sessions.clone();
+        self.start_job(Job::Passports, move || sessions.passport_worker());
+        self.start_job(
+            Job::ProviderTokens,
+            calling(&identity.provider_tokens, |it| {
+                Box::pin(it.remove_tokens_of_ended_sessions())
+            }),
+        );
+        self.start_job(
+            Job::SigningKeys,
+            calling(&identity.signing_keys, |it| {
+                Box::pin(it.rotate_signing_keys())
+            }),
+        );
+    }
+
+    fn start_audit_jobs(&self) {
+        let recorder = self.identity.recorder.clone();
+        recorder.follow_visits();
+        self.start_job(Job::AuditWrites, move || recorder.write_worker());
+        let recorder = self.identity.recorder.clone();
+        self.start_job(Job::AuditTrim, move || recorder.trim_worker());
+    }
+
+    fn start_monitoring_jobs(&self) {
+        let identity = self.identity.clone();
+        let log = self.log.clone();
+        self.start_job(
+            Job::Counts,
+            calling(&identity, |it| Box::pin(status::measure_people(it))),
+        );
+        self.start_job(Job::UpstreamProbes, status::watch_hosts(&identity, &log));
+        self.start_job(Job::Metrics, move || {
+            MetricsUpkeep::new(identity.clone(), log.clone())
+        });
+    }
+
+    /// Runs a job until the node stops.
+    pub fn start_job<W: Worker + 'static>(
+        &self,
+        job: Job,
+        new_worker: impl Fn() -> W + Send + 'static,
+    ) {
+        self.run_until_stop(job.name(), self.log.jobs().supervise(job, new_worker));
+    }
+}
