@@ -177,6 +177,18 @@ groups:
           summary: "A sync with the LDAP directory found no users, or would take access from many, so nothing is synced."
           action: "Check the changes with `sojourn ldap sync --dry-run`. Correct the filters, or run `sojourn ldap sync --confirm`."
 
+      # the background job `status` sets sojourn_problem, so it cannot report its own failure there
+      - alert: SojournJobFails
+        expr: >-
+          max by (job) (sojourn_problem{kind=~"job_failing|job_stuck"}) == 1
+          or min by (job) (sojourn_job_healthy{name="status"}) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A background job keeps failing, or does not finish."
+          action: "`sojourn status` names the job and its node. Read that node's log, and restart the node if the job is stuck."
+
       - alert: SojournBackupFailed
         expr: max by (job) (sojourn_problem{kind="backup_failed"}) == 1
         for: 5m
