@@ -47,6 +47,9 @@ const FORBIDDEN: &[(&str, &[&str])] = &[
     // services know only the interface `replicated_log`
     ("redis/", &["sojourn_store::raft"]),
     ("identity/", &["sojourn_store::raft"]),
+    // the program cannot choose cheap cryptography or other timers
+    ("cli/", &["start_tuned", "Tuning"]),
+    ("node/", &["insecure_for_tests"]),
     // the state machine gets settings and random values from its callers
     (
         "store/src/decide",

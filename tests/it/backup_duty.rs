@@ -3,6 +3,7 @@
 
 use sojourn_control::protocol::{BackupStatus, ClusterReport};
 use sojourn_control::{ClusterRequest, ControlResponse};
+use sojourn_store::jobs::Job;
 
 use crate::harness::{TestCluster, TestNode, eventually};
 
@@ -57,8 +58,10 @@ async fn shrinking_backups_are_problems_until_acknowledged() {
     ] {
         node.set(setting, "");
         node.restart().await;
+        node.run_job(Job::Backups).await;
         wait_for_problems(&node, &[kind]).await;
         node.done(&acknowledge).await;
+        node.run_job(Job::Backups).await;
         wait_for_problems(&node, &[]).await;
     }
     assert!(
@@ -75,6 +78,8 @@ async fn next_nights_backup_exists_without_its_node() {
     let folder = dir.path().join("backups");
     let folder = folder.to_str().expect("get the path as UTF-8");
     let mut cluster = TestCluster::with(3, &[("backup.folder", folder)]).await;
+    cluster.schedule_job(Job::Backups);
+    cluster.run_job(Job::Status).await;
     let first = backup_after(&cluster.nodes[0], 0).await;
     let last = first.last.expect("read the backup");
     assert_eq!((last.bytes > 0, first.failure), (true, None));
@@ -92,7 +97,8 @@ async fn next_nights_backup_exists_without_its_node() {
     let other = (at + 1) % 3;
     eventually("another node has the duty", async || {
         // in all, longer than a restart takes, but not until the next backup is due
-        cluster.pass(10_000);
+        cluster.pass(100_000);
+        cluster.run_job(Job::Status).await;
         let backup = report(&cluster.nodes[other]).await.backup;
         backup.is_some_and(|backup| backup.node != first.node)
     })

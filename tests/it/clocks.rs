@@ -5,10 +5,10 @@
 //!
 //! [`ManualClock::jump_wall`]: sojourn_base::clock::ManualClock::jump_wall
 
-use std::time::Duration;
-
 use serde_json::Value;
 use sojourn_base::clock::Clock as _;
+use sojourn_store::jobs::Job;
+use sojourn_store::replicated_log::ReplicatedLog as _;
 
 use crate::harness::{PASSWORD, START, TestBrowser, TestCluster, TestNode, eventually};
 use crate::redis::{connect, start_open_node, start_three_nodes};
@@ -34,7 +34,9 @@ async fn wall_clock_jumps_change_no_session_lifetime() {
     let mut ada = node.person("ada@example.com").await;
     for years in JUMPS {
         node.clock.jump_wall(years * YEAR_MS);
+        node.run_job(Job::Clocks).await;
         node.pass(1);
+        node.run_job(Job::Clocks).await;
         assert!(ada.is_signed_in().await, "after {years} years");
     }
     let passed = JUMPS.len() as i64;
@@ -42,7 +44,9 @@ async fn wall_clock_jumps_change_no_session_lifetime() {
 
     for years in JUMPS {
         node.clock.jump_wall(years * YEAR_MS);
+        node.run_job(Job::Clocks).await;
         node.pass(600);
+        node.run_job(Job::Clocks).await;
         assert!(ada.is_signed_in().await, "after {years} years, in use");
         eventually("the deadline is extended", async || {
             expires_in(&mut ada).await >= HOUR.min(7_200 - 5 - elapsed(&node)) - 5
@@ -52,7 +56,9 @@ async fn wall_clock_jumps_change_no_session_lifetime() {
     let left = 7_200 - elapsed(&node);
     assert!((expires_in(&mut ada).await - left).abs() <= 4, "{left}");
     node.clock.jump_wall(-50 * YEAR_MS);
+    node.run_job(Job::Clocks).await;
     node.pass(left + 4);
+    node.run_job(Job::Clocks).await;
     assert!(!ada.is_signed_in().await, "the lifetime is over");
 }
 
@@ -69,7 +75,9 @@ async fn idle_session_ends_on_time_despite_jumps() {
         let mut ada = node.person("ada@example.com").await;
         let bob = node.person("bob@example.com").await;
         node.clock.jump_wall(years * YEAR_MS);
+        node.run_job(Job::Clocks).await;
         node.pass(HOUR - 2);
+        node.run_job(Job::Clocks).await;
         assert!(ada.is_signed_in().await, "{years}");
         node.pass(SLACK + 4);
         assert!(!bob.clone().is_signed_in().await, "{years}");
@@ -83,6 +91,7 @@ async fn sessions_created_under_wrong_clock_last_normally() {
     node.visitor().sign_up("ada@example.com").await;
     for years in JUMPS {
         node.clock.jump_wall(years * YEAR_MS);
+        node.run_job(Job::Clocks).await;
         let mut ada = node.visitor();
         ada.sign_in("ada@example.com", PASSWORD).await;
         assert_eq!(expires_in(&mut ada).await, HOUR, "{years}");
@@ -103,6 +112,7 @@ async fn node_restarted_in_past_keeps_cluster_time() {
     node.stop().await;
     node.clock.jump_wall(-10 * YEAR_MS);
     node.restart().await;
+    node.run_job(Job::Clocks).await;
     (ended, ada) = (ended.moved_to(&node), ada.moved_to(&node));
     assert!(
         !ended.is_signed_in().await,
@@ -128,6 +138,7 @@ async fn restarts_between_jumps_revive_no_session() {
         node.stop().await;
         node.clock.jump_wall(years * YEAR_MS);
         node.restart().await;
+        node.run_job(Job::Clocks).await;
         expired = expired.moved_to(&node);
         assert!(!expired.is_signed_in().await, "{years}");
         let mut bob = node.visitor();
@@ -140,23 +151,34 @@ async fn restarts_between_jumps_revive_no_session() {
     }
 }
 
-/// Lets time pass on these nodes, ten times as fast as usual, until the condition holds. Returns
-/// the seconds.
+/// Lets seconds pass on these nodes until the condition holds. Returns how many.
 async fn pass_until(nodes: &[TestNode], what: &str, mut is_met: impl AsyncFnMut() -> bool) -> i64 {
-    let mut passed = 0;
-    eventually(what, async || {
-        tokio::time::sleep(Duration::from_millis(90)).await;
+    for passed in 1..=200 {
         nodes.iter().for_each(|node| node.pass(1));
-        passed += 1;
-        is_met().await
-    })
-    .await;
-    passed
+        compare_clocks(nodes).await;
+        if is_met().await {
+            return passed;
+        }
+    }
+    panic!("waited in vain until {what}");
 }
 
-/// Waits until the wall clocks have been compared with cluster time, which happens once a second.
-async fn wait_for_comparison() {
-    tokio::time::sleep(Duration::from_millis(2_500)).await;
+/// Has the leader compare the wall clocks with cluster time, as it does once a second in production.
+pub async fn compare_clocks(nodes: &[TestNode]) {
+    // a read index tells the leader a follower's wall clock, and the follower the result
+    let refresh_all = async || {
+        for node in nodes {
+            node.running()
+                .log()
+                .refresh()
+                .await
+                .expect("ask the leader");
+        }
+    };
+    refresh_all().await;
+    let leader = nodes.iter().find(|node| node.running().log().is_leader());
+    leader.expect("find the leader").run_job(Job::Clocks).await;
+    refresh_all().await;
 }
 
 #[tokio::test]
@@ -176,9 +198,9 @@ async fn paused_machine_ends_sessions_on_time() {
     };
     // these sessions began before the pause
     nodes[0].pass(60);
-    wait_for_comparison().await;
+    compare_clocks(&nodes).await;
     nodes[0].clock.jump_wall(2 * HOUR * 1_000);
-    wait_for_comparison().await;
+    compare_clocks(&nodes).await;
     let mut new = nodes[0].person("bob@example.com").await;
     let passed = pass_until(&nodes, "the session ends", async || {
         !ended.is_signed_in().await
@@ -225,9 +247,9 @@ async fn clock_of_one_node_ends_no_session() {
     let mut ada = cluster.nodes[0].person("ada@example.com").await;
     for at in 0..3 {
         cluster.nodes[at].clock.jump_wall(10 * YEAR_MS);
-        wait_for_comparison().await;
+        compare_clocks(&cluster.nodes).await;
         cluster.pass(60_000);
-        wait_for_comparison().await;
+        compare_clocks(&cluster.nodes).await;
         assert!(ada.is_signed_in().await, "node {at}");
         cluster.nodes[at].clock.jump_wall(-10 * YEAR_MS);
     }
@@ -243,6 +265,7 @@ async fn start_in_the_past_is_corrected() {
     nodes[0].clock.jump_wall(-10 * YEAR_MS);
     nodes[0].clock.set_synchronised(false);
     nodes[0].restart().await;
+    compare_clocks(&nodes).await;
     ended = ended.moved_to(&nodes[0]);
     let mut new = nodes[0].person("bob@example.com").await;
     assert!(ended.is_signed_in().await, "nobody knows better");
@@ -315,7 +338,7 @@ async fn dates_in_redis_commands_follow_wall_clock() {
     for (is_synchronised, hours) in [(false, 5), (false, -30), (true, -2)] {
         nodes[0].clock.set_synchronised(is_synchronised);
         nodes[0].clock.jump_wall(hours * HOUR * 1_000);
-        wait_for_comparison().await;
+        compare_clocks(&nodes).await;
         check_dates(&nodes, &nodes[0]).await;
     }
 }
@@ -329,7 +352,7 @@ async fn dates_are_equal_on_all_nodes() {
     for node in &cluster.nodes[1..] {
         node.clock.jump_wall(-5 * HOUR * 1_000);
     }
-    wait_for_comparison().await;
+    compare_clocks(&cluster.nodes).await;
     check_dates(&cluster.nodes, &cluster.nodes[1]).await;
 }
 
@@ -356,7 +379,7 @@ async fn cookie_date_in_session_follows_wall_clock() {
     let node = start_open_node().await;
     node.visitor().sign_up("ada@example.com").await;
     node.clock.jump_wall(-5 * HOUR * 1_000);
-    wait_for_comparison().await;
+    node.run_job(Job::Clocks).await;
     let mut ada = node.visitor();
     let fields = [
         ("email", "ada@example.com"),

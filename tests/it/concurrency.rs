@@ -7,7 +7,7 @@ use reqwest::StatusCode;
 use serde_json::json;
 use sojourn_control::{ControlResponse, SessionRequest, UserRequest};
 
-use crate::harness::{PASSWORD, TestBrowser, TestNode};
+use crate::harness::{PASSWORD, TestBrowser, TestNode, tuning};
 
 const ADA: &str = "ada@example.com";
 const ROUNDS: usize = 30;
@@ -107,7 +107,7 @@ async fn revocation_wins_over_concurrent_writes() {
 
 #[tokio::test]
 async fn password_change_ends_concurrent_sign_ins() {
-    let node = TestNode::start().await;
+    let node = TestNode::tuned(tuning::real_costs(), &[]).await;
     node.visitor().sign_up(ADA).await;
     let mut current = PASSWORD.to_owned();
     for round in 0..ROUNDS / 3 {
@@ -148,7 +148,7 @@ async fn password_change_ends_concurrent_sign_ins() {
 
 #[tokio::test]
 async fn disabling_account_ends_concurrent_sign_ins() {
-    let node = TestNode::start().await;
+    let node = TestNode::tuned(tuning::real_costs(), &[]).await;
     node.visitor().sign_up(ADA).await;
     for round in 0..ROUNDS / 3 {
         let disable = async {
@@ -184,7 +184,7 @@ async fn disabling_account_ends_concurrent_sign_ins() {
 
 #[tokio::test]
 async fn only_one_of_two_password_changes_succeeds() {
-    let node = TestNode::start().await;
+    let node = TestNode::tuned(tuning::real_costs(), &[]).await;
     node.visitor().sign_up(ADA).await;
     let changes = join_all((0..2).map(|n| {
         let mut visitor = node.visitor();

@@ -29,7 +29,7 @@ use sojourn_control::{
 };
 use sojourn_node::RestoreOptions;
 
-use crate::harness::{TestBrowser, TestNode, body};
+use crate::harness::{TestBrowser, TestNode, body, tuning};
 use crate::wire::RespClient;
 use format_8::{Format8Data, SharedSettings};
 use format_9::Format9Data;
@@ -130,6 +130,7 @@ impl GoldenData {
     fn new_node(&self) -> TestNode {
         let mut node = TestNode::unopened("");
         node.token = None;
+        node.tuning = tuning::real_costs();
         // the backup was written a little later
         node.clock = Arc::new(ManualClock::at(self.stopped_at_ms + 60_000));
         node.set("redis.listen", "127.0.0.1:0");

@@ -13,6 +13,7 @@ mod forks;
 mod front;
 mod mailbox;
 mod pebble;
+pub mod tuning;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -24,7 +25,7 @@ use sojourn_base::clock::{Clock as _, ManualClock};
 use sojourn_base::config::{Config, Setting, SettingsFile, SettingsSources};
 use sojourn_control::ControlClient;
 use sojourn_control::protocol::{AppRegistration, OneTimeLink, Password, Profile, UserAddRequest};
-use sojourn_node::{JoinOptions, RunningNode};
+use sojourn_node::{JoinOptions, RunningNode, Tuning};
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
@@ -67,6 +68,8 @@ pub struct TestNode {
     /// The join token that it starts with.
     pub token: Option<String>,
     pub clock: Arc<ManualClock>,
+    /// Applies from the next start on.
+    pub tuning: Tuning,
     pub url: String,
 }
 
@@ -78,6 +81,11 @@ impl TestNode {
 
     /// Starts a new node with these settings on top of the defaults.
     pub async fn with(settings: &[(&'static str, &str)]) -> Self {
+        Self::tuned(tuning::usual(), settings).await
+    }
+
+    /// Starts a new node with other timers or costs.
+    pub async fn tuned(tuning: Tuning, settings: &[(&'static str, &str)]) -> Self {
         let dir = Arc::new(tempfile::tempdir().expect("create a temporary directory"));
         let settings = settings
             .iter()
@@ -91,6 +99,7 @@ impl TestNode {
             settings,
             token: None,
             clock,
+            tuning,
             url: String::new(),
         };
         node.open().await;
@@ -140,6 +149,7 @@ impl TestNode {
             settings: Vec::new(),
             token,
             clock,
+            tuning: tuning::usual(),
             url: String::new(),
         }
     }
@@ -167,8 +177,9 @@ impl TestNode {
             is_learner: false,
         };
         self.forks = Some(ForkWatch::start());
-        let started =
-            sojourn_node::start_with_clock(self.config(), joining, self.clock.clone()).await;
+        let clock = self.clock.clone();
+        let tuning = self.tuning.clone();
+        let started = sojourn_node::start_tuned(self.config(), joining, clock, tuning).await;
         let running = started.inspect_err(|_| self.wait_for_forks())?;
         self.url = format!("http://{}", running.web);
         self.running = Some(running);
@@ -222,6 +233,10 @@ impl TestNode {
         .expect("load the settings")
     }
 
+    pub fn running(&self) -> &RunningNode {
+        self.running.as_ref().expect("find the running node")
+    }
+
     /// Its data directory.
     pub fn data(&self) -> PathBuf {
         self.dir.path().join("node")
@@ -229,11 +244,7 @@ impl TestNode {
 
     /// The one-time link for the first admin that the node issued when it started.
     pub fn first_admin(&self) -> Option<&OneTimeLink> {
-        self.running
-            .as_ref()
-            .expect("find the running node")
-            .first_admin_link
-            .as_ref()
+        self.running().first_admin_link.as_ref()
     }
 
     /// The path of the link for the first admin.
@@ -252,10 +263,7 @@ impl TestNode {
 
     /// The public URL that the node was configured with or guessed.
     pub fn public_url(&self) -> String {
-        self.running
-            .as_ref()
-            .map(|node| node.public_url.to_string())
-            .expect("find the running node")
+        self.running().public_url.to_string()
     }
 
     /// The address of its Redis server.

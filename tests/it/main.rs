@@ -31,6 +31,7 @@ mod health;
 mod history;
 mod hostile;
 mod introspection;
+mod jobs;
 mod keys;
 mod languages;
 mod ldap;

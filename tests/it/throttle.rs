@@ -7,7 +7,7 @@ use reqwest::header::RETRY_AFTER;
 use reqwest::{Method, Response, StatusCode};
 use serde_json::json;
 
-use crate::harness::{PASSWORD, TestBrowser, TestNode};
+use crate::harness::{PASSWORD, TestBrowser, TestNode, tuning};
 
 const ADA: &str = "ada@example.com";
 const WRONG: &str = "wrong horse battery";
@@ -147,7 +147,7 @@ async fn spellings_and_addresses_share_account_attempts() {
 
 #[tokio::test]
 async fn concurrent_attempts_are_limited_too() {
-    let node = TestNode::start().await;
+    let node = TestNode::tuned(tuning::real_costs(), &[]).await;
     let attempts = (0..40).map(|_| {
         let mut visitor = node.visitor();
         async move { guess(&mut visitor, ADA).await.is_ok() }
@@ -296,7 +296,7 @@ async fn signups_are_limited_per_address() {
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
 async fn signin_overload_does_not_affect_other_requests() {
-    let node = TestNode::start().await;
+    let node = TestNode::tuned(tuning::real_costs(), &[]).await;
     let mut ada = node.person(ADA).await;
     let signins = (0..240).map(|n| {
         let mut visitor = node.visitor().from(Ipv4Addr::new(127, 0, 1, (n % 6) as u8));

@@ -16,11 +16,9 @@ mod systemd;
 use std::fs;
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
-use sojourn_base::clock::SystemClock;
 use sojourn_base::config::Setting;
 use sojourn_base::config::{Config, SettingsProblem, read_secret_file};
 use sojourn_base::error::Error;
@@ -181,7 +179,7 @@ async fn run_node(config: Config, plan: JoinPlan) -> Result<AfterStop, Failure> 
     let manager = ServiceManager::from_environment();
     let start = async {
         let join = plan.join_options(&progress).await?;
-        sojourn_node::start_and_report(config, join, Arc::new(SystemClock), progress.clone()).await
+        sojourn_node::start(config, join, progress.clone()).await
     };
     let announce = |node: &RunningNode| {
         pulse.send_replace(Some(node.pulse()));

@@ -61,6 +61,7 @@ mod audit;
 mod authentication;
 mod authorization;
 mod certificates;
+mod crypto_costs;
 mod email;
 pub mod ldap;
 mod local;
@@ -68,6 +69,8 @@ mod permission;
 mod sessions;
 pub mod settings;
 mod settings_store;
+#[cfg(any(test, feature = "test-helpers"))]
+mod test_costs;
 #[cfg(any(test, feature = "test-helpers"))]
 pub mod test_log;
 #[cfg(test)]
@@ -148,6 +151,7 @@ pub use authorization::oauth::{
 };
 pub use authorization::signed_identity::SignedIdentities;
 pub use certificates::{CertificateHealth, CertificateView, Certificates, temporary_certificate};
+pub use crypto_costs::CryptoCosts;
 pub use email::mail_link_purpose::MailLinkPurpose;
 pub use email::mail_links::{MailLinks, OldMailLink};
 pub use email::outbox::{

@@ -20,7 +20,8 @@ use tokio::sync::Notify;
 
 use crate::local::live_config::ActiveSettings;
 use crate::{
-    Client, DeviceCookie, EarlierRows, Identity, IdentitySettings, ImportOptions, ImportRow,
+    Client, CryptoCosts, DeviceCookie, EarlierRows, Identity, IdentitySettings, ImportOptions,
+    ImportRow,
 };
 
 /// Signs the session cookies.
@@ -327,6 +328,7 @@ impl Identity {
         let settings = IdentitySettings {
             config,
             hash_threads: 1,
+            costs: CryptoCosts::insecure_for_tests(),
             events: Arc::default(),
         };
         (
@@ -358,7 +360,8 @@ impl Identity {
     pub(crate) fn with_hash_pool(self, pool: crate::users::passwords::HashPool) -> Self {
         let config = Config::clone(&self.config.load());
         let state = self.replica.state.clone();
-        Self::wire(state, self.log, config, pool, Arc::default()).expect("prepare TLS")
+        let costs = CryptoCosts::insecure_for_tests();
+        Self::wire(state, self.log, config, pool, costs, Arc::default()).expect("prepare TLS")
     }
 
     /// Imports an account with this id.

@@ -417,11 +417,12 @@ fn at(site: u16, customer: u16) -> Client {
 
 #[tokio::test]
 async fn repeated_sign_ins_do_not_block_others() {
-    let (mut identity, _) = with_ada().await;
-    sign_up(&identity, "bob@example.com")
-        .await
-        .expect("create the account");
-    identity = identity.with_hash_pool(HashPool::single_threaded(2));
+    let (identity, _) = Identity::with_in_memory_log();
+    // with real costs, so that the queue fills
+    let identity = identity.with_hash_pool(HashPool::single_threaded(2));
+    for email in [ADA, "bob@example.com"] {
+        sign_up(&identity, email).await.expect("create the account");
+    }
     let visitor = Visitor::default();
     // sign-ins to one account from many addresses of one site
     let clients: Vec<Client> = (0..20).map(|customer| at(1, customer)).collect();

@@ -30,6 +30,7 @@ use crate::authorization::oauth::signing_keys::SigningKeyStore;
 use crate::authorization::oauth::{Agents, DeviceFlow, Machines, OAuth};
 use crate::authorization::signed_identity::SignedIdentities;
 use crate::certificates::Certificates;
+use crate::crypto_costs::CryptoCosts;
 use crate::email::mail_links::MailLinks;
 use crate::email::outbox::Outbox;
 use crate::ldap::{Ldap, LdapSync};
@@ -56,6 +57,7 @@ pub struct IdentitySettings {
     pub config: Config,
     /// Threads that hash passwords.
     pub hash_threads: usize,
+    pub costs: CryptoCosts,
     /// Receives session events from `state`.
     pub events: Arc<SessionEventBuffer>,
 }
@@ -112,8 +114,15 @@ impl Identity {
         log: Arc<dyn ReplicatedLog>,
         settings: IdentitySettings,
     ) -> Result<Self> {
-        let hash_pool = HashPool::new(settings.hash_threads)?;
-        Self::wire(state, log, settings.config, hash_pool, settings.events)
+        let hash_pool = HashPool::new(settings.hash_threads, settings.costs.passwords)?;
+        Self::wire(
+            state,
+            log,
+            settings.config,
+            hash_pool,
+            settings.costs,
+            settings.events,
+        )
     }
 
     pub(crate) fn wire(
@@ -121,6 +130,7 @@ impl Identity {
         log: Arc<dyn ReplicatedLog>,
         config: Config,
         hash_pool: HashPool,
+        costs: CryptoCosts,
         events: Arc<SessionEventBuffer>,
     ) -> Result<Self> {
         let http_client = HttpClient::new(config.outbound_ca.as_deref())?;
@@ -270,6 +280,7 @@ impl Identity {
             state: state.clone(),
             log: log.clone(),
             signing_key_cache: Default::default(),
+            key_generator: costs.key_generator,
         });
         let signed_identities = Arc::new(SignedIdentities {
             log: log.clone(),
@@ -358,6 +369,7 @@ impl Identity {
             rate_limits: rate_limits.clone(),
             outbox: outbox.clone(),
             renewal: renewal.clone(),
+            recovery_code_iterations: costs.recovery_code_iterations,
         });
         let sign_in = Arc::new(SignIn {
             state: state.clone(),

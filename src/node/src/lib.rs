@@ -55,6 +55,7 @@ mod restore;
 mod settings;
 mod starting;
 mod status;
+mod tuning;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -97,6 +98,7 @@ use starting::StartingServers;
 pub use starting::{NodeProgress, NodeStage, NodeState};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
+pub use tuning::Tuning;
 
 /// How long a node of a cluster ends HTTP connections with its responses before it closes them.
 /// Proxies use their connections more often than this, so hardly a request meets a connection that
@@ -241,44 +243,41 @@ impl RunningNode {
     }
 }
 
-/// Starts a node.
+/// Starts a node, and tells `progress` what it waits for.
 ///
 /// # Errors
 /// Why it cannot start, with a hint.
-pub async fn start(config: Config, joining: JoinOptions) -> Result<RunningNode> {
-    start_with_clock(config, joining, Arc::new(SystemClock)).await
-}
-
-/// Starts a node with another clock, which tests control.
-///
-/// # Errors
-/// See [`start`].
-pub async fn start_with_clock(
-    config: Config,
-    joining: JoinOptions,
-    clock: Arc<dyn Clock>,
-) -> Result<RunningNode> {
-    start_and_report(config, joining, clock, NodeProgress::default()).await
-}
-
-/// Starts a node, and tells what it waits for.
-///
-/// # Errors
-/// See [`start`].
 #[inline(never)] // keeps its code in this crate; see docs/project/architecture.md
-pub fn start_and_report(
+pub fn start(
     config: Config,
     joining: JoinOptions,
-    clock: Arc<dyn Clock>,
     progress: NodeProgress,
 ) -> BoxFuture<'static, Result<RunningNode>> {
-    Box::pin(bind_and_open(config, joining, clock, progress))
+    let clock = Arc::new(SystemClock);
+    let tuning = Tuning::production();
+    Box::pin(bind_and_open(config, joining, clock, tuning, progress))
+}
+
+/// Starts a node with the clock, the timers and the costs that a test has chosen.
+///
+/// # Errors
+/// See [`start`].
+#[inline(never)]
+pub fn start_tuned(
+    config: Config,
+    joining: JoinOptions,
+    clock: Arc<dyn Clock>,
+    tuning: Tuning,
+) -> BoxFuture<'static, Result<RunningNode>> {
+    let progress = NodeProgress::default();
+    Box::pin(bind_and_open(config, joining, clock, tuning, progress))
 }
 
 async fn bind_and_open(
     mut config: Config,
     joining: JoinOptions,
     clock: Arc<dyn Clock>,
+    tuning: Tuning,
     progress: NodeProgress,
 ) -> Result<RunningNode> {
     let started = Instant::now();
@@ -327,6 +326,7 @@ async fn bind_and_open(
         progress,
         joining,
         clock,
+        tuning,
         peers,
         ports,
     };
@@ -345,6 +345,7 @@ struct Startup {
     progress: NodeProgress,
     joining: JoinOptions,
     clock: Arc<dyn Clock>,
+    tuning: Tuning,
     /// The cluster port and its address for other nodes.
     peers: Option<(TcpListener, String)>,
     ports: Ports,
@@ -359,6 +360,7 @@ impl Startup {
             progress,
             joining,
             clock,
+            tuning,
             peers,
             ports,
         } = self;
@@ -373,7 +375,7 @@ impl Startup {
         // subscribed before the log is replayed, so that a client that reconnects after a restart
         // gets the events it missed
         state.subscribe(events.clone());
-        let raft_settings = raft_settings(&config, secret, peers, joining);
+        let raft_settings = raft_settings(&config, secret, peers, joining, tuning.log);
         let log = RaftLog::open(&config.data, state.clone(), clock, raft_settings).await?;
         servers.commands.set_log(log.clone());
         let certificates = [&ports.tls, &ports.redis_tls].into_iter().flatten();
@@ -388,6 +390,7 @@ impl Startup {
         let settings = sojourn_identity::IdentitySettings {
             config,
             hash_threads: HashPool::default_threads(),
+            costs: tuning.costs,
             events,
         };
         let data = settings.config.data.clone();
@@ -467,6 +470,7 @@ fn raft_settings(
     secret: String,
     listener: Option<(TcpListener, String)>,
     joining: JoinOptions,
+    tuning: raft::LogTuning,
 ) -> raft::RaftSettings {
     raft::RaftSettings {
         staleness: staleness_limits(config),
@@ -476,6 +480,7 @@ fn raft_settings(
         join_token: joining.token,
         is_permanent_learner: joining.is_learner,
         newest_format: format::NEWEST,
+        tuning,
     }
 }
 

@@ -8,6 +8,7 @@ use sojourn_control::ClusterRequest;
 
 use super::devices::{AuthenticatorApp, Passkey, STEP_MS};
 use super::{ADA, PUBLIC_URL, three_nodes, verify_code, verify_password};
+use crate::clocks::compare_clocks;
 use crate::harness::{TestMailbox, eventually};
 use crate::process::cluster::signed_up;
 use crate::program::NodeSetup;
@@ -37,6 +38,7 @@ async fn codes_are_accepted_while_one_clock_is_wrong() {
             let mut browser = verify_password(node.visitor()).await;
             let status = verify_code(&mut browser, &app.code(right.wall_ms())).await;
             assert_eq!(status, StatusCode::OK, "node {at} leads");
+            compare_clocks(&cluster.nodes).await;
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use reqwest::Method;
 use serde_json::Value;
+use sojourn_store::jobs::Job;
 
 use super::{BEHIND_PROXY, BOB, admin, events, id_of, support, wait_for_events};
 use crate::harness::{TestBrowser, TestNode, body, eventually};
@@ -9,6 +10,10 @@ use crate::process::SeededRng;
 use crate::settings::may_enter;
 
 const EVE: &str = "eve@example.com";
+
+async fn small_log() -> TestNode {
+    TestNode::with(&[BEHIND_PROXY, ("activity.size", "64KiB")]).await
+}
 
 /// Changes the name to one that makes a large event.
 async fn rename(browser: &mut TestBrowser, number: u32) {
@@ -19,21 +24,16 @@ async fn rename(browser: &mut TestBrowser, number: u32) {
     assert!(response.status().is_redirection());
 }
 
-/// Makes the audit log too small, and checks that the events from `before` are all still there.
-///
-/// The leader trims in the background. A log that was small from the start might be trimmed already.
+/// Lets the leader trim, and checks that the events from `before` are all still there.
 async fn assert_kept(node: &TestNode, before: &[Value]) {
     let list_ids = async || -> Vec<Value> {
         let events = events(node, &[]).await;
         events.iter().map(|it| it["id"].clone()).collect()
     };
     let untrimmed = list_ids().await;
-    node.done(&["settings", "set", "activity.size=64KiB"]).await;
-    eventually("the leader has trimmed", async || {
-        let left = list_ids().await;
-        untrimmed.iter().any(|id| !left.contains(id))
-    })
-    .await;
+    node.run_job(Job::AuditTrim).await;
+    let left = list_ids().await;
+    assert!(untrimmed.iter().any(|id| !left.contains(id)));
     let left = list_ids().await;
     for event in before {
         assert!(left.contains(&event["id"]), "{event} is gone");
@@ -42,7 +42,7 @@ async fn assert_kept(node: &TestNode, before: &[Value]) {
 
 #[tokio::test]
 async fn stranger_displaces_only_their_own_events() {
-    let node = TestNode::with(&[BEHIND_PROXY]).await;
+    let node = small_log().await;
     let mut ada = admin(&node).await;
     let token = ["token", "add", super::ADMIN, "--name", "ci"];
     let token = node
@@ -72,7 +72,7 @@ async fn stranger_displaces_only_their_own_events() {
 
 #[tokio::test]
 async fn support_cannot_hide_one_change_behind_others() {
-    let node = TestNode::with(&[BEHIND_PROXY]).await;
+    let node = small_log().await;
     let mut sam = support(&node).await;
     for email in [BOB, EVE] {
         node.add_account(email).await;
@@ -94,7 +94,7 @@ async fn support_cannot_hide_one_change_behind_others() {
 async fn random_requests_displace_no_events_of_others() {
     let (mut rng, seed) = SeededRng::seeded();
     println!("TEST_SEED={seed}");
-    let node = TestNode::with(&[BEHIND_PROXY]).await;
+    let node = small_log().await;
     node.done(&["settings", "allow", "*.example.com", "--groups", "staff"])
         .await;
     let bob = node.approved(BOB).await;

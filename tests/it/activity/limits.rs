@@ -2,9 +2,10 @@
 
 use reqwest::{Method, StatusCode};
 use serde_json::json;
+use sojourn_store::jobs::Job;
 
 use super::{ADMIN, BEHIND_PROXY, BOB, actions, admin, events, wait_for_events};
-use crate::harness::{PASSWORD, TestNode, eventually};
+use crate::harness::{PASSWORD, TestNode};
 use crate::settings::may_enter;
 
 #[tokio::test]
@@ -18,13 +19,10 @@ async fn refusals_push_out_only_refusals() {
         assert!(!may_enter(&bob, &node, &format!("{number}.example.com")).await);
     }
     wait_for_events(&node, &["--app", "149.example.com"], 1).await;
-    node.pass(61);
-    let count = async || events(&node, &["--action", "refused"]).await.len();
+    node.run_job(Job::AuditTrim).await;
+    let count = events(&node, &["--action", "refused"]).await.len();
     // an eighth of the size, at about 200 bytes each
-    eventually("the oldest refusals are deleted", async || {
-        (30..50).contains(&count().await)
-    })
-    .await;
+    assert!((30..50).contains(&count), "{count}");
     assert_eq!(events(&node, &["--app", "148.example.com"]).await.len(), 1);
     assert_eq!(events(&node, &["--action", "changes"]).await, changes);
 }
@@ -37,7 +35,7 @@ async fn events_are_deleted_when_they_grow_old() {
         node.pass(86_400 + 60);
         node.done(&["user", command, BOB]).await;
     }
-    node.pass(61);
+    node.run_job(Job::AuditTrim).await;
     let left = wait_for_events(&node, &[], 2).await;
     assert_eq!(actions(&left), ["user.disabled", "user.enabled"]);
 }
@@ -85,6 +83,9 @@ async fn expired_account_cannot_sign_in_and_gets_its_event() {
     node.pass(2 * 86_400);
     let refused = node.visitor().sign_in(BOB, PASSWORD).await;
     assert_eq!(refused.status(), StatusCode::UNAUTHORIZED);
+    node.stop().await;
+    // a new leader looks for expired accounts at once
+    node.schedule_job(Job::AccountExpiry);
     node.restart().await;
     let disabled = wait_for_events(&node, &["--action", "user.disabled"], 1).await;
     assert_eq!(disabled[0]["way"], "system");

@@ -1,5 +1,7 @@
 //! Control: users, admins and operators see agents and revoke them.
 
+use sojourn_store::jobs::Job;
+
 use super::*;
 use crate::harness::{PASSWORD, TestCluster, eventually};
 
@@ -189,8 +191,9 @@ async fn removed_callback_revokes_its_agents_for_good() {
         ("client_id", stranger.as_str()),
         ("token", text(&tokens["access_token"])),
     ];
-    let is_deleted = async || node.visitor().form("/oauth/revoke", &fields).await.status() == 200;
-    eventually("the leader has deleted the grant", is_deleted).await;
+    node.run_job(Job::Logouts).await;
+    let revoked = node.visitor().form("/oauth/revoke", &fields).await;
+    assert_eq!(revoked.status(), 200, "the leader has deleted the grant");
     node.done(&["settings", "undo"]).await;
     assert_eq!(status_with(&node, &tokens, MCP).await, 401);
     assert_eq!(status_with(&node, &local, MCP).await, 200);

@@ -12,6 +12,7 @@ use reqwest::{Method, RequestBuilder, StatusCode};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
+use sojourn_store::jobs::Job;
 
 use super::format_8::{forward_auth_request, signed_in};
 use super::{Cookies, GoldenData, GoldenPart, browser_with, check_output, run_json};
@@ -413,20 +414,16 @@ async fn deadlines_of_old_data_pass_on_time() {
                 assert_eq!((has_key, has_guest.await), (is_valid, is_valid));
             }
         }
-        // a new leader looks for expired accounts at once
         node.restart().await;
+        node.run_job(Job::AccountExpiry).await;
+        node.run_job(Job::AuditTrim).await;
         for data in &parts {
-            eventually("the account is disabled", async || {
-                node.account(&data.expiring).await["disabled"] == true
-            })
-            .await;
+            assert_eq!(node.account(&data.expiring).await["disabled"], true);
         }
         let old_events = golden.old_events_command();
         check_output(&node, &old_events, &json!(golden.events())).await;
         node.pass(374 * DAY_SECS);
-        eventually("the old events are deleted", async || {
-            run_json(&node, &old_events).await == json!([])
-        })
-        .await;
+        node.run_job(Job::AuditTrim).await;
+        assert_eq!(run_json(&node, &old_events).await, json!([]));
     }
 }

@@ -4,13 +4,19 @@ use std::collections::hash_map::RandomState;
 use std::hash::{BuildHasher as _, Hasher as _};
 use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use rustix::process::{Resource, getrlimit, setrlimit};
 use sojourn_base::clock::{Clock as _, ManualClock};
 use sojourn_control::protocol::{ClusterNodeDetails, Password, Role};
+use sojourn_node::Tuning;
+use sojourn_store::jobs::Job;
+use sojourn_store::replicated_log::ReplicatedLog as _;
 
-use super::{START, TestNode, eventually};
+use super::{START, TestNode, eventually, tuning};
+
+/// How long a handover or a candidate gets before the next node stands for election.
+const ELECTION_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Several nodes of one cluster.
 pub struct TestCluster {
@@ -26,6 +32,11 @@ impl TestCluster {
 
     /// Starts a cluster of `size` voters with these settings on each.
     pub async fn with(size: usize, settings: &[(&'static str, &str)]) -> Self {
+        Self::tuned(size, tuning::usual(), settings).await
+    }
+
+    /// Starts a cluster with other timers or costs.
+    pub async fn tuned(size: usize, tuning: Tuning, settings: &[(&'static str, &str)]) -> Self {
         let settings: Vec<_> = settings
             .iter()
             .map(|(key, value)| (*key, (*value).to_owned()))
@@ -36,7 +47,7 @@ impl TestCluster {
             .map(|(key, value)| (*key, value.as_str()))
             .collect();
         let mut cluster = Self {
-            nodes: vec![TestNode::with(&with_port).await],
+            nodes: vec![TestNode::tuned(tuning, &with_port).await],
             settings,
         };
         while cluster.nodes.len() < size {
@@ -54,10 +65,18 @@ impl TestCluster {
         let token = inviter.token().await;
         let clock = Arc::new(ManualClock::at(START));
         clock.advance(inviter.clock.boot_us() / 1_000 - clock.boot_us() / 1_000);
-        let node = TestNode::joining(&token, &with_cluster_port(&self.settings), clock).await;
+        let mut node = TestNode {
+            settings: with_cluster_port(&self.settings),
+            clock,
+            tuning: inviter.tuning.clone(),
+            ..TestNode::unopened(&token)
+        };
+        node.open().await;
         let id = node.id().await;
         self.nodes.push(node);
         let node = self.nodes.last().expect("find the new node");
+        // it promotes the node, and would do so within a second
+        self.run_job(Job::LogMaintenance).await;
         let is_voter = async || {
             node.peers()
                 .await
@@ -72,29 +91,54 @@ impl TestCluster {
         self.nodes.iter().for_each(|node| node.clock.advance(ms));
     }
 
-    /// The index of the leader in `nodes`; waits for an election.
+    /// The index of the leader in `nodes`. If there is none, the nodes elect one.
     pub async fn leader(&self) -> usize {
-        for _ in 0..2_000 {
-            for node in self.nodes.iter().filter(|node| node.running.is_some()) {
-                let peers = node.peers().await;
-                let leader = peers
-                    .iter()
-                    .find(|peer| peer.role == Role::Leader && peer.answers)
-                    .map(|peer| peer.id);
-                for (at, other) in self
-                    .nodes
-                    .iter()
-                    .enumerate()
-                    .filter(|(_, node)| node.running.is_some())
-                {
-                    if Some(other.id().await) == leader {
-                        return at;
-                    }
-                }
+        let mut leader = None;
+        let mut candidates = self.running_nodes().cycle();
+        let mut next_election = Instant::now() + ELECTION_INTERVAL;
+        eventually("a node leads", async || {
+            leader = self.find_leader().await;
+            if leader.is_none()
+                && Instant::now() >= next_election
+                && let Some((_, node)) = candidates.next()
+                && !node.tuning.log.timers.elects_by_timeout
+            {
+                let started = node.running().log().start_election().await;
+                started.expect("start an election");
+                next_election = Instant::now() + ELECTION_INTERVAL;
             }
-            tokio::time::sleep(Duration::from_millis(10)).await;
+            leader.is_some()
+        })
+        .await;
+        leader.expect("find the leader")
+    }
+
+    /// The node that decides writes, if a quorum confirms it.
+    async fn find_leader(&self) -> Option<usize> {
+        for (at, node) in self.running_nodes() {
+            let log = node.running().log();
+            if log.is_leader() && log.refresh().await.is_ok() && log.is_leader() {
+                return Some(at);
+            }
         }
-        panic!("no node became leader");
+        None
+    }
+
+    fn running_nodes(&self) -> impl Iterator<Item = (usize, &TestNode)> + Clone {
+        let nodes = self.nodes.iter().enumerate();
+        nodes.filter(|(_, node)| node.running.is_some())
+    }
+
+    /// Runs a background job once on the leader, and asserts that it succeeds.
+    pub async fn run_job(&self, job: Job) {
+        self.nodes[self.leader().await].run_job(job).await;
+    }
+
+    /// Lets a job run by itself on every node, as in production.
+    pub fn schedule_job(&mut self, job: Job) {
+        for node in &mut self.nodes {
+            node.schedule_job(job);
+        }
     }
 }
 

@@ -324,13 +324,14 @@ async fn run(spec: HistoryNodeSpec, clock: Arc<SettableClock>) -> i32 {
     let token = spec
         .token
         .map(|token| token.parse().expect("parse the join token"));
-    match sojourn_node::start_with_clock(
+    match sojourn_node::start_tuned(
         config,
         JoinOptions {
             token,
             is_learner: false,
         },
         clock,
+        sojourn_node::Tuning::production(),
     )
     .await
     {

@@ -16,7 +16,8 @@ async fn post(admin: &mut TestBrowser, path: &str, fields: &[(&str, &str)]) -> S
 
 #[tokio::test]
 async fn admin_tests_and_saves_a_directory() {
-    let node = TestNode::with(&SETTINGS).await;
+    let mut node = TestNode::with(&SETTINGS).await;
+    node.schedule_job(Job::LdapSync);
     node.add_account(ROOT).await;
     node.done(&["user", "admin", ROOT]).await;
     let mut admin = node.person_again(ROOT).await;

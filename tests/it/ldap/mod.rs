@@ -15,6 +15,7 @@ use reqwest::StatusCode;
 use serde_json::Value;
 use sojourn_control::protocol::LdapReport;
 use sojourn_control::{ControlResponse, LdapRequest};
+use sojourn_store::jobs::Job;
 
 use crate::harness::{TestBrowser, TestNode, eventually};
 use server::{BASE, READER, READER_PASSWORD, TestDirectory, password_of};
@@ -33,14 +34,11 @@ fn table(urls: &[&str]) -> String {
     )
 }
 
-/// Applies settings with a directory on the leader, and waits for the sync that it begins by itself.
+/// Applies settings with a directory on the leader, and runs its sync.
 async fn connect(node: &TestNode, toml: &str) {
     let file = node.write_file("directory.toml", toml);
     node.done(&["settings", "apply", &file]).await;
-    eventually("the leader syncs", async || !events(node).await.is_empty()).await;
-    // waits for its turn
-    let preview = node.ask(LdapRequest::Preview { file: None }).await;
-    preview.expect("read the directory");
+    node.run_job(Job::LdapSync).await;
 }
 
 /// A node that has synced a directory with these people.

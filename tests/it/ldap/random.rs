@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sojourn_control::UserRequest;
 use sojourn_control::protocol::AccountView;
+use sojourn_store::jobs::Job;
 
 use super::server::{Data, Fault, group_dn};
 use super::*;
@@ -105,15 +106,9 @@ fn check_accounts(data: &Data, accounts: &[AccountView], owners: &mut BTreeMap<S
     }
 }
 
-/// Repeats what an election, or the new leader's own sync, has interrupted.
-async fn sync_completely(node: &TestNode) -> LdapReport {
-    let mut report = None;
-    eventually("a sync is complete", async || {
-        report = try_sync(node, true).await.ok();
-        report.as_ref().is_some_and(|it| it.postponed == 0)
-    })
-    .await;
-    report.expect("keep the report")
+async fn sync_completely(node: &TestNode) {
+    let report = try_sync(node, true).await.expect("sync");
+    assert_eq!(report.postponed, 0);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -144,16 +139,14 @@ async fn accounts_converge_to_a_changing_directory() {
             let next = &cluster.nodes[(cluster.leader().await + 1) % 3];
             node.done(&["cluster", "transfer", &next.id().await.to_string()])
                 .await;
-            eventually("the new leader syncs", async || {
-                directory.data().binds.len() > count
-            })
-            .await;
+            cluster.run_job(Job::LdapSync).await;
+            assert!(directory.data().binds.len() > count);
             sync_completely(next).await;
         }
         sync_completely(node).await;
         let accounts = list_accounts(node).await;
         check_accounts(&directory.data(), &accounts, &mut owners);
-        assert_eq!(sync_completely(node).await.changes, []);
+        assert_eq!(sync(node).await.changes, []);
         for account in accounts
             .iter()
             .filter(|it| it.disabled && rng.below(2) == 0)

@@ -2,6 +2,7 @@
 
 use reqwest::Method;
 use serde_json::json;
+use sojourn_store::jobs::Job;
 
 use super::server::{Fault, dn_of, group_dn};
 use super::*;
@@ -101,8 +102,8 @@ async fn leaver_loses_sessions_keys_and_agents() {
         .await;
 
     let entry = directory.data().remove("ada");
-    node.pass(5 * 60 + 1);
-    eventually("the leader syncs again", async || !ada.is_signed_in().await).await;
+    node.run_job(Job::LdapSync).await;
+    assert!(!ada.is_signed_in().await);
     assert!(sync_changes(&node).await.is_empty());
     directory.data().entries.insert(dn_of("ada"), entry);
     assert_eq!(sync_changes(&node).await, ["enable ada@example.com"]);
@@ -118,6 +119,7 @@ async fn leaver_loses_sessions_keys_and_agents() {
 async fn starting_leader_syncs_at_once() {
     let (mut node, directory) = site(&["ada", "bob"]).await;
     node.stop().await;
+    node.schedule_job(Job::LdapSync);
     directory.data().remove("ada");
     node.restart().await;
     eventually("the account is disabled", async || {

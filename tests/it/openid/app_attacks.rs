@@ -9,6 +9,7 @@ use sojourn_control::protocol::OauthDetails;
 
 use super::client::{CALLBACK, CHALLENGE, TestApp, VERIFIER};
 use super::{ADA, PUBLIC_URL, node};
+use crate::clocks::compare_clocks;
 use crate::harness::{TestBrowser, TestCluster, TestNode, body, eventually};
 use crate::process::cluster::signed_up;
 use crate::program::NodeSetup;
@@ -494,6 +495,7 @@ async fn tokens_have_the_right_time_while_one_clock_is_wrong() {
     let wrong = &cluster.nodes[2];
     right.add_account(ADA).await;
     wrong.clock.jump_wall(HOUR_MS);
+    compare_clocks(&cluster.nodes).await;
     let app = TestApp::add(right, "wiki").await.at_url(&wrong.url);
     let tokens = app.sign_in(&mut wrong.visitor()).await;
     let (claims, _) = app.verify(&tokens["id_token"]).await;

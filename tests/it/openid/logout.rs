@@ -9,6 +9,7 @@ use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 use sojourn_control::SessionRequest;
 use sojourn_control::protocol::OauthDetails;
+use sojourn_store::jobs::Job;
 
 use super::client::{TestApp, follow, hidden_fields};
 use super::server::start_server;
@@ -75,13 +76,10 @@ impl LogoutEndpoint {
         .await
     }
 
-    /// Waits for a logout token, and checks that it ends the session for which the app got these
-    /// tokens.
-    async fn receive(&self, app: &TestApp, tokens: &Value) {
-        eventually("the app receives a logout token", async || {
-            !self.tokens.lock().is_empty()
-        })
-        .await;
+    /// Has the leader send a logout token, and checks that it ends the session
+    /// for which the app got these tokens.
+    async fn receive(&self, leader: &TestNode, app: &TestApp, tokens: &Value) {
+        leader.run_job(Job::Logouts).await;
         let token = self.tokens.lock().remove(0);
         let (claims, header) = app.verify(&token).await;
         let (expected, _) = app.verify(&tokens["id_token"]).await;
@@ -151,8 +149,9 @@ async fn apps_hear_of_every_ended_session() {
             }
         }
         assert_signed_out(&app, &tokens, why).await;
-        endpoint.receive(&app, &tokens).await;
+        endpoint.receive(&node, &app, &tokens).await;
     }
+    node.run_job(Job::Logouts).await;
     assert_eq!(
         endpoint.tokens.lock().len(),
         0,
@@ -172,20 +171,14 @@ async fn app_hears_of_logout_after_its_outage() {
     let others = other.sign_in(&mut ada).await;
     endpoint.is_down.store(true, Ordering::SeqCst);
     sign_out(&mut ada).await;
-    other_endpoint.receive(&other, &others).await;
-    let has_tried = async || {
-        // the pause between two attempts follows this clock
-        node.pass(1);
-        endpoint.refused.load(Ordering::SeqCst) >= 3
-    };
-    eventually("the node tries again", has_tried).await;
+    other_endpoint.receive(&node, &other, &others).await;
+    for (attempts, pause_secs) in [(1, 2), (2, 4), (3, 8)] {
+        node.run_job(Job::Logouts).await;
+        assert_eq!(endpoint.refused.load(Ordering::SeqCst), attempts);
+        node.pass(pause_secs);
+    }
     endpoint.is_down.store(false, Ordering::SeqCst);
-    let has_received = async || {
-        node.pass(1);
-        !endpoint.tokens.lock().is_empty()
-    };
-    eventually("the app receives the token", has_received).await;
-    endpoint.receive(&app, &tokens).await;
+    endpoint.receive(&node, &app, &tokens).await;
 }
 
 #[tokio::test]
@@ -200,19 +193,12 @@ async fn new_leader_sends_waiting_logout_tokens() {
     let mut ada = follower.visitor();
     let tokens = app.sign_in(&mut ada).await;
     sign_out(&mut ada).await;
-    eventually("the leader tries", async || {
-        endpoint.refused.load(Ordering::SeqCst) > 0
-    })
-    .await;
+    cluster.run_job(Job::Logouts).await;
+    assert_eq!(endpoint.refused.load(Ordering::SeqCst), 1);
     cluster.nodes[leader].stop().await;
     endpoint.is_down.store(false, Ordering::SeqCst);
-    // the new leader may have tried while the app was down, and then waits for its clock
-    eventually("the new leader reaches the app", async || {
-        cluster.pass(20);
-        !endpoint.tokens.lock().is_empty()
-    })
-    .await;
-    endpoint.receive(&app, &tokens).await;
+    let next = &cluster.nodes[cluster.leader().await];
+    endpoint.receive(next, &app, &tokens).await;
 }
 
 #[tokio::test]
@@ -234,7 +220,7 @@ async fn app_signs_its_user_out() {
     assert_eq!(follow(&mut ada, response).await.answer["state"], "a state");
     assert!(!ada.is_signed_in().await);
     assert_signed_out(&other, &others, "signed out by another app").await;
-    endpoint.receive(&app, &tokens).await;
+    endpoint.receive(&node, &app, &tokens).await;
 }
 
 #[tokio::test]
@@ -276,13 +262,14 @@ async fn second_sign_in_keeps_the_apps() {
     // the first session would have ended by now, and with it the entry of the grant
     node.pass(3 * 86_400);
     assert_eq!(app.refresh(&tokens).await.status(), StatusCode::OK);
+    node.run_job(Job::Logouts).await;
     assert_eq!(endpoint.tokens.lock().len(), 0);
 
     node.add_account("bob@example.com").await;
     let form = [("email", "bob@example.com"), ("password", PASSWORD)];
     ada.form("/login", &form).await;
     assert_signed_out(&app, &tokens, "another person signed in").await;
-    endpoint.receive(&app, &tokens).await;
+    endpoint.receive(&node, &app, &tokens).await;
 }
 
 #[tokio::test]
@@ -299,7 +286,7 @@ async fn user_disconnects_one_app() {
         StatusCode::SEE_OTHER
     );
     assert_signed_out(&app, &tokens, "disconnected").await;
-    endpoint.receive(&app, &tokens).await;
+    endpoint.receive(&node, &app, &tokens).await;
     assert!(ada.is_signed_in().await);
     assert_eq!(other.userinfo(&others).await.status(), StatusCode::OK);
 }
@@ -397,6 +384,7 @@ async fn apps_stay_signed_in_when_session_id_changes() {
         page.contains("wiki") && page.contains("This session"),
         "{page}"
     );
+    node.run_job(Job::Logouts).await;
     assert_eq!(
         endpoint.tokens.lock().len(),
         0,
@@ -404,7 +392,7 @@ async fn apps_stay_signed_in_when_session_id_changes() {
     );
     // the app knows only the first session
     sign_out(&mut ada).await;
-    endpoint.receive(&app, &tokens).await;
+    endpoint.receive(&node, &app, &tokens).await;
     assert_signed_out(&app, &tokens, "signed out").await;
 }
 

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 use sojourn_base::clock::format_rfc3339;
+use sojourn_store::jobs::Job;
 
 use super::{ADA, BOB, admin, can_sign_in, node, node_with};
 use crate::harness::{PASSWORD, TestMailbox, TestNode, body};
@@ -177,7 +178,6 @@ async fn import_sets_future_dates_except_for_admins() {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
 async fn leader_disables_accounts_and_mails_admins() {
     let mailbox = TestMailbox::start().await;
     let node = node_with(&[
@@ -191,16 +191,10 @@ async fn leader_disables_accounts_and_mails_admins() {
     let soon = format_rfc3339(node.wall_ms() + 60_000);
     node.done(&["user", "set", ADA, "--until", &soon]).await;
     node.pass(61);
-    // the duties follow the real clock
-    let started = Instant::now();
-    while ada.is_signed_in().await {
-        assert!(
-            started.elapsed() < Duration::from_secs(150),
-            "the account is still enabled"
-        );
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
+    node.run_job(Job::AccountExpiry).await;
+    assert!(!ada.is_signed_in().await);
     assert!(!can_sign_in(&node, ADA, PASSWORD).await);
+    node.run_job(Job::ApprovalReminders).await;
     let mail = mailbox.receive(ROOT, "People are waiting").await;
     assert!(
         mail.text.contains("http://localhost:3000/admin/approve"),

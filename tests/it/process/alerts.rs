@@ -13,6 +13,7 @@ use futures_util::future::join_all;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 use sojourn_control::{ControlResponse, NodeRequest, UserRequest};
+use sojourn_store::jobs::Job;
 use tempfile::TempDir;
 
 use super::cluster::{free_address, leads, place, signed_up, together, until};
@@ -24,7 +25,8 @@ use crate::mail_failures::{fail_to_mail, node_with_mail};
 use crate::program::{NodeProcess, NodeSetup, PATIENCE};
 
 /// The metrics that the alerts read, beside `up`.
-const READ_BY_ALERTS: [&str; 5] = [
+const READ_BY_ALERTS: [&str; 6] = [
+    "sojourn_job_healthy{",
     "sojourn_problem{",
     "sojourn_mail_server_failing ",
     "sojourn_http_errors_total ",
@@ -301,6 +303,7 @@ async fn late_and_failed_backups_alert() {
     // a file is no folder
     fs::write(&folder, "").expect("write the file");
     let path = folder.to_str().expect("get the path as UTF-8");
+    cluster.schedule_job(Job::Backups);
     cluster.nodes[2].set("backup.folder", path);
     cluster.nodes[2].restart().await;
     wait_for_alerts(&["BackupFailed"], async || {
@@ -378,6 +381,17 @@ async fn failed_and_held_syncs_alert() {
         node.refused(&["ldap", "sync"]).await;
         wait_for_alerts(&[alert], async || metrics_with_problem(&node, kind).await).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Prometheus (tests/all)"]
+async fn panicking_job_alerts() {
+    let node = TestNode::start().await;
+    let _bug = crate::jobs::Bug::plant(&node, Job::Counts);
+    wait_for_alerts(&["JobFails"], async || {
+        metrics_with_problem(&node, "job_failing").await
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -878,3 +878,15 @@ fn failed_mail_is_reported_as_it_is() {
         node.stop();
     }
 }
+
+/// This binary is built with the helpers for tests, which can hash at a lower cost.
+#[test]
+fn program_stores_passwords_at_full_cost() {
+    let setup = NodeSetup::new();
+    let node = setup.start();
+    let add = ["user", "add", "ada@example.com", "--password-stdin"];
+    assert_eq!(setup.run_with(&add, PASSWORD.as_bytes()).status, 0);
+    node.stop();
+    let log = fs::read(setup.data().join("log.redb")).expect("read the log");
+    assert!(memchr::memmem::find(&log, b"$argon2id$v=19$m=19456,t=2,p=1$").is_some());
+}

@@ -183,20 +183,13 @@ async fn large_replies_do_not_block_other_clients() {
     );
     // a pipeline larger than a log entry is written as several
     let lines: Vec<String> = (0..60).map(|n| format!("SETRANGE k{n} 999999 x")).collect();
-    let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
-    let replies = large.pipeline(&lines).await;
-    assert_eq!(replies.len(), lines.len());
-    for (line, mut reply) in lines.into_iter().zip(replies) {
-        // on a slow machine, the leader pauses the app and defers some writes
-        eventually("the write is done", async || {
-            if reply.starts_with("-TRYAGAIN") {
-                reply = large.run_line(line).await;
-            }
-            !reply.starts_with("-TRYAGAIN")
-        })
+    let replies = large
+        .pipeline(&lines.iter().map(String::as_str).collect::<Vec<_>>())
         .await;
-        assert_eq!(reply, ":1000000", "{line}");
-    }
+    assert!(
+        replies.iter().all(|reply| reply == ":1000000"),
+        "{replies:?}"
+    );
 }
 
 #[tokio::test]

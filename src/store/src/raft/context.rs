@@ -15,6 +15,7 @@ use super::secret::cluster_secret::ClusterSecret;
 use super::store::LogStore;
 use super::transport::format_headers::FormatHeaders;
 use super::transport::pool::ConnectionPool;
+use super::tuning::LogTuning;
 use super::types::{Member, NodeId};
 use crate::decide::redis::ReceiverCounter;
 use crate::replicated_log::QuestionHandler;
@@ -36,6 +37,7 @@ pub struct RaftContext {
     pub state: Arc<State>,
     pub cluster_secret: Arc<ClusterSecret>,
     pub store: LogStore,
+    pub tuning: LogTuning,
     /// Answers the questions of other nodes; empty while this node starts.
     pub question_handler: OnceLock<Arc<dyn QuestionHandler>>,
     /// Counts subscribers for the scripts that this node decides; empty while it starts.

@@ -68,6 +68,7 @@ mod start;
 mod state_machine;
 mod store;
 mod transport;
+mod tuning;
 pub mod types;
 mod upgrade;
 
@@ -107,6 +108,7 @@ use store::LogStore;
 pub use store::{DAMAGE_HINT, WriteCounters};
 pub use transport::expected_node::find_expecting_member;
 pub use transport::join_token::JoinToken;
+pub use tuning::{LogTuning, RaftTimers};
 pub use upgrade::{UpgradeBlock, UpgradeStatus, check_format};
 
 /// The handle on this node's log.
@@ -233,6 +235,16 @@ impl RaftLog {
                 std::future::pending::<()>().await;
             }
         }
+    }
+
+    /// Stands for election, unless a quorum still follows a leader. Does not wait for the result.
+    ///
+    /// # Errors
+    /// `Internal` if the log has stopped.
+    pub async fn start_election(&self) -> Result<()> {
+        let with_pre_vote = true;
+        let started = self.context.raft.trigger().elect(with_pre_vote).await;
+        started.map_err(|e| Error::internal("cannot start an election", e))
     }
 
     /// Hands leadership over ahead of [`shutdown`](Self::shutdown), if this node leads and another

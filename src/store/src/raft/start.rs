@@ -42,6 +42,7 @@ use super::transport::join_token::JoinToken;
 use super::transport::keys::{Ed25519PublicKey, PrivateKey};
 use super::transport::pool::ConnectionPool;
 use super::transport::tls;
+use super::tuning::{LogTuning, RaftTimers};
 use super::types::{Member, StoredMembership};
 use super::upgrade::FormatUpgrader;
 use super::{Raft, RaftLog, recovery, run_blocking, stamp, upgrade};
@@ -77,6 +78,7 @@ pub struct RaftSettings {
     /// The newest format that this node reads: [`NEWEST`]. Tests set others to act as older and
     /// newer programs.
     pub newest_format: u32,
+    pub tuning: LogTuning,
 }
 
 impl RaftSettings {
@@ -94,6 +96,7 @@ impl RaftSettings {
             join_token: None,
             is_permanent_learner: false,
             newest_format: NEWEST,
+            tuning: LogTuning::PRODUCTION,
         }
     }
 
@@ -163,6 +166,7 @@ impl RaftLog {
             clock.clone(),
             cluster_secret,
             formats,
+            settings.tuning,
         )
         .await?;
 
@@ -206,7 +210,7 @@ impl RaftLog {
             context: context.clone(),
             op_queues: op_queues.clone(),
         };
-        let jobs = new_jobs(&context, &op_queues, Vec::new());
+        let jobs = new_jobs(&context, &op_queues);
         let log = Arc::new(Self {
             context,
             store,
@@ -246,6 +250,7 @@ async fn start_raft(
     clock: Arc<dyn Clock>,
     cluster_secret: Arc<ClusterSecret>,
     formats: Arc<FormatHeaders>,
+    tuning: LogTuning,
 ) -> Result<Arc<RaftContext>> {
     let identity = store.identity();
     let state = state_machine.state();
@@ -265,7 +270,7 @@ async fn start_raft(
     );
     let raft = Raft::build(
         identity.node,
-        Arc::new(raft_config()?),
+        Arc::new(raft_config(tuning.timers)?),
         network,
         store.clone(),
         state_machine,
@@ -284,12 +289,13 @@ async fn start_raft(
         state,
         cluster_secret,
         store: store.clone(),
+        tuning,
         question_handler: std::sync::OnceLock::new(),
         receiver_counter: std::sync::OnceLock::new(),
     }))
 }
 
-fn new_jobs(context: &RaftContext, op_queues: &OpQueues, unscheduled: Vec<Job>) -> Jobs {
+fn new_jobs(context: &RaftContext, op_queues: &OpQueues) -> Jobs {
     let state = context.state.clone();
     let leading_term = op_queues.leading_term.clone();
     let read_role = move || {
@@ -299,7 +305,7 @@ fn new_jobs(context: &RaftContext, op_queues: &OpQueues, unscheduled: Vec<Job>) 
             format: state.format().number,
         }
     };
-    Jobs::new(read_role, unscheduled)
+    Jobs::new(read_role, context.tuning.unscheduled_jobs.clone())
 }
 
 /// Starts the jobs and tasks that run until the log shuts down.
@@ -335,23 +341,20 @@ async fn expire_reads_when_removed(removal_notice: Arc<RemovalNotice>, freshness
     freshness.expire();
 }
 
-/// The timers of elections and replication.
-///
-/// A voter stands for election after the longest election timeout plus its own without a heartbeat,
-/// so a killed leader is replaced after 0.4 to 0.5 s. Pre-votes keep a node that was merely slow
-/// from unseating the leader.
-fn raft_config() -> Result<Config> {
+fn raft_config(timers: RaftTimers) -> Result<Config> {
     let config = Config {
         cluster_name: "sojourn".into(),
-        heartbeat_interval: 50,
-        election_timeout_min: 150,
-        election_timeout_max: 240,
+        heartbeat_interval: timers.heartbeat_ms,
+        election_timeout_min: timers.election_min_ms,
+        election_timeout_max: timers.election_max_ms,
+        enable_elect: timers.elects_by_timeout,
         install_snapshot_timeout: 60_000,
         snapshot_policy: SnapshotPolicy::Never,
         // openraft counts entries only; `snapshot::backup` purges the log by entries and bytes
         max_in_snapshot_log_to_keep: u64::MAX,
         replication_lag_threshold: 20_000,
         enable_leader_restore: Some(fault_injection::is_injected(Fault::LeaderRestore)),
+        // keeps a node that was merely slow from unseating the leader
         enable_pre_vote: Some(true),
         ..Config::default()
     };

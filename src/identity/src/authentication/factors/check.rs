@@ -166,9 +166,11 @@ impl Factors {
                     self.check_totp(&factor.id, sealed_seed, code).await?
                 }
                 FactorKind::RecoveryCodes { digests } if recovery_codes::is_well_formed(code) => {
-                    let digest = recovery_codes::hash(&factor.id, vec![code.to_owned()])
-                        .await?
-                        .pop();
+                    let iterations = self.recovery_code_iterations;
+                    let digest =
+                        recovery_codes::hash(&factor.id, vec![code.to_owned()], iterations)
+                            .await?
+                            .pop();
                     digest
                         .filter(|digest| digests.contains(digest))
                         .map(|digest| FactorUse {

@@ -26,7 +26,7 @@ mod check;
 mod confirmation;
 pub(crate) mod factor_type;
 pub(crate) mod passkey;
-mod recovery_codes;
+pub(crate) mod recovery_codes;
 mod registration;
 mod second_step;
 #[cfg(any(test, feature = "test-helpers"))]
@@ -35,6 +35,7 @@ pub mod test_device;
 mod tests;
 mod totp;
 
+use std::num::NonZeroU32;
 use std::sync::Arc;
 
 pub use check::FactorProof;
@@ -138,6 +139,7 @@ pub struct Factors {
     pub(crate) rate_limits: Arc<RateLimits>,
     pub(crate) outbox: Arc<Outbox>,
     pub(crate) renewal: Arc<SessionRenewal>,
+    pub(crate) recovery_code_iterations: NonZeroU32,
 }
 
 impl Factors {

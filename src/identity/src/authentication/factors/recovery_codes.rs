@@ -18,7 +18,7 @@ const CODE_CHARS: usize = 10;
 /// Lower-case letters and digits that cannot be mistaken for each other: without 0, 1, i, l and o.
 const ALPHABET: &[u8; 31] = b"23456789abcdefghjkmnpqrstuvwxyz";
 /// One code takes about 20 ms.
-const ITERATIONS: NonZeroU32 = NonZeroU32::new(100_000).expect("use a number above 0");
+pub const ITERATIONS: NonZeroU32 = NonZeroU32::new(100_000).expect("use a number above 0");
 
 /// Codes are hashed one after another, so that guesses occupy at most one core.
 static HASHING: Semaphore = Semaphore::const_new(1);
@@ -55,23 +55,28 @@ pub fn is_well_formed(code: &str) -> bool {
 ///
 /// # Errors
 /// `Internal` if the thread fails.
-pub async fn hash(set: &str, codes: Vec<String>) -> Result<Vec<[u8; 32]>> {
+pub async fn hash(set: &str, codes: Vec<String>, iterations: NonZeroU32) -> Result<Vec<[u8; 32]>> {
     let _permit = HASHING
         .acquire()
         .await
         .map_err(|e| Error::internal("waiting to hash recovery codes", e))?;
     let set = set.to_owned();
-    let hash_all = move || codes.iter().map(|code| hash_code(&set, code)).collect();
+    let hash_all = move || {
+        codes
+            .iter()
+            .map(|code| hash_code(&set, code, iterations))
+            .collect()
+    };
     tokio::task::spawn_blocking(hash_all)
         .await
         .map_err(|e| Error::internal("hashing recovery codes", e))
 }
 
-fn hash_code(set: &str, code: &str) -> [u8; 32] {
+fn hash_code(set: &str, code: &str, iterations: NonZeroU32) -> [u8; 32] {
     let mut hash = [0; 32];
     pbkdf2::derive(
         pbkdf2::PBKDF2_HMAC_SHA256,
-        ITERATIONS,
+        iterations,
         set.as_bytes(),
         code.as_bytes(),
         &mut hash,
@@ -110,16 +115,18 @@ mod tests {
     #[tokio::test]
     async fn hash_depends_on_the_set() {
         let codes = vec!["abcde23456".to_owned(), "abcde23457".to_owned()];
-        let hashes = hash("set 1", codes.clone()).await.expect("hash the codes");
+        let hashes = hash("set 1", codes.clone(), ITERATIONS)
+            .await
+            .expect("hash the codes");
         assert_ne!(hashes[0], hashes[1]);
         assert_eq!(
-            hash("set 1", codes.clone())
+            hash("set 1", codes.clone(), ITERATIONS)
                 .await
                 .expect("hash the codes again"),
             hashes
         );
         assert_ne!(
-            hash("set 2", codes)
+            hash("set 2", codes, ITERATIONS)
                 .await
                 .expect("hash the codes for another set")[0],
             hashes[0]

@@ -526,7 +526,7 @@ impl Factors {
             .iter()
             .map(|code| recovery_codes::format_code(code))
             .collect();
-        let digests = recovery_codes::hash(&id, codes).await?;
+        let digests = recovery_codes::hash(&id, codes, self.recovery_code_iterations).await?;
         let factor = self.new_factor(
             owner,
             id,

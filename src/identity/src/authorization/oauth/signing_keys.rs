@@ -180,11 +180,15 @@ impl SigningKeys {
     }
 }
 
+/// Returns a new private key (PKCS #1). May block.
+pub(crate) type KeyGenerator = Arc<dyn Fn() -> Result<Vec<u8>> + Send + Sync>;
+
 /// Creates, rotates and loads the keys that sign ID tokens.
 pub struct SigningKeyStore {
     pub(crate) state: Arc<State>,
     pub(crate) log: Arc<dyn ReplicatedLog>,
     pub(crate) signing_key_cache: SigningKeyCache,
+    pub(crate) key_generator: KeyGenerator,
 }
 
 impl SigningKeyStore {
@@ -251,7 +255,8 @@ impl SigningKeyStore {
 
     async fn add_signing_key(&self, signs_from: Millis) -> Result<()> {
         let data_key = self.log.data_key().await?;
-        let generated = tokio::task::spawn_blocking(generate_key).await;
+        let generate = self.key_generator.clone();
+        let generated = tokio::task::spawn_blocking(move || generate()).await;
         let private_key = generated.map_err(|e| Error::internal("creating a signing key", e))??;
         let id = random::token::<9>();
         let sealed = encrypt(&data_key, encryption_context(&id).as_bytes(), &private_key);
@@ -296,7 +301,7 @@ fn encryption_context(id: &str) -> String {
     format!("signing key {id}")
 }
 
-fn generate_key() -> Result<Vec<u8>> {
+pub(crate) fn generate_key() -> Result<Vec<u8>> {
     let key = RsaPrivateKey::new(&mut OsRng, KEY_BITS)
         .map_err(|e| Error::internal("creating a signing key", e))?;
     let encoded = key

@@ -384,6 +384,7 @@ impl World {
         let settings = IdentitySettings {
             config: self.load(toml)?,
             hash_threads: 1,
+            costs: crate::CryptoCosts::insecure_for_tests(),
             events: Arc::default(),
         };
         let node = Identity::open(

@@ -11,13 +11,13 @@ use parking_lot::Mutex;
 use sojourn_base::error::{Error, Result};
 use subtle::{Choice, ConstantTimeEq as _};
 
+use super::cost::{Argon2Cost, LANES};
 use super::digest::DigestKind;
 use super::encoding::{BCRYPT64, encode_hex};
-use super::hash::{
-    Argon2Hash, Argon2Kind, BcryptInput, HASH_BYTES, LANES, MEMORY_KIB, PasswordHash, ScryptHash,
-    TIME_COST,
-};
+use super::hash::{Argon2Hash, Argon2Kind, BcryptInput, HASH_BYTES, PasswordHash, ScryptHash};
 
+/// Most memory that a thread keeps.
+const MEMORY_KIB: u32 = Argon2Cost::PRODUCTION.memory_kib;
 /// bcrypt ignores what follows.
 const BCRYPT_KEY_BYTES: usize = 72;
 
@@ -37,11 +37,12 @@ const RESERVED_KIB: usize = 33 * 1_024;
 static LARGE_HASH_LOCK: Mutex<()> = Mutex::new(());
 
 impl Argon2Memory {
-    /// Hashes `password` with the current parameters, as a PHC string.
-    pub fn hash(&mut self, password: &[u8], salt: &[u8]) -> Result<String> {
+    /// Hashes `password`, as a PHC string.
+    pub fn hash(&mut self, password: &[u8], salt: &[u8], cost: Argon2Cost) -> Result<String> {
+        let Argon2Cost { memory_kib, passes } = cost;
         let mut out = [0; HASH_BYTES];
         let params =
-            Params::new(MEMORY_KIB, TIME_COST, LANES, Some(HASH_BYTES)).map_err(argon2_error)?;
+            Params::new(memory_kib, passes, LANES, Some(HASH_BYTES)).map_err(argon2_error)?;
         self.argon2(
             Argon2::new(Algorithm::Argon2id, Version::V0x13, params),
             password,
@@ -51,7 +52,7 @@ impl Argon2Memory {
         let salt = STANDARD_NO_PAD.encode(salt);
         let hash = STANDARD_NO_PAD.encode(out);
         Ok(format!(
-            "$argon2id$v=19$m={MEMORY_KIB},t={TIME_COST},p={LANES}${salt}${hash}"
+            "$argon2id$v=19$m={memory_kib},t={passes},p={LANES}${salt}${hash}"
         ))
     }
 
@@ -123,9 +124,9 @@ impl Argon2Memory {
                 .hash_password_into(password, salt, out)
                 .map_err(argon2_error);
         }
-        if self.blocks.is_empty() {
-            self.blocks.reserve_exact(RESERVED_KIB);
-            self.blocks.resize(MEMORY_KIB as usize, Block::new());
+        if self.blocks.len() < count {
+            self.blocks.reserve_exact(RESERVED_KIB - self.blocks.len());
+            self.blocks.resize(count, Block::new());
         }
         context
             .hash_password_into_with_memory(password, salt, out, &mut self.blocks[..count])

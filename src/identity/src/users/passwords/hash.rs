@@ -16,13 +16,6 @@ use super::digest::DigestKind;
 use super::encoding::{BASE64, BCRYPT64, parse_decimal};
 use super::recipe::Recipe;
 
-/// Memory per hash in KiB. With `TIME_COST` and `LANES`, the minimum of OWASP's Password Storage
-/// Cheat Sheet.
-pub const MEMORY_KIB: u32 = 19_456;
-/// Passes over the memory.
-pub const TIME_COST: u32 = 2;
-/// Parallel lanes.
-pub const LANES: u32 = 1;
 /// Bytes of salt (NIST SP 800-63B-4 asks for 4 or more, RFC 9106 recommends 16).
 pub const SALT_BYTES: usize = 16;
 /// Bytes of hash.
@@ -233,42 +226,6 @@ impl PasswordHash {
             Self::Bcrypt { .. } | Self::Pbkdf2 { .. } | Self::Imported { .. } => 0,
         }
     }
-}
-
-/// Replaces the missing hash of an unknown account. Its result is ignored.
-pub fn dummy_hash() -> PasswordHash {
-    PasswordHash::Argon2(Argon2Hash {
-        kind: Argon2Kind::Id,
-        version: 0x13,
-        memory_kib: MEMORY_KIB,
-        passes: TIME_COST,
-        lanes: LANES,
-        salt: vec![0; SALT_BYTES],
-        hash: vec![0; HASH_BYTES],
-    })
-}
-
-/// Whether verifying this hash costs as much as a current one.
-pub fn has_current_cost(hash: &PasswordHash) -> bool {
-    let PasswordHash::Argon2(argon2) = hash else {
-        return false;
-    };
-    (argon2.kind, argon2.version) == (Argon2Kind::Id, 0x13)
-        && (argon2.memory_kib, argon2.passes, argon2.lanes) == (MEMORY_KIB, TIME_COST, LANES)
-}
-
-/// Whether this hash is at least as strong as a current one.
-pub fn is_strong_enough(hash: &PasswordHash) -> bool {
-    let PasswordHash::Argon2(argon2) = hash else {
-        return false;
-    };
-    argon2.kind == Argon2Kind::Id
-        && argon2.version == 0x13
-        && argon2.memory_kib >= MEMORY_KIB
-        && argon2.passes >= TIME_COST
-        && argon2.lanes >= LANES
-        && argon2.salt.len() >= SALT_BYTES
-        && argon2.hash.len() >= HASH_BYTES
 }
 
 fn parse_argon2(kind: Argon2Kind, rest: &[&str]) -> Result<Argon2Hash, String> {

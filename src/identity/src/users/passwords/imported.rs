@@ -218,10 +218,11 @@ impl HashPool {
             Form::Plain(password) => self.hash(&password, requester).await,
             Form::Fast { recipes, hash } => {
                 let salt = random::bytes::<SALT_BYTES>();
+                let cost = self.cost;
                 let wrapper = self
                     .pool
                     .run(self.fairness_keys(requester), move |memory| {
-                        memory.hash(&hash, &salt)
+                        memory.hash(&hash, &salt, cost)
                     })
                     .await??;
                 let recipes: Vec<String> = recipes.iter().map(Recipe::to_text).collect();

@@ -12,6 +12,7 @@
 //! programs, and `imported` turns them into stored ones. `rules` says which passwords may be chosen.
 
 mod bounds;
+mod cost;
 mod derive;
 mod digest;
 mod encoding;
@@ -29,10 +30,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
+pub use cost::Argon2Cost;
 use derive::Argon2Memory;
 pub use exported::{ExportedHash, HASH_SCHEMES};
+use hash::SALT_BYTES;
 pub use hash::{PasswordHash, parse_hash, scheme_name};
-use hash::{SALT_BYTES, dummy_hash, has_current_cost, is_strong_enough};
 pub use imported::ImportedHash;
 use parking_lot::{Condvar, Mutex};
 use sojourn_base::error::{Error, Result};
@@ -77,6 +79,8 @@ pub struct Requester<'a> {
 /// The threads that hash passwords. They use at most 19 MiB each, and nothing after some idle time.
 pub struct HashPool {
     pool: WorkerPool<Argon2Memory>,
+    /// Of new hashes.
+    cost: Argon2Cost,
     /// The longest time that a hash of another program took to verify since the start, in
     /// nanoseconds.
     slowest_nanos: AtomicU64,
@@ -91,14 +95,15 @@ impl HashPool {
     ///
     /// # Errors
     /// `Internal` if a thread cannot be started.
-    pub fn new(threads: usize) -> Result<Self> {
-        Self::with_queue(threads, limits::HASH_QUEUE_MAX)
+    pub fn new(threads: usize, cost: Argon2Cost) -> Result<Self> {
+        Self::with_queue(threads, limits::HASH_QUEUE_MAX, cost)
     }
 
-    fn with_queue(threads: usize, queue_max: usize) -> Result<Self> {
+    fn with_queue(threads: usize, queue_max: usize, cost: Argon2Cost) -> Result<Self> {
         let pool = WorkerPool::new(threads.max(1), queue_max, MEMORY_IDLE_TIMEOUT)?;
         Ok(Self {
             pool,
+            cost,
             slowest_nanos: AtomicU64::new(0),
             hasher: RandomState::new(),
         })
@@ -107,7 +112,7 @@ impl HashPool {
     /// One thread with a queue for `queue_max` passwords.
     #[cfg(test)]
     pub(crate) fn single_threaded(queue_max: usize) -> Self {
-        Self::with_queue(1, queue_max).expect("a thread")
+        Self::with_queue(1, queue_max, Argon2Cost::PRODUCTION).expect("a thread")
     }
 
     /// Whether a password could be hashed now. Checked before an attempt is counted, so that a
@@ -147,9 +152,10 @@ impl HashPool {
         }
         let password = to_nfc(password);
         let salt = random::bytes::<SALT_BYTES>();
+        let cost = self.cost;
         self.pool
             .run(self.fairness_keys(requester), move |memory| {
-                memory.hash(password.as_bytes(), &salt)
+                memory.hash(password.as_bytes(), &salt, cost)
             })
             .await?
     }
@@ -184,10 +190,11 @@ impl HashPool {
             }
         };
         let candidates = candidate_forms(password);
-        let has_other_cost = hash.as_ref().is_some_and(|hash| !has_current_cost(hash));
+        let cost = self.cost;
+        let has_other_cost = hash.as_ref().is_some_and(|hash| !cost.is_cost_of(hash));
         let work = move |memory: &mut Argon2Memory| {
             let started = Instant::now();
-            check_candidates(&candidates, hash.as_ref(), memory)
+            check_candidates(&candidates, hash.as_ref(), cost, memory)
                 .map(|check| (check, started.elapsed()))
         };
         let (check, took) = self.pool.run(self.fairness_keys(requester), work).await??;
@@ -230,24 +237,25 @@ fn too_long_error() -> Error {
 fn check_candidates(
     candidates: &[String],
     hash: Option<&PasswordHash>,
+    cost: Argon2Cost,
     memory: &mut Argon2Memory,
 ) -> Result<PasswordCheck> {
     for (at, candidate) in candidates.iter().enumerate() {
         let Some(hash) = hash else {
-            black_box(memory.matches(candidate.as_bytes(), &dummy_hash())?);
+            black_box(memory.matches(candidate.as_bytes(), &cost.dummy_hash())?);
             continue;
         };
         if memory.matches(candidate.as_bytes(), hash)? {
-            let needs_rehash = !is_strong_enough(hash) || at + 1 < candidates.len();
+            let needs_rehash = !cost.is_met_by(hash) || at + 1 < candidates.len();
             return Ok(PasswordCheck {
                 is_match: true,
                 needs_rehash,
             });
         }
     }
-    if hash.is_some_and(|hash| !has_current_cost(hash)) {
+    if hash.is_some_and(|hash| !cost.is_cost_of(hash)) {
         // a cheap hash would otherwise reveal that the account exists
-        black_box(memory.matches(b"", &dummy_hash())?);
+        black_box(memory.matches(b"", &cost.dummy_hash())?);
     }
     Ok(PasswordCheck::MISMATCH)
 }

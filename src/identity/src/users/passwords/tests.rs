@@ -3,12 +3,12 @@
 
 use proptest::prelude::*;
 
-use super::hash::MEMORY_KIB;
 use super::*;
 
 mod exported;
 mod worker_pool;
 
+const COST: Argon2Cost = Argon2Cost::PRODUCTION;
 /// In form C. The hashes below are based on its UTF-8.
 const PASSWORD: &str = "correct horse battery st\u{e5}ple";
 
@@ -51,7 +51,7 @@ const REQUESTER: Requester<'_> = Requester {
 };
 
 fn pool() -> HashPool {
-    HashPool::new(1).expect("start a thread")
+    HashPool::new(1, COST).expect("start a thread")
 }
 
 fn check(is_match: bool, needs_rehash: bool) -> PasswordCheck {
@@ -157,8 +157,8 @@ async fn refusals_take_as_long_as_the_slowest() {
 fn cheap_hash_costs_a_current_one_too() {
     let mut memory = Argon2Memory::default();
     let cheap = parse_hash(FOREIGN[13]).expect("parse PBKDF2");
-    let checked =
-        check_candidates(&candidate_forms("wrong"), Some(&cheap), &mut memory).expect("check");
+    let checked = check_candidates(&candidate_forms("wrong"), Some(&cheap), COST, &mut memory)
+        .expect("check");
     assert_eq!(checked, PasswordCheck::MISMATCH);
     assert!(!memory.blocks.is_empty(), "argon2 ran as well");
 }
@@ -169,24 +169,20 @@ async fn only_weaker_hashes_need_a_rehash() {
     let ours = pool.hash(PASSWORD, REQUESTER).await.expect("hash");
     let strong = parse_hash(&ours.replace("m=19456", "m=32768")).expect("parse");
     assert!(
-        is_strong_enough(&strong) && !has_current_cost(&strong),
+        COST.is_met_by(&strong) && !COST.is_cost_of(&strong),
         "strong enough, but costlier"
     );
     assert!(
-        has_current_cost(&dummy_hash()) && has_current_cost(&parse_hash(&ours).expect("parse"))
+        COST.is_cost_of(&COST.dummy_hash()) && COST.is_cost_of(&parse_hash(&ours).expect("parse"))
     );
     for weaker in ["m=9216,t=2", "m=19456,t=1"] {
         assert!(
-            !is_strong_enough(&parse_hash(&ours.replace("m=19456,t=2", weaker)).expect("parse")),
+            !COST.is_met_by(&parse_hash(&ours.replace("m=19456,t=2", weaker)).expect("parse")),
             "{weaker}"
         );
     }
-    assert!(!is_strong_enough(
-        &parse_hash(&ours.replace("argon2id", "argon2i")).expect("parse")
-    ));
-    assert!(!is_strong_enough(
-        &parse_hash(&ours.replace("v=19", "v=16")).expect("parse")
-    ));
+    assert!(!COST.is_met_by(&parse_hash(&ours.replace("argon2id", "argon2i")).expect("parse")));
+    assert!(!COST.is_met_by(&parse_hash(&ours.replace("v=19", "v=16")).expect("parse")));
 }
 
 #[tokio::test]
@@ -243,13 +239,13 @@ async fn missing_hash_costs_the_same_work() {
         );
     }
     let mut memory = Argon2Memory::default();
-    check_candidates(&candidate_forms(PASSWORD), None, &mut memory).expect("check");
+    check_candidates(&candidate_forms(PASSWORD), None, COST, &mut memory).expect("check");
     assert_eq!(
         memory.blocks.len(),
-        MEMORY_KIB as usize,
+        COST.memory_kib as usize,
         "a current hash was computed"
     );
-    assert!(is_strong_enough(&dummy_hash()));
+    assert!(COST.is_met_by(&COST.dummy_hash()));
 }
 
 #[tokio::test]

@@ -37,9 +37,6 @@ const JOIN_RETRY_TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 /// How long a handover of leadership may take. It contains several fsyncs.
 pub const HANDOVER_TIMEOUT: Duration = Duration::from_secs(10);
-/// Leadership is handed only to a voter that answered a heartbeat within this time, which is
-/// several heartbeats.
-const HEARTBEAT_AGE_MAX: Duration = Duration::from_millis(300);
 /// How many checks, a second apart, may find a change unfinished before the leader finishes it.
 const JOINT_CONFIG_CHECKS_MAX: u32 = 5;
 /// How long a removed node may take to answer the notice of its removal, and how often that is
@@ -388,9 +385,10 @@ impl MembershipController {
         let metrics = metrics.borrow_watched();
         let matched = metrics.replication.as_ref()?;
         let heartbeats = metrics.heartbeat.as_ref()?;
+        let age_max = self.context.tuning.timers.heartbeat_age_max();
         let is_reachable = |id: &NodeId| {
             let answered_at = heartbeats.get(id).and_then(Option::as_ref);
-            answered_at.is_some_and(|at| at.elapsed() < HEARTBEAT_AGE_MAX)
+            answered_at.is_some_and(|at| at.elapsed() < age_max)
         };
         let voters = self.context.members.voters();
         let others = voters

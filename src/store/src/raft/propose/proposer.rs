@@ -236,7 +236,8 @@ impl Proposer {
         let context = self.context.clone();
         self.long_steps.spawn_blocking(move || {
             let generation = context.state.generation();
-            let overlay = new_overlay(&context, &generation.entries, stamp, start_stopwatch());
+            let stopwatch = start_stopwatch(context.tuning.decision_time_factor);
+            let overlay = new_overlay(&context, &generation.entries, stamp, stopwatch);
             let step = catch_unwind(AssertUnwindSafe(|| LongStep::run(overlay, pending.op())));
             (pending, step.ok())
         });
@@ -282,7 +283,7 @@ impl Proposer {
         } else {
             (DECIDE_TIME_MAX, RECORD_BYTES_MAX)
         };
-        let stopwatch = start_stopwatch();
+        let stopwatch = start_stopwatch(self.context.tuning.decision_time_factor);
         let mut overlay = new_overlay(&self.context, &generation.entries, stamp, stopwatch.clone())
             .with_in_flight(self.in_flight_bytes as u64);
         let mut elapsed = Duration::ZERO;

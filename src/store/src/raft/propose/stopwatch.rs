@@ -15,8 +15,8 @@ use crate::decide::Stopwatch;
 /// By how much a reading can be too high.
 const PRECISION: Duration = Duration::from_millis(1);
 
-/// Starts a stopwatch, which only this thread may read.
-pub fn start_stopwatch() -> Stopwatch {
+/// Starts a stopwatch, which only this thread may read. It shows the time divided by `slowdown`.
+pub fn start_stopwatch(slowdown: u32) -> Stopwatch {
     let cpu_before = thread_cpu_time();
     let last_reading = Mutex::new((Instant::now(), Duration::ZERO));
     Arc::new(move || {
@@ -24,11 +24,11 @@ pub fn start_stopwatch() -> Stopwatch {
         let (read_at, used) = *last_reading;
         let since = read_at.elapsed();
         if since < PRECISION {
-            return used + since;
+            return (used + since) / slowdown;
         }
         let used = thread_cpu_time().saturating_sub(cpu_before);
         *last_reading = (Instant::now(), used);
-        used
+        used / slowdown
     })
 }
 
@@ -39,7 +39,7 @@ mod tests {
     #[test]
     fn stopwatch_measures_only_cpu_time() {
         let cpu_before = thread_cpu_time();
-        let stopwatch = start_stopwatch();
+        let stopwatch = start_stopwatch(1);
         std::thread::park_timeout(20 * PRECISION);
         let measured = stopwatch();
         assert!(measured <= thread_cpu_time() - cpu_before + PRECISION);

@@ -101,7 +101,7 @@ async fn fast_hashes_are_never_stored() {
             assert_eq!(scheme_name(&stored), "argon2id", "{}", row.source);
             continue;
         };
-        assert!(is_strong_enough(&PasswordHash::Argon2(wrapper)));
+        assert!(COST.is_met_by(&PasswordHash::Argon2(wrapper)));
         for recipe in recipes {
             let digest = recipe.derive(row.password.as_bytes()).expect("derive");
             for part in [BASE64.encode(&digest[..9]), encode_hex(&digest[..9])] {
@@ -118,7 +118,7 @@ async fn digest_is_no_password_for_wrapped_hash() {
     assert!(verify(&pool, "password", &stored).await.is_match);
     assert!(!verify(&pool, MD5, &stored).await.is_match);
     assert!(
-        !has_current_cost(&parse_hash(&stored).expect("parse")),
+        !COST.is_cost_of(&parse_hash(&stored).expect("parse")),
         "refusals wait for it"
     );
 }

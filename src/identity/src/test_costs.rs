@@ -1,0 +1,43 @@
+//! Cheap cryptography for tests that are not about its cost.
+
+use std::num::NonZeroU32;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use parking_lot::Mutex;
+use sojourn_base::error::Result;
+
+use crate::authorization::oauth::signing_keys::generate_key;
+use crate::crypto_costs::CryptoCosts;
+use crate::users::passwords::Argon2Cost;
+
+/// The signing keys that the tests of this process share.
+static KEY_POOL: Mutex<Vec<Vec<u8>>> = Mutex::new(Vec::new());
+
+thread_local! {
+    /// How many keys the test on this thread has taken. So its sites and rotations get different ones.
+    static KEYS_TAKEN: Arc<AtomicUsize> = Arc::default();
+}
+
+impl CryptoCosts {
+    /// The lowest costs that the algorithms allow, and signing keys that other tests use too.
+    pub fn insecure_for_tests() -> Self {
+        let taken = KEYS_TAKEN.with(Arc::clone);
+        Self {
+            passwords: Argon2Cost {
+                memory_kib: 8,
+                passes: 1,
+            },
+            recovery_code_iterations: NonZeroU32::MIN,
+            key_generator: Arc::new(move || pooled_key(taken.fetch_add(1, Ordering::Relaxed))),
+        }
+    }
+}
+
+fn pooled_key(index: usize) -> Result<Vec<u8>> {
+    let mut pool = KEY_POOL.lock();
+    while pool.len() <= index {
+        pool.push(generate_key()?);
+    }
+    Ok(pool[index].clone())
+}

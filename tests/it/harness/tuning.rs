@@ -1,0 +1,73 @@
+//! Tuning of test nodes: nothing that a test can see happens merely because real time has passed.
+//!
+//! A test runs the jobs that it needs with [`TestNode::run_job`], and gets an election from
+//! [`super::TestCluster::leader`]. A test of the timers or costs themselves passes other values to `tuned`.
+
+use sojourn_identity::CryptoCosts;
+use sojourn_node::Tuning;
+use sojourn_store::jobs::Job;
+use sojourn_store::raft::{LogTuning, RaftTimers};
+
+use super::TestNode;
+
+/// These change what tests look at. The others, such as email and audit writes, run by themselves.
+const UNSCHEDULED_JOBS: [Job; 10] = [
+    Job::AccountExpiry,
+    Job::ApprovalReminders,
+    Job::AuditTrim,
+    Job::Backups,
+    Job::Clocks,
+    Job::LdapSync,
+    Job::Logouts,
+    Job::ProviderGroups,
+    Job::ProviderTokens,
+    Job::SigningKeys,
+];
+
+/// What a test node has unless its test says otherwise.
+pub fn usual() -> Tuning {
+    Tuning {
+        log: LogTuning {
+            timers: RaftTimers {
+                heartbeat_ms: 500,
+                election_min_ms: 1_400,
+                election_max_ms: 1_500,
+                elects_by_timeout: false,
+            },
+            decision_time_factor: 20,
+            unscheduled_jobs: UNSCHEDULED_JOBS.to_vec(),
+        },
+        costs: CryptoCosts::insecure_for_tests(),
+    }
+}
+
+/// For tests of elections and failover.
+pub fn real_elections() -> Tuning {
+    let mut tuning = usual();
+    tuning.log.timers = RaftTimers::PRODUCTION;
+    tuning
+}
+
+/// For tests of overload and of races with a running hash, and for data that the real program reads or has written.
+pub fn real_costs() -> Tuning {
+    Tuning {
+        costs: CryptoCosts::production(),
+        ..usual()
+    }
+}
+
+impl TestNode {
+    /// Runs a background job once, and asserts that it succeeds.
+    pub async fn run_job(&self, job: Job) {
+        let result = self.running().log().jobs().run_now(job).await;
+        result.unwrap_or_else(|error| panic!("run the job {}: {error}", job.name()));
+    }
+
+    /// Lets a job run by itself as in production, also after a restart.
+    pub fn schedule_job(&mut self, job: Job) {
+        self.tuning.log.unscheduled_jobs.retain(|it| *it != job);
+        if let Some(running) = &self.running {
+            running.log().jobs().schedule(job);
+        }
+    }
+}
