@@ -136,19 +136,7 @@ pub struct Mailer {
 
 impl Worker for Mailer {
     fn run(&mut self) -> BoxFuture<'_, Result<()>> {
-        Box::pin(async {
-            let may_send = Instant::now() >= self.paused_until || self.is_urgent();
-            if may_send {
-                let is_server_usable = self.send_due_mails().await;
-                let pause = if is_server_usable {
-                    Duration::ZERO
-                } else {
-                    SERVER_PAUSE
-                };
-                self.paused_until = Instant::now() + pause;
-            }
-            Ok(())
-        })
+        Box::pin(self.send_due_mails())
     }
 
     /// Another server need not wait for the pause of this one.
@@ -168,15 +156,17 @@ impl Mailer {
         }
     }
 
-    /// Returns `false` if the mail server accepts no mails now. The other mails wait then.
-    async fn send_due_mails(&mut self) -> bool {
-        self.report_results().await;
+    /// A failure of the mail server is no error of the job, because the outbox records it.
+    async fn send_due_mails(&mut self) -> Result<()> {
+        if Instant::now() < self.paused_until && !self.is_urgent() {
+            return Ok(());
+        }
+        self.paused_until = Instant::now();
+        let mut reported = self.report_results().await;
         let Some(settings) = self.settings.borrow_and_update().clone() else {
-            // if this fails, the next poll repeats it
-            let _ = self.identity.outbox.end_mail_outage().await;
-            return true;
+            return reported.and(self.identity.outbox.end_mail_outage().await);
         };
-        let mails = self.identity.outbox.due_mails().await;
+        let (mails, prepared) = self.identity.outbox.prepare_due_mails().await;
         let prepared_at = Instant::now();
         for mail in mails {
             if prepared_at.elapsed() > BATCH_AGE_MAX {
@@ -190,12 +180,13 @@ impl Mailer {
                 .as_ref()
                 .is_err_and(|failure| failure.cause.concerns_all_mails());
             self.unreported.insert(mail.id, result);
-            self.report_results().await;
+            reported = self.report_results().await;
             if must_pause {
-                return false;
+                self.paused_until = Instant::now() + SERVER_PAUSE;
+                break;
             }
         }
-        true
+        prepared.and(reported)
     }
 
     async fn send(
@@ -232,13 +223,15 @@ impl Mailer {
     }
 
     /// Reports results to the log. Those that it does not accept now are reported again later.
-    async fn report_results(&mut self) {
+    async fn report_results(&mut self) -> Result<()> {
+        let mut reported = Ok(());
         for (id, result) in std::mem::take(&mut self.unreported) {
             if let Err(error) = self.identity.outbox.report_mail(&id, result.clone()).await {
-                tracing::debug!(id, %error, "could not record the result of a mail yet");
                 self.unreported.insert(id, result);
+                reported = Err(error);
             }
         }
+        reported
     }
 }
 
@@ -322,10 +315,10 @@ mod tests {
         let mut mailer = Mailer::new(identity, settings(&server));
         log.refuse_ops(|op| matches!(op, Op::UpdateMail { .. }));
         for _ in 0..3 {
-            assert!(mailer.send_due_mails().await);
+            assert!(mailer.run().await.is_err(), "the result is not recorded");
         }
         log.refuse_ops(|_| false);
-        mailer.report_results().await;
+        mailer.run().await.expect("record the result");
         assert!(
             mailer.unreported.is_empty() && mailer.identity.outbox.due_mails().await.is_empty()
         );

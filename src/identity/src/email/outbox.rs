@@ -627,7 +627,9 @@ impl Outbox {
     }
 
     /// The mails that this node must send now, with new links. Empty unless it leads the cluster.
-    pub async fn due_mails(&self) -> Vec<RenderableMail> {
+    ///
+    /// Also returns why a mail could not be prepared. That one stays queued, and delays no other.
+    pub async fn prepare_due_mails(&self) -> (Vec<RenderableMail>, Result<()>) {
         let find_due = || {
             let now = self.log.now();
             let mut mails = self.read_outbox();
@@ -635,12 +637,12 @@ impl Outbox {
             mails
         };
         if !self.is_enabled() || !self.log.is_leader() || find_due().is_empty() {
-            return Vec::new();
+            return (Vec::new(), Ok(()));
         }
         // after a pause, this node may know neither that another one leads, nor what that one has
         // sent
         if self.log.refresh().await.is_err() || !self.log.is_leader() {
-            return Vec::new();
+            return (Vec::new(), Ok(()));
         }
         let mut due = find_due();
         // neither mails that fail again and again nor those that strangers request must delay mails
@@ -656,6 +658,7 @@ impl Outbox {
         });
         due.truncate(BATCH_MAX);
         let mut mails = Vec::with_capacity(due.len());
+        let mut result = Ok(());
         for (id, mail) in due {
             let resolved = match self.prepare_mail(&id, &mail).await {
                 // it has become pointless
@@ -666,11 +669,15 @@ impl Outbox {
                 }
                 Err(error) => Err(error),
             };
-            if let Err(error) = resolved {
-                tracing::warn!(mail = id, %error, "could not prepare a mail; it is tried again");
-            }
+            result = result.and(resolved);
         }
-        mails
+        (mails, result)
+    }
+
+    /// The mails that could be prepared.
+    #[cfg(any(test, feature = "test-helpers"))]
+    pub async fn due_mails(&self) -> Vec<RenderableMail> {
+        self.prepare_due_mails().await.0
     }
 
     /// Records whether a mail was sent.

@@ -59,6 +59,8 @@ pub struct JobReport {
 pub(super) struct Health {
     running_since: Option<Instant>,
     failing_since: Option<Instant>,
+    /// From then to the last failure. The present run is left out, because it may be long and succeed.
+    failing_for: Duration,
     last_error: String,
     panicked_at: Option<Instant>,
     failures: u64,
@@ -80,7 +82,7 @@ impl Health {
             }
             RunEnd::Panicked => self.panicked_at = Some(now),
         }
-        self.failing_since.get_or_insert(now);
+        self.failing_for = now - *self.failing_since.get_or_insert(now);
         self.failures += 1;
     }
 
@@ -108,7 +110,7 @@ impl Health {
             if self.panicked_at.is_some_and(|at| at >= since) {
                 return Some(JobTrouble::Panicked);
             }
-            if since.elapsed() >= FAILING_TIME_MAX {
+            if self.failing_for >= FAILING_TIME_MAX {
                 return Some(JobTrouble::Failing {
                     for_secs: since.elapsed().as_secs(),
                     error: self.last_error.clone(),

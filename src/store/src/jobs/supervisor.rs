@@ -2,10 +2,12 @@
 //!
 //! | a run ends with | the next one follows after |
 //! |---|---|
-//! | success | the pause of the job's schedule, or as soon as the worker has something urgent |
+//! | success | the pause of the job's schedule |
 //! | an error that an election explains | the backoff, or that pause if it is shorter |
 //! | another error | the schedule's `pause_after_error` |
 //! | a panic | the backoff, with a new worker |
+//!
+//! A worker that has something urgent does not wait for the end of its pause.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -146,7 +148,7 @@ impl Supervisor {
         if Instant::now() >= self.due_at {
             return true;
         }
-        let Some(worker) = self.worker.as_ref().filter(|_| self.backoff.is_none()) else {
+        let Some(worker) = &self.worker else {
             return false;
         };
         let asked = catch_unwind(AssertUnwindSafe(|| worker.is_urgent()));

@@ -150,12 +150,14 @@ async fn slow_scan_lengthens_the_pause_within_a_limit() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn urgent_work_skips_the_pause_unless_it_fails() {
+async fn urgent_work_skips_the_pause_without_spinning() {
     let node = Node::start(Job::LdapSync);
     assert_eq!(node.runs_until(10).await, [0]);
     node.script.lock().is_urgent = || true;
     node.script.lock().result = || Err(Error::Full);
-    assert_eq!(node.runs_until(320).await, [10, 310]);
+    assert_eq!(node.runs_until(12).await, [10, 11, 11, 12]);
+    node.script.lock().is_urgent = || false;
+    assert_eq!(node.runs_until(320).await, [312]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -194,14 +196,14 @@ async fn lasting_errors_are_reported_while_the_node_leads() {
     node.script.lock().result = || Err(Error::OutcomeUnknown);
     assert_eq!(node.runs_until(59).await, [0, 1, 3, 7, 15, 31]);
     assert_eq!(node.trouble(), None);
-    node.runs_until(60).await;
+    node.runs_until(63).await;
     let failing = JobTrouble::Failing {
-        for_secs: 60,
+        for_secs: 63,
         error: "outcome unknown".into(),
     };
     assert_eq!(node.trouble(), Some(failing));
     node.script.lock().role.leading_term = None;
-    node.runs_until(61).await;
+    node.runs_until(64).await;
     assert_eq!(node.trouble(), None);
 }
 
@@ -232,4 +234,14 @@ async fn unscheduled_job_runs_only_on_request() {
     let result = node.jobs.run_now(Job::AuditTrim).await;
     assert!(matches!(result, Err(Error::Unavailable(_))));
     assert_eq!(node.runs_until(300).await, NO_RUNS);
+}
+
+#[tokio::test(start_paused = true)]
+async fn long_run_after_one_error_is_not_reported() {
+    let node = Node::start(Job::Backups);
+    node.script.lock().result = || Err(Error::OutcomeUnknown);
+    assert_eq!(node.runs_until(0).await, [0]);
+    node.script.lock().run_time = Duration::from_hours(1);
+    assert_eq!(node.runs_until(3_000).await, [1]);
+    assert_eq!(node.trouble(), None);
 }

@@ -65,8 +65,11 @@ impl LogWorker for Maintenance {
         if let Err(e) = log.update_own_member().await {
             tracing::debug!(error = %e, "this node's new address or key is not in the membership yet");
         }
+        let mut wrapped = Ok(());
         if is_leading {
             log.membership.controller.promote_caught_up_learners().await;
+            // before the snapshot below, which would keep the unencrypted key
+            wrapped = log.wrap_restored_data_key().await;
         }
         self.clock_monitor.check(&context.clock);
         if is_leading && context.clock.now() - context.state.stamp() >= STAMP_INTERVAL_MS {
@@ -87,10 +90,7 @@ impl LogWorker for Maintenance {
             let started = context.raft.trigger().snapshot().await;
             started.map_err(|e| Error::internal("a snapshot could not be started", e))?;
         }
-        if is_leading {
-            log.wrap_restored_data_key().await?;
-        }
-        Ok(())
+        wrapped
     }
 }
 

@@ -174,6 +174,7 @@ impl RaftLog {
         let removal_notice = RemovalNotice::new(dir);
         let rpc_server = RpcServer::new();
         let tasks = Tasks::default();
+        tasks.spawn_essential("the membership", context.members.follow(&context.raft));
         if let Some((listener, _)) = settings.listener {
             let service =
                 PeerService::new(&context, &op_queues, &removal_notice, &store, &snapshots);
@@ -277,7 +278,6 @@ async fn start_raft(
     )
     .await
     .map_err(|e| Error::internal("the log cannot be opened", e))?;
-    members.follow(&raft);
     Ok(Arc::new(RaftContext {
         raft,
         id: identity.node,

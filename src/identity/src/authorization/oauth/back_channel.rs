@@ -29,7 +29,7 @@ use sojourn_base::logging::LogLimit;
 use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::BoxFuture;
 use sojourn_store::state::{Entries, Key};
-use tokio::task::{JoinError, JoinSet};
+use tokio::task::{self, JoinError, JoinSet};
 
 use super::OAuth;
 use super::client::OauthApp;
@@ -77,8 +77,10 @@ struct AppReport {
 struct LogoutSender {
     service: Arc<OAuth>,
     running: JoinSet<AppReport>,
-    /// The apps that `running` serves.
-    busy: HashSet<String>,
+    /// The app that each task in `running` serves.
+    busy: HashMap<task::Id, String>,
+    /// The apps whose last delivery has panicked. The job fails meanwhile, but serves the others.
+    broken_apps: HashSet<String>,
     failing_apps: HashMap<String, FailingApp>,
     /// Since when each grant remains because its app fails, by id.
     left_since: HashMap<String, Millis>,
@@ -283,7 +285,7 @@ impl Worker for LogoutSender {
 
     fn finish(&mut self) -> BoxFuture<'_, Result<()>> {
         Box::pin(async {
-            while let Some(joined) = self.running.join_next().await {
+            while let Some(joined) = self.running.join_next_with_id().await {
                 self.end_delivery(joined);
             }
             Ok(())
@@ -296,7 +298,8 @@ impl LogoutSender {
         Self {
             service,
             running: JoinSet::new(),
-            busy: HashSet::new(),
+            busy: HashMap::new(),
+            broken_apps: HashSet::new(),
             failing_apps: HashMap::new(),
             left_since: HashMap::new(),
             log_limit: LogLimit::new(LOG_INTERVAL),
@@ -304,11 +307,12 @@ impl LogoutSender {
     }
 
     async fn start_deliveries(&mut self) -> Result<()> {
-        while let Some(joined) = self.running.try_join_next() {
+        while let Some(joined) = self.running.try_join_next_with_id() {
             self.end_delivery(joined);
         }
         let mut ended = self.service.find_ended_grants().await?;
         self.mark_retries(&mut ended);
+        self.broken_apps.retain(|app| ended.contains_key(app));
         let now = self.service.log.now();
         for (app, mut ended) in ended {
             if self
@@ -319,22 +323,27 @@ impl LogoutSender {
                 // the pause is not for sessions that have just ended
                 ended.retain(|ended| !ended.is_retry);
             }
-            if !ended.is_empty() && self.busy.insert(app.clone()) {
+            if !ended.is_empty() && !self.busy.values().any(|busy| *busy == app) {
                 let service = self.service.clone();
-                self.running
-                    .spawn(async move { service.notify_app(app, ended).await });
+                let name = app.clone();
+                let delivery = async move { service.notify_app(name, ended).await };
+                self.busy.insert(self.running.spawn(delivery).id(), app);
             }
         }
-        Ok(())
+        match self.broken_apps.iter().next() {
+            Some(app) => Err(Error::internal(app, "sending its logout tokens panicked")),
+            None => Ok(()),
+        }
     }
 
-    fn end_delivery(&mut self, joined: Result<AppReport, JoinError>) {
-        match joined.map_err(JoinError::try_into_panic) {
-            Ok(report) => self.record(report),
-            // the runner reports it, and starts over with a new worker
-            Err(Ok(panic)) => std::panic::resume_unwind(panic),
-            // only a runtime that shuts down cancels a delivery
-            Err(Err(_)) => {}
+    fn end_delivery(&mut self, joined: Result<(task::Id, AppReport), JoinError>) {
+        match joined {
+            Ok((task, report)) => {
+                self.busy.remove(&task);
+                self.broken_apps.remove(&report.app);
+                self.record(report);
+            }
+            Err(panic) => self.broken_apps.extend(self.busy.remove(&panic.id())),
         }
     }
 
@@ -361,7 +370,6 @@ impl LogoutSender {
             left,
             reason,
         } = report;
-        self.busy.remove(&app);
         if has_accepted || left.is_empty() {
             self.failing_apps.remove(&app);
         }

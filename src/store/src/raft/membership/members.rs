@@ -64,11 +64,11 @@ impl ClusterMembers {
         }
     }
 
-    /// Follows the membership in the log of `raft` until that stops.
-    pub fn follow(self: &Arc<Self>, raft: &Raft) {
+    /// The task that follows the membership in the log of `raft` until that stops.
+    pub fn follow(self: &Arc<Self>, raft: &Raft) -> impl Future<Output = ()> + use<> {
         let mut metrics = raft.server_metrics();
         let members = self.clone();
-        tokio::spawn(async move {
+        async move {
             let mut last = None;
             while metrics.changed().await.is_ok() {
                 let current = metrics.borrow_watched().membership_config.clone();
@@ -77,7 +77,7 @@ impl ClusterMembers {
                     last = Some(current);
                 }
             }
-        });
+        }
     }
 
     /// Replaces the membership by the one from the log.
