@@ -395,6 +395,7 @@ impl Identity {
             users: users.clone(),
             rate_limits: rate_limits.clone(),
             outbox: outbox.clone(),
+            settings_store: settings_store.clone(),
             ldap: ldap.clone(),
             provider_tokens: provider_tokens.clone(),
             renewal: renewal.clone(),

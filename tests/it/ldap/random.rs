@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sojourn_control::UserRequest;
 use sojourn_control::protocol::AccountView;
-use sojourn_store::jobs::Job;
 
 use super::server::{Data, Fault, group_dn};
 use super::*;

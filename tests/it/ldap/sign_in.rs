@@ -202,8 +202,10 @@ async fn outage_stops_only_directory_passwords() {
     assert!(ada.is_signed_in().await);
     assert!(accepts(&node, "local@example.com", PASSWORD).await);
     node.pass(23 * 3_600);
+    node.run_job(Job::LdapSync).await;
     assert!(passkey.sign_in(&mut node.visitor()).await.is_redirection());
     node.pass(2 * 3_600);
+    node.run_job(Job::LdapSync).await;
     assert_eq!(
         passkey.sign_in(&mut node.visitor()).await,
         StatusCode::UNAUTHORIZED

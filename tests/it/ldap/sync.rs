@@ -2,7 +2,6 @@
 
 use reqwest::Method;
 use serde_json::json;
-use sojourn_store::jobs::Job;
 
 use super::server::{Fault, dn_of, group_dn};
 use super::*;
@@ -113,6 +112,16 @@ async fn leaver_loses_sessions_keys_and_agents() {
     assert!(!ada.is_signed_in().await);
     assert!(!node.account(ADA).await["expires_at"].is_null());
     assert_eq!(events(&node).await[2..], ["user.disabled", "user.enabled"]);
+}
+
+#[tokio::test]
+async fn sync_follows_after_five_minutes_of_cluster_time() {
+    let (mut node, directory) = site(&["ada", "bob"]).await;
+    let mut ada = signed_in(&node, "ada").await;
+    node.schedule_job(Job::LdapSync);
+    directory.data().remove("ada");
+    node.pass(5 * 60 + 1);
+    eventually("the leader syncs again", async || !ada.is_signed_in().await).await;
 }
 
 #[tokio::test]

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+/// Time between two syncs, and so how long a session can outlive its entry.
+pub const SYNC_INTERVAL: Duration = Duration::from_secs(5 * 60);
 /// Most users, and most groups, that a sync reads. It keeps all of them in memory.
 pub const ENTRIES_MAX: usize = 20_000;
 /// Most members of all groups together: each user in 50 groups.

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{LdapConfig, Setting, ValueKey};
 use sojourn_base::error::{Error, Result};
-use sojourn_base::limits::ldap::READ_TIMEOUT;
+use sojourn_base::limits::ldap::{READ_TIMEOUT, SYNC_INTERVAL};
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog};
@@ -73,16 +73,17 @@ struct SyncWorker {
     sync: Arc<LdapSync>,
     /// The directory of the last attempt.
     directory: Option<LdapConfig>,
-    /// Whether the last run was skipped because the settings were on trial.
-    is_postponed: bool,
+    /// In cluster time, so that neither a slow sync nor a paused machine lets leavers keep access longer.
+    due_at: Millis,
 }
 
 impl SyncWorker {
     async fn sync(&mut self) -> Result<()> {
-        self.is_postponed = self.sync.is_on_trial();
-        if self.is_postponed {
+        if self.sync.is_on_trial() {
+            self.due_at = Millis::MIN;
             return Ok(());
         }
+        self.due_at = self.sync.log.now() + SYNC_INTERVAL.as_millis() as Millis;
         self.directory = self.sync.ldap.directory();
         if self.directory.is_none() {
             return self.sync.remove_record().await;
@@ -104,7 +105,8 @@ impl Worker for SyncWorker {
     }
 
     fn is_urgent(&self) -> bool {
-        let is_needed = self.is_postponed || self.directory != self.sync.ldap.directory();
+        let is_due = self.sync.log.now() >= self.due_at;
+        let is_needed = is_due || self.directory != self.sync.ldap.directory();
         is_needed && !self.sync.is_on_trial()
     }
 }
@@ -192,7 +194,7 @@ impl LdapSync {
         SyncWorker {
             sync: self.clone(),
             directory: None,
-            is_postponed: false,
+            due_at: Millis::MIN,
         }
     }
 

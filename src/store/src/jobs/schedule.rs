@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use sojourn_base::limits;
+
 use crate::state::format;
 
 /// Defines [`Job`], so that its list and its names cannot miss a variant.
@@ -101,7 +103,10 @@ impl Job {
             Self::Email => millis(500).long(),
             // a follower must free its queue of deadlines
             Self::ExpiryEvents => millis(100).long(),
-            Self::LdapSync => minutes(5).on_leader().since(format::LDAP_SOURCE).long(),
+            Self::LdapSync => Schedule::every(limits::ldap::SYNC_INTERVAL)
+                .on_leader()
+                .since(format::LDAP_SOURCE)
+                .long(),
             // people expect to be signed out at once
             Self::Logouts => Schedule {
                 pause_factor: 20,

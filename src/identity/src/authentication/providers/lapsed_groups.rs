@@ -102,6 +102,10 @@ impl Providers {
     /// Looks again at the user, who may have signed in on another node just now.
     async fn end_lapsed_groups_of(&self, id: String) -> Result<()> {
         self.log.refresh().await?;
+        // the rule depends on settings, and undoing them would not bring the groups back
+        if self.settings_store.stored_settings().record.trial.is_some() {
+            return Ok(());
+        }
         let accounts = self.users.provider_accounts_of(&id).await?;
         let Some(row) = self.users.find_by_id(id.clone()).await? else {
             return Ok(());

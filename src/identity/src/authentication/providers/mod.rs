@@ -68,6 +68,7 @@ use crate::email::outbox::Outbox;
 use crate::ldap::Ldap;
 use crate::local::live_config::LiveConfig;
 use crate::local::sealed::Sealer;
+use crate::settings_store::SettingsStore;
 use crate::users::rate_limit::RateLimits;
 use crate::users::user_store::UserStore;
 
@@ -108,6 +109,7 @@ pub struct Providers {
     pub(crate) users: Arc<UserStore>,
     pub(crate) rate_limits: Arc<RateLimits>,
     pub(crate) outbox: Arc<Outbox>,
+    pub(crate) settings_store: Arc<SettingsStore>,
     pub(crate) ldap: Arc<Ldap>,
     pub(crate) provider_tokens: Arc<ProviderTokens>,
     pub(crate) renewal: Arc<SessionRenewal>,
