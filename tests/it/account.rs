@@ -8,7 +8,7 @@ use reqwest::header::LOCATION;
 use reqwest::{Method, Response, StatusCode};
 use serde_json::json;
 
-use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
+use crate::harness::{PASSWORD, TestBrowser, TestNode, body, tuning};
 
 const ADA: &str = "ada@example.com";
 const NEW: &str = "another horse battery";
@@ -212,7 +212,7 @@ async fn refused_address_ends_no_session() {
 /// Scripts prevent this, but not every browser runs them.
 #[tokio::test]
 async fn double_click_signs_nobody_out() {
-    let node = TestNode::start().await;
+    let node = TestNode::tuned(tuning::real_costs(), &[]).await;
     node.visitor().sign_up(ADA).await;
     let mut password = PASSWORD.to_owned();
     for n in 0..8 {

@@ -6,7 +6,7 @@ use serde_json::json;
 use sojourn_control::protocol::{AddedUser, UserAddRequest};
 use sojourn_control::{ControlResponse, UserRequest};
 
-use crate::harness::{PASSWORD, TestNode, body};
+use crate::harness::{PASSWORD, TestNode, body, tuning};
 
 const ADA: &str = "ada@example.com";
 const NEW: &str = "a brand new password";
@@ -141,7 +141,7 @@ async fn rejected_password_does_not_use_link() {
 
 #[tokio::test]
 async fn concurrent_uses_of_link_succeed_once() {
-    let node = TestNode::start().await;
+    let node = TestNode::tuned(tuning::real_costs(), &[]).await;
     node.visitor().sign_up(ADA).await;
     let path = create_link(&node, ADA).await;
     let attempts = (0..8).map(|n| {

@@ -5,7 +5,7 @@ use reqwest::header::LOCATION;
 use serde_json::json;
 use sojourn_control::{ControlResponse, UserRequest};
 
-use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
+use crate::harness::{PASSWORD, TestBrowser, TestNode, body, tuning};
 
 #[tokio::test]
 async fn user_stays_signed_in_until_signout() {
@@ -178,7 +178,7 @@ async fn password_scheme(node: &TestNode, email: &str) -> String {
 
 #[tokio::test]
 async fn imported_password_is_rehashed_at_signin() {
-    let node = TestNode::start().await;
+    let node = TestNode::tuned(tuning::real_costs(), &[]).await;
     let hash = "$2y$12$7Mj1fG3bdlpmRcXtZpwimOI4pItCQcj5x2.ZqydPbR5wWlKGVaQVe";
     let file = format!("email,password_hash\ntest@example.com,{hash}\nother@example.com,{hash}\n");
     assert_eq!(node.import(&file, &[]).await["added"], 2);

@@ -6,7 +6,7 @@ use reqwest::{Method, Response, StatusCode};
 use serde_json::{Value, json};
 use sojourn_control::{ControlResponse as Answer, UserRequest};
 
-use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
+use crate::harness::{PASSWORD, TestBrowser, TestNode, body, tuning};
 
 async fn sign_up(visitor: &mut TestBrowser, email: &str, password: &str) -> Response {
     visitor
@@ -513,7 +513,7 @@ async fn closed_signup_creates_no_accounts() {
 
 #[tokio::test]
 async fn concurrent_signups_create_one_account() {
-    let node = TestNode::start().await;
+    let node = TestNode::tuned(tuning::real_costs(), &[]).await;
     let spellings = ["ada@example.com", "ADA@example.com", " ada@EXAMPLE.com"];
     let attempts = (0..50).map(|n| {
         let mut visitor = node.visitor();

@@ -19,6 +19,8 @@ use sojourn_store::state::{
 use tokio::sync::Notify;
 
 use crate::local::live_config::ActiveSettings;
+#[cfg(test)]
+use crate::users::passwords::HashPool;
 use crate::{
     Client, CryptoCosts, DeviceCookie, EarlierRows, Identity, IdentitySettings, ImportOptions,
     ImportRow,
@@ -357,11 +359,21 @@ impl Identity {
 
     /// New services over the same state, which hash passwords in this pool.
     #[cfg(test)]
-    pub(crate) fn with_hash_pool(self, pool: crate::users::passwords::HashPool) -> Self {
+    pub(crate) fn with_hash_pool(self, pool: HashPool) -> Self {
         let config = Config::clone(&self.config.load());
         let state = self.replica.state.clone();
         let costs = CryptoCosts::insecure_for_tests();
         Self::wire(state, self.log, config, pool, costs, Arc::default()).expect("prepare TLS")
+    }
+
+    /// The same with real costs, for tests of what happens while a password is hashed.
+    #[cfg(test)]
+    pub(crate) fn with_slow_hashes(self) -> Self {
+        let has_mail = self.outbox.is_enabled();
+        let pool = HashPool::new(1, CryptoCosts::production().passwords);
+        let identity = self.with_hash_pool(pool.expect("start the password thread"));
+        identity.outbox.set_enabled(has_mail);
+        identity
     }
 
     /// Imports an account with this id.

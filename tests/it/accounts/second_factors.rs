@@ -8,7 +8,7 @@ use sojourn_control::UserRequest;
 
 use super::devices::{AuthenticatorApp, Passkey, STEP_MS};
 use super::{ADA, PUBLIC_URL, node, node_with_mail, three_nodes, verify_code, verify_password};
-use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
+use crate::harness::{PASSWORD, TestBrowser, TestNode, body, tuning};
 
 const WRONG_CODE: &str = "000000";
 
@@ -129,7 +129,9 @@ async fn sign_in_until_refused(node: &TestNode) -> Vec<TestBrowser> {
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
 async fn new_factor_ends_concurrent_sign_ins() {
-    let node = node().await;
+    let mut node = node().await;
+    node.tuning = tuning::real_costs();
+    node.restart().await;
     node.visitor().sign_up(ADA).await;
     for round in 0..4 {
         let mut ada = node.person_again(ADA).await;

@@ -5,7 +5,7 @@ use serde_json::Value;
 use sojourn_store::jobs::Job;
 
 use super::{BEHIND_PROXY, BOB, admin, events, id_of, support, wait_for_events};
-use crate::harness::{TestBrowser, TestNode, body, eventually};
+use crate::harness::{TestBrowser, TestNode, body};
 use crate::process::SeededRng;
 use crate::settings::may_enter;
 

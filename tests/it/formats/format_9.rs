@@ -16,7 +16,7 @@ use sojourn_store::jobs::Job;
 
 use super::format_8::{forward_auth_request, signed_in};
 use super::{Cookies, GoldenData, GoldenPart, browser_with, check_output, run_json};
-use crate::harness::{PASSWORD, TestBrowser, TestMailbox, TestNode, body, eventually};
+use crate::harness::{PASSWORD, TestBrowser, TestMailbox, TestNode, body};
 use crate::history::apps::claim;
 use crate::wire::RespClient;
 

@@ -48,7 +48,15 @@ pub fn real_elections() -> Tuning {
     tuning
 }
 
-/// For tests of overload and of races with a running hash, and for data that the real program reads or has written.
+/// For tests of how long commands and scripts may take.
+pub fn real_time_limits() -> Tuning {
+    let mut tuning = usual();
+    tuning.log.decision_time_factor = LogTuning::PRODUCTION.decision_time_factor;
+    tuning
+}
+
+/// For tests of rehashing, of overload and of races with a running hash, and for data
+/// that the real program reads or has written.
 pub fn real_costs() -> Tuning {
     Tuning {
         costs: CryptoCosts::production(),

@@ -15,7 +15,7 @@ use super::client::{TestApp, follow, hidden_fields};
 use super::server::start_server;
 use super::{ADA, PUBLIC_URL, node};
 use crate::accounts::devices::AuthenticatorApp;
-use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestNode, eventually};
+use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestNode};
 
 const LOGOUT_EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
 /// Where the app wants the browser after a logout.

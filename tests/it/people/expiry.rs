@@ -1,8 +1,6 @@
 //! Expiry: accounts get an expiry date by command, API, invitation and import, and the leader
 //! disables them.
 
-use std::time::{Duration, Instant};
-
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 use sojourn_base::clock::format_rfc3339;

@@ -10,6 +10,7 @@ use sojourn_control::protocol::{ExportedHash, ImportRow, UserImportChunk};
 use sojourn_control::{ControlResponse, UserRequest};
 
 use super::{ADA, can_sign_in, node};
+use crate::harness::tuning;
 
 #[derive(Deserialize)]
 struct KnownHash {
@@ -21,7 +22,9 @@ struct KnownHash {
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
 async fn each_kind_of_hash_signs_in_and_is_replaced() {
-    let node = node().await;
+    let mut node = node().await;
+    node.tuning = tuning::real_costs();
+    node.restart().await;
     let lines = include_str!("../../data/password-hashes/hashes.jsonl").lines();
     for (at, line) in lines.enumerate() {
         let known: KnownHash = serde_json::from_str(line).expect("parse a hash");

@@ -6,7 +6,7 @@ use sojourn_base::limits;
 use tokio::net::TcpStream;
 
 use super::connect;
-use crate::harness::{TestCluster, TestNode, eventually, free_address};
+use crate::harness::{TestCluster, TestNode, eventually, free_address, tuning};
 use crate::wire::RespClient;
 
 const PORTS: [(&str, &str); 2] = [
@@ -218,7 +218,7 @@ async fn nodes_agree_if_leader_has_no_redis_port() {
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
 async fn cut_off_node_lets_go_and_returns() {
-    let mut cluster = TestCluster::start(2).await;
+    let mut cluster = TestCluster::tuned(2, tuning::real_elections(), &[]).await;
     // fixed, so that no other test gets these ports while they are closed
     let ports = [free_address(), free_address()];
     cluster.nodes[0].set("redis.listen", &ports[0].to_string());

@@ -3,7 +3,7 @@
 
 use super::large_collections::{KEYS, random_command, run_on_both};
 use super::{connect, start_three_nodes};
-use crate::harness::TestCluster;
+use crate::harness::{TestCluster, tuning};
 use crate::process::SeededRng;
 use crate::redis_compatibility::ReferenceRedis;
 use crate::wire::RespClient;
@@ -53,7 +53,12 @@ async fn transactions_match_redis_or_change_nothing() {
     let seed = std::env::var("TEST_SEED").map_or(52, |seed| seed.parse().expect("parse the seed"));
     eprintln!("TEST_SEED={seed}");
     let mut rng = SeededRng::of(seed);
-    let cluster = start_three_nodes().await;
+    let cluster = TestCluster::tuned(
+        3,
+        tuning::real_time_limits(),
+        &[("redis.listen", "127.0.0.1:0")],
+    )
+    .await;
     let server = ReferenceRedis::start().await;
     let leader = cluster.leader().await;
     for node in [leader, (leader + 1) % 3] {

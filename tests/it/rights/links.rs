@@ -9,7 +9,7 @@ use sojourn_control::{ControlResponse, UserRequest};
 
 use super::{ADA, NEW_PASSWORD, PUBLIC_URL};
 use crate::accounts::devices::Passkey;
-use crate::harness::{PASSWORD, TestCluster, TestMailbox, TestNode, body};
+use crate::harness::{PASSWORD, TestCluster, TestMailbox, TestNode, body, tuning};
 
 const BOB: &str = "bob@example.com";
 
@@ -54,7 +54,12 @@ async fn each_link_works_once_on_three_nodes() {
         ("mail.smtp", mailbox.url.as_str()),
         ("mail.from", "id@example.com"),
     ];
-    let cluster = TestCluster::with(3, &[&[("public_url", PUBLIC_URL)][..], &mail].concat()).await;
+    let cluster = TestCluster::tuned(
+        3,
+        tuning::real_costs(),
+        &[&[("public_url", PUBLIC_URL)][..], &mail].concat(),
+    )
+    .await;
     let [one, two, three] = &cluster.nodes[..] else {
         panic!("the cluster has three nodes")
     };

@@ -7,8 +7,9 @@ use super::*;
 /// Three nodes whose files let `staff` into the wiki.
 async fn three_with_rule() -> TestCluster {
     let mut cluster = three_nodes().await;
-    for node in &mut cluster.nodes {
-        restart_with(node, &wiki_rule("staff")).await;
+    for at in 0..3 {
+        restart_with(&mut cluster.nodes[at], &wiki_rule("staff")).await;
+        cluster.leader().await;
     }
     cluster
 }
@@ -89,6 +90,7 @@ async fn node_with_old_file_changes_nothing() {
     cluster.nodes[0].done(&allow).await;
     cluster.pass(7 * 86_400_000);
     cluster.nodes[2].restart().await;
+    cluster.leader().await;
     wait_for_status(&cluster.nodes[2], "all is well").await;
     let staff = member(&cluster.nodes[0], "staff").await;
     let guests = member(&cluster.nodes[0], "guests").await;
@@ -120,6 +122,7 @@ async fn rolling_restart_keeps_later_change_of_page() {
     // the conflict outlasts a restart, which does not decide it
     cluster.nodes[1].restart().await;
     cluster.nodes[2].restart().await;
+    cluster.leader().await;
     wait_for_status(&cluster.nodes[0], both).await;
     cluster.nodes[1]
         .done(&["settings", "apply", "sojourn.toml"])

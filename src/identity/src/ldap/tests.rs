@@ -492,7 +492,18 @@ async fn groups_lapse_only_without_the_directory() {
     adding.steps[0].after.groups = vec!["corp:staff".into()];
     write(&identity, adding).await;
     log.advance(400 * 86_400_000);
-    for (ldap, count) in [(Some(directory()), 1), (None, 0)] {
+    for (ldap, is_on_trial, count) in [
+        (Some(directory()), false, 1),
+        (None, true, 1),
+        (None, false, 0),
+    ] {
+        let written = identity
+            .settings_store
+            .write_settings(Actor::System, |_, draft| {
+                draft.record.trial = is_on_trial.then(Default::default);
+                Ok(())
+            });
+        written.await.expect("begin or end a trial");
         identity.edit_config(|config| config.ldap = ldap);
         identity
             .providers

@@ -172,7 +172,8 @@ async fn code_and_token_begin_one_session() {
 
 #[tokio::test]
 async fn new_factor_wins_over_password_sign_in() {
-    let (identity, _) = with_ada().await;
+    let identity = Identity::with_in_memory_log().0.with_slow_hashes();
+    sign_up(&identity, ADA).await.expect("create the account");
     let owner = ada(&identity).await;
     let stranger = Visitor::default();
     let client = client();

@@ -13,7 +13,7 @@ async fn is_signed_in(identity: &Identity, answer: Result<Option<SessionGrant>>)
 
 #[tokio::test]
 async fn double_click_on_password_link_signs_in_twice() {
-    let (identity, _) = with_ada().await;
+    let identity = with_ada().await.0.with_slow_hashes();
     let link = token(
         &identity
             .accounts
@@ -58,7 +58,7 @@ async fn visitor_with(identity: &Identity, password: &str) -> Visitor {
 
 #[tokio::test]
 async fn double_click_with_two_passwords_sets_one() {
-    let (identity, _) = with_ada().await;
+    let identity = with_ada().await.0.with_slow_hashes();
     let link = token(
         &identity
             .accounts
@@ -98,7 +98,7 @@ async fn double_click_with_two_passwords_sets_one() {
 
 #[tokio::test]
 async fn double_click_on_mailed_link_signs_in_twice() {
-    let (identity, _) = with_ada().await;
+    let identity = with_ada().await.0.with_slow_hashes();
     identity
         .administration
         .change_account(ADA, AdminAction::ApproveAndVerify)
@@ -135,7 +135,7 @@ async fn double_click_on_mailed_link_signs_in_twice() {
 
 #[tokio::test]
 async fn approval_during_recovery_is_kept() {
-    let (identity, _) = with_ada().await;
+    let identity = with_ada().await.0.with_slow_hashes();
     let id = user(&identity, ADA).await.id.clone();
     identity
         .accounts
