@@ -5,9 +5,12 @@
 //! line. `Internal` is logged there, once. If the leader refuses an operation, that is an
 //! `Outcome`, not an error.
 
+mod object_kind;
+
 use std::fmt::Display;
 
 use crate::text::Text;
+pub use object_kind::ObjectKind;
 
 /// The result of an operation.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
@@ -37,7 +40,7 @@ pub enum Error {
     ProofRequired,
     /// The object does not exist, or belongs to another user. HTTP 404.
     #[error("{0} not found")]
-    NotFound(&'static str),
+    NotFound(ObjectKind),
     /// The current state does not allow it, for example because an address is taken. HTTP 409.
     #[error("{0}")]
     Conflict(Text),

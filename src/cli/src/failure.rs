@@ -179,6 +179,7 @@ impl From<io::Error> for Failure {
 
 #[cfg(test)]
 mod tests {
+    use sojourn_base::error::ObjectKind;
     use sojourn_control::protocol::ControlFailure;
 
     use super::*;
@@ -235,7 +236,10 @@ mod tests {
             2
         );
         assert_eq!(Failure::NotReady(String::new()).exit_status(), 1);
-        assert_eq!(Failure::from(Error::NotFound("user")).exit_status(), 1);
+        assert_eq!(
+            Failure::from(Error::NotFound(ObjectKind::User)).exit_status(),
+            1
+        );
         assert_eq!(
             Failure::from(io::Error::from(io::ErrorKind::BrokenPipe)).exit_status(),
             0

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use clap::Parser;
 use parking_lot::Mutex;
-use sojourn_base::error::{Error, Result as NodeResult};
+use sojourn_base::error::{Error, ObjectKind, Result as NodeResult};
 use sojourn_control::protocol::{
     AccountView, AddedUser, ClusterNodeDetails, ClusterReport, FactorType, FactorView,
     FinishedBackup, Health, Invitation, IssuedToken, KeyImportResult, LiveSession, MailDelivery,
@@ -230,7 +230,7 @@ impl StubCommandHandler {
                 next: None,
             },
             UserRequest::Show { email } if email.starts_with("nobody") => {
-                return Err(Error::NotFound("user"));
+                return Err(Error::NotFound(ObjectKind::User));
             }
             UserRequest::Show { email } if email.starts_with("new") => {
                 Response::User(AccountView {
@@ -349,7 +349,7 @@ impl StubCommandHandler {
                 let unknown = || Error::BadRequest(cluster::UNKNOWN_UPGRADE.into());
                 Response::Upgrade(report.ok_or_else(unknown)?)
             }
-            ClusterRequest::Remove { id: 13 } => return Err(Error::NotFound("node")),
+            ClusterRequest::Remove { id: 13 } => return Err(Error::NotFound(ObjectKind::Node)),
             ClusterRequest::Remove { .. }
             | ClusterRequest::Promote { .. }
             | ClusterRequest::Transfer { .. }

@@ -6,7 +6,7 @@ use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use sojourn_base::error::Error;
+use sojourn_base::error::{Error, ObjectKind};
 use sojourn_base::limits;
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
@@ -42,7 +42,9 @@ impl ControlHandler for StubControlHandler {
                     self.gate.notified().await;
                     Ok(ControlResponse::Done)
                 }
-                ControlRequest::User(UserRequest::Show { .. }) => Err(Error::NotFound("user")),
+                ControlRequest::User(UserRequest::Show { .. }) => {
+                    Err(Error::NotFound(ObjectKind::User))
+                }
                 ControlRequest::User(UserRequest::SetPassword {
                     password: Password(text),
                     ..

@@ -6,7 +6,7 @@ use hyper::StatusCode;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sojourn_base::config::Collection;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::settings::{AppChange, AppView, ChangedApp, OptionsEdit, SecretRotation};
 use sojourn_web::server::response;
 use sojourn_web::{HttpResponse, Request, WebContext};
@@ -112,7 +112,7 @@ pub async fn rotate(context: &WebContext, request: &Request) -> Result<HttpRespo
     let step = match request.param("action") {
         "rotate" => SecretRotation::Begin,
         "finish-rotation" => SecretRotation::Finish,
-        _ => return Err(Error::NotFound("action")),
+        _ => return Err(Error::NotFound(ObjectKind::Action)),
     };
     let name = request.param("name");
     let changed = context

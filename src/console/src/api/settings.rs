@@ -10,7 +10,7 @@ use hyper::StatusCode;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sojourn_base::config::{SettingValues, SettingsProblem, ValueKey};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::settings::{
     AccessCheck, AccessQuestion, SettingsChange, SettingsEdit, SettingsView, invalid_setting,
 };
@@ -176,7 +176,7 @@ pub async fn list_changes(context: &WebContext, request: &Request) -> Result<Htt
 pub async fn undo(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let admin = authenticate(context, request).await?;
     let revision = request.param("revision").parse();
-    let revision = revision.map_err(|_| Error::NotFound("change"))?;
+    let revision = revision.map_err(|_| Error::NotFound(ObjectKind::Change))?;
     let change = context
         .identity
         .settings

@@ -5,7 +5,7 @@ use serde::Serialize;
 use sojourn_base::config::{
     AccessRule, Config, Policy, SettingValues, Site, Target, Value, ValueKey, split_groups,
 };
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::Actor;
 use sojourn_identity::settings::{Census, RuleView, SettingsChange, SettingsEdit, invalid_setting};
 use sojourn_web::layout::FormError;
@@ -98,7 +98,7 @@ pub async fn show_rule(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRe
         door => RuleForm::of(
             &find_rule(context, door)
                 .await?
-                .ok_or(Error::NotFound("rule"))?,
+                .ok_or(Error::NotFound(ObjectKind::Rule))?,
         ),
     };
     admin.show(&RulePage::load(context, admin, frame, form, None).await?)
@@ -144,7 +144,7 @@ pub async fn save_rule(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRe
 /// `POST /admin/access/remove`. Field: `door`.
 pub async fn remove_rule(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let target = Target::parse(admin.request.parse_form()?.text("door")?);
-    let key = ValueKey::Rule(target.map_err(|_| Error::NotFound("rule"))?);
+    let key = ValueKey::Rule(target.map_err(|_| Error::NotFound(ObjectKind::Rule))?);
     let edit = SettingValues::single(key, Value::UNSET).into();
     let asking = Asking::new(admin, None)?;
     let change = context

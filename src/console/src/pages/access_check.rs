@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 use sojourn_base::config::{Config, Site, Target};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::Text;
 use sojourn_identity::access::MACHINE_PREFIX;
 use sojourn_identity::settings::{
@@ -172,7 +172,7 @@ impl Question {
             user: user.as_ref().map(|user| user.email.clone()),
         };
         let mut check = match context.identity.settings.check_access(&question).await {
-            Err(Error::NotFound("machine")) => {
+            Err(Error::NotFound(ObjectKind::Machine)) => {
                 return Ok(Some(unclear(
                     "person",
                     format!("There is no machine “{}”.", self.person),

@@ -5,7 +5,7 @@
 
 use serde::Serialize;
 use sojourn_base::clock::Millis;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::Text;
 use sojourn_identity::activity::ActivityQuery;
 use sojourn_identity::{FactorType, FactorView, LiveSession, OneTimeLink};
@@ -49,7 +49,9 @@ pub async fn show_account(context: &WebContext, admin: &Admin<'_>) -> Result<Htt
 
 pub(super) fn redirect_if_gone(shown: Result<HttpResponse>) -> Result<HttpResponse> {
     match shown {
-        Err(Error::NotFound("user")) => response::redirect(&format!("{PEOPLE_PATH}?did={GONE}")),
+        Err(Error::NotFound(ObjectKind::User)) => {
+            response::redirect(&format!("{PEOPLE_PATH}?did={GONE}"))
+        }
         other => other,
     }
 }

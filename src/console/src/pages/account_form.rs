@@ -4,7 +4,7 @@
 
 use serde::Serialize;
 use sojourn_base::clock::format_rfc3339;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::{AccountView, Permission, Profile};
 use sojourn_web::layout::FormError;
 use sojourn_web::layout::attribute_fields::{AttributeField, read_attributes};
@@ -100,7 +100,7 @@ impl AccountFormPage {
         let form = FORMS
             .into_iter()
             .find(|(name, _)| *name == admin.request.param("action"));
-        let (action, permission) = form.ok_or(Error::NotFound("action"))?;
+        let (action, permission) = form.ok_or(Error::NotFound(ObjectKind::Action))?;
         permission.check(&admin.user)?;
         let administration = &context.identity.administration;
         let account = administration

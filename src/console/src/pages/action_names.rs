@@ -1,6 +1,6 @@
 //! The names of an admin's actions in forms and URLs, and the notice that follows each.
 
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::Text;
 use sojourn_identity::{AdminAction, Role};
 
@@ -53,7 +53,7 @@ impl Action {
             "details" => Self::FormOnly(FormAction::SetDetails),
             "email" => Self::FormOnly(FormAction::SetEmail),
             "expiry" => Self::FormOnly(FormAction::SetExpiry),
-            _ => return Err(Error::NotFound("action")),
+            _ => return Err(Error::NotFound(ObjectKind::Action)),
         })
     }
 }

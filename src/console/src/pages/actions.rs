@@ -1,7 +1,7 @@
 //! Actions: what admins do to one account, by a form in `/admin` or by the JSON API, which share
 //! the names.
 
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::settings::membership_edit;
 use sojourn_identity::{
     Actor, AdminAction, Identity, OneTimeLink, Permission, UserEdit, parse_expiry,
@@ -38,7 +38,7 @@ pub(crate) async fn run_action(
             .await
             .map(|()| None),
         Action::Recover => administration.send_recovery_link(admin, id).await,
-        Action::FormOnly(_) => Err(Error::NotFound("action")),
+        Action::FormOnly(_) => Err(Error::NotFound(ObjectKind::Action)),
     }
 }
 
@@ -70,7 +70,7 @@ async fn run_form(
             .await
         {
             // it has ended meanwhile
-            Err(Error::NotFound("session")) => Ok(()),
+            Err(Error::NotFound(ObjectKind::Session)) => Ok(()),
             result => result,
         },
         FormAction::RevokeToken => match identity
@@ -79,7 +79,7 @@ async fn run_form(
             .await
         {
             // it was revoked meanwhile
-            Err(Error::NotFound("token")) => Ok(()),
+            Err(Error::NotFound(ObjectKind::Token)) => Ok(()),
             result => result,
         },
         FormAction::RevokeAgent => {
@@ -208,7 +208,7 @@ pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
             response::redirect(&target)
         }
         Ok(None) => redirect_to_list(name),
-        Err(Error::NotFound("user")) => redirect_to_list(GONE),
+        Err(Error::NotFound(ObjectKind::User)) => redirect_to_list(GONE),
         Err(error @ Error::Invalid { .. }) if sets_groups => {
             let mut refusal = RejectedForm::from_error(error, &[])?;
             refusal.error.message = refusal.error.message.into_sentence();

@@ -3,7 +3,7 @@
 use hyper::StatusCode;
 use serde::Serialize;
 use sojourn_base::config::{Collection, HIDDEN_VALUE, Member, web_origin};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::Actor;
 use sojourn_identity::settings::{AppChange, AppView, ChangedApp, RuleView, SecretRotation};
 use sojourn_web::layout::FormError;
@@ -119,7 +119,7 @@ pub async fn try_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResp
         .show_app(query.text("name")?)
         .await?;
     let summary = AppSummary::new(&app, &context.settings);
-    let url = summary.url.ok_or(Error::NotFound("page"))?;
+    let url = summary.url.ok_or(Error::NotFound(ObjectKind::Page))?;
     app_try::start(
         context,
         admin,
@@ -184,7 +184,7 @@ async fn change(
         "finish-rotation" => return rotate(SecretRotation::Finish).await,
         "profile" | "connection" => change.values = list_fields(app, |_| true).read(form)?,
         "access" => read_entry(app, form, &mut change)?,
-        _ => return Err(Error::NotFound("action")),
+        _ => return Err(Error::NotFound(ObjectKind::Action)),
     }
     settings.change_app(actor, change).await
 }

@@ -2,7 +2,7 @@
 //!
 //! [`sojourn_web::app_try`] follows the sign-in in between.
 
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::apps::{AppTry, TryOutcome};
 use sojourn_web::app_try::{TRY_MARK, keep, read_cookie};
 use sojourn_web::server::response;
@@ -76,7 +76,7 @@ pub(super) async fn receive_result(
     let app_try = context.identity.sealer.unseal_try(query.raw("result"));
     let app_try = app_try
         .filter(|it| it.belongs_to(admin))
-        .ok_or(Error::NotFound("page"))?;
+        .ok_or(Error::NotFound(ObjectKind::Page))?;
     let page = format!("{}#try", app_href(&app_try.app));
     keep(context, response::redirect(&page)?, &app_try)
 }

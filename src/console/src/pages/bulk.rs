@@ -4,7 +4,7 @@
 //! filter in between is not changed. "All matches" are asked for in batches, by email address.
 
 use serde::Serialize;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::limits::BULK_PEOPLE_MAX;
 use sojourn_base::text::Text;
 use sojourn_identity::{BulkAction, PeopleOrder};
@@ -46,7 +46,7 @@ impl BulkForm {
     fn parse(form: &Form) -> Result<Self> {
         let name = form.text("do")?.to_owned();
         let is_verified = form.is_checked("email_verified");
-        let action = match find_action(&name).ok_or(Error::NotFound("action"))? {
+        let action = match find_action(&name).ok_or(Error::NotFound(ObjectKind::Action))? {
             BulkAction::Approve if is_verified => BulkAction::ApproveAndVerify,
             action => action,
         };

@@ -2,7 +2,7 @@
 //! were changed, and who was refused.
 
 use serde::Serialize;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::Text;
 use sojourn_identity::BulkAction;
 use sojourn_web::server::form::Form;
@@ -59,7 +59,7 @@ pub(super) struct Refusal {
 impl Refusal {
     pub fn new(who: String, error: Error, admin: &Admin<'_>) -> Self {
         let why = match error {
-            Error::NotFound("user") => "This account no longer exists.".into(),
+            Error::NotFound(ObjectKind::User) => "This account no longer exists.".into(),
             error => ProblemDetails::from_error(error, &admin.request.path).detail,
         };
         Self { who, why }

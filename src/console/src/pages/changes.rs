@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use sojourn_base::config::Config;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::ChangeWay;
 use sojourn_identity::settings::SettingsChange;
 use sojourn_web::layout::FormError;
@@ -37,7 +37,7 @@ pub async fn ask_before_undo(context: &WebContext, admin: &Admin<'_>) -> Result<
     let changes = settings.list_settings_changes().await?;
     let undone = changes.iter().find(|change| change.revision == revision);
     page.undone = summarize(
-        undone.ok_or(Error::NotFound("change"))?,
+        undone.ok_or(Error::NotFound(ObjectKind::Change))?,
         &context.identity.config.snapshot(),
     );
     admin.show(&page)
@@ -45,7 +45,7 @@ pub async fn ask_before_undo(context: &WebContext, admin: &Admin<'_>) -> Result<
 
 fn read_change(form: &Form) -> Result<u64> {
     let revision = form.text("change")?.parse();
-    revision.map_err(|_| Error::NotFound("change"))
+    revision.map_err(|_| Error::NotFound(ObjectKind::Change))
 }
 
 async fn refuse_undo(

@@ -3,7 +3,7 @@
 //! Addresses and forms carry a group's name in a field, because it may not fit into a path.
 
 use serde::Serialize;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::Text;
 use sojourn_identity::Actor;
 use sojourn_identity::settings::{GroupChange, GroupView, ServiceView, membership_edit};
@@ -118,7 +118,7 @@ async fn run_action(
         "allow" => GroupChange::Allow(door),
         "disallow" => GroupChange::Disallow(door),
         "remove" => GroupChange::Remove,
-        _ => return Err(Error::NotFound("action")),
+        _ => return Err(Error::NotFound(ObjectKind::Action)),
     };
     let identity = &context.identity;
     let asking = Asking::new(admin, None)?;

@@ -8,7 +8,7 @@ use std::convert::Infallible;
 use bytes::Bytes;
 use hyper::header;
 use sojourn_base::config::{Logo, Setting, SettingValues, Value, ValueKey, ValueKind};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::settings::{SettingsChange, SettingsEdit, invalid_setting};
 use sojourn_identity::{Actor, Identity};
 use sojourn_web::server::form::Form;
@@ -30,7 +30,7 @@ pub(crate) fn read_logo_key(request: &Request) -> Result<ValueKey> {
     if key.kind() == ValueKind::Logo {
         Ok(key)
     } else {
-        Err(Error::NotFound("logo"))
+        Err(Error::NotFound(ObjectKind::Logo))
     }
 }
 

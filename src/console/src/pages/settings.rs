@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 use sojourn_base::config::{Collection, SettingValues, Value, ValueKey};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::Actor;
 use sojourn_identity::settings::{SettingsEdit, SettingsView};
 use sojourn_web::layout::FormError;
@@ -31,7 +31,7 @@ use crate::admin::Admin;
 fn read_section(admin: &Admin<'_>) -> Result<Section> {
     match admin.request.param("section") {
         "" => Ok(Section::Address),
-        id => Section::find(id).ok_or(Error::NotFound("page")),
+        id => Section::find(id).ok_or(Error::NotFound(ObjectKind::Page)),
     }
 }
 
@@ -86,7 +86,9 @@ pub async fn save_section(context: &WebContext, admin: &Admin<'_>) -> Result<Htt
 /// `POST /admin/settings/{section}/remove`. Field: `name` of a provider or an attribute.
 pub async fn remove_table(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let section = read_section(admin)?;
-    let collection = section.collection().ok_or(Error::NotFound("page"))?;
+    let collection = section
+        .collection()
+        .ok_or(Error::NotFound(ObjectKind::Page))?;
     let table = collection.of(admin.request.parse_form()?.text("name")?);
     let values = SettingValues::single(table, Value::UNSET);
     let settings = &context.identity.settings;
@@ -150,7 +152,7 @@ impl SectionPage {
             originals = Original::of_text(name, offered);
         }
         if !name.is_empty() && originals.is_empty() && !tables.iter().any(|table| table == name) {
-            return Err(Error::NotFound("page"));
+            return Err(Error::NotFound(ObjectKind::Page));
         }
         let keys = section.keys(name);
         frame.can_edit &= !keys.iter().any(|key| key.setting().is_for_operators());

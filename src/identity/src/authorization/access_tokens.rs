@@ -14,7 +14,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use sojourn_base::clock::{DAY_MS, Millis, start_of_day};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::limits;
 use sojourn_base::text::{Text, text};
 use sojourn_store::decide::{Op, remaining_uses};
@@ -225,7 +225,7 @@ impl AccessTokens {
         match self.users.submit_user_change(op, event).await? {
             UserOutcome::Done => {}
             UserOutcome::NotFound if visitor.is_some() => return Err(Error::NotSignedIn),
-            UserOutcome::NotFound => return Err(Error::NotFound("user")),
+            UserOutcome::NotFound => return Err(Error::NotFound(ObjectKind::User)),
             UserOutcome::TooManyTokens => {
                 let max = limits::TOKENS_PER_USER_MAX;
                 return Err(Error::Conflict(text!("refusal-tokens-full", count = max)));
@@ -364,7 +364,7 @@ impl AccessTokens {
         let event = Event::TokenRevoked { token: id, actor };
         match self.users.submit_user_change(op, event).await? {
             UserOutcome::Done => Ok(()),
-            UserOutcome::NotFound => Err(Error::NotFound("token")),
+            UserOutcome::NotFound => Err(Error::NotFound(ObjectKind::Token)),
             other => Err(Error::Internal(format!(
                 "unexpected outcome of ending a token: {other:?}"
             ))),
@@ -620,7 +620,7 @@ mod tests {
         assert!(authenticate(&identity, &issued).await.is_none());
         assert!(matches!(
             identity.tokens.remove_token(&issued.token.id).await,
-            Err(Error::NotFound("token"))
+            Err(Error::NotFound(ObjectKind::Token))
         ));
     }
 
@@ -696,7 +696,7 @@ mod tests {
             .tokens
             .add_token_for("bob@example.com", valid())
             .await;
-        assert!(matches!(unknown, Err(Error::NotFound("user"))));
+        assert!(matches!(unknown, Err(Error::NotFound(ObjectKind::User))));
     }
 
     #[tokio::test]
@@ -717,7 +717,7 @@ mod tests {
         assert!(authenticate(&identity, &issued).await.is_none());
         assert!(matches!(
             add(&identity, &["profile"]).await,
-            Err(Error::NotFound("user"))
+            Err(Error::NotFound(ObjectKind::User))
         ));
         identity
             .administration

@@ -12,7 +12,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use sojourn_base::clock::Millis;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::limits;
 use sojourn_store::decide::{Condition, EndUserSessions, Op};
 use sojourn_store::replicated_log::ReplicatedLog;
@@ -144,7 +144,7 @@ impl MailLinks {
     pub(crate) async fn open_mail_link(&self, token: &str) -> Result<OpenedLink> {
         let mut link = self
             .unseal_mail_link(token)
-            .ok_or(Error::NotFound("link"))?;
+            .ok_or(Error::NotFound(ObjectKind::Link))?;
         // another node may have accepted its use, or a change of the account, just now
         self.log.refresh().await?;
         let now = self.log.now();
@@ -153,7 +153,7 @@ impl MailLinks {
         let has_expired = account_expires_at.is_some_and(|date| date <= self.log.to_date(now));
         if is_used || has_expired || self.state.epoch(&link.content.user, now) != link.content.epoch
         {
-            return Err(Error::NotFound("link"));
+            return Err(Error::NotFound(ObjectKind::Link));
         }
         link.role_conditions = self
             .admins
@@ -214,7 +214,7 @@ impl MailLinks {
             )
             .await
         {
-            Err(Error::NotSignedIn) => Err(Error::NotFound("link")),
+            Err(Error::NotSignedIn) => Err(Error::NotFound(ObjectKind::Link)),
             outcome => check_user_outcome(outcome?),
         }
     }

@@ -21,7 +21,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sha2::{Digest as _, Sha256};
 use sojourn_base::clock::Millis;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::{limits, random};
 use sojourn_store::decide::Condition;
 use sojourn_store::replicated_log::ReplicatedLog;
@@ -164,7 +164,7 @@ impl Sealer {
         let unsealed = open_token(&self.token_key(KEY_PURPOSE), purpose, token);
         unsealed
             .filter(|unsealed| unsealed.expires_at > self.log.now())
-            .ok_or(Error::NotFound("link"))
+            .ok_or(Error::NotFound(ObjectKind::Link))
     }
 
     /// The content of a token, even after its deadline. It must grant nothing.
@@ -257,7 +257,7 @@ mod tests {
             .sealer
             .unseal::<(String, u64)>(Purpose::Recover, &token);
         assert!(
-            matches!(refused, Err(Error::NotFound("link"))),
+            matches!(refused, Err(Error::NotFound(ObjectKind::Link))),
             "{refused:?}"
         );
         assert_ne!(

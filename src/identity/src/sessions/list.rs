@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::decide::{EndUserSessions, Op, Outcome};
 use sojourn_store::state::{Entry, Generation, Key, Users};
 
@@ -98,7 +98,7 @@ impl Sessions {
             .live_sessions_of(&user.id)
             .into_iter()
             .find(|session| session.handle() == handle);
-        let session = session.ok_or(Error::NotFound("session"))?;
+        let session = session.ok_or(Error::NotFound(ObjectKind::Session))?;
         let event = Event::SessionRevoked {
             user: &user.id,
             handle,
@@ -211,7 +211,9 @@ impl Sessions {
                     .await?
             }
         };
-        found.map(to_session).ok_or(Error::NotFound("session"))
+        found
+            .map(to_session)
+            .ok_or(Error::NotFound(ObjectKind::Session))
     }
 
     /// The live session with this id or handle, and the apps' data in it.
@@ -222,7 +224,9 @@ impl Sessions {
         let session = self.find_session_by_id_or_handle(name).await?;
         let data = serde_json::Value::Object(session.data());
         let mut described = self.describe_sessions(vec![session]).await?;
-        let described = described.pop().ok_or(Error::NotFound("session"))?;
+        let described = described
+            .pop()
+            .ok_or(Error::NotFound(ObjectKind::Session))?;
         Ok(LiveSession {
             data: Some(data),
             ..described

@@ -10,7 +10,7 @@ use serde_json::Value as Json;
 use sojourn_base::config::{
     AppConfig, Collection, Member, ProxyRoute, SettingValues, Site, Value, ValueKey,
 };
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_base::{hex, random};
 use utoipa::ToSchema;
@@ -163,7 +163,7 @@ impl Settings {
             before.check_is_in_cluster()?;
             match (change.is_new, before.values.contains(&table)) {
                 (Some(true), true) => return Err(name_taken_error()),
-                (Some(false), false) => return Err(Error::NotFound("app")),
+                (Some(false), false) => return Err(Error::NotFound(ObjectKind::App)),
                 _ => {}
             }
             let mut values = change.values.select(|key| key.table() == table);
@@ -196,7 +196,10 @@ impl Settings {
         let table = Collection::Apps.of(name);
         self.submit_settings(actor, false, |before, _| {
             before.check_is_in_cluster()?;
-            before.values.get(&table).ok_or(Error::NotFound("app"))?;
+            before
+                .values
+                .get(&table)
+                .ok_or(Error::NotFound(ObjectKind::App))?;
             Ok(SettingValues::single(table.clone(), Value::UNSET))
         })
         .await
@@ -218,7 +221,7 @@ impl Settings {
         let written = self.submit_settings(actor, false, |before, _| {
             before.check_is_in_cluster()?;
             let app = before.values.read_app(name).ok().flatten();
-            let connection = app.ok_or(Error::NotFound("app"))?.connection;
+            let connection = app.ok_or(Error::NotFound(ObjectKind::App))?.connection;
             let digests = match (step, connection.secrets.as_slice()) {
                 (SecretRotation::Begin, [_]) if !connection.uses_oauth() => {
                     vec![digest(&secret)]
@@ -271,7 +274,7 @@ fn find_app(values: &SettingValues, name: &str) -> Result<AppView> {
         .read_app(name)
         .ok()
         .flatten()
-        .ok_or(Error::NotFound("app"))?;
+        .ok_or(Error::NotFound(ObjectKind::App))?;
     Ok(describe_app(
         &app,
         values,

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{AppConfig, SettingValues, Site, Target};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::state::{AuthMethods, Proof};
 use utoipa::ToSchema;
@@ -98,7 +98,7 @@ impl Settings {
         if let Some(name) = &question.client {
             let app = values.read_app(name).ok().flatten();
             app.filter(|app| app.connection.machine)
-                .ok_or(Error::NotFound("machine"))?;
+                .ok_or(Error::NotFound(ObjectKind::Machine))?;
         }
         let user = match &question.user {
             Some(login) => Some(self.users.require_account(login.trim()).await?.user.clone()),
@@ -296,7 +296,7 @@ fn find_app(text: &str, values: &SettingValues) -> Result<Option<AppConfig>> {
             ..
         }) => {
             let app = values.read_app(&name).ok().flatten();
-            app.map(Some).ok_or(Error::NotFound("app"))
+            app.map(Some).ok_or(Error::NotFound(ObjectKind::App))
         }
         target => Ok(target.and_then(|target| find_named_app(&target, values))),
     }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::config::{
     Collection, Member, Policy, Setting, SettingValues, Site, Target, Value, group_name_error,
 };
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::state::format;
 use utoipa::ToSchema;
@@ -101,7 +101,7 @@ impl Settings {
     pub async fn show_group(&self, name: &str) -> Result<GroupView> {
         let mut groups = self.show_groups().await?.into_iter();
         let group = groups.find(|group| group.name == name);
-        group.ok_or(Error::NotFound("group"))
+        group.ok_or(Error::NotFound(ObjectKind::Group))
     }
 
     /// Up to `limit` members of a group, sorted by address, starting after `after`.
@@ -235,7 +235,7 @@ fn to_values(name: &str, change: &GroupChange, before: &SettingValues) -> Result
         })?,
         GroupChange::Disallow(target) => edit_groups(target, before, |groups| {
             if !groups.remove(name) {
-                return Err(Error::NotFound("rule for this group"));
+                return Err(Error::NotFound(ObjectKind::GroupRule));
             }
             if groups.is_empty() {
                 return Err(Error::Conflict(text!(

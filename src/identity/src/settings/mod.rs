@@ -65,7 +65,7 @@ pub use services::ServiceView;
 use sojourn_base::config::{
     Collection, Config, Member, OwnValues, Setting, SettingValues, SettingsProblem, Value, ValueKey,
 };
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::State;
@@ -307,7 +307,7 @@ fn plan_undo(before: &StoredSettings, revision: Option<u64>) -> Result<SettingVa
     before.check_is_in_cluster()?;
     let mut history = before.record.history.iter().rev();
     let change = history.find(|change| revision.is_none_or(|it| it == change.revision));
-    let change = change.ok_or(Error::NotFound("change"))?;
+    let change = change.ok_or(Error::NotFound(ObjectKind::Change))?;
     let mut undo = SettingValues::default();
     for value in &change.values {
         let changed_again =

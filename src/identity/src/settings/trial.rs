@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use sojourn_base::config::{SettingValues, Value, ValueKey};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::limits;
 use sojourn_base::text::text;
 use sojourn_store::state::codec::Framed;
@@ -25,7 +25,7 @@ impl Settings {
     pub async fn confirm_settings(&self, actor: Actor<'_>) -> Result<()> {
         let written = self.settings_store.write_settings(actor, |_, draft| {
             let trial = draft.record.trial.take();
-            let trial = trial.ok_or(Error::NotFound("change that waits for a confirmation"))?;
+            let trial = trial.ok_or(Error::NotFound(ObjectKind::ChangeOnTrial))?;
             let has_signed_in = match actor {
                 Actor::Admin(visitor, _) => {
                     visitor.require_signed_in()?.1.meta().started_at > trial.since

@@ -9,7 +9,7 @@ mod proofs;
 
 use serde_json::{Value, json};
 use sojourn_base::config::{ProviderConfig, ProviderKind, SignupPolicy};
-use sojourn_base::error::Error;
+use sojourn_base::error::{Error, ObjectKind};
 use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{AppRecord, AuthMethods, OauthClient};
 
@@ -408,7 +408,7 @@ async fn anonymous_requests_cost_one_discovery() {
         .begin_provider_sign_in("other", "", None)
         .await;
     assert!(
-        matches!(unknown, Err(Error::NotFound("provider"))),
+        matches!(unknown, Err(Error::NotFound(ObjectKind::Provider))),
         "{unknown:?}"
     );
     // invented codes are limited, because each causes a request
@@ -492,7 +492,7 @@ async fn last_way_to_sign_in_stays() {
         .unlink_provider(&bob, &id, &client())
         .await;
     assert!(
-        matches!(again, Err(Error::NotFound("connected account"))),
+        matches!(again, Err(Error::NotFound(ObjectKind::ConnectedAccount))),
         "{again:?}"
     );
     // the address is known, but the account is not connected any more
@@ -712,7 +712,7 @@ async fn services_read_a_fresh_token_of_the_session() {
             .provider_tokens
             .provider_token(&app(true), &ada)
             .await,
-        Err(Error::NotFound("provider token"))
+        Err(Error::NotFound(ObjectKind::ProviderToken))
     ));
 
     site.provider.set_token_lifetime(30);
@@ -761,7 +761,7 @@ async fn kept_tokens_end_with_session_or_consent() {
         .await
         .map(|_| ());
     assert!(
-        matches!(refused, Err(Error::NotFound("provider token"))),
+        matches!(refused, Err(Error::NotFound(ObjectKind::ProviderToken))),
         "{refused:?}"
     );
     assert_eq!(count(), 0);
@@ -780,7 +780,7 @@ async fn kept_tokens_end_with_session_or_consent() {
         .await
         .map(|_| ());
     assert!(
-        matches!(refused, Err(Error::NotFound("provider token"))),
+        matches!(refused, Err(Error::NotFound(ObjectKind::ProviderToken))),
         "{refused:?}"
     );
     site.log.advance(60_000);

@@ -1,7 +1,7 @@
 //! Races: another request changes the account after a request has read it, and before the leader
 //! decides.
 
-use sojourn_base::error::Error;
+use sojourn_base::error::{Error, ObjectKind};
 
 use super::*;
 
@@ -111,7 +111,7 @@ async fn mailed_link_fails_if_account_changes_before_its_use() {
     let (recovered, changed) = tokio::join!(recovery, change);
     changed.expect("set a password");
     assert!(
-        matches!(recovered, Err(Error::NotFound("link"))),
+        matches!(recovered, Err(Error::NotFound(ObjectKind::Link))),
         "{recovered:?}"
     );
     sign_in(&identity, ADA, NEW_PASSWORD)

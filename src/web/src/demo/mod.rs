@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 
 use serde::Serialize;
 use sojourn_base::clock::Millis;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::Text;
 use sojourn_identity::Session;
 
@@ -87,7 +87,7 @@ fn require_demo(context: &WebContext) -> Result<()> {
     if context.settings.has_demo {
         Ok(())
     } else {
-        Err(Error::NotFound("demo"))
+        Err(Error::NotFound(ObjectKind::Demo))
     }
 }
 

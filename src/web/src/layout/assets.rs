@@ -11,7 +11,7 @@ use hyper::StatusCode;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use sha2::{Digest as _, Sha256};
 use sojourn_base::config::LogoSource;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 
 use crate::server::response;
 use crate::{HttpResponse, Request, WebContext};
@@ -81,7 +81,9 @@ pub async fn serve_app_logo(context: &WebContext, request: &Request) -> Result<H
 }
 
 fn serve_logo_asset(logo: Option<&Asset>, request: &Request) -> Result<HttpResponse> {
-    let mut response = logo.ok_or(Error::NotFound("logo"))?.serve(request)?;
+    let mut response = logo
+        .ok_or(Error::NotFound(ObjectKind::Logo))?
+        .serve(request)?;
     response
         .headers_mut()
         .insert(header::CONTENT_SECURITY_POLICY, LOGO_POLICY);

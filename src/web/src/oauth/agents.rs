@@ -7,7 +7,7 @@
 
 use hyper::{Method, StatusCode, header};
 use serde_json::Value;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::{AgentRegistration, OauthError};
 use utoipa::ToSchema;
 
@@ -31,7 +31,7 @@ pub async fn resource_metadata(context: &WebContext, request: &Request) -> Resul
     let metadata = find_named(context, rest).or_else(|| find_proxied(context, request, rest));
     response::json(
         StatusCode::OK,
-        &metadata.ok_or(Error::NotFound("resource"))?,
+        &metadata.ok_or(Error::NotFound(ObjectKind::Resource))?,
     )
 }
 

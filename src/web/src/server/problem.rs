@@ -100,8 +100,8 @@ impl ProblemDetails {
                 StatusCode::NOT_FOUND,
                 text!(
                     "error-not-found",
-                    kind = what.replace(' ', "-"),
-                    name = what
+                    kind = what.name().replace(' ', "-"),
+                    name = what.name()
                 )
                 .into_sentence(),
             ),
@@ -198,6 +198,8 @@ pub(crate) static INVALID_TOKEN_CHALLENGE: HeaderValue =
 
 #[cfg(test)]
 mod tests {
+    use sojourn_base::error::ObjectKind;
+
     use super::*;
 
     fn json(error: Error) -> (u16, serde_json::Value, HttpResponse) {
@@ -230,7 +232,11 @@ mod tests {
                 403,
                 "Sign-up is closed.",
             ),
-            (Error::NotFound("session"), 404, "Session not found."),
+            (
+                Error::NotFound(ObjectKind::Session),
+                404,
+                "Session not found.",
+            ),
             (
                 Error::Conflict("that address is taken".into()),
                 409,

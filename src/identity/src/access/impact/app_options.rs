@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use sojourn_base::config::{
     AppConfig, Policy, RuleOptions, SettingValues, SettingsProblem, Site, Target,
 };
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 
 use super::apps::{audiences, compare_entries, rule_on_app, start_page};
@@ -40,7 +40,7 @@ pub fn edit_options(name: &str, edit: &OptionsEdit, values: &mut SettingValues) 
     let apps = values.to_apps();
     let earlier = values.clone();
     let before = Snapshot::new(&earlier, &apps);
-    let app = before.app(name).ok_or(Error::NotFound("app"))?;
+    let app = before.app(name).ok_or(Error::NotFound(ObjectKind::App))?;
     rule_on_app(&before.rules, app).ok_or_else(|| Error::Invalid {
         field: "url",
         message: text!("refusal-app-no-host"),

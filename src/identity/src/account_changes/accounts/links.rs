@@ -18,7 +18,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use sojourn_base::clock::Millis;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_base::{limits, random};
 use sojourn_store::decide::{Condition, Op};
@@ -177,7 +177,7 @@ impl Accounts {
                     .users
                     .load(user)
                     .await
-                    .map_err(|_| Error::NotFound("link"))?;
+                    .map_err(|_| Error::NotFound(ObjectKind::Link))?;
                 let has_second_factor = self.sign_in.find_second_factors(&user.id).await?.is_some();
                 Ok(LinkPurpose::SetPassword {
                     email: user.email.clone(),
@@ -198,12 +198,12 @@ impl Accounts {
             .log
             .read_fresh(find)
             .await?
-            .ok_or(Error::NotFound("link"))?;
+            .ok_or(Error::NotFound(ObjectKind::Link))?;
         // the account may have been linked to its entry since
         if let LinkUse::SetPassword(user) = &found
             && self.ldap.manages(user).await?
         {
-            return Err(Error::NotFound("link"));
+            return Err(Error::NotFound(ObjectKind::Link));
         }
         self.admins
             .find_role_conditions(&read_role(token)?)
@@ -225,7 +225,7 @@ impl Accounts {
     ) -> Result<Option<SessionGrant>> {
         let address = browser.client.address;
         let LinkUse::SetPassword(id) = self.find_link_use(token).await? else {
-            return Err(Error::NotFound("link"));
+            return Err(Error::NotFound(ObjectKind::Link));
         };
         // read before the link is found again: if another request uses it from now on, the epoch
         // rises
@@ -236,7 +236,7 @@ impl Accounts {
             .users
             .load(id)
             .await
-            .map_err(|_| Error::NotFound("link"))?;
+            .map_err(|_| Error::NotFound(ObjectKind::Link))?;
         if password.is_empty() {
             return Err(Error::BadRequest(text!("refusal-fields-missing")));
         }
@@ -378,7 +378,7 @@ impl Accounts {
         browser: Browser<'_>,
     ) -> Result<Option<SessionGrant>> {
         if self.find_link_use(token).await? != LinkUse::FirstAdmin {
-            return Err(Error::NotFound("link"));
+            return Err(Error::NotFound(ObjectKind::Link));
         }
         if self
             .users
@@ -415,7 +415,7 @@ impl Accounts {
         };
         let event = Event::FirstAdminCreated(&id, address);
         match self.users.apply_user_change(change, None, event).await {
-            Err(refusal @ (Error::NotFound("link") | Error::Conflict(_))) => {
+            Err(refusal @ (Error::NotFound(ObjectKind::Link) | Error::Conflict(_))) => {
                 return self
                     .sign_in_after_repetition(&email, &password, refusal, browser)
                     .await;
@@ -478,8 +478,8 @@ fn read_role(token: &str) -> Result<AdminRole> {
     };
     let frame = URL_SAFE_NO_PAD
         .decode(role)
-        .map_err(|_| Error::NotFound("link"))?;
-    codec::decode(&frame).map_err(|_| Error::NotFound("link"))
+        .map_err(|_| Error::NotFound(ObjectKind::Link))?;
+    codec::decode(&frame).map_err(|_| Error::NotFound(ObjectKind::Link))
 }
 
 fn digest_link_token(token: &str) -> [u8; 32] {

@@ -4,7 +4,7 @@
 //! browser that was left open. The link is the one that verifies an address. Whoever reads the
 //! owner's mails could also recover the account.
 
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::state::{AccountStatus, AuthMethods, UserChange};
 
@@ -73,7 +73,7 @@ impl Accounts {
                 Ok(Some(grant))
             }
             // used or outdated meanwhile
-            Err(Error::InvalidCredentials) => Err(Error::NotFound("link")),
+            Err(Error::InvalidCredentials) => Err(Error::NotFound(ObjectKind::Link)),
             Err(error) => Err(error),
         }
     }

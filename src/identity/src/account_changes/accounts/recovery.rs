@@ -11,7 +11,7 @@
 
 use std::sync::Arc;
 
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::state::{AccountStatus, AuthMethods, NewUser, Profile, UserChange, UserRow};
 
@@ -93,7 +93,7 @@ impl Accounts {
             .await
         {
             // people press the button twice: the other request has used the link
-            Err(refusal @ Error::NotFound("link")) => {
+            Err(refusal @ Error::NotFound(ObjectKind::Link)) => {
                 return self
                     .sign_in_after_repetition(&row.user.email, password, refusal, browser)
                     .await;
@@ -158,7 +158,9 @@ impl Accounts {
         // the owner of an earlier address must not get the account
         let is_recoverable =
             |row: &Arc<UserRow>| !row.user.disabled && row.user.email == link.content.email;
-        let row = row.filter(is_recoverable).ok_or(Error::NotFound("link"))?;
+        let row = row
+            .filter(is_recoverable)
+            .ok_or(Error::NotFound(ObjectKind::Link))?;
         self.ldap.check_is_local(&row.user.id).await?;
         Ok(row)
     }

@@ -9,7 +9,7 @@ mod many_invitations;
 use std::sync::Arc;
 
 use sojourn_base::config::MfaPolicy;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 
 use crate::actor::Actor;
 use crate::authentication::factors::FactorProof;
@@ -250,13 +250,13 @@ async fn sign_up_link_works_once() {
         identity.accounts.read_mail_link(&token).await.err(),
     ] {
         assert!(
-            matches!(refused, Some(Error::NotFound("link"))),
+            matches!(refused, Some(Error::NotFound(ObjectKind::Link))),
             "{refused:?}"
         );
     }
     let refused = recover(&identity, &token, None).await;
     assert!(
-        matches!(refused, Err(Error::NotFound("link"))),
+        matches!(refused, Err(Error::NotFound(ObjectKind::Link))),
         "a link has one purpose: {refused:?}"
     );
 }
@@ -482,7 +482,7 @@ async fn new_password_ends_older_recovery_links() {
         .expect("set a password");
     let refused = recover(&identity, &token, None).await;
     assert!(
-        matches!(refused, Err(Error::NotFound("link"))),
+        matches!(refused, Err(Error::NotFound(ObjectKind::Link))),
         "{refused:?}"
     );
     assert!(
@@ -533,7 +533,7 @@ async fn invitation_works_without_mail() {
         .expect("delete the account");
     let refused = complete_sign_up(&identity, &token).await;
     assert!(
-        matches!(refused, Err(Error::NotFound("link"))),
+        matches!(refused, Err(Error::NotFound(ObjectKind::Link))),
         "{refused:?}"
     );
 }
@@ -584,7 +584,7 @@ async fn free_address_has_no_old_invitations() {
         freed.expect("free the address");
         let refused = complete_sign_up(&identity, &token(&invitation.link.url)).await;
         assert!(
-            matches!(refused, Err(Error::NotFound("link"))),
+            matches!(refused, Err(Error::NotFound(ObjectKind::Link))),
             "{freed_by}: {refused:?}"
         );
     }
@@ -604,7 +604,7 @@ async fn replaced_and_withdrawn_invitations_are_refused() {
     }
     let refused = complete_sign_up(&identity, &links[0]).await;
     assert!(
-        matches!(refused, Err(Error::NotFound("link"))),
+        matches!(refused, Err(Error::NotFound(ObjectKind::Link))),
         "it was replaced: {refused:?}"
     );
     let mailed = take_link(&identity, MailKind::Invite).await;
@@ -632,7 +632,7 @@ async fn replaced_and_withdrawn_invitations_are_refused() {
     for link in [&links[1], &mailed] {
         let refused = complete_sign_up(&identity, link).await;
         assert!(
-            matches!(refused, Err(Error::NotFound("link"))),
+            matches!(refused, Err(Error::NotFound(ObjectKind::Link))),
             "{refused:?}"
         );
     }
@@ -706,7 +706,7 @@ async fn admin_changes_groups_sessions_and_deletes_account() {
         .end_session_as_admin(&ada, &id, &handle)
         .await;
     assert!(
-        matches!(refused, Err(Error::NotFound("session"))),
+        matches!(refused, Err(Error::NotFound(ObjectKind::Session))),
         "{refused:?}"
     );
     identity

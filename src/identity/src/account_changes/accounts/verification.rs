@@ -10,7 +10,7 @@
 //! (`replaceable_user`).
 
 use sojourn_base::config::SignupPolicy;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::random;
 use sojourn_base::text::text;
 use sojourn_store::decide::EndUserSessions;
@@ -61,7 +61,7 @@ impl Accounts {
                 .has_unconfirmed_factor(&link.content.user)
                 .await?
         {
-            return Err(Error::NotFound("link"));
+            return Err(Error::NotFound(ObjectKind::Link));
         }
         let needs_second_factor = match link.purpose {
             MailLinkPurpose::Recover | MailLinkPurpose::Welcome => {
@@ -150,7 +150,9 @@ impl Accounts {
         match self.add_linked_account(&link, user, &edit, browser).await {
             // people press the button twice: the other request has used the link
             Err(
-                refusal @ (Error::NotFound("link") | Error::Conflict(_) | Error::Invalid { .. }),
+                refusal @ (Error::NotFound(ObjectKind::Link)
+                | Error::Conflict(_)
+                | Error::Invalid { .. }),
             ) if self.open_sign_up_link(token).await.is_err() => {
                 self.sign_in_after_repetition(&link.content.email, &password, refusal, browser)
                     .await
@@ -188,7 +190,7 @@ impl Accounts {
         match link.purpose {
             MailLinkPurpose::Invite => Ok(link),
             MailLinkPurpose::SignUp => self.check_sign_up_is_open().map(|()| link),
-            _ => Err(Error::NotFound("link")),
+            _ => Err(Error::NotFound(ObjectKind::Link)),
         }
     }
 
@@ -332,7 +334,7 @@ impl Accounts {
                     .await?;
                 (change, Some(end_others))
             }
-            _ => return Err(Error::NotFound("link")),
+            _ => return Err(Error::NotFound(ObjectKind::Link)),
         };
         let ends_others = end.is_some();
         let event = Event::MailLinkUsed(&owner.id, link.purpose, browser.client.address);

@@ -18,7 +18,7 @@ mod uninvited;
 
 use std::sync::Arc;
 
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::decide::Op;
 use sojourn_store::replicated_log::ReplicatedLog;
@@ -138,7 +138,7 @@ impl Administration {
                 Err(Error::Conflict(text!("refusal-user-ambiguous")))
             }
             (Some(row), _) | (None, Some(row)) => Ok(row.user.id.clone()),
-            (None, None) => Err(Error::NotFound("user")),
+            (None, None) => Err(Error::NotFound(ObjectKind::User)),
         }
     }
 
@@ -272,7 +272,7 @@ impl Administration {
             .live_sessions_of(id)
             .into_iter()
             .find(|session| session.handle() == handle);
-        let session = session.ok_or(Error::NotFound("session"))?;
+        let session = session.ok_or(Error::NotFound(ObjectKind::Session))?;
         let op = Op::RevokeSessions(vec![session.key]);
         let op = self
             .users
@@ -374,7 +374,7 @@ impl Administration {
         self.users
             .find_by_id(id.to_owned())
             .await?
-            .ok_or(Error::NotFound("user"))
+            .ok_or(Error::NotFound(ObjectKind::User))
     }
 
     /// Submits the `Op` of an action. Returns the notice that the user should get.

@@ -231,7 +231,7 @@ async fn account_is_found_by_id_or_address() {
             .administration
             .find_account_id(&visitor, "nobody")
             .await,
-        Err(Error::NotFound("user"))
+        Err(Error::NotFound(ObjectKind::User))
     ));
     identity.import_for_tests(ADA, BOB).await;
     assert!(matches!(

@@ -14,7 +14,7 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::limits;
 use sojourn_store::decide::{Op, Outcome};
 use sojourn_store::state::codec::{self, Framed};
@@ -333,7 +333,7 @@ impl Invitations {
             .find(|invitation| invitation.stored.id == name);
         found
             .map(|invitation| invitation.email)
-            .ok_or(Error::NotFound("invitation"))
+            .ok_or(Error::NotFound(ObjectKind::Invitation))
     }
 
     /// The id of the open invitation with this id or address, for the log. `None` if there is none.

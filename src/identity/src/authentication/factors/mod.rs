@@ -49,7 +49,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::Config;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_base::{limits, random};
 use sojourn_store::decide::Condition;
@@ -210,7 +210,7 @@ impl Factors {
             .iter()
             .partition(|factor| ids.contains(&factor.id.as_str()));
         if removed.is_empty() {
-            return Err(Error::NotFound("factor"));
+            return Err(Error::NotFound(ObjectKind::Factor));
         }
         self.check_removal(user, &removed, &kept).await?;
         let has_device = |confirmed: bool| {
@@ -277,7 +277,7 @@ impl Factors {
     ) -> Result<Option<MailTicket>> {
         let (user, _) = visitor.require_account_cookie()?;
         if !self.users.has_unconfirmed_factor(&user.id).await? {
-            return Err(Error::NotFound("unconfirmed factor"));
+            return Err(Error::NotFound(ObjectKind::UnconfirmedFactor));
         }
         self.outbox
             .queue_own_mail(MailKind::ConfirmFactor, &user.email, &user.id, Some(asker))
@@ -320,7 +320,7 @@ impl Factors {
             .ok();
         unsealed
             .filter(|unsealed| unsealed.content.user == user)
-            .ok_or(Error::NotFound("challenge"))
+            .ok_or(Error::NotFound(ObjectKind::Challenge))
     }
 
     fn passkey_site(&self) -> PasskeySite {

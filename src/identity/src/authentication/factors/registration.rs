@@ -9,7 +9,7 @@ use std::net::IpAddr;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sojourn_base::clock::Millis;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_base::{limits, random};
 use sojourn_store::decide::Condition;
@@ -164,7 +164,7 @@ impl Factors {
             .ok();
         let setup = setup
             .filter(|setup| setup.content.user == owner.user.id)
-            .ok_or(Error::NotFound("setup"))?;
+            .ok_or(Error::NotFound(ObjectKind::Setup))?;
         let unused = setup.unused(self.log.now());
         let SetupContent { id, seed, .. } = setup.content;
         if owner.factors.iter().any(|factor| factor.id == id) {

@@ -701,7 +701,7 @@ async fn wrong_input_adds_no_factor() {
             .await;
         let is_expected = match &refused {
             Err(Error::Invalid { field, .. }) => *field == expected,
-            Err(Error::NotFound(what)) => *what == expected,
+            Err(Error::NotFound(what)) => what.name() == expected,
             _ => false,
         };
         assert!(is_expected, "{code}: {refused:?}");
@@ -729,7 +729,7 @@ async fn wrong_input_adds_no_factor() {
         .add_passkey(visitor, &state, &json!({}), "", browser)
         .await;
     assert!(
-        matches!(refused, Err(Error::NotFound("challenge"))),
+        matches!(refused, Err(Error::NotFound(ObjectKind::Challenge))),
         "a challenge for signing in: {refused:?}"
     );
     assert_eq!(log.decided_count(), decided, "refusals cost no write");

@@ -17,7 +17,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::{limits, random};
 use sojourn_store::decide::{Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
@@ -504,7 +504,7 @@ impl ProviderTokens {
 }
 
 fn no_token() -> Error {
-    Error::NotFound("provider token")
+    Error::NotFound(ObjectKind::ProviderToken)
 }
 
 /// The id of the entry with the tokens of a session.

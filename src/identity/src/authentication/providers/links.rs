@@ -12,7 +12,7 @@
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use sojourn_base::clock::Millis;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_base::{hex, limits};
 use sojourn_store::decide::Condition;
@@ -253,7 +253,7 @@ impl Providers {
         let removed = removed
             .into_iter()
             .next()
-            .ok_or(Error::NotFound("connected account"))?;
+            .ok_or(Error::NotFound(ObjectKind::ConnectedAccount))?;
         if removed.is_in_directory() && self.ldap.directory().is_some() {
             return Err(Error::Conflict(text!("refusal-directory-account")));
         }
@@ -344,7 +344,7 @@ impl Providers {
             .await?
         {
             UserOutcome::Done => Ok(()),
-            UserOutcome::NotFound => Err(Error::NotFound("connected account")),
+            UserOutcome::NotFound => Err(Error::NotFound(ObjectKind::ConnectedAccount)),
             UserOutcome::Conflict => Err(taken_account()),
             UserOutcome::TooManyFactors => Err(too_many_accounts()),
             other => Err(Error::Internal(format!(

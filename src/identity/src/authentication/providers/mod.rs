@@ -55,7 +55,7 @@ pub use kept_tokens::ProviderToken;
 pub use links::{ProviderAccountView, ProviderLink};
 use provider::Provider;
 pub use sign_in::{ProviderButton, ProviderCallback, ProviderOutcome, ProviderRedirect};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::State;
 
@@ -123,6 +123,6 @@ impl Providers {
             .load()
             .providers
             .find(name)
-            .ok_or(Error::NotFound("provider"))
+            .ok_or(Error::NotFound(ObjectKind::Provider))
     }
 }

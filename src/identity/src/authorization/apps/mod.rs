@@ -27,7 +27,7 @@ use prefixes::{check_prefixes, is_overlapping};
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{Collection, Value};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::{limits, random};
 pub use sojourn_store::decide::redis::AppScope;
 use sojourn_store::decide::redis::IMPORT_APP_NAME;
@@ -235,7 +235,7 @@ impl Apps {
         let entry = self
             .state
             .live_entry(&Key::app(name), self.log.now())
-            .ok_or(Error::NotFound("app"))?;
+            .ok_or(Error::NotFound(ObjectKind::App))?;
         let record = AppRecord::decode(entry.value())
             .ok_or_else(|| Error::Internal("an app's record cannot be decoded".into()))?;
         Ok((record, entry.value().to_vec()))
@@ -471,11 +471,11 @@ mod tests {
         assert!(!is_valid("shop", &second));
         assert!(matches!(
             identity.apps.remove_app("shop").await,
-            Err(Error::NotFound("app"))
+            Err(Error::NotFound(ObjectKind::App))
         ));
         assert!(matches!(
             identity.apps.rotate_app_password("shop").await,
-            Err(Error::NotFound("app"))
+            Err(Error::NotFound(ObjectKind::App))
         ));
     }
 

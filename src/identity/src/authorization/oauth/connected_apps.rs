@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use sojourn_base::clock::Millis;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 
 use super::grant::{Grant, GrantEnd, StoredGrant};
 use super::{OAuth, OauthScopes};
@@ -75,7 +75,7 @@ impl OAuth {
         let mut grants = self.load_live_grants(&user.id).await?;
         grants.retain(|stored| stored.grant.app == id);
         if grants.is_empty() {
-            return Err(Error::NotFound("app"));
+            return Err(Error::NotFound(ObjectKind::App));
         }
         for stored in grants {
             self.end_grant(stored, GrantEnd::Disconnected).await?;

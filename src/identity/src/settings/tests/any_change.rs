@@ -11,7 +11,7 @@ use sojourn_base::config::{
     AppConfig, Config, Policy, RuleOptions, SettingValues, SettingsFile, SettingsSources, Site,
     Target, Value, ValueKey, is_at_or_below,
 };
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 
 use super::seeded;
 use crate::access::clients::DEVICE_CALLBACK;
@@ -425,7 +425,7 @@ impl World {
                     .access
                     .get(*at)
                     .cloned()
-                    .ok_or(Error::NotFound("rule"))?;
+                    .ok_or(Error::NotFound(ObjectKind::Rule))?;
                 set(SettingValues::single(
                     ValueKey::Rule(rule.target),
                     Value::UNSET,
@@ -464,7 +464,9 @@ impl World {
             }
             Step::Undo(age) => {
                 let history = identity.settings.list_settings_changes().await?;
-                let change = history.get(*age).ok_or(Error::NotFound("change"))?;
+                let change = history
+                    .get(*age)
+                    .ok_or(Error::NotFound(ObjectKind::Change))?;
                 identity
                     .settings
                     .undo_settings(actor, Some(change.revision))

@@ -310,7 +310,7 @@ async fn mailed_link_proves_what_provider_cannot() {
         .require_recent_proof(identity.now())
         .expect("have proved it");
     assert!(
-        matches!(open(&proved).await, Err(Error::NotFound("link"))),
+        matches!(open(&proved).await, Err(Error::NotFound(ObjectKind::Link))),
         "the link works once"
     );
 }

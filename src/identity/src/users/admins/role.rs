@@ -11,7 +11,7 @@
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::decide::{Condition, EndUserSessions, Op};
 use sojourn_store::state::{State, format};
 
@@ -55,7 +55,7 @@ impl Admins {
         if role.admin.is_empty() {
             return Ok(Vec::new());
         }
-        let ended = Error::NotFound("link");
+        let ended = Error::NotFound(ObjectKind::Link);
         if !role.is_current(&self.state, self.log.now()) {
             return Err(ended);
         }

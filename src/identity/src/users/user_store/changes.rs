@@ -4,7 +4,7 @@
 //! changed since they were read. So requests that run at the same time, on any nodes, cannot
 //! undo each other's protection.
 
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::limits;
 use sojourn_base::text::text;
 use sojourn_store::decide::{Condition, EndUserSessions, Op, Outcome};
@@ -201,8 +201,8 @@ fn find_group_change(op: &Op) -> Option<&UserChange> {
 pub(crate) fn check_user_outcome(outcome: UserOutcome) -> Result<()> {
     match outcome {
         UserOutcome::Done => Ok(()),
-        UserOutcome::NotFound => Err(Error::NotFound("user")),
-        UserOutcome::InvalidLink => Err(Error::NotFound("link")),
+        UserOutcome::NotFound => Err(Error::NotFound(ObjectKind::User)),
+        UserOutcome::InvalidLink => Err(Error::NotFound(ObjectKind::Link)),
         UserOutcome::Conflict => Err(address_taken_error()),
         UserOutcome::UsernameTaken => Err(username_taken_error()),
         UserOutcome::TooManyGroups => Err(too_many_groups_error()),

@@ -7,7 +7,7 @@ pub(crate) mod replaceable;
 
 use std::sync::Arc;
 
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{Factor, ProviderAccount, State, User, UserRow, format};
@@ -59,7 +59,7 @@ impl UserStore {
     pub async fn require_account(&self, login: &str) -> Result<Arc<UserRow>> {
         let Ok(username) = normalize_username(login) else {
             let row = self.find_by_email(normalize_email(login)?).await?;
-            return row.ok_or(Error::NotFound("user"));
+            return row.ok_or(Error::NotFound(ObjectKind::User));
         };
         let row = self.find_by_login(username).await?;
         row.ok_or_else(|| Error::Invalid {
@@ -73,7 +73,7 @@ impl UserStore {
         self.find_by_id(id)
             .await?
             .map(|row| row.user.clone())
-            .ok_or(Error::NotFound("user"))
+            .ok_or(Error::NotFound(ObjectKind::User))
     }
 
     /// Whether any account has, or had, a user name.

@@ -14,7 +14,7 @@ use openraft::async_runtime::WatchReceiver as _;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, RaftError};
 use openraft::{ChangeMembers, Instant as _};
 use serde::{Deserialize, Serialize};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use tokio::time::{sleep, timeout};
 
 use crate::raft::context::{RaftContext, no_leader_error};
@@ -257,7 +257,7 @@ impl MembershipController {
                 self.propose_change(ChangeMembers::SetNodes(BTreeMap::from([(id, member)])))
                     .await
             }
-            None => Err(Error::NotFound("node")),
+            None => Err(Error::NotFound(ObjectKind::Node)),
         }
     }
 
@@ -266,7 +266,7 @@ impl MembershipController {
             .context
             .members
             .get(id)
-            .ok_or(Error::NotFound("node"))?;
+            .ok_or(Error::NotFound(ObjectKind::Node))?;
         if self.context.members.voters().contains(&id) {
             return Ok(());
         }
@@ -287,7 +287,7 @@ impl MembershipController {
             .context
             .members
             .get(id)
-            .ok_or(Error::NotFound("node"))?;
+            .ok_or(Error::NotFound(ObjectKind::Node))?;
         let voters = self.context.members.voters();
         if voters == [id] {
             return Err(Error::Conflict(

@@ -103,12 +103,12 @@ async fn what_an_admin_gave_ends_with_the_role() {
         for _ in 0..2 {
             let refused = complete_sign_up(&identity, &invitation).await;
             assert!(
-                matches!(refused, Err(Error::NotFound("link"))),
+                matches!(refused, Err(Error::NotFound(ObjectKind::Link))),
                 "{what:?}: {refused:?}"
             );
             let refused = use_password_link(&identity, &link, NEW_PASSWORD).await;
             assert!(
-                matches!(refused, Err(Error::NotFound("link"))),
+                matches!(refused, Err(Error::NotFound(ObjectKind::Link))),
                 "{what:?}: {refused:?}"
             );
             if what == AdminAction::Delete {
@@ -169,7 +169,7 @@ async fn mailed_invitation_ends_with_the_role() {
     );
     let refused = complete_sign_up(&identity, &mailed).await;
     assert!(
-        matches!(refused, Err(Error::NotFound("link"))),
+        matches!(refused, Err(Error::NotFound(ObjectKind::Link))),
         "{refused:?}"
     );
 }
@@ -279,7 +279,7 @@ async fn half_of_a_removal_is_not_reported_as_refused() {
             .expect("make an admin");
         let opened = identity.accounts.read_mail_link(&invitation).await;
         assert!(
-            matches!(opened, Err(Error::NotFound("link"))),
+            matches!(opened, Err(Error::NotFound(ObjectKind::Link))),
             "{what:?}: {opened:?}"
         );
     }
@@ -385,7 +385,7 @@ async fn open_invitations_are_listed_until_they_end() {
             .invitations
             .withdraw_invitations(Actor::Operator, "another")
             .await,
-        Err(Error::NotFound("invitation"))
+        Err(Error::NotFound(ObjectKind::Invitation))
     ));
     identity
         .invitations
@@ -401,7 +401,7 @@ async fn open_invitations_are_listed_until_they_end() {
             .invitations
             .withdraw_invitations(Actor::Operator, &id)
             .await,
-        Err(Error::NotFound("invitation"))
+        Err(Error::NotFound(ObjectKind::Invitation))
     ));
 
     let invitation = invite(&identity, &ada).await;
@@ -451,7 +451,10 @@ async fn open_invitations_are_listed_until_they_end() {
 async fn assert_withdrawn(identity: &Identity, mails: Vec<RenderableMail>) {
     for mail in mails {
         let opened = identity.accounts.read_mail_link(&token(&mail.link)).await;
-        assert!(matches!(opened, Err(Error::NotFound("link"))), "{opened:?}");
+        assert!(
+            matches!(opened, Err(Error::NotFound(ObjectKind::Link))),
+            "{opened:?}"
+        );
     }
 }
 
@@ -532,7 +535,7 @@ async fn invitation_works_without_room_in_the_list() {
     let invitation = invite(&identity, &ada).await;
     assert!(matches!(
         identity.accounts.read_mail_link(&earlier).await,
-        Err(Error::NotFound("link"))
+        Err(Error::NotFound(ObjectKind::Link))
     ));
     identity
         .accounts
@@ -546,7 +549,7 @@ async fn invitation_works_without_room_in_the_list() {
         .expect("withdraw it by its address");
     assert!(matches!(
         identity.accounts.read_mail_link(&invitation).await,
-        Err(Error::NotFound("link"))
+        Err(Error::NotFound(ObjectKind::Link))
     ));
 }
 
@@ -570,6 +573,6 @@ async fn mailed_invitation_expires_with_the_listed_one() {
     log.advance(DAY_MS / 2);
     assert!(matches!(
         identity.accounts.read_mail_link(&mailed).await,
-        Err(Error::NotFound("link"))
+        Err(Error::NotFound(ObjectKind::Link))
     ));
 }

@@ -38,7 +38,7 @@ async fn double_click_on_password_link_signs_in_twice() {
     let owner = visitor_with(&identity, NEW_PASSWORD).await;
     let refused = redeem().await;
     assert!(
-        matches!(refused, Err(Error::NotFound("link"))),
+        matches!(refused, Err(Error::NotFound(ObjectKind::Link))),
         "{refused:?}"
     );
     identity
@@ -87,7 +87,7 @@ async fn double_click_with_two_passwords_sets_one() {
         (second, first)
     };
     assert!(
-        matches!(refused, Err(Error::NotFound("link"))),
+        matches!(refused, Err(Error::NotFound(ObjectKind::Link))),
         "{refused:?}"
     );
     assert!(

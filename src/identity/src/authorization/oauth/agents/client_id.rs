@@ -9,7 +9,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use sojourn_base::config::{check_redirect_uri, split_loopback};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::limits::openid::{
     AGENT_CALLBACKS_MAX, AGENT_NAME_BYTES_MAX, AGENT_REGISTRATION_BYTES_MAX, AGENT_URL_BYTES_MAX,
 };
@@ -139,7 +139,7 @@ impl Agents {
     /// `invalid_client_metadata`, `invalid_redirect_uri`; `NotFound` if no rule accepts agents.
     pub fn register(&self, body: &[u8]) -> Result<AgentRegistration, OauthError> {
         if !self.are_offered() {
-            return Err(Error::NotFound("endpoint").into());
+            return Err(Error::NotFound(ObjectKind::Endpoint).into());
         }
         let body = Some(body).filter(|it| it.len() <= AGENT_REGISTRATION_BYTES_MAX);
         let request = body.and_then(|it| serde_json::from_slice::<RegistrationRequest>(it).ok());

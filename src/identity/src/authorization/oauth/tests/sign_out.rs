@@ -6,6 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use parking_lot::Mutex;
 use serde_json::Value;
+use sojourn_base::error::ObjectKind;
 use sojourn_store::decide::Op;
 use sojourn_store::jobs::Worker;
 use sojourn_store::state::Key;
@@ -290,7 +291,7 @@ async fn user_disconnects_an_app_everywhere() {
         "{apps:?}"
     );
     let unknown = site.identity.oauth.disconnect_app(&ada, "blog").await;
-    assert!(matches!(unknown, Err(Error::NotFound("app"))));
+    assert!(matches!(unknown, Err(Error::NotFound(ObjectKind::App))));
     site.identity
         .oauth
         .disconnect_app(&ada, &apps[0].id)
