@@ -5,11 +5,13 @@
 //! line. `Internal` is logged there, once. If the leader refuses an operation, that is an
 //! `Outcome`, not an error.
 
+mod hinted;
 mod object_kind;
 
 use std::fmt::Display;
 
 use crate::text::Text;
+pub use hinted::Hinted;
 pub use object_kind::ObjectKind;
 
 /// The result of an operation.

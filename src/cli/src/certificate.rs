@@ -4,6 +4,7 @@ use std::io::Write;
 use std::time::{Duration, Instant};
 
 use clap::Subcommand;
+use sojourn_base::error::Hinted;
 use sojourn_control::CertificateRequest;
 use sojourn_control::protocol::{CertificateHealth, CertificateView};
 
@@ -81,7 +82,7 @@ fn to_row(certificate: CertificateView) -> Vec<String> {
         state.to_owned(),
         certificate.expires_at.map(format_time).unwrap_or_default(),
         next_attempt.unwrap_or_default(),
-        error.replace("\nhint: ", "; "),
+        Hinted::parse(error).without_label(),
     ]
 }
 
@@ -104,13 +105,13 @@ fn renew(common: &CommonArgs, host: &str, json: bool, out: &mut dyn Write) -> Re
         )?),
         (error, _) => {
             let error = error.as_deref().unwrap_or("the host is no longer served");
-            let (cause, hint) = error.split_once("\nhint: ").unwrap_or((
-                error,
-                "`sojourn certificate list` shows when the cluster tries again",
-            ));
+            let Hinted { message, hint } = Hinted::parse(error);
+            let hint = hint
+                .as_deref()
+                .unwrap_or("`sojourn certificate list` shows when the cluster tries again");
             Err(Failure::because(
                 format!("{host} got no new certificate"),
-                replace_control_chars(cause),
+                replace_control_chars(&message),
                 &replace_control_chars(hint),
             ))
         }

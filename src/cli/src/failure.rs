@@ -8,7 +8,7 @@ use std::io;
 use std::process::ExitCode;
 
 use sojourn_base::config::SettingsProblems;
-use sojourn_base::error::Error;
+use sojourn_base::error::{Error, Hinted};
 use sojourn_base::logging;
 use sojourn_control::ControlError;
 
@@ -68,11 +68,13 @@ impl Failure {
 
     /// The message for operators: a lower-case line, and a hint below it.
     fn message(&self) -> String {
-        let text = self.to_string();
-        let (what, hint) = split_hint(&text);
-        let hint = hint.or_else(|| self.default_hint());
+        let Hinted {
+            message: what,
+            hint,
+        } = Hinted::parse(self);
+        let hint = hint.or_else(|| self.default_hint().map(str::to_owned));
         // messages that also appear on web pages are whole sentences: "There is an account …"
-        let mut letters = what.strip_suffix('.').unwrap_or(what).chars();
+        let mut letters = what.strip_suffix('.').unwrap_or(&what).chars();
         let first = letters.next();
         let is_acronym = letters.clone().next().is_some_and(char::is_uppercase);
         let first = first.map(|c| {
@@ -82,8 +84,8 @@ impl Failure {
                 c.to_lowercase().to_string()
             }
         });
-        let what = first.unwrap_or_default() + letters.as_str();
-        hint.map_or_else(|| what.clone(), |hint| format!("{what}\n  hint: {hint}"))
+        let message = first.unwrap_or_default() + letters.as_str();
+        Hinted { message, hint }.for_terminal()
     }
 
     /// A hint for messages that contain none.
@@ -155,14 +157,6 @@ impl Failure {
             Self::Settings(_) | Self::Usage(_) => 2,
             _ => 1,
         }
-    }
-}
-
-/// Splits a message into what failed and the hint that it may contain.
-pub(super) fn split_hint(message: &str) -> (&str, Option<&str>) {
-    match message.split_once("hint: ") {
-        Some((what, hint)) => (what.trim_end_matches([' ', '\n', ';']), Some(hint)),
-        None => (message, None),
     }
 }
 

@@ -6,10 +6,10 @@ use std::io::Write;
 use std::time::Duration;
 
 use clap::Args;
+use sojourn_base::error::Hinted;
 use sojourn_control::ClusterRequest;
 use sojourn_control::protocol::{ClusterFinding, ClusterReport, FinishedBackup, Role};
 
-use super::failure::split_hint;
 use super::{CommonArgs, Failure, hints, output};
 
 #[derive(Debug, Args)]
@@ -42,12 +42,11 @@ impl StatusArgs {
 
 /// The problem that this machine's node gave no report.
 fn unreachable_node(failure: &Failure) -> ClusterFinding {
-    let text = failure.to_string();
-    let (message, hint) = split_hint(&text);
+    let Hinted { message, hint } = Hinted::parse(failure);
     ClusterFinding::new(
         "no_answer",
         message,
-        hint.unwrap_or("see the node's log for details"),
+        hint.as_deref().unwrap_or("see the node's log for details"),
     )
 }
 

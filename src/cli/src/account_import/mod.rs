@@ -16,6 +16,7 @@ pub(super) use input::parse_pair;
 use input::{ReadArgs, read_file};
 use report::ReportPrinter;
 use sojourn_base::config::split_groups;
+use sojourn_base::error::Hinted;
 use sojourn_base::limits;
 use sojourn_control::protocol::{
     AccountImportReport, DefinedAttribute, ImportOptions, ImportRow, Invite, RejectedRow,
@@ -25,7 +26,6 @@ use sojourn_control::{ControlClient, UserRequest};
 use sojourn_import::{FileRecord, ReadOptions};
 
 use super::account_output::warn_of_similar_groups;
-use super::failure::split_hint;
 use super::output::replace_control_chars;
 use super::{CommonArgs, Failure};
 
@@ -273,11 +273,10 @@ impl ChunkSender<'_> {
 
 /// Why the rest of the file was not imported. The summary above says what was.
 fn describe_stop(failure: &Failure) -> Failure {
-    let text = failure.to_string();
-    let (why, hint) = split_hint(&text);
-    let hint = hint.unwrap_or("remove the cause");
+    let Hinted { message, hint } = Hinted::parse(failure);
+    let hint = hint.as_deref().unwrap_or("remove the cause");
     let then = "then import the whole file again; nothing is done twice";
     Failure::Other(format!(
-        "the rest of the file was not imported: {why}\n  hint: {hint}; {then}"
+        "the rest of the file was not imported: {message}\n  hint: {hint}; {then}"
     ))
 }

@@ -23,6 +23,7 @@ use std::time::Duration;
 
 use clap::Args;
 use sojourn_base::config::hide_url_credentials;
+use sojourn_base::error::Hinted;
 use sojourn_base::random;
 use sojourn_control::protocol::DefinedAttribute;
 use sojourn_control::{NodeRequest, UserRequest};
@@ -112,10 +113,9 @@ impl DoctorArgs {
         let request = NodeRequest::DoctorSeen {
             nonce: nonce.clone(),
         };
-        let received_by_node = common.call_node(request).map_err(|why| {
-            let message = why.to_string();
-            message.lines().next().unwrap_or_default().to_owned()
-        });
+        let received_by_node = common
+            .call_node(request)
+            .map_err(|why| Hinted::parse(why).message);
         let evidence = ProbeEvidence {
             is_service_visible,
             upstream: upstream.as_ref(),

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use sojourn_base::config::Config;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_node::{JoinOptions, NodeProgress, NodeStage};
 use tokio::time::sleep;
 use tracing::info;
@@ -102,9 +102,8 @@ impl JoinPlan {
 
 /// A member does not need the token that it joined with. The file may be deleted by then.
 fn ignore_used_token(args: &ServeArgs, failure: &Failure) -> JoinOptions {
-    let failure = failure.to_string();
     info!(
-        cause = failure.lines().next(),
+        cause = Hinted::parse(failure).message,
         "no join token; a node that is a member needs none"
     );
     JoinOptions {

@@ -1,7 +1,7 @@
 //! Certificates: those from ACME, as the page System lists them, and the button that renews one.
 
 use serde::Serialize;
-use sojourn_base::error::Result;
+use sojourn_base::error::{Hinted, Result};
 use sojourn_identity::{CertificateHealth, CertificateView};
 use sojourn_web::layout::time_format::DisplayTime;
 use sojourn_web::{HttpResponse, WebContext};
@@ -44,7 +44,7 @@ impl CertificateRow {
             is_ordering: certificate.is_ordering,
             error: certificate
                 .last_error
-                .map(|it| it.replace("\nhint: ", "; ")),
+                .map(|it| Hinted::parse(it).without_label()),
         }
     }
 }

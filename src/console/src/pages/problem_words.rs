@@ -5,6 +5,7 @@
 //! syntax is dropped.
 
 use sojourn_base::config::{HIDDEN_VALUE, ValueKey};
+use sojourn_base::error::Hinted;
 use sojourn_base::text::{Argument, NamedText, Text};
 
 use super::setting_words::{name_key, show_value};
@@ -33,10 +34,11 @@ pub(super) fn reword(message: &Text) -> String {
 
 /// `problem` may have a second line with `hint:`.
 pub(super) fn reword_problem(problem: &str) -> String {
-    let (message, hint) = problem.split_once("hint: ").unwrap_or((problem, ""));
+    let Hinted { message, hint } = Hinted::parse(problem);
+    let hint = hint.unwrap_or_default();
     let (message, _) = message
         .split_once(r#", or "" for "#)
-        .unwrap_or((message, ""));
+        .unwrap_or((&message, ""));
     let is_for_pages = |part: &&str| !SIGNS_OF_SYNTAX.iter().any(|sign| part.contains(sign));
     let hint: Vec<&str> = hint.split("; ").filter(is_for_pages).collect();
     let message = message.replace(r#""auto" or "#, "");

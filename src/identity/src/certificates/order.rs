@@ -14,7 +14,7 @@ use instant_acme::{
     NewOrder, Order, OrderStatus, RetryPolicy,
 };
 use sojourn_base::config::AcmeConfig;
-use sojourn_base::error::Result;
+use sojourn_base::error::{Hinted, Result};
 use sojourn_base::limits::certificates::ORDER_STEP_TIMEOUT;
 use sojourn_store::state::format;
 
@@ -101,7 +101,7 @@ impl Certificates {
                 let renewal = stored.record.renewal.as_ref();
                 let event = Event::CertificateFailed {
                     host,
-                    reason: &failure.to_string().replace("\nhint: ", "; hint: "),
+                    reason: &Hinted::parse(&failure).in_one_line(),
                     is_first: renewal.is_none_or(|it| it.failing_since.is_none()),
                 };
                 let failed = stored.record.failed(&failure, self.log.now());

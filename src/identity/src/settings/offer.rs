@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sojourn_base::config::{Member, SettingValues, Value, ValueKey};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, Hinted, Result};
 
 use super::Settings;
 use super::apply::replace_rivals;
@@ -119,7 +119,7 @@ impl Settings {
                 held.extend(change.keys().cloned());
                 start.revision = stored.record.revision;
                 start = LastStart {
-                    refusal: refusal.to_string().replace("\nhint: ", "; "),
+                    refusal: Hinted::parse(refusal).without_label(),
                     absent: start.absent.clone(),
                     once_decided: Some(Box::new(start)),
                     ..earlier.in_view_of(stored.record.decided_at).clone()

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_identity::Identity;
 use sojourn_identity::settings::{ChosenFile, LastStart, SettingsChange, are_in_cluster};
 use sojourn_store::jobs::Worker;
@@ -99,7 +99,7 @@ impl SettingsKeeper {
         let last = self.last_start.as_ref();
         let (start, change) = self.identity.settings.offer_settings(last).await?;
         for warning in change.iter().flat_map(|change| &change.warnings) {
-            tracing::warn!("{}", warning.replace("\n  hint: ", "; hint: "));
+            tracing::warn!("{}", Hinted::parse(warning).in_one_line());
         }
         if last != Some(&start) {
             last_start::write(self.data.clone(), start.clone()).await;
@@ -134,7 +134,7 @@ impl SettingsKeeper {
         }
         match self.identity.settings.found_settings().await {
             Err(refusal @ (Error::Invalid { .. } | Error::Conflict(_))) => {
-                self.progress.lock().refusal = refusal.to_string().replace("\nhint: ", "; ");
+                self.progress.lock().refusal = Hinted::parse(refusal).without_label();
                 Ok(false)
             }
             founded => founded.map(|()| true),

@@ -17,6 +17,8 @@ mod spring;
 pub use bare::HASH_SCHEMES;
 use serde::{Deserialize, Serialize};
 
+use sojourn_base::error::Hinted;
+
 use super::imported::ImportedHash;
 
 /// A password hash as another program exports it. Hidden from `Debug`.
@@ -122,12 +124,9 @@ fn split_braces(text: &str) -> Option<(&str, &str)> {
 }
 
 fn with_hint(message: String) -> String {
-    if message.contains("; hint: ") {
-        return message;
-    }
-    format!(
-        "{message}; hint: compare it with the original, or import the account without a password"
-    )
+    Hinted::parse(message)
+        .or_hint("compare it with the original, or import the account without a password")
+        .in_one_line()
 }
 
 /// Refuses a scheme. `what` is our own text, never a part of the hash.
