@@ -75,10 +75,9 @@ pub use self::long_step::LongStep;
 pub use self::merge_patch::{RESERVED_MEMBERS, apply_merge_patch};
 pub use self::op::{
     AttemptBudget, BeginSession, CompareAndSet, Condition, EditSession, EndUserSessions, Op,
-    Outcome, ProvedSession, QueuedMail, RefundAttempts,
+    Outcome, Postponement, ProvedSession, QueuedMail, RefundAttempts,
 };
 pub use self::overlay::{Overlay, Stopwatch};
-pub use self::postpone::Postponement;
 pub use self::redis::{Call, Commands, Refusal, Reply, Scope};
 pub use self::run_mode::RunMode;
 pub use self::uses::remaining_uses;

@@ -7,8 +7,8 @@ use std::fmt;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use sojourn_base::clock::Millis;
 
-use super::postpone::Postponement;
 use super::redis::{Commands, Refusal, Reply};
 use crate::state::activity::ActivityEvent;
 use crate::state::codec::{self, Framed};
@@ -139,6 +139,16 @@ impl Op {
                 _ => 0,
             }
     }
+}
+
+/// Sessions to postpone.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub struct Postponement {
+    pub keys: Vec<Key>,
+    /// The start of each session. One with another start is left alone, so that a repetition
+    /// changes nothing.
+    pub starts: Vec<Millis>,
+    pub by_ms: i64,
 }
 
 /// Replaces a value without a deadline. `None` means that the key does not exist.

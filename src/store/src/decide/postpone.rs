@@ -3,21 +3,8 @@
 //! The leader requests this for sessions that began while cluster time was in doubt (`raft`). By
 //! the time that is right afterwards, they would end too early.
 
-use serde::{Deserialize, Serialize};
-use sojourn_base::clock::Millis;
-
-use super::{Outcome, Overlay};
-use crate::state::{Effect, Entry, Key};
-
-/// Sessions to postpone.
-#[derive(Clone, PartialEq, Serialize, Deserialize)]
-pub struct Postponement {
-    pub keys: Vec<Key>,
-    /// The start of each session. One with another start is left alone, so that a repetition
-    /// changes nothing.
-    pub starts: Vec<Millis>,
-    pub by_ms: i64,
-}
+use super::{Outcome, Overlay, Postponement};
+use crate::state::{Effect, Entry};
 
 pub(super) fn postpone_sessions(
     view: &Overlay<'_>,
@@ -49,7 +36,7 @@ pub(super) fn postpone_sessions(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state::{AuthMethods, Entries, Proof, SessionMeta};
+    use crate::state::{AuthMethods, Entries, Key, Proof, SessionMeta};
 
     const HOUR_MS: i64 = 3_600_000;
 

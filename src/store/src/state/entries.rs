@@ -25,11 +25,12 @@ use sojourn_base::clock::Millis;
 use super::KeyPrefixes;
 use super::epochs::Epochs;
 use super::expiry_queue::ExpiryQueue;
+use super::format::ClusterFormat;
 use super::key_hash::{KeyHash, NoOpHasher};
 use super::key_index::KeyIndex;
 use super::memory_usage::{MemoryOwner, MemoryUsage, memory_cost};
 use super::user_sessions::UserSessionIndex;
-use super::{AppRecord, CollectionEdit, Effect, Entry, Key, NEVER, key};
+use super::{AppRecord, CollectionEdit, Effect, Entry, Key, NEVER, codec, key};
 
 /// The shortest time between the moment until which an entry is kept and its removal by moka.
 const GRACE_MS: i64 = 60_000;
@@ -479,6 +480,14 @@ impl Entries {
     /// computed from it.
     pub fn advance_log_time(&self, now: Millis) {
         self.log_time.fetch_max(now, Ordering::Relaxed);
+    }
+
+    /// The format that these entries name.
+    pub(super) fn format(&self) -> ClusterFormat {
+        // if the entry is damaged, the oldest format is safe: every node reads it
+        self.get(&Key::setting("format"))
+            .and_then(|entry| codec::decode(entry.value()).ok())
+            .unwrap_or_default()
     }
 }
 

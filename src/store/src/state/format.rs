@@ -8,8 +8,6 @@ use std::io;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Entries, Key, codec};
-
 /// The oldest format that this program reads and writes.
 pub const OLDEST: u32 = 1;
 /// The newest format that this program reads and writes. Raise it for each new step, and give the
@@ -126,17 +124,6 @@ pub fn check_readable(number: u32, version: &str, newest: u32) -> io::Result<()>
          format {newest}\nhint: start version {version} or newer"
     );
     Err(io::Error::new(io::ErrorKind::Unsupported, why))
-}
-
-impl ClusterFormat {
-    /// The format that these entries name.
-    pub(super) fn read(entries: &Entries) -> Self {
-        // if the entry is damaged, the oldest format is safe: every node reads it
-        entries
-            .get(&Key::setting("format"))
-            .and_then(|entry| codec::decode(entry.value()).ok())
-            .unwrap_or_default()
-    }
 }
 
 #[cfg(test)]

@@ -246,7 +246,7 @@ impl State {
 
     /// The format that the cluster writes.
     pub fn format(&self) -> ClusterFormat {
-        ClusterFormat::read(&self.current.load().entries)
+        self.current.load().entries.format()
     }
 
     /// Changes whenever an app is added, changed or removed. Callers that cache apps compare it.

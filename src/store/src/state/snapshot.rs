@@ -102,7 +102,7 @@ fn write_draft(
     copy: &Path,
 ) -> io::Result<()> {
     remove_users_database(copy)?;
-    let format = ClusterFormat::read(&generation.entries);
+    let format = generation.entries.format();
     let mut out = BlockWriter::create(draft, &format)?;
     out.write_block(BlockKind::Head, &codec::encode(head))?;
     let is_kept = |entry: &Entry| head.stamp < entry.kept_until();

@@ -17,8 +17,8 @@ use super::sorted_set_combine::Combination;
 use super::sorted_set_range::{RangeBy, count_range, remove_range, reply_range, zrange};
 use super::txn::Txn;
 use super::{
-    blocking, hash, keys, list, messages, scan, scripts, set, set_combine, sorted_set,
-    sorted_set_combine, strings,
+    blocking, hash, keys, list, messages, scan, set, set_combine, sorted_set, sorted_set_combine,
+    strings,
 };
 use crate::state::format::{LISTS, OLDEST};
 
@@ -63,6 +63,14 @@ pub enum KeySpec {
 
 type CommandFn = fn(&mut Txn<'_, '_>, &[Bytes]) -> CommandResult;
 
+/// What a command runs.
+#[derive(Clone, Copy)]
+pub(super) enum Body {
+    Function(CommandFn),
+    /// The script in its first argument, which calls further commands of this table.
+    Script,
+}
+
 pub struct CommandSpec {
     /// In lower case.
     pub name: &'static str,
@@ -75,7 +83,7 @@ pub struct CommandSpec {
     pub keys: KeySpec,
     /// The first format in which every node knows the command, and can read what it writes.
     pub since_format: u32,
-    pub(super) run: CommandFn,
+    pub(super) body: Body,
 }
 
 impl CommandSpec {
@@ -147,7 +155,7 @@ const fn read(name: &'static str, arity: i16, keys: KeySpec, run: CommandFn) -> 
         deny_oom: false,
         keys,
         since_format: OLDEST,
-        run,
+        body: Body::Function(run),
     }
 }
 
@@ -161,7 +169,7 @@ const fn write(name: &'static str, arity: i16, keys: KeySpec, run: CommandFn) ->
         deny_oom: false,
         keys,
         since_format: OLDEST,
-        run,
+        body: Body::Function(run),
     }
 }
 
@@ -186,11 +194,16 @@ const fn touch(name: &'static str, arity: i16, keys: KeySpec, run: CommandFn) ->
     }
 }
 
-/// A script that only reads.
-const fn read_script(name: &'static str, arity: i16, keys: KeySpec, run: CommandFn) -> CommandSpec {
+const fn script(name: &'static str, arity: i16, keys: KeySpec, access: Access) -> CommandSpec {
     CommandSpec {
+        name,
+        arity,
+        access,
         runs_on: RunsOn::Leader,
-        ..read(name, arity, keys, run)
+        deny_oom: false,
+        keys,
+        since_format: OLDEST,
+        body: Body::Script,
     }
 }
 
@@ -217,12 +230,8 @@ static COMMANDS: &[CommandSpec] = &[
     write_deny_oom("decrby", 3, KeySpec::At(1), strings::decrby),
     write("del", -2, KeySpec::All, keys::del),
     read("echo", 2, KeySpec::None, keys::echo),
-    write("eval", -3, KeySpec::NumKeysAt(2), |txn, args| {
-        scripts::eval(txn, args, Access::Write)
-    }),
-    read_script("eval_ro", -3, KeySpec::NumKeysAt(2), |txn, args| {
-        scripts::eval(txn, args, Access::Read)
-    }),
+    script("eval", -3, KeySpec::NumKeysAt(2), Access::Write),
+    script("eval_ro", -3, KeySpec::NumKeysAt(2), Access::Read),
     read("exists", -2, KeySpec::All, keys::exists),
     touch("expire", -3, KeySpec::At(1), |txn, args| {
         keys::expire(txn, args, Now, 1_000, "expire")

@@ -2,36 +2,15 @@
 //!
 //! The reply of `PUBLISH` and `SPUBLISH` is 0 here: the node that received the command fills in the
 //! number of subscribers, so that matching patterns does not delay the leader. Only a script needs
-//! the number at once, and gets it from the leader's [`ReceiverCounter`].
+//! the number at once, and gets it from the leader's [`ReceiverCounter`](super::ReceiverCounter).
 
 use bytes::Bytes;
 use sojourn_base::limits::REDIS_CHANNEL_BYTES_MAX;
 
-use super::call::Call;
 use super::reply::{CommandResult, Reply, errors};
 use super::txn::Txn;
 use crate::decide::notify;
 use crate::state::{Effect, Notification};
-
-/// Knows the subscribers of all nodes, which are not in the log.
-pub trait ReceiverCounter: Send + Sync + 'static {
-    /// Number of subscriptions that receive what the app publishes in a channel, and the steps that
-    /// it took to count them. Must not block.
-    fn count_receivers(&self, app: &str, channel: &[u8], is_sharded: bool) -> (usize, usize);
-}
-
-/// The number of receivers of a script's command that has succeeded; `None` if it publishes nothing.
-pub(super) fn count_receivers(txn: &Txn<'_, '_>, call: &Call) -> Option<Reply> {
-    let is_sharded = match call.spec()?.name {
-        "publish" => false,
-        "spublish" => true,
-        _ => return None,
-    };
-    let counter = txn.overlay.receiver_counter.as_ref()?;
-    let (count, steps) = counter.count_receivers(txn.scope.app_name(), call.0.get(1)?, is_sharded);
-    txn.work.count(steps);
-    Some(Reply::count(count))
-}
 
 /// `PUBLISH channel message`.
 pub(super) fn publish(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {

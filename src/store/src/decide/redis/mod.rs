@@ -23,6 +23,7 @@
 
 mod absent;
 mod blocking;
+mod blocking_call;
 mod call;
 mod collection;
 mod collection_scan;
@@ -42,6 +43,7 @@ mod messages;
 mod name_table;
 mod number;
 mod reader;
+mod receiver_counter;
 mod reply;
 mod rng;
 mod run;
@@ -61,7 +63,7 @@ mod txn;
 mod work_limit;
 
 pub use absent::unknown_command;
-pub use blocking::BlockingCall;
+pub use blocking_call::BlockingCall;
 pub use call::Call;
 pub use command_table::{
     Access, CommandSpec, FLUSH_KEYS, KeySpec, NAME_ORIGIN, RunsOn, accepts_arity, all_commands,
@@ -70,10 +72,10 @@ pub use command_table::{
 pub use commands::{Commands, Refusal, WatchedKey};
 pub use glob::Glob;
 pub use keys::check_flush_mode;
-pub use messages::ReceiverCounter;
 pub use name_table::NameTable;
 pub use number::{format_double, parse_float, parse_int};
 pub use reader::{CommandReader, DatabaseStats};
+pub use receiver_counter::ReceiverCounter;
 pub use reply::{CommandResult, Reply, errors};
 pub use scan::ScanQuery;
 pub use scope::{AppScope, DATABASES, IMPORT_APP_NAME, Scope, parse_select};

@@ -8,9 +8,10 @@ use sojourn_base::limits::{REDIS_KEY_BYTES_MAX, STEP_WRITE_BYTES_MAX};
 
 use super::absent::unknown_command;
 use super::call::Call;
-use super::command_table::{Access, CommandSpec, NAME_ORIGIN};
+use super::command_table::{Access, Body, CommandSpec, NAME_ORIGIN};
 use super::reply::{CommandResult, Reply, errors};
 use super::scope::parse_select;
+use super::scripts;
 use super::txn::Txn;
 use super::work_limit::{self, KEY_STEPS};
 
@@ -57,7 +58,10 @@ impl Txn<'_, '_> {
 
     fn run_checked(&mut self, spec: &CommandSpec, call: &[Bytes]) -> CommandResult {
         self.check_call(spec, call)?;
-        let reply = (spec.run)(self, &call[1..])?;
+        let reply = match spec.body {
+            Body::Function(run) => run(self, &call[1..])?,
+            Body::Script => scripts::eval(self, &call[1..], spec.access)?,
+        };
         self.work
             .count(reply.item_count() * work_limit::MEMBER_STEPS + reply.approx_bytes() / 64);
         // commands that write check the size of their replies first

@@ -5,6 +5,7 @@
 //! (`scan`), because indexes would make every start several times slower.
 
 mod detail;
+mod queries;
 mod recording;
 mod scan;
 #[cfg(test)]

@@ -9,7 +9,7 @@ use rusqlite::Connection;
 use sojourn_base::clock::{Millis, format_rfc3339};
 use sojourn_base::limits::ACTIVITY_DETAILS_BYTES_MAX;
 
-use super::scan::{action_list, last_deletion, newest_id};
+use super::queries::{action_list, last_deletion, newest_id};
 use super::{Action, ActivityEvent, ActivityKind, Detail, DetailKey, Way};
 use crate::state::codec::Framed;
 use crate::state::frame_rows::FrameRow as _;

@@ -8,9 +8,10 @@ use std::io;
 use std::ops::{Range, RangeInclusive};
 
 use rusqlite::types::Value;
-use rusqlite::{Connection, OptionalExtension as _, Row, params, params_from_iter};
+use rusqlite::{OptionalExtension as _, Row, params, params_from_iter};
 use sojourn_base::clock::Millis;
 
+use super::queries::{action_list, last_deletion, newest_id};
 use super::{Action, ActivityEvent, Detail, DetailKey};
 use crate::state::Users;
 use crate::state::frame_rows::FrameRow as _;
@@ -294,30 +295,9 @@ impl Users {
     }
 }
 
-/// 0 if there is no event.
-pub(super) fn newest_id(c: &Connection) -> rusqlite::Result<i64> {
-    c.prepare_cached("SELECT coalesce(max(id), 0) FROM activity")?
-        .query_row([], |row| row.get(0))
-}
-
-/// The newest deletion of an account with this id.
-pub(super) fn last_deletion(c: &Connection, user: &str) -> rusqlite::Result<Option<ActivityEvent>> {
-    const SQL: &str = "SELECT * FROM activity INDEXED BY activity_deletions
-                       WHERE is_deletion = 1 AND user = ?1 ORDER BY id DESC LIMIT 1";
-    c.prepare_cached(SQL)?
-        .query_row([user], ActivityEvent::read)
-        .optional()
-}
-
 fn logins_in(event: &ActivityEvent) -> impl Iterator<Item = &Detail> {
     let details = event.details.iter();
     details.filter(|it| it.is(DetailKey::Email) || it.is(DetailKey::Username))
-}
-
-/// The numbers of these actions, for `IN (…)`.
-pub(super) fn action_list<'a>(actions: impl IntoIterator<Item = &'a Action>) -> String {
-    let numbers = actions.into_iter().map(|it| (*it as i64).to_string());
-    numbers.collect::<Vec<_>>().join(", ")
 }
 
 fn read_action(row: &Row<'_>) -> rusqlite::Result<Action> {

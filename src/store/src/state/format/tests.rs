@@ -5,15 +5,15 @@ use sojourn_base::hex;
 
 use super::*;
 use crate::state::{
-    Change, Effect, Entry, EntryKind, LinkUse, NEVER, Notification, Record, SessionEvent,
-    UserChange,
+    Change, Effect, Entries, Entry, EntryKind, Key, LinkUse, NEVER, Notification, Record,
+    SessionEvent, UserChange, codec,
 };
 
 #[test]
 fn entries_name_the_format() {
     let entries = Entries::new();
     assert_eq!(
-        ClusterFormat::read(&entries),
+        entries.format(),
         ClusterFormat {
             number: 1,
             version: String::new()
@@ -25,7 +25,7 @@ fn entries_name_the_format() {
     });
     assert_eq!(hex::encode(&value), "010305302e332e30");
     entries.put(&Key::setting("format"), &Entry::plain(&value, NEVER, 1), 1);
-    assert_eq!(ClusterFormat::read(&entries).number, 3);
+    assert_eq!(entries.format().number, 3);
 }
 
 #[test]

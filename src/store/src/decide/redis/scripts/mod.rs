@@ -23,10 +23,9 @@ use sojourn_base::hex;
 use sojourn_base::limits::{SCRIPT_ARGS_MAX, SCRIPT_BYTES_MAX, SCRIPT_STEPS_MAX};
 
 use super::absent::unknown_command_in_script;
-use super::blocking::is_blocking;
+use super::blocking_call::is_blocking;
 use super::call::Call;
 use super::command_table::{Access, KeySpec};
-use super::messages::count_receivers;
 use super::number::parse_int;
 use super::reply::{CommandResult, Reply, errors};
 use super::txn::Txn;
@@ -263,6 +262,19 @@ impl Script<'_> {
         (self.access == Access::Read)
             .then(|| Reply::err("ERR Write commands are not allowed from read-only scripts."))
     }
+}
+
+/// The number of receivers of a script's command that has succeeded; `None` if it publishes nothing.
+fn count_receivers(txn: &Txn<'_, '_>, call: &Call) -> Option<Reply> {
+    let is_sharded = match call.spec()?.name {
+        "publish" => false,
+        "spublish" => true,
+        _ => return None,
+    };
+    let counter = txn.overlay.receiver_counter.as_ref()?;
+    let (count, steps) = counter.count_receivers(txn.scope.app_name(), call.0.get(1)?, is_sharded);
+    txn.work.count(steps);
+    Some(Reply::count(count))
 }
 
 fn compile_error(why: &str) -> Reply {
