@@ -18,7 +18,8 @@ use sojourn_base::limits::ldap::{ENTRIES_MAX, PAGE_ENTRIES};
 use tokio::task::JoinHandle;
 use tokio_rustls::rustls::{self, CertificateError};
 
-use super::entry::{Entry, shorten};
+use super::entry::Entry;
+use super::server_text::shorten;
 use super::status::{LdapProblem, LdapProblemKind};
 use crate::local::http_client::HttpClient;
 

@@ -5,7 +5,8 @@ use sojourn_base::config::{LdapConfig, LdapKind};
 use sojourn_base::hex;
 use uuid::Uuid;
 
-use super::report::Reason;
+use super::server_text::shorten;
+use super::skip::Reason;
 use crate::users::email_address::normalize_email;
 use crate::users::person_name;
 use crate::{Profile, User};
@@ -21,8 +22,6 @@ const WINDOWS_EPOCH_MS: Millis = 11_644_473_600_000;
 /// Begins an ID that is written in hexadecimal.
 const HEX_MARK: char = '#';
 const ID_BYTES_MAX: usize = 256;
-/// Most characters that are kept of a server's text.
-const FOREIGN_CHARS_MAX: usize = 160;
 
 /// An entry as the server has sent it.
 pub(super) struct Entry {
@@ -53,13 +52,6 @@ impl Person {
         let known = &user.password_stamp;
         !new.is_empty() && (new.len() != known.len() || new > known)
     }
-}
-
-/// A server's text, made fit for one line.
-pub(super) fn shorten(text: &str) -> String {
-    let is_visible = |c: &char| person_name::is_one_line(c.encode_utf8(&mut [0; 4]));
-    let visible = text.chars().filter(is_visible);
-    visible.take(FOREIGN_CHARS_MAX).collect()
 }
 
 /// The filter that finds all users.

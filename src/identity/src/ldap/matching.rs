@@ -9,8 +9,8 @@ use uuid::Uuid;
 
 use super::accounts::Account;
 use super::entry::Person;
-use super::plan::Rules;
-use super::report::Reason;
+use super::rules::Rules;
+use super::skip::Reason;
 use crate::User;
 use crate::permission::is_privileged;
 

@@ -6,7 +6,7 @@ use sojourn_base::config::group_name_error;
 
 use super::distinguished_name::normalize;
 use super::read::Group;
-use super::report::{Reason, Skip};
+use super::skip::{Reason, Skip};
 
 pub(super) struct Memberships {
     /// The groups that name each normalised DN as a member, by their positions.

@@ -1,9 +1,7 @@
 //! Plan: the steps that make the accounts agree with the directory, as a pure function.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap};
 
-use sojourn_base::clock::Millis;
-use sojourn_base::config::LdapConfig;
 use sojourn_base::limits::GROUPS_MAX;
 use sojourn_base::limits::ldap::{UNCONFIRMED_LOSSES_MAX, UNCONFIRMED_LOSSES_PERCENT};
 
@@ -12,28 +10,13 @@ use super::entry::Person;
 use super::matching::{Match, Matching};
 use super::memberships::Memberships;
 use super::read::Listing;
-use super::report::{LdapAction, Reason, Skip};
+use super::rules::Rules;
+use super::skip::{Reason, Skip};
 use super::status::{LdapProblem, LdapProblemKind};
 use super::step::Step;
 use crate::User;
+use crate::audit::security_log::ldap_action::LdapAction;
 use crate::users::username::normalize_username;
-
-/// What a plan depends on, besides entries and accounts.
-pub(super) struct Rules {
-    pub directory: LdapConfig,
-    /// The groups that access rules name.
-    pub needed_groups: HashSet<String>,
-    /// The ids of the users whom an operator links.
-    pub chosen_users: BTreeSet<String>,
-    /// A date.
-    pub now: Millis,
-}
-
-impl Rules {
-    pub fn may_enable(&self, user: &User) -> bool {
-        user.disabled_by_sync && user.expires_at.is_none_or(|date| date > self.now)
-    }
-}
 
 #[derive(Debug, Default)]
 pub(super) struct Plan {

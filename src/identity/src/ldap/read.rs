@@ -9,8 +9,9 @@ use sojourn_base::config::{LdapConfig, LdapKind};
 use sojourn_base::limits::ldap::MEMBERSHIPS_MAX;
 
 use super::connection::{Connection, Search};
-use super::entry::{Entry, Person, shorten, user_attributes, user_filter};
-use super::report::Skip;
+use super::entry::{Entry, Person, user_attributes, user_filter};
+use super::server_text::shorten;
+use super::skip::Skip;
 use super::status::LdapProblem;
 
 /// Requests no attribute (RFC 4511, section 4.5.1.8).

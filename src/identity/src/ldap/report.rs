@@ -2,10 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::entry::shorten;
+use super::skip::SkippedEntry;
 use super::status::LdapProblem;
 use super::step::Step;
 use crate::User;
+use crate::audit::security_log::ldap_action::LdapAction;
 
 /// Groups that one change names.
 const NAMED_GROUPS_MAX: usize = 4;
@@ -34,121 +35,6 @@ pub struct LdapChange {
     pub email: String,
     /// The new values in words; may be empty.
     pub details: String,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum LdapAction {
-    Add,
-    /// An existing account gets an entry.
-    Link,
-    Update,
-    /// The password has changed in the directory.
-    SignOut,
-    Disable,
-    Enable,
-}
-
-/// An entry that is left out, wholly or in part.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SkippedEntry {
-    pub dn: String,
-    /// May be empty.
-    pub email: String,
-    pub reason: String,
-}
-
-#[derive(Debug, Clone)]
-pub(super) struct Skip {
-    dn: String,
-    pub email: String,
-    pub reason: Reason,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Reason {
-    Inactive,
-    UnknownState,
-    NoId,
-    NoEmail,
-    RepeatedId,
-    RepeatedEmail,
-    EmailTaken,
-    EmailNotTrusted,
-    AccountUnverified,
-    AccountHasRole,
-    AccountDisabled,
-    AccountOfFormerEntry,
-    UsernameTaken,
-    UsernameInvalid,
-    TooManyGroups,
-    GroupName,
-    GroupNamesake,
-    /// For an account that an operator wants to link.
-    NoEntry,
-}
-
-impl Reason {
-    /// Whether two entries, or an entry and an account, are in each other's way.
-    pub fn is_conflict(self) -> bool {
-        self.describe().0
-    }
-
-    #[rustfmt::skip] // a table: one reason in each row
-    fn describe(self) -> (bool, &'static str) {
-        match self {
-            Self::Inactive => (false, "is disabled or has expired"),
-            Self::UnknownState => (false, "may be disabled; let bind_dn read userAccountControl"),
-            Self::NoId => (false, "has no single stable ID; check id_attribute, and that bind_dn may read it"),
-            Self::NoEmail => (false, "has no valid email address in `mail`"),
-            Self::RepeatedId => (true, "has the stable ID of another entry; check id_attribute"),
-            Self::RepeatedEmail => (true, "has the email address of another entry; change one of them"),
-            Self::EmailTaken => (true, "another account has its email address; change the address of that account"),
-            Self::EmailNotTrusted => (true, "an account has its email address; set trust_email, or run `sojourn ldap link`"),
-            Self::AccountUnverified => (true, "an unverified account has its email address; delete it, or run `sojourn ldap link`"),
-            Self::AccountHasRole => (true, "its account is an admin or has another role; only `sojourn ldap link` links it"),
-            Self::AccountDisabled => (true, "its account is disabled; enable it first"),
-            Self::AccountOfFormerEntry =>
-                (true, "the account of a former entry has its email address; delete it, or for the same person run `sojourn ldap link`"),
-            Self::UsernameTaken => (false, "does not get its user name, which is or was that of another account"),
-            Self::UsernameInvalid => (false, "does not get its user name, which is too long or has other characters than a-z 0-9 . _ -"),
-            Self::TooManyGroups => (false, "gets only some of its groups, because it has too many; set group_filter"),
-            Self::GroupName => (false, "is a group whose name is too long, is not ASCII, or has a comma"),
-            Self::GroupNamesake => (true, "is a group with the name of another one; rename one, or set group_filter"),
-            Self::NoEntry => (false, "is linked already, or no entry has this email address"),
-        }
-    }
-}
-
-impl Skip {
-    pub fn new(dn: &str, email: &str, reason: Reason) -> Self {
-        Self {
-            dn: shorten(dn),
-            email: email.to_owned(),
-            reason,
-        }
-    }
-
-    pub fn into_view(self) -> SkippedEntry {
-        SkippedEntry {
-            dn: self.dn,
-            email: self.email,
-            reason: self.reason.describe().1.to_owned(),
-        }
-    }
-}
-
-impl LdapAction {
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Add => "add",
-            Self::Link => "link",
-            Self::Update => "update",
-            Self::SignOut => "sign out",
-            Self::Disable => "disable",
-            Self::Enable => "enable",
-        }
-    }
 }
 
 impl LdapChange {

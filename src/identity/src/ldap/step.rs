@@ -9,8 +9,8 @@ use sojourn_store::state::{AccountStatus, ProviderAccount, UserChange, UserOutco
 
 use super::Ldap;
 use super::accounts::Account;
-use super::report::LdapAction;
 use crate::audit::security_log::event::Event;
+use crate::audit::security_log::ldap_action::LdapAction;
 use crate::users::user_store::changes::all_sessions_of;
 use crate::users::user_store::replaceable::is_replaceable;
 use crate::{User, UserEdit};

@@ -8,9 +8,10 @@ use sojourn_store::state::{Role, UserRow, format};
 
 use super::accounts::{Account, KnownAccounts};
 use super::entry::{Entry, Person, filter_for_id};
-use super::plan::{Plan, Rules, make_plan};
+use super::plan::{Plan, make_plan};
 use super::read::{Group, Listing};
-use super::report::{Reason, Skip};
+use super::rules::Rules;
+use super::skip::{Reason, Skip};
 use super::*;
 use crate::{Actor, AdminAction, Identity, User};
 

@@ -20,9 +20,9 @@ use super::views::{RuleView, SettingsChange};
 use super::{Settings, check_is_unchanged};
 use crate::access::impact::{find_groups, find_options, rule_on_app};
 use crate::access::{AccessRules, OptionsEdit, OptionsView};
-use crate::account_changes::administration::operator::normalize_groups;
 use crate::actor::Actor;
 use crate::authorization::apps::digest_password;
+use crate::users::group_names::normalize_groups;
 
 /// An app, and who may enter it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

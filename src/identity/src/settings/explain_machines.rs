@@ -4,8 +4,8 @@ use std::net::IpAddr;
 
 use sojourn_base::config::{Demand, RuleOptions};
 
+use super::access_check::{AccessCheck, AccessReason, describe, describe_match};
 use super::access_step::AccessStep;
-use super::explain::{AccessCheck, AccessReason, describe, describe_match};
 use super::explain_conditions::{Circumstances, describe_proxy_address, list_condition_steps};
 use super::views::RuleView;
 use crate::access::{AccessDecision, Ruling};

@@ -23,6 +23,7 @@
 //!   settings, the node uses it anyway, and `status` says so. Otherwise a page could keep nodes
 //!   from starting.
 
+mod access_check;
 mod access_step;
 mod activation;
 mod app_access;
@@ -50,11 +51,12 @@ mod views;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+pub use access_check::{AccessCheck, AccessReason};
 pub use access_step::AccessStep;
 pub use apply::ChosenFile;
 pub use apps::{AppChange, AppView, ChangedApp, SecretRotation};
 pub use census::Census;
-pub use explain::{AccessCheck, AccessQuestion, AccessReason};
+pub use explain::AccessQuestion;
 pub use explain_credentials::AskedCredential;
 pub use groups::{GroupChange, GroupView, membership_edit};
 pub use last_start::LastStart;

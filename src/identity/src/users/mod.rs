@@ -5,6 +5,7 @@
 pub(crate) mod admins;
 pub(crate) mod directory;
 pub(crate) mod email_address;
+pub(crate) mod group_names;
 pub mod passwords;
 pub(crate) mod person_name;
 pub(crate) mod rate_limit;

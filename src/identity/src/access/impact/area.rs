@@ -12,7 +12,7 @@ use sojourn_base::config::{
 use sojourn_base::error::Result;
 
 use super::apps::rule_on_app;
-use super::shorthand::{find_deciding, is_named};
+use super::site_rules::{find_deciding, is_named};
 use super::{Snapshot, invalid_setting, list_rules, report};
 use crate::access::{AccessRules, AccessTarget};
 

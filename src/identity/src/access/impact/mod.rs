@@ -31,6 +31,7 @@ mod narrowing;
 mod path_warnings;
 mod report;
 mod shorthand;
+mod site_rules;
 #[cfg(test)]
 mod tests;
 mod upstreams;
@@ -44,7 +45,8 @@ pub use comparison::AccessChange;
 pub use conditions::copy_restriction;
 pub use narrowing::narrow_path_rule;
 use shorthand::Expansion;
-pub use shorthand::{insert_keeping_restrictions, stated_policy};
+pub use shorthand::insert_keeping_restrictions;
+pub use site_rules::stated_policy;
 use sojourn_base::config::{
     AppConfig, Collection, Member, SettingValues, SettingsProblem, Site, Target, Value, ValueKey,
     find_contradictions,

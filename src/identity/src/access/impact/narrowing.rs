@@ -6,7 +6,7 @@
 use sojourn_base::config::{AppConfig, Policy, SettingValues, Target};
 
 use super::area::{find_path_rule, target_of_url};
-use super::shorthand::stated_policy;
+use super::site_rules::stated_policy;
 
 /// The rule for the path of an app, if it must change to follow the app's new `groups`.
 pub fn narrow_path_rule(app: &AppConfig, before: &SettingValues) -> Option<(Target, Policy)> {

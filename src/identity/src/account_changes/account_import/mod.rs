@@ -39,7 +39,6 @@ use crate::account_changes::accounts::Accounts;
 use crate::account_changes::accounts::edit::edit_change;
 use crate::account_changes::administration::Administration;
 use crate::account_changes::administration::action::AdminAction;
-use crate::account_changes::administration::operator::normalize_groups;
 use crate::account_changes::invitations::Invitations;
 use crate::actor::Actor;
 use crate::audit::recorder::Recorder;
@@ -48,6 +47,7 @@ use crate::authentication::factors::Factors;
 use crate::email::outbox::Outbox;
 use crate::permission::Permission;
 use crate::users::admins::Admins;
+use crate::users::group_names::normalize_groups;
 use crate::users::passwords::{HashPool, ImportedHash, Requester};
 use crate::users::user_store::UserStore;
 

@@ -20,10 +20,10 @@ use sojourn_store::state::{
 use super::Accounts;
 use super::expiry::check_expiry_date;
 use super::language_tag::normalize_language;
-use crate::account_changes::administration::operator::normalize_groups;
 use crate::actor::Actor;
 use crate::audit::security_log::event::{AccountChange, Event};
 use crate::permission::Permission;
+use crate::users::group_names::normalize_groups;
 use crate::users::user_store::changes::check_user_outcome;
 use crate::users::username::{normalize_chosen_username, normalize_username, username_taken_error};
 use crate::{Visitor, users::person_name};

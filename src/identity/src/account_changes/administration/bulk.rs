@@ -8,9 +8,9 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
 use super::Administration;
-use super::operator::normalize_groups;
 use crate::actor::Actor;
 use crate::permission::Permission;
+use crate::users::group_names::normalize_groups;
 use crate::{AdminAction, UserEdit};
 
 /// Changes that are on their way at the same time.

@@ -11,7 +11,6 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
-use sojourn_base::{config, limits};
 use sojourn_store::decide::Op;
 use sojourn_store::state::{
     Attributes, ChangeKind, NewUser, UserChange, UserEdit, UserRow, format,
@@ -22,8 +21,9 @@ use crate::account_changes::account_view::{AccountOverview, AccountView};
 use crate::actor::Actor;
 use crate::audit::security_log::event::{AccountChange, Event};
 use crate::email::outbox::MailKind;
+use crate::users::group_names::normalize_groups;
 use crate::users::passwords::Requester;
-use crate::users::user_store::changes::{all_sessions_of, too_many_groups_error};
+use crate::users::user_store::changes::all_sessions_of;
 use crate::{AdminAction, SignUp, User};
 
 /// How often, and in which intervals, an operator's command looks whether a mail was sent. A node
@@ -325,25 +325,6 @@ impl Administration {
             )
             .await
     }
-}
-
-/// Checks the names of a user's groups, and sorts them.
-pub(crate) fn normalize_groups(mut groups: Vec<String>) -> Result<Vec<String>> {
-    if let Some(why) = groups
-        .iter()
-        .find_map(|group| config::group_name_error(group))
-    {
-        return Err(Error::Invalid {
-            field: "groups",
-            message: why,
-        });
-    }
-    groups.sort();
-    groups.dedup();
-    if groups.len() > limits::GROUPS_MAX {
-        return Err(too_many_groups_error());
-    }
-    Ok(groups)
 }
 
 /// Checks that a link to set a password would help the user.

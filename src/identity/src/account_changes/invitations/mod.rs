@@ -26,7 +26,6 @@ use sojourn_store::state::{Expiry, State, format};
 
 use crate::account_changes::accounts::expiry::check_expiry_date;
 use crate::account_changes::accounts::links::{OneTimeLink, OneTimeLinkPurpose};
-use crate::account_changes::administration::operator::normalize_groups;
 use crate::actor::Actor;
 use crate::audit::security_log::event::Event;
 use crate::email::invitation_epoch::epoch_owner;
@@ -39,6 +38,7 @@ use crate::permission::Permission;
 use crate::users::admins::Admins;
 use crate::users::admins::role::AdminRole;
 use crate::users::email_address::normalize_email;
+use crate::users::group_names::normalize_groups;
 use crate::users::rate_limit::RateLimits;
 use crate::users::user_store::UserStore;
 use crate::users::user_store::changes::{address_taken_error, admin_cannot_expire_error};

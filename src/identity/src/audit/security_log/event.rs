@@ -9,12 +9,12 @@ use sojourn_base::clock::Millis;
 use sojourn_base::text::Text;
 use sojourn_store::state::{AuthMethods, Factor, PersonalAccessToken, UserChange};
 
+use super::ldap_action::LdapAction;
 use crate::access::impact::AccessChange;
 use crate::access::{AccessDecision, AppAccess};
 use crate::account_changes::administration::action::AdminAction;
 use crate::actor::Actor;
 use crate::email::mail_link_purpose::MailLinkPurpose;
-use crate::ldap::LdapAction;
 use crate::settings_store::record::SettingsRevision;
 
 type UserId<'a> = &'a str;

@@ -2,6 +2,7 @@
 //! and `stored` says which of them the audit log keeps.
 
 pub(crate) mod event;
+pub(crate) mod ldap_action;
 mod lines;
 pub(crate) mod stored;
 

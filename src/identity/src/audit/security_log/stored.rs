@@ -10,11 +10,11 @@ use sojourn_store::state::activity::{Action, ActivityEvent, Detail, DetailKey, W
 use sojourn_store::state::{AuthMethods, Factor, PersonalAccessToken, TokenKind};
 
 use super::event::{AccountChange, AgentGrant, Event, MachineCall};
+use super::ldap_action::LdapAction;
 use crate::access::{AccessDecision, AppAccess, MACHINE_PREFIX};
 use crate::account_changes::administration::action::AdminAction;
 use crate::actor::Actor;
 use crate::authentication::factors::factor_type::FactorType;
-use crate::ldap::LdapAction;
 
 // stored events are recognised by these three, so their wording stays
 const SIGN_IN_REFUSED: &str = "wrong password, or the account cannot sign in";

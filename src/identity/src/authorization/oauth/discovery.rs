@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use sojourn_base::config::SignupPolicy;
 use sojourn_store::state::format;
 
-use super::device::DEVICE_GRANT_TYPE;
+use super::token::DEVICE_GRANT_TYPE;
 use super::{MACHINE_GRANT_TYPE, OAuth, OauthScopes};
 
 /// The claims that ID tokens can contain, besides attributes and those that every token has.

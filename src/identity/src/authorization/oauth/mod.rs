@@ -79,9 +79,7 @@ pub use authorize::{AuthorizationStep, ConsentAnswer, ConsentPrompt, DeniedAutho
 pub use client::ClientRequest;
 pub use connected_apps::ConnectedApp;
 pub(crate) use device::remove_device_requests;
-pub use device::{
-    DEVICE_GRANT_TYPE, DEVICE_PATH, DeviceAuthorization, DeviceFlow, DevicePrompt, DeviceStep,
-};
+pub use device::{DEVICE_PATH, DeviceAuthorization, DeviceFlow, DevicePrompt, DeviceStep};
 pub use logout::{LogoutStep, WayBack};
 pub use machines::{
     MACHINE_GRANT_TYPE, MachineClaims, MachineToken, MachineTokenResponse, Machines,
@@ -91,7 +89,7 @@ use scopes::OauthScopes;
 use sojourn_base::error::Error;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::State;
-pub use token::TokenResponse;
+pub use token::{DEVICE_GRANT_TYPE, TokenResponse};
 pub use token_format::AGENT_TOKEN_PREFIX;
 
 use crate::audit::recorder::Recorder;

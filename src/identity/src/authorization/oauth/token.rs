@@ -12,11 +12,12 @@ use sojourn_store::state::{Key, format};
 
 use super::client::ClientRequest;
 use super::code::RedeemedCode;
-use super::device::DEVICE_GRANT_TYPE;
 use super::grant::{GrantEnd, LiveGrant, StoredGrant};
 use super::token_format::{AccessToken, AccessTokenKind, RefreshToken};
 use super::{OAuth, OauthError, OauthScopes, find_field, refuse};
 use crate::{AppTokenInfo, IntrospectionResult};
+
+pub const DEVICE_GRANT_TYPE: &str = "urn:ietf:params:oauth:grant-type:device_code";
 
 /// The answer to an app, which `web` sends as JSON.
 #[derive(Clone, Serialize)]

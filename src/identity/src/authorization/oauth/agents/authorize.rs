@@ -10,6 +10,7 @@ use sojourn_base::error::Result;
 use sojourn_base::limits;
 
 use super::client_id::digest_callback;
+use super::prompt::{AgentPrompt, AgentRefusal};
 use super::resource::names_only;
 use super::{AgentId, AgentResource, Agents};
 use crate::access::clients::AppAccess;
@@ -30,41 +31,6 @@ use crate::{Session, User, Visitor};
 
 /// The parameters of OpenID Connect that mean nothing for an agent.
 const IGNORED: [&str; 5] = ["scope", "claims", "nonce", "id_token_hint", "acr_values"];
-
-/// The question whether an agent may use a service.
-#[derive(Debug)]
-pub struct AgentPrompt {
-    /// What the agent may use: its resource, or the server that this is part of.
-    pub resource: AgentResource,
-    /// The host of the callback, or its private scheme.
-    pub destination: String,
-    /// Whether any program on the user's device could receive the code.
-    pub is_on_device: bool,
-    /// What the agent calls itself; may be empty.
-    pub name: String,
-    /// Proves that the user saw this question.
-    pub token: String,
-    /// The request, which comes back with the answer.
-    pub fields: Vec<(String, String)>,
-    /// A path on this server that begins again.
-    pub next: String,
-}
-
-/// Why an agent gets no code. The browser stays here.
-#[derive(Debug)]
-pub enum AgentRefusal {
-    /// The request is wrong, as this text tells the agent's developer.
-    Request(String),
-    /// The callback is not in `agents.callbacks`, which has the `listed` ones.
-    Callback {
-        callback: String,
-        listed: Vec<String>,
-    },
-    /// The rule for the service at this host has `max_age`, which no agent meets.
-    MaxAge { service: String },
-    /// The user may not use the service at this host.
-    Denied { service: String, access: AppAccess },
-}
 
 impl Agents {
     /// Checks all about the callback that needs no document.

@@ -23,15 +23,16 @@ mod allowed;
 mod authorize;
 mod client_id;
 mod document;
+mod prompt;
 mod resource;
 
 use std::sync::Arc;
 
 pub use access::ValidAgent;
 pub use allowed::AllowedAgent;
-pub use authorize::{AgentPrompt, AgentRefusal};
 pub(super) use client_id::AgentId;
 pub use client_id::AgentRegistration;
+pub use prompt::{AgentPrompt, AgentRefusal};
 pub use resource::AgentResource;
 pub(super) use resource::{check_same_resource, name_service};
 use serde_json::{Value, json};

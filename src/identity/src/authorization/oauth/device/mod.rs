@@ -36,7 +36,6 @@ use crate::authorization::apps::Apps;
 use crate::local::sealed::Sealer;
 use crate::users::rate_limit::RateLimits;
 
-pub const DEVICE_GRANT_TYPE: &str = "urn:ietf:params:oauth:grant-type:device_code";
 /// The page on which people type the code.
 pub const DEVICE_PATH: &str = "/device";
 

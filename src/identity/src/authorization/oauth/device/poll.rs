@@ -47,7 +47,7 @@ impl PollTimes {
 }
 
 impl DeviceFlow {
-    /// Answers a request with the grant type [`DEVICE_GRANT_TYPE`](super::DEVICE_GRANT_TYPE).
+    /// Answers a request with the grant type [`DEVICE_GRANT_TYPE`](crate::DEVICE_GRANT_TYPE).
     ///
     /// # Errors
     /// `Refused`: `invalid_client`, `invalid_grant`, `invalid_request`, `unauthorized_client`, and those of

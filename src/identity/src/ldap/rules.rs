@@ -1,0 +1,25 @@
+//! Rules: the settings and choices by which a sync matches and changes accounts.
+
+use std::collections::{BTreeSet, HashSet};
+
+use sojourn_base::clock::Millis;
+use sojourn_base::config::LdapConfig;
+
+use crate::User;
+
+/// What a plan depends on, besides entries and accounts.
+pub(super) struct Rules {
+    pub directory: LdapConfig,
+    /// The groups that access rules name.
+    pub needed_groups: HashSet<String>,
+    /// The ids of the users whom an operator links.
+    pub chosen_users: BTreeSet<String>,
+    /// A date.
+    pub now: Millis,
+}
+
+impl Rules {
+    pub fn may_enable(&self, user: &User) -> bool {
+        user.disabled_by_sync && user.expires_at.is_none_or(|date| date > self.now)
+    }
+}

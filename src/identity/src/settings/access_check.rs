@@ -1,0 +1,132 @@
+//! Access check: the answer whether a person or a machine may open something, and its reason in words.
+
+use serde::{Deserialize, Serialize};
+use sojourn_base::config::Site;
+use utoipa::ToSchema;
+
+use super::access_step::AccessStep;
+use super::views::RuleView;
+use crate::User;
+use crate::access::Ruling;
+
+/// Whether a person may open something, and why.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AccessCheck {
+    pub allowed: bool,
+    pub reason: AccessReason,
+    /// The reason in words.
+    pub message: String,
+    /// The rules that decide; all of them must allow it. Empty if none matches.
+    pub rules: Vec<RuleView>,
+    /// The OIDC clients on this host. Their names ask about the sign-in to them, which their own rules may decide.
+    pub clients: Vec<String>,
+    /// What was checked, in order: the account, which rules match, whom they let in, and their conditions.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub steps: Vec<AccessStep>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum AccessReason {
+    Public,
+    NoRule,
+    ApprovedUser,
+    Member,
+    SignInRequired,
+    SecondFactorMissing,
+    Disabled,
+    NotApproved,
+    NotMember,
+    NoRuleForPath,
+    Ambiguous,
+    PublicNetwork,
+    OutsideNetworks,
+    /// A rule has `networks`, and the question names no address.
+    AddressUnknown,
+    /// A rule has `factor = 2`, and the account has no second factor.
+    RuleNeedsSecondFactor,
+    /// The user could open it in a browser, but not with the credential that the question names.
+    CredentialRefused,
+    /// The rules name the machine.
+    Machine,
+    MachineNotNamed,
+    /// A rule has `clients_only`, and the question is about a person.
+    ClientsOnly,
+}
+
+pub(super) fn describe(reason: AccessReason, ruling: &Ruling<'_>, user: Option<&User>) -> String {
+    let audience = ruling.audience().to_view();
+    let who = user.map_or("", |user| &user.email);
+    let groups = user
+        .map(|user| user.groups.join(", "))
+        .filter(|it| !it.is_empty());
+    let groups = groups.unwrap_or_else(|| "no group".to_owned());
+    match reason {
+        AccessReason::Public => "it is public".to_owned(),
+        AccessReason::NoRule => "no rule applies, so it is open to every approved user".to_owned(),
+        AccessReason::ApprovedUser
+        | AccessReason::CredentialRefused
+        | AccessReason::Machine
+        | AccessReason::ClientsOnly => {
+            format!("it is open to {audience}")
+        }
+        AccessReason::Member | AccessReason::NotMember => {
+            format!("it is open to {audience}, and {who} is in {groups}")
+        }
+        AccessReason::SignInRequired => format!("it needs a sign-in, and is open to {audience}"),
+        AccessReason::SecondFactorMissing => {
+            format!("users.mfa demands a second factor, and {who} has none yet")
+        }
+        AccessReason::Disabled => format!("the account of {who} is disabled"),
+        AccessReason::NotApproved => format!("the account of {who} waits for approval"),
+        AccessReason::NoRuleForPath => {
+            "rules name this host, but none matches this path and method".to_owned()
+        }
+        AccessReason::MachineNotNamed => {
+            "a machine passes only where the deciding rule names it in clients".to_owned()
+        }
+        AccessReason::PublicNetwork => "this address needs no sign-in".to_owned(),
+        AccessReason::OutsideNetworks => {
+            format!("it is open to {audience}, and this address is outside")
+        }
+        AccessReason::AddressUnknown => {
+            format!("it is open to {audience}, and the question names no IP address")
+        }
+        AccessReason::RuleNeedsSecondFactor => {
+            format!("it asks for a second factor, and {who} has none yet")
+        }
+        AccessReason::Ambiguous => {
+            "services could read this request in different ways, so it is refused".to_owned()
+        }
+    }
+}
+
+pub(super) fn describe_match(reason: AccessReason, ruling: &Ruling<'_>) -> AccessStep {
+    if reason == AccessReason::Ambiguous {
+        let detail = "services could read its path or method in different ways";
+        return AccessStep::new(false, "the request is ambiguous", detail);
+    }
+    if ruling.lacks_rule_for_path() {
+        let detail = "once a host has a rule, requests that match none are denied";
+        return AccessStep::new(false, "no rule matches this path and method", detail);
+    }
+    let targets = ruling.rules().map(|rule| match &rule.target.site {
+        Site::App(name) => format!("the app {name}"),
+        Site::Host(_) | Site::Subdomains(_) => rule.target.to_string(),
+    });
+    match targets.collect::<Vec<_>>().as_slice() {
+        [] => {
+            let detail = "a host without rules is open to everyone approved";
+            AccessStep::new(true, "no rule names this host", detail)
+        }
+        [target] => {
+            let summary = format!("the rule for {target} decides");
+            AccessStep::new(true, summary, "no more specific rule matches")
+        }
+        targets => {
+            let summary = format!("the rules for {} decide", targets.join(" and "));
+            AccessStep::new(true, summary, "each of them must allow it")
+        }
+    }
+}
