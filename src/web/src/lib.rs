@@ -79,6 +79,7 @@ pub(crate) mod start;
 pub mod test_browser;
 #[cfg(feature = "test-helpers")]
 pub mod test_pages;
+mod url_origin;
 
 use std::sync::{Arc, Once};
 use std::time::Duration;
@@ -98,11 +99,12 @@ pub use layout::viewer::{Owner, Viewer};
 use proxy::{ProxiedAppSettings, ProxiedApps};
 pub use readiness_probes::ReadinessProbes;
 use rendered_user::SettingsVersion;
+pub use server::WebServer;
+pub use server::listener::serve;
 pub use server::problem::ProblemDetails;
 pub use server::request::Request;
 pub use server::response::HttpResponse;
 pub use server::route::{BodyType, Route};
-pub use server::{WebServer, serve};
 pub use signin::redirect::next_query;
 use sojourn_base::config::{AttributeConfig, Config, DemoPolicy, SignupPolicy};
 use sojourn_base::error::Result;

@@ -6,8 +6,8 @@ use sojourn_identity::{CertificateHealth, CertificateView};
 use sojourn_web::layout::time_format::DisplayTime;
 use sojourn_web::{HttpResponse, WebContext};
 
+use super::SYSTEM_PATH;
 use super::settings_frame::{actor, redirect_with_notice};
-use super::system::SYSTEM_PATH;
 use crate::admin::Admin;
 
 #[derive(Debug, Clone, Serialize)]

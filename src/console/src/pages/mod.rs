@@ -84,6 +84,7 @@ const ADMIN_PATH: &str = "/admin";
 const PEOPLE_PATH: &str = "/admin/people";
 const ACCOUNT_PATH: &str = "/admin/users";
 const INVITE_PATH: &str = "/admin/invite";
+const SYSTEM_PATH: &str = "/admin/system";
 
 /// The routes of the administration pages.
 pub(super) fn routes() -> Vec<Route> {
@@ -138,8 +139,8 @@ pub(super) fn routes() -> Vec<Route> {
         GET "/admin/changes/undo" => changes::ask_before_undo(manage);
         POST "/admin/changes/undo" => changes::undo(manage) from CHANGES_PATH;
         POST "/admin/changes/confirm" => changes::confirm(manage) from CHANGES_PATH;
-        GET system::SYSTEM_PATH => system::show_system(read_all);
-        POST "/admin/system/renew" => certificates::renew(manage) from system::SYSTEM_PATH;
+        GET SYSTEM_PATH => system::show_system(read_all);
+        POST "/admin/system/renew" => certificates::renew(manage) from SYSTEM_PATH;
     };
     routes.push(upload);
     routes.push(Route {

@@ -19,7 +19,6 @@ use crate::admin::Admin;
 use crate::cluster_overview::describe_cluster;
 use crate::layout::format_count;
 
-pub(super) const SYSTEM_PATH: &str = "/admin/system";
 const DAY_MS: Millis = 86_400_000;
 
 /// `GET /admin/system`

@@ -3,8 +3,6 @@
 //! Each node reports itself, and which problems it sees. There are few series, whatever the size of
 //! the cluster.
 
-use std::collections::BTreeMap;
-
 use metrics::{describe_gauge, gauge};
 use sojourn_base::error::Result;
 use sojourn_control::protocol::{ClusterFinding, ClusterNodeDetails, NodeResources, Role};
@@ -18,32 +16,6 @@ const INFO: &str = "sojourn_info";
 
 /// A gauge without labels, its meaning, and its value; without a value, it does not appear.
 type GaugeValue = (&'static str, &'static str, Option<f64>);
-
-/// A gauge with a series for each of some names that come and go, such as those of apps.
-pub struct LabelledGauge {
-    name: &'static str,
-    label: &'static str,
-    values: BTreeMap<String, f64>,
-}
-
-impl LabelledGauge {
-    pub fn new(name: &'static str, label: &'static str) -> Self {
-        Self {
-            name,
-            label,
-            values: BTreeMap::new(),
-        }
-    }
-
-    /// The recorder cannot forget a series, so one that is gone becomes NaN, which no alert matches.
-    pub fn replace(&mut self, values: BTreeMap<String, f64>) {
-        for key in self.values.keys().chain(values.keys()) {
-            let value = values.get(key).copied().unwrap_or(f64::NAN);
-            gauge!(self.name, self.label => key.clone()).set(value);
-        }
-        self.values = values;
-    }
-}
 
 /// Sets the gauges that every node has.
 pub fn update(facts: &ClusterFacts, problems: &[ClusterFinding]) {

@@ -10,7 +10,7 @@ use sojourn_store::raft::RaftLog;
 use sojourn_store::replicated_log::BoxFuture;
 
 use super::job_checks::measure_jobs;
-use super::metrics::LabelledGauge;
+use super::labelled_gauge::LabelledGauge;
 
 const ACME_EXPIRES: &str = "sojourn_acme_certificate_expires_timestamp_seconds";
 

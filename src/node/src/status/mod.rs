@@ -15,6 +15,7 @@ mod checks;
 mod finding;
 mod hosts;
 mod job_checks;
+mod labelled_gauge;
 mod ldap_checks;
 mod metrics;
 mod metrics_upkeep;

@@ -20,7 +20,7 @@ use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::BoxFuture;
 use tokio::sync::watch;
 
-use super::metrics::LabelledGauge;
+use super::labelled_gauge::LabelledGauge;
 
 /// Probes at once. Each may wait for the whole connect timeout.
 const PROBES_MAX: usize = 64;

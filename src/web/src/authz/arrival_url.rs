@@ -6,7 +6,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 
 use super::proxy_headers::split_url;
 use crate::server::form::Form;
-use crate::signin::redirect::origin_of;
+use crate::url_origin::origin_of;
 
 pub(super) const ARRIVAL_PATH: &str = "/.sojourn/enter";
 

@@ -17,9 +17,8 @@ use super::{client_headers, denied_page};
 use crate::server::problem::INVALID_TOKEN_CHALLENGE;
 use crate::server::{authenticate, response};
 use crate::signin::enter_link::enter_path;
-use crate::signin::redirect::{
-    external_sign_in_url, fit_link, origin_of, sign_in_path, validate_redirect,
-};
+use crate::signin::redirect::{external_sign_in_url, fit_link, sign_in_path, validate_redirect};
+use crate::url_origin::origin_of;
 use crate::{HttpResponse, ProblemDetails, WebSettings};
 
 /// What a person lacks.

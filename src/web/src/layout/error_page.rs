@@ -8,7 +8,8 @@ use sojourn_base::text::{Text, text};
 use sojourn_languages::Language;
 
 use super::{Page, Reader, render_page, time_format};
-use crate::{ProblemDetails, WebSettings};
+use crate::server::response;
+use crate::{HttpResponse, ProblemDetails, WebSettings};
 
 /// The content of an error page.
 #[derive(Debug, Clone, Serialize)]
@@ -27,6 +28,19 @@ impl Page for ErrorPage {
 
 /// Waits up to this many seconds are shown as "a moment".
 const BRIEF_WAIT_SECS: u64 = 5;
+
+impl ProblemDetails {
+    /// The problem as a page, or as JSON if the page cannot be rendered.
+    pub fn to_page(&self, settings: &WebSettings, reader: Reader<'_>) -> HttpResponse {
+        match render_error(settings, reader, self) {
+            Ok(page) => self.with_headers(response::html(self.status, page)),
+            Err(error) => {
+                tracing::error!(%error, "cannot render the error page; sending JSON");
+                self.to_json()
+            }
+        }
+    }
+}
 
 /// The page for a problem. Without a detail, it has the usual explanation of the status.
 ///

@@ -6,7 +6,7 @@
 //! a guard against panics, errors, security headers, and metrics. The order matters: the body of a
 //! request that is refused anyway is never read.
 //!
-//! A request for the host of an app with an upstream goes to `proxy` instead, and meets no route.
+//! `listener` passes a request for the host of an app with an upstream to `proxy`, so it meets no route.
 //!
 //! A client that wrote on one node reads its write on the next (`read_your_writes`). Until the node
 //! can serve, `starting` answers on the same port.
@@ -15,6 +15,7 @@ pub mod authenticate;
 pub(crate) mod body;
 pub mod form;
 pub(crate) mod json;
+pub(crate) mod listener;
 pub mod metrics;
 pub mod metrics_listener;
 pub mod problem;
@@ -31,16 +32,13 @@ use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use arc_swap::{ArcSwap, Guard};
-use bytes::{Buf, Bytes};
+use bytes::Bytes;
 use futures_util::future::BoxFuture;
-use futures_util::stream::{self, BoxStream};
-use futures_util::{FutureExt as _, Stream, StreamExt as _, TryStreamExt as _, poll};
-use hyper::body::{Body as _, Incoming};
+use futures_util::stream::BoxStream;
+use futures_util::{FutureExt as _, poll};
+use hyper::body::Incoming;
 use hyper::header::{self, HeaderValue};
-use hyper::service::Service as _;
 use hyper::{Method, StatusCode, Uri, Version};
-use hyper_util::service::TowerToHyperService;
-use parking_lot::Mutex;
 use read_your_writes::remember_write;
 use request::MediaType;
 use route::{AuthSource, BodyType, Endpoint, Route, RouteKind, RouteMatch, RouteTable};
@@ -49,16 +47,15 @@ use sojourn_base::limits;
 use sojourn_base::listen::slots::SlotPool;
 use sojourn_base::logging::LogLimit;
 use sojourn_base::text::{Text, text};
-use sojourn_http::{Handler, HttpListener, HttpPeer, ResponseBody};
+use sojourn_http::HttpPeer;
 use sojourn_identity::{Event, Permission, Scopes, Visitor, is_privileged};
 use sojourn_languages::Language;
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
-use warp::Filter as _;
 
 use super::account::confirm::ask_for_proof;
 use super::layout::Reader;
-use super::{HttpResponse, ProblemDetails, Request, WebContext, WebSettings, proxy};
+use super::{HttpResponse, ProblemDetails, Request, WebContext, WebSettings};
 
 /// The routes of the web listener, and what their handlers need.
 pub struct WebServer {
@@ -145,25 +142,6 @@ impl WebServer {
     }
 }
 
-/// Serves requests on `port` until `stop` is ready, then lets running requests finish.
-#[inline(never)] // keeps its code in this crate; see docs/project/architecture.md
-pub fn serve(
-    server: Arc<WebServer>,
-    mut port: HttpListener,
-    stop: BoxFuture<'static, ()>,
-) -> BoxFuture<'static, ()> {
-    port.exempt_networks
-        .extend_from_slice(&server.context().settings.trusted_proxies);
-    let make_handler = move |peer| {
-        connection_handler(Arc::new(ConnectionContext {
-            server: server.clone(),
-            peer,
-        }))
-    };
-    let open_connections = metrics::open_connections_gauge();
-    sojourn_http::serve_listener(port, open_connections, stop, Box::new(make_handler))
-}
-
 /// What all requests of one connection share.
 pub(crate) struct ConnectionContext {
     server: Arc<WebServer>,
@@ -173,57 +151,6 @@ pub(crate) struct ConnectionContext {
 pub(crate) type RawHttpRequest = hyper::Request<Incoming>;
 
 type RequestBody = BoxStream<'static, Result<Bytes, warp::Error>>;
-
-fn connection_handler(connection: Arc<ConnectionContext>) -> Handler {
-    Box::new(move |mut raw_request| {
-        if let Some(app) = connection.context().proxied_apps.find(&raw_request) {
-            return proxy::respond(connection.clone(), app.clone(), raw_request);
-        }
-        normalize_target(&mut raw_request);
-        // moved, not copied: warp only lends headers to filters, and a copy is a tenth of the cost
-        // of an access check
-        let Some(request) = connection.take_head(&mut raw_request) else {
-            let response = connection.reject_oversized_head();
-            return Box::pin(std::future::ready(response::into_hyper_response(response)));
-        };
-        let connection = connection.clone();
-        if !raw_request.body().is_end_stream() {
-            return respond_with_body(connection, request, raw_request);
-        }
-        // session checks have no body, and save warp's allocations
-        Box::pin(async move {
-            let response = connection.respond(request, stream::empty().boxed()).await;
-            response::into_hyper_response(response)
-        })
-    })
-}
-
-/// Responds to `request`, whose body is still in `raw_request`.
-fn respond_with_body(
-    connection: Arc<ConnectionContext>,
-    request: Request,
-    raw_request: RawHttpRequest,
-) -> BoxFuture<'static, hyper::Response<ResponseBody>> {
-    // a warp filter is `Fn` and cannot give away what it owns, so its only call takes the request
-    // out of a mutex
-    let shared = Arc::new(Mutex::new(Some((connection, request))));
-    let filter = warp::body::stream().map(chunks_of).then(move |body| {
-        let (connection, request) = shared.lock().take().expect("call the filter only once");
-        // boxed: warp moves this future several times before it is polled
-        Box::pin(
-            async move { response::into_warp_response(connection.respond(request, body).await) },
-        )
-    });
-    let response = TowerToHyperService::new(warp::service(filter)).call(raw_request);
-    Box::pin(response.map(|Ok(response)| response::from_warp_response(response)))
-}
-
-fn chunks_of(
-    body: impl Stream<Item = Result<impl Buf, warp::Error>> + Send + 'static,
-) -> RequestBody {
-    body.map_ok(|mut chunk| chunk.copy_to_bytes(chunk.remaining()))
-        .boxed()
-}
 
 /// Normalizes request targets that warp does not handle. HTTP/2 names the host in `:authority`, and
 /// an absolute target outranks `Host` (RFC 9112, section 3.2.2). A target without a path, which

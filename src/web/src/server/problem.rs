@@ -13,9 +13,7 @@ use sojourn_base::text::{Text, text};
 use utoipa::ToSchema;
 
 use super::response;
-use crate::layout::Reader;
-use crate::layout::error_page::render_error;
-use crate::{HttpResponse, WebSettings};
+use crate::HttpResponse;
 
 /// The code of a sign-in that needs a second factor next.
 pub const SECOND_FACTOR_REQUIRED: &str = "second_factor_required";
@@ -164,17 +162,6 @@ impl ProblemDetails {
             request_id: self.request_id.as_deref(),
         };
         self.with_headers(response::problem_json(self.status, &body))
-    }
-
-    /// The problem as a page, or as JSON if the page cannot be rendered.
-    pub fn to_page(&self, settings: &WebSettings, reader: Reader<'_>) -> HttpResponse {
-        match render_error(settings, reader, self) {
-            Ok(page) => self.with_headers(response::html(self.status, page)),
-            Err(error) => {
-                tracing::error!(%error, "cannot render the error page; sending JSON");
-                self.to_json()
-            }
-        }
     }
 
     pub(crate) fn with_headers(&self, mut response: HttpResponse) -> HttpResponse {

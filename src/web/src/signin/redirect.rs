@@ -15,6 +15,7 @@ use crate::authz::arrival_url::{self, final_page};
 use crate::oauth::request_url::{RESTART_PATH, encode_fields, parse_authorization};
 use crate::server::form::Form;
 use crate::server::response;
+use crate::url_origin::{origin_of, split_origin};
 use crate::{HttpResponse, WebSettings};
 
 /// The value for a `Location` header, or `None` if `next` is not allowed.
@@ -105,13 +106,6 @@ pub fn fit_link(link: &str, bytes_max: usize) -> &str {
         return link;
     }
     origin_of(link)
-}
-
-/// Scheme, host and port of a web address; empty for anything else.
-pub fn origin_of(link: &str) -> &str {
-    split_origin(link).map_or("", |(scheme, authority)| {
-        &link[..scheme.len() + "://".len() + authority.len()]
-    })
 }
 
 /// What a mail keeps of a validated target. It works in any browser, and is short.
@@ -240,14 +234,6 @@ fn is_same_origin(url: &str, public_url: &str) -> bool {
         .is_some_and(|((s, a), (scheme, authority))| {
             s.eq_ignore_ascii_case(scheme) && a.eq_ignore_ascii_case(authority)
         })
-}
-
-/// Scheme and authority of an absolute http or https URL.
-fn split_origin(url: &str) -> Option<(&str, &str)> {
-    let (scheme, rest) = url.split_once("://")?;
-    let authority = rest.split(['/', '?', '#']).next()?;
-    let is_http = scheme.eq_ignore_ascii_case("https") || scheme.eq_ignore_ascii_case("http");
-    (is_http && !authority.is_empty()).then_some((scheme, authority))
 }
 
 /// Whether an entry of `redirect_domains` covers this host and port. `authority` is in lower case.
