@@ -3,7 +3,10 @@
 //! Each crate's `Cargo.toml` says which crates it may use. `MODULES` orders the modules inside a
 //! crate, and `OWNED` lists the libraries that belong to one module. Further tests forbid `unwrap`
 //! and glob re-exports, and compare the security log and the list of security tests with their
-//! documentation. All of them read the text of the sources.
+//! documentation. `cycles` forbids import cycles. All of them read the text of the sources.
+
+#[path = "architecture/cycles.rs"]
+mod cycles;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
