@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
-use sojourn_control::protocol::{ActivityPage, ActivityQuery, ActivityView, CSV_HEADER};
+use sojourn_control::protocol::{
+    ActivityPage, ActivityQuery, ActivityView, CSV_HEADER, FailureKind,
+};
 use sojourn_control::{ActivityRequest, ControlClient, ControlError};
 
 use super::output::{Table, format_time, replace_control_chars};
@@ -201,7 +203,7 @@ fn follow(
                     continue;
                 }
             }
-            Err(ControlError::Refused(failure)) if failure.kind == "not_done" => {}
+            Err(ControlError::Refused(failure)) if failure.kind == FailureKind::NotDone => {}
             Err(error) => return Err(error.into()),
         }
         std::thread::sleep(FOLLOW_INTERVAL);

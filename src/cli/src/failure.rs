@@ -1,7 +1,7 @@
 //! Failure: why a command failed, as a message with a hint, and the exit status.
 //!
-//! Errors of the node arrive as a kind and a message. If the message has no hint, `default_hint`
-//! chooses one by the kind and by how the message begins ("node not found", "app not found").
+//! Errors of the node arrive with a kind, a message and a hint. A hint at the end of the message is
+//! more specific, and wins.
 
 use std::fmt::Display;
 use std::io;
@@ -89,61 +89,20 @@ impl Failure {
     }
 
     /// A hint for messages that contain none.
-    fn default_hint(&self) -> Option<&'static str> {
-        let kind = match self {
-            Self::Control(ControlError::Refused(fault)) => fault.kind.as_str(),
+    fn default_hint(&self) -> Option<&str> {
+        match self {
+            Self::Control(ControlError::Refused(failure)) => failure.hint.as_deref(),
             Self::NotReady(_) => {
-                return Some("wait a moment and try again; see the node's log for details");
+                Some("wait a moment and try again; see the node's log for details")
             }
-            _ => return None,
-        };
-        Some(match kind {
-            "not_found" | "conflict" if self.to_string().starts_with("node") => {
-                "`sojourn cluster status` lists all nodes"
-            }
-            "not_found" if self.to_string().starts_with("app") => {
-                "`sojourn app list` shows all apps"
-            }
-            "not_found" if self.to_string().starts_with("group") => {
-                "`sojourn group list` shows all groups, `sojourn group add NAME` adds one"
-            }
-            "not_found" if self.to_string().starts_with("rule") => {
-                "`sojourn settings show access` shows all rules"
-            }
-            "not_found" if self.to_string().starts_with("change") => {
-                "`sojourn settings history` shows the last changes"
-            }
-            "conflict" if self.to_string().contains("settings files") => {
-                "`sojourn status` says why; `sojourn settings apply FILE` chooses one file for all nodes"
-            }
-            "conflict" if self.to_string().contains(" group") => {
-                "`sojourn group show NAME` shows its members and rules; nothing was changed"
-            }
-            "conflict" if self.to_string().contains(" setting") => {
-                "`sojourn settings history` shows the last changes; nothing was changed"
-            }
-            "not_found" if self.to_string().starts_with("token") => {
-                "`sojourn token list` shows all tokens"
-            }
-            "not_found" if self.to_string().starts_with("session") => {
-                "`sojourn session list` shows all live sessions"
-            }
-            "not_found" if self.to_string().starts_with("invitation") => {
-                "it was used, replaced or withdrawn, or has expired; `sojourn user show EMAIL` shows the account, if any"
-            }
-            "conflict" if self.to_string().contains(" app ") => {
-                "`sojourn app list` shows all apps; nothing was changed"
-            }
-            "not_found" => "`sojourn user list` shows all accounts",
-            "conflict" => "`sojourn user list` shows all accounts; nothing was changed",
-            "malformed" | "unacceptable" => "correct it and try again; nothing was changed",
-            "full" => "raise sessions.memory_max; nothing was changed",
-            "not_done" | "too_many" => "nothing was changed; try again",
-            "fate_unknown" => {
-                "the change may have been made: check before you repeat it; `sojourn status` tells whether the cluster has a quorum"
-            }
-            _ => "see the node's log for details",
-        })
+            Self::Settings(_)
+            | Self::Usage(_)
+            | Self::Control(_)
+            | Self::Local(_)
+            | Self::Other(_)
+            | Self::Reported
+            | Self::OutputClosed => None,
+        }
     }
 
     /// Whether the arguments or the settings are wrong.
@@ -174,33 +133,30 @@ impl From<io::Error> for Failure {
 #[cfg(test)]
 mod tests {
     use sojourn_base::error::ObjectKind;
-    use sojourn_control::protocol::ControlFailure;
+    use sojourn_control::protocol::{ControlFailure, UserRequest};
 
     use super::*;
 
-    fn refused(kind: &str, message: &str) -> String {
-        Failure::from(ControlError::Refused(ControlFailure {
-            kind: kind.into(),
-            message: message.into(),
-        }))
-        .message()
+    fn refused(error: Error) -> String {
+        let request = UserRequest::List { after: None };
+        let failure = ControlFailure::from(&error).or_hint_for(&request.into());
+        Failure::from(ControlError::Refused(failure)).message()
     }
 
     #[test]
     fn messages_are_one_lower_case_line_with_hint() {
         assert_eq!(
-            refused(
-                "conflict",
-                "There is already an account with this email address."
-            ),
+            refused(Error::Conflict(
+                "There is already an account with this email address.".into()
+            )),
             "there is already an account with this email address\n  hint: `sojourn user list` shows all accounts; \
              nothing was changed"
         );
         assert_eq!(
-            refused("not_found", "session not found"),
+            refused(Error::NotFound(ObjectKind::Session)),
             "session not found\n  hint: `sojourn session list` shows all live sessions"
         );
-        let invitation = refused("not_found", "invitation not found");
+        let invitation = refused(Error::NotFound(ObjectKind::Invitation));
         assert!(
             invitation.starts_with("invitation not found\n  hint: it was used"),
             "{invitation}"
@@ -208,7 +164,7 @@ mod tests {
         for separator in ["\n", "\n  ", "; "] {
             let message = format!("the disk is full{separator}hint: make room");
             assert_eq!(
-                refused("broken", &message),
+                refused(Error::Internal(message.clone())),
                 "the disk is full\n  hint: make room"
             );
             assert_eq!(
@@ -217,7 +173,7 @@ mod tests {
             );
         }
         assert_eq!(
-            refused("broken", "TLS failed"),
+            refused(Error::Internal("TLS failed".into())),
             "TLS failed\n  hint: see the node's log for details"
         );
     }

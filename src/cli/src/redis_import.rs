@@ -17,7 +17,8 @@ use clap::Args;
 use indicatif::ProgressBar;
 use serde::Serialize;
 use sojourn_control::protocol::{
-    Base64Bytes, ImportedKey, ImportedValue, KeyImportChunk, KeyImportResult, OverwriteCondition,
+    Base64Bytes, FailureKind, ImportedKey, ImportedValue, KeyImportChunk, KeyImportResult,
+    OverwriteCondition,
 };
 use sojourn_control::{ControlClient, ControlError, NodeRequest};
 
@@ -389,7 +390,7 @@ impl RedisImporter<'_> {
             match self.node.call(request.clone()) {
                 Ok(results) => return Ok(results),
                 Err(ControlError::Refused(failure))
-                    if failure.kind == "not_done" && retries < RETRIES_MAX =>
+                    if failure.kind == FailureKind::NotDone && retries < RETRIES_MAX =>
                 {
                     retries += 1;
                     std::thread::sleep(Duration::from_secs(1));

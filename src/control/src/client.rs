@@ -146,7 +146,8 @@ impl ControlClient {
         &mut self,
         request: impl Into<ControlRequest>,
     ) -> Result<Answer, ControlError> {
-        self.write_request(&request.into())?;
+        let request = request.into();
+        self.write_request(&request)?;
         loop {
             match self.read_line()? {
                 ResponseLine::Done(response) => {
@@ -154,7 +155,7 @@ impl ControlClient {
                         .try_into()
                         .map_err(|_| ControlError::UnexpectedResponse);
                 }
-                ResponseLine::Failed(failure) => return Err(failure.into()),
+                ResponseLine::Failed(failure) => return Err(failure.or_hint_for(&request).into()),
                 ResponseLine::Working | ResponseLine::Progress { .. } => {}
                 ResponseLine::File { .. } => {
                     return Err(ControlError::ConnectionFailed(
@@ -176,7 +177,8 @@ impl ControlClient {
         output: &mut impl Write,
         watch: &mut dyn FnMut(BackupProgress),
     ) -> Result<u64, ControlError> {
-        self.write_request(&NodeRequest::Backup(scope).into())?;
+        let request = NodeRequest::Backup(scope).into();
+        self.write_request(&request)?;
         let mut written = 0;
         loop {
             match self.read_line()? {
@@ -189,7 +191,7 @@ impl ControlClient {
                     written = bytes;
                 }
                 ResponseLine::Done(_) => return Ok(written),
-                ResponseLine::Failed(failure) => return Err(failure.into()),
+                ResponseLine::Failed(failure) => return Err(failure.or_hint_for(&request).into()),
             }
         }
     }

@@ -29,6 +29,7 @@
 mod app_messages;
 mod client;
 mod cluster_messages;
+mod failure;
 pub mod protocol;
 pub mod recipes;
 mod requests;

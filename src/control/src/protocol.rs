@@ -1,14 +1,13 @@
 //! Protocol: how a node answers at the control socket, as JSON. `requests` has what it answers.
 //!
 //! Both sides are usually the same version of this program. Unknown fields are ignored and new ones
-//! have a default, so that neighbouring versions work together. `UNKNOWN_REQUEST` tells that a node
+//! have a default, so that neighbouring versions work together. `failure` recognizes that a node
 //! is older than a request. Passwords of people travel only towards the node. Types that contain
 //! secrets hide them from `Debug`.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use sojourn_base::error::Error;
 pub use sojourn_base::locale::Locale;
 pub use sojourn_identity::activity::{ActivityPage, ActivityQuery, ActivityView, CSV_HEADER};
 pub use sojourn_identity::apps::{OauthChange, OauthDetails};
@@ -38,6 +37,7 @@ pub use super::cluster_messages::{
     BackupFailure, BackupStatus, CertificateValidity, ClusterFinding, ClusterNodeDetails,
     ClusterReport, FinishedBackup, MAJORITY_LOST, NodeResources, Role,
 };
+pub use super::failure::{ControlFailure, FailureKind};
 pub use super::requests::{
     ActivityRequest, AppRequest, BackupScope, CertificateRequest, ClusterRequest, ControlRequest,
     LdapRequest, NodeRequest, SessionRequest, TokenRequest, UserRequest,
@@ -298,53 +298,4 @@ pub enum ResponseLine {
     Done(Box<ControlResponse>),
     /// Why the request failed.
     Failed(ControlFailure),
-}
-
-/// Why a node did not carry out a request.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ControlFailure {
-    /// A stable identifier for programs.
-    pub kind: String,
-    /// A text for people.
-    pub message: String,
-}
-
-/// How a node's message begins if it does not know the request. The words are serde's.
-const UNKNOWN_REQUEST: &str = "invalid request: unknown variant";
-
-impl ControlFailure {
-    pub(super) fn bad_request(message: impl Into<String>) -> Self {
-        Self {
-            kind: "malformed".into(),
-            message: message.into(),
-        }
-    }
-
-    /// Whether the node does not know the request, because it runs an older version.
-    pub(super) fn is_unknown_request(&self) -> bool {
-        self.kind == "malformed" && self.message.starts_with(UNKNOWN_REQUEST)
-    }
-}
-
-impl From<&Error> for ControlFailure {
-    fn from(error: &Error) -> Self {
-        let kind = match error {
-            Error::BadRequest(_) => "malformed",
-            Error::NotSignedIn | Error::InvalidCredentials | Error::InvalidToken => "credentials",
-            Error::Forbidden(_) | Error::ProofRequired => "forbidden",
-            Error::NotFound(_) => "not_found",
-            Error::Conflict(_) => "conflict",
-            Error::Invalid { .. } => "unacceptable",
-            Error::RateLimited { .. } => "too_many",
-            Error::Full => "full",
-            Error::ClientQuotaExceeded => "client_full",
-            Error::Unavailable(_) => "not_done",
-            Error::OutcomeUnknown => "fate_unknown",
-            Error::Internal(_) => "broken",
-        };
-        Self {
-            kind: kind.into(),
-            message: error.to_string(),
-        }
-    }
 }

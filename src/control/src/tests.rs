@@ -273,7 +273,7 @@ fn invalid_lines_are_refused_one_by_one() {
         let Ok(ResponseLine::Failed(failure)) = serde_json::from_str(&response) else {
             panic!("{response}")
         };
-        assert_eq!(failure.kind, "malformed", "{response}");
+        assert_eq!(failure.kind, protocol::FailureKind::Malformed, "{response}");
     }
     stream
         .write_all(b"{\"ask\":\"health\"}\n")

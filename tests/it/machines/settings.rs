@@ -301,3 +301,14 @@ async fn config_check_warns_of_a_machine_outside_the_file() {
         "{printed}"
     );
 }
+
+#[tokio::test]
+async fn hint_for_unknown_machine_names_the_apps() {
+    let node = TestNode::start().await;
+    let url = "https://wiki.example.com";
+    let error = node
+        .refused(&["settings", "check", url, "--client", "billing"])
+        .await;
+    assert!(error.contains("machine not found"), "{error}");
+    assert!(error.contains("hint: `sojourn app list"), "{error}");
+}
