@@ -9,6 +9,7 @@ mod hinted;
 mod object_kind;
 
 use std::fmt::Display;
+use std::io;
 
 use crate::text::Text;
 pub use hinted::Hinted;
@@ -65,6 +66,10 @@ pub enum Error {
     /// The operation may have been carried out. HTTP 504; it is never retried for the caller.
     #[error("outcome unknown")]
     OutcomeUnknown,
+    /// A disk or a quota is full. A node that ends with this starts again when there is room. For
+    /// clients it is the same as `Internal`.
+    #[error("{0}")]
+    DiskFull(String),
     /// A bug or a failure of the machine. HTTP 500; the detail goes to the log, not to the caller.
     #[error("{0}")]
     Internal(String),
@@ -76,6 +81,15 @@ impl Error {
         Self::Internal(format!("{context}: {cause}"))
     }
 
+    /// `DiskFull` or `Internal` with this message, by the kind of `cause`.
+    pub fn from_io(cause: &io::Error, message: String) -> Self {
+        if is_disk_full(cause) {
+            Self::DiskFull(message)
+        } else {
+            Self::Internal(message)
+        }
+    }
+
     /// The error of a request that fails after an earlier write of it took effect: then "not done"
     /// would be wrong.
     #[must_use]
@@ -85,4 +99,12 @@ impl Error {
             other => other,
         }
     }
+}
+
+/// Whether an operation has failed because a disk or a quota is full.
+pub fn is_disk_full(error: &io::Error) -> bool {
+    matches!(
+        error.kind(),
+        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded
+    )
 }

@@ -21,7 +21,7 @@ use std::time::Duration;
 use clap::Args;
 use sojourn_base::config::Setting;
 use sojourn_base::config::{Config, SettingsProblem, read_secret_file};
-use sojourn_base::error::Error;
+use sojourn_base::error::{Error};
 use sojourn_base::logging;
 use sojourn_control::protocol::OneTimeLink;
 use sojourn_node::private_file::{self, PrivateFile};
@@ -190,7 +190,7 @@ async fn run_node(config: Config, plan: JoinPlan) -> Result<AfterStop, Failure> 
         () = manager.report(&progress, pulse.subscribe()) => Ok(()),
     };
     match result {
-        Err(failure) if sojourn_node::is_full_disk(&failure.to_string()) => {
+        Err(failure @ Failure::Local(Error::DiskFull(_))) => {
             Ok(full_disk::pause(&failure, &mut signals).await)
         }
         result => result.map(|()| AfterStop::End),

@@ -85,7 +85,7 @@ impl From<&Error> for ControlFailure {
             Error::ClientQuotaExceeded => (FailureKind::ClientFull, None),
             Error::Unavailable(_) => (FailureKind::NotDone, None),
             Error::OutcomeUnknown => (FailureKind::FateUnknown, None),
-            Error::Internal(_) => (FailureKind::Broken, None),
+            Error::DiskFull(_) | Error::Internal(_) => (FailureKind::Broken, None),
         };
         Self {
             kind,
@@ -189,6 +189,7 @@ mod tests {
             (Error::ClientQuotaExceeded, "client_full"),
             (Error::Unavailable("no".into()), "not_done"),
             (Error::OutcomeUnknown, "fate_unknown"),
+            (Error::DiskFull("no".into()), "broken"),
             (Error::Internal("no".into()), "broken"),
         ] {
             let sent = json!(ControlFailure::from(&error));

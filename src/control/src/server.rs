@@ -108,10 +108,13 @@ fn listen_error(data: &Path, cause: &io::Error) -> Error {
         }
         _ => "the data directory must exist and belong to the user that runs the node",
     };
-    Error::Internal(format!(
-        "cannot listen on {}: {cause}\n  hint: {hint}",
-        data.join(super::SOCKET_NAME).display()
-    ))
+    Error::from_io(
+        cause,
+        format!(
+            "cannot listen on {}: {cause}\n  hint: {hint}",
+            data.join(super::SOCKET_NAME).display()
+        ),
+    )
 }
 
 /// Accepts only the node's user and root. The socket's mode says the same, but is set a moment
@@ -202,7 +205,7 @@ async fn handle_request(
     match result {
         Ok(response) => write_line(write, &ResponseLine::Done(Box::new(response))).await,
         Err(e) => {
-            if let Error::Internal(detail) = &e {
+            if let Error::DiskFull(detail) | Error::Internal(detail) = &e {
                 error!(%detail, "a command failed");
             }
             write_line(write, &ResponseLine::Failed(ControlFailure::from(&e))).await

@@ -115,10 +115,10 @@ impl DataDir {
     fn sync_after(&self, change: io::Result<()>) -> Result<()> {
         let synced = change.and_then(|()| sync_directory(&self.path));
         synced.map_err(|e| {
-            Error::Internal(format!(
-                "{}: {e}\nhint: is the disk full?",
-                self.path.display()
-            ))
+            Error::from_io(
+                &e,
+                format!("{}: {e}\nhint: is the disk full?", self.path.display()),
+            )
         })
     }
 
@@ -180,10 +180,10 @@ impl DataDir {
 }
 
 fn file_error(path: &Path, e: &io::Error) -> Error {
-    Error::Internal(format!(
-        "{}: {e}\nhint: check the data directory",
-        path.display()
-    ))
+    Error::from_io(
+        e,
+        format!("{}: {e}\nhint: check the data directory", path.display()),
+    )
 }
 
 /// The path of a temporary backup. Dropping it deletes the file; a reader that has it open can
@@ -253,10 +253,13 @@ fn open_error(path: &Path, e: &io::Error) -> Error {
         | io::ErrorKind::NotADirectory => "this user must be allowed to write there",
         _ => "check the disk",
     };
-    Error::Internal(format!(
-        "cannot open the data directory {}: {e}\nhint: {hint}",
-        path.display()
-    ))
+    Error::from_io(
+        e,
+        format!(
+            "cannot open the data directory {}: {e}\nhint: {hint}",
+            path.display()
+        ),
+    )
 }
 
 /// Explains to the operator why the directory could not be locked.

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use rustix::fs::{FallocateFlags, fallocate, statvfs};
 use rustix::io::Errno;
+use sojourn_base::error::{Error, Hinted, is_disk_full};
 
 use super::{NodeProgress, NodeStage};
 
@@ -17,22 +18,16 @@ use super::{NodeProgress, NodeStage};
 const ROOM_BYTES: u64 = 16 << 20;
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Whether this error message says that a disk or a quota is full, in the words of the system or of
-/// SQLite.
-pub fn is_full_disk(message: &str) -> bool {
-    let message = message.split("hint: ").next().unwrap_or_default();
-    let of_system =
-        [Errno::NOSPC, Errno::DQUOT].map(|e| format!("(os error {})", e.raw_os_error()));
-    of_system.iter().any(|text| message.contains(text.as_str())) || message.contains("disk is full")
-}
-
-/// The reason why the log failed, with the full disk if it does not name it. The first to report a
-/// failure may be a reader of a file that a failed write has closed, or a task that has ended.
-pub fn name_full_disk(why: String, data: &Path) -> String {
-    if is_full_disk(&why) || has_room(data) {
-        return why;
+/// The error with which a node ends after its log has failed.
+///
+/// The cause may hide a full disk: the first to report a failure may be a reader of a file that a
+/// failed write has closed, or a task that has ended.
+pub fn log_failure(cause: &io::Error, data: &Path) -> Error {
+    let why = Hinted::parse(cause).or_hint(format!("check the disk under {}", data.display()));
+    if is_disk_full(cause) || has_room(data) {
+        return Error::from_io(cause, format!("the log failed: {why}"));
     }
-    format!("the disk is full, and {why}")
+    Error::DiskFull(format!("the log failed: the disk is full, and {why}"))
 }
 
 /// Returns when the data directory has room for a start.
@@ -83,25 +78,19 @@ mod tests {
 
     #[test]
     fn full_disks_and_quotas_are_recognised() {
-        let of_system =
-            |errno: Errno| io::Error::from_raw_os_error(errno.raw_os_error()).to_string();
-        for full in [
-            of_system(Errno::NOSPC),
-            of_system(Errno::DQUOT),
-            "database or disk is full".into(),
-        ] {
-            assert!(
-                is_full_disk(&format!(
-                    "the log failed: the log cannot be written: {full}\nhint: …"
-                )),
-                "{full}"
-            );
+        let dir = tempfile::tempdir().expect("create a directory");
+        for full in [Errno::NOSPC, Errno::DQUOT] {
+            let error = log_failure(&full.into(), dir.path());
+            assert!(matches!(error, Error::DiskFull(_)), "{error:?}");
         }
         for other in [
-            of_system(Errno::IO),
-            "no permission\nhint: or is it that the disk is full?".into(),
+            Errno::IO.into(),
+            io::Error::other("no permission\nhint: or is it that the disk is full?"),
+            io::Error::other("/srv/disk is full/log.redb: no permission"),
         ] {
-            assert!(!is_full_disk(&other), "{other}");
+            let error = log_failure(&other, dir.path());
+            assert!(matches!(error, Error::Internal(_)), "{error:?}");
+            assert_eq!(error.to_string().matches("hint: ").count(), 1, "{error}");
         }
     }
 

@@ -146,7 +146,7 @@ pub async fn catch_up(log: &RaftLog) -> Result<()> {
         () = caught_up => {}
         removal = log.wait_for_removal() => return Err(removal.into()),
         why = log.wait_for_failure() => {
-            return Err(Error::Internal(format!("the log failed: {why}\nhint: check the disk")));
+            return Err(Error::from_io(&why, format!("the log failed: {why}\nhint: check the disk")));
         }
     }
     tracing::info!(

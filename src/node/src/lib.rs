@@ -67,7 +67,6 @@ use addresses::{BoundAddresses, address_error, with_advertised_address};
 use backups::BackupMaker;
 use commands::ControlService;
 use data_dir::DataDir;
-pub use disk_room::is_full_disk;
 use disk_room::wait_for_room;
 use futures_util::future::BoxFuture;
 pub use joining::JoinOptions;
@@ -173,20 +172,13 @@ impl RunningNode {
             error = self.wait_for_lost_task() => return Err(error),
         };
         self.has_ended = true;
-        self.will_start_again = ended
-            .as_ref()
-            .is_err_and(|error| is_full_disk(&error.to_string()));
+        self.will_start_again = matches!(ended, Err(Error::DiskFull(_)));
         ended
     }
 
     async fn wait_for_failure_or_removal(&self) -> Result<()> {
         tokio::select! {
-            why = self.log.wait_for_failure() => {
-                let why = disk_room::name_full_disk(why, &self.data);
-                let hint = format!("\nhint: check the disk under {}", self.data.display());
-                let hint = if why.contains("\nhint: ") { "" } else { &hint };
-                Err(Error::Internal(format!("the log failed: {why}{hint}")))
-            }
+            cause = self.log.wait_for_failure() => Err(disk_room::log_failure(&cause, &self.data)),
             removal = self.log.wait_for_removal() => match removal {
                 Removal::Left => Ok(()),
                 Removal::Removed => Err(removal.into()),
@@ -525,6 +517,6 @@ async fn open_state(data: &Path) -> Result<Arc<State>> {
     let opened = tokio::task::spawn_blocking(move || State::open(&dir)).await;
     let state = opened.map_err(|e| Error::internal("opening the state", e))?;
     Ok(Arc::new(state.map_err(|e| {
-        Error::Internal(format!("{e}\nhint: {}", raft::DAMAGE_HINT))
+        Error::from_io(&e, format!("{e}\nhint: {}", raft::DAMAGE_HINT))
     })?))
 }

@@ -51,6 +51,7 @@ mod admin;
 mod clock_follower;
 mod cluster_clock;
 mod context;
+mod full_disk;
 mod hand_off;
 mod log_jobs;
 mod maintenance;
@@ -183,7 +184,16 @@ impl RaftLog {
     }
 
     /// Waits for the log to fail and returns the reason. The node must then stop.
-    pub async fn wait_for_failure(&self) -> String {
+    pub async fn wait_for_failure(&self) -> std::io::Error {
+        let reason = self.wait_for_failure_reason().await;
+        if self.store.full_disk().is_set() {
+            std::io::Error::new(std::io::ErrorKind::StorageFull, reason)
+        } else {
+            std::io::Error::other(reason)
+        }
+    }
+
+    async fn wait_for_failure_reason(&self) -> String {
         let mut store_failure = self.store.watch_failure();
         let store_failure = async {
             match store_failure.wait_for(Option::is_some).await {
@@ -377,7 +387,7 @@ async fn run_blocking<T: Send + 'static>(
 }
 
 fn io_error(e: std::io::Error) -> Error {
-    Error::Internal(e.to_string())
+    Error::from_io(&e, e.to_string())
 }
 #[cfg(test)]
 mod tests;

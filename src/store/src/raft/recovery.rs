@@ -41,6 +41,7 @@ pub fn recover(dir: &Path, state: Arc<State>) -> io::Result<(LogStore, StateMach
         )));
     }
     let store = LogStore::open(&file)?;
+    machine.report_full_disk_to(store.full_disk().clone());
     let (purged, last) = store.purged_and_last();
     if purged.next_index() > snapshot {
         return Err(damaged(format!(

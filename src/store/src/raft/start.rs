@@ -150,6 +150,21 @@ impl RaftLog {
             let dir = dir.to_owned();
             run_blocking(move || recovery::recover(&dir, state)).await?
         };
+        let full_disk = store.full_disk().clone();
+        match Self::start_recovered(dir, store, state_machine, formats, clock, settings).await {
+            Err(error) if full_disk.is_set() => Err(Error::DiskFull(error.to_string())),
+            started => started,
+        }
+    }
+
+    async fn start_recovered(
+        dir: &Path,
+        store: LogStore,
+        state_machine: StateMachine,
+        formats: Arc<FormatHeaders>,
+        clock: Arc<dyn Clock>,
+        settings: RaftSettings,
+    ) -> Result<Arc<Self>> {
         let identity = store.identity();
         let snapshots = state_machine.snapshots();
         let own_key = PrivateKey::from_seed(&identity.seed);

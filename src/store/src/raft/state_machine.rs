@@ -21,6 +21,7 @@ use super::snapshot::backup::{SnapshotAttempt, SnapshotControl};
 use super::snapshot::paths::{
     newest_snapshot, remove_older_snapshots, remove_partial_files, snapshot_path,
 };
+use crate::raft::full_disk::FullDiskFlag;
 use crate::raft::rpc::body::TempFile;
 use crate::raft::store::approx_entry_bytes;
 use crate::raft::types::{self, Applied, LogId, SnapshotMeta, StoredMembership, TypeConfig};
@@ -65,6 +66,7 @@ pub struct StateMachine {
     snapshots: Arc<SnapshotControl>,
     last_applied: Option<LogId>,
     membership: StoredMembership,
+    full_disk: FullDiskFlag,
 }
 
 impl StateMachine {
@@ -81,6 +83,7 @@ impl StateMachine {
             snapshots: SnapshotControl::new(dir),
             last_applied: None,
             membership: StoredMembership::default(),
+            full_disk: FullDiskFlag::default(),
         };
         if let Some(path) = newest_snapshot(dir)? {
             let head = machine.state.load(&path)?;
@@ -91,6 +94,11 @@ impl StateMachine {
             machine.last_applied = None;
         }
         Ok(machine)
+    }
+
+    /// Makes it set this flag when it fails on a full disk.
+    pub fn report_full_disk_to(&mut self, flag: FullDiskFlag) {
+        self.full_disk = flag;
     }
 
     /// The state that it changes.
@@ -206,7 +214,10 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                 };
                 waiting.push((entry.log_id.index, carries_record, responder));
             }
-            let mut answers = self.apply_records(records).await?.into_iter();
+            let applied = self.apply_records(records).await;
+            let mut answers = applied
+                .inspect_err(|e| self.full_disk.record(e))?
+                .into_iter();
             for (index, carries_record, responder) in waiting {
                 let users = if carries_record {
                     answers.next().unwrap_or_default()
@@ -257,7 +268,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         };
         tokio::task::spawn_blocking(install)
             .await
-            .map_err(io::Error::other)??;
+            .map_err(io::Error::other)?
+            .inspect_err(|e| self.full_disk.record(e))?;
         self.last_applied = meta.last_log_id;
         self.membership = meta.last_membership.clone();
         self.snapshots

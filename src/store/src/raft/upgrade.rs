@@ -141,6 +141,9 @@ impl LogWorker for FormatUpgrader {
     async fn run(&mut self, log: &Arc<RaftLog>) -> Result<()> {
         let context = &log.context;
         if let Err(e) = follow_format(context, &self.dir).await {
+            if matches!(e, Error::DiskFull(_)) {
+                log.store.full_disk().set();
+            }
             log.store.fail(&e.to_string());
             return Ok(());
         }

@@ -446,9 +446,9 @@ impl Users {
     /// Writes a consistent copy to `target`, which must not exist. Neither readers nor writers wait
     /// for it.
     pub fn copy_to(&self, target: &Path) -> io::Result<()> {
-        let name = target
-            .to_str()
-            .ok_or_else(|| database_error(target, &"the path is not UTF-8"))?;
+        let name = target.to_str().ok_or_else(|| {
+            io::Error::other(format!("{}: the path is not UTF-8", target.display()))
+        })?;
         self.copier
             .lock()
             .execute("VACUUM INTO ?1", [name])
@@ -479,10 +479,10 @@ impl Users {
             .query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |row| row.get(0))
             .map_err(|e| database_error(&self.path, &e))?;
         if busy != 0 {
-            return Err(database_error(
-                &self.path,
-                &"a reader blocked the checkpoint",
-            ));
+            return Err(io::Error::other(format!(
+                "{}: a reader blocked the checkpoint",
+                self.path.display()
+            )));
         }
         Ok(())
     }
@@ -552,9 +552,14 @@ fn find_user_by(c: &Connection, column: &str, value: &str) -> rusqlite::Result<O
         .optional()
 }
 
-/// Adds the path to an error.
-fn database_error(path: &Path, cause: &dyn std::fmt::Display) -> io::Error {
-    io::Error::other(format!("{}: {cause}", path.display()))
+/// Adds the path to an error, and keeps the kind of a full disk.
+fn database_error(path: &Path, cause: &rusqlite::Error) -> io::Error {
+    let kind = if cause.sqlite_error_code() == Some(ErrorCode::DiskFull) {
+        io::ErrorKind::StorageFull
+    } else {
+        io::ErrorKind::Other
+    };
+    io::Error::new(kind, format!("{}: {cause}", path.display()))
 }
 
 /// Distinguishes a failure of the machine and the file of a newer version from a damaged file.
@@ -586,6 +591,14 @@ mod tests {
     use super::*;
     use crate::state::FactorKind;
     use crate::state::codec::Framed;
+
+    #[test]
+    fn full_database_is_reported_as_full_disk() {
+        let connection = Connection::open_in_memory().expect("open a database");
+        let full = connection.execute_batch("PRAGMA max_page_count = 1; CREATE TABLE t (a)");
+        let error = open_error(Path::new("users.db"), &full.expect_err("exceed the limit"));
+        assert_eq!(error.kind(), io::ErrorKind::StorageFull, "{error}");
+    }
 
     #[test]
     fn copy_does_not_wait_for_readers() {

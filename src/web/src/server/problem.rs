@@ -127,7 +127,7 @@ impl ProblemDetails {
             Error::OutcomeUnknown => {
                 Self::new(StatusCode::GATEWAY_TIMEOUT, text!("error-outcome-unknown"))
             }
-            Error::Internal(cause) => Self::internal_error(&cause, route),
+            Error::DiskFull(cause) | Error::Internal(cause) => Self::internal_error(&cause, route),
         }
     }
 

@@ -210,7 +210,8 @@ impl ClusterSecret {
         let Some(new_secret) = target.new_secret(&secret).filter(|_| is_behind) else {
             return Ok(());
         };
-        let failed = |e: io::Error| Error::internal("cannot store the cluster's secret", e);
+        let failed =
+            |e: io::Error| Error::from_io(&e, format!("cannot store the cluster's secret: {e}"));
         let state = match target.stage {
             RotationStage::TrustBoth | RotationStage::PresentNew => {
                 files::write_private_file(&self.dir.join(ROTATION_FILE), &codec::encode(target))

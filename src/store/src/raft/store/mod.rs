@@ -35,6 +35,7 @@ pub use read::EntryIter;
 pub use recent_entries::{approx_change_bytes, approx_entry_bytes};
 pub use rows::NodeIdentity;
 
+use crate::raft::full_disk::FullDiskFlag;
 use crate::raft::types::{AppendCallback, LogEntry, LogId, TypeConfig, Vote};
 use read::LogView;
 use recent_entries::RecentEntries;
@@ -77,6 +78,7 @@ pub struct SharedLogState {
     recent: Mutex<RecentEntries>,
     /// The first error, once there is one.
     failure: watch::Sender<Option<Arc<str>>>,
+    full_disk: FullDiskFlag,
     /// For metrics.
     counters: WriteCounters,
 }
@@ -166,6 +168,7 @@ impl LogStore {
             database: RwLock::new(Some(Arc::new(opened.database))),
             recent: Mutex::new(recent),
             failure: watch::Sender::new(None),
+            full_disk: FullDiskFlag::default(),
             counters: WriteCounters::default(),
         });
         let (requests, receiver) = mpsc::channel(writer::QUEUE_MAX);
@@ -212,6 +215,11 @@ impl LogStore {
     /// Marks the store as failed for an external reason. It refuses all later calls.
     pub fn fail(&self, why: &str) {
         self.0.shared.fail(why);
+    }
+
+    /// Whether a full disk is the reason for the failure.
+    pub fn full_disk(&self) -> &FullDiskFlag {
+        &self.0.shared.full_disk
     }
 
     /// Counts of writes, for metrics.

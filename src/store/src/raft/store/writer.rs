@@ -160,6 +160,7 @@ impl LogWriter {
         }
         let result = self.shared.ensure_working().and_then(|()| {
             self.persist(&group.requests)
+                .inspect_err(|e| self.shared.full_disk.record(e))
                 .inspect_err(|e| self.shared.fail(&format!("the log cannot be written: {e}")))
         });
         if group.is_closing {

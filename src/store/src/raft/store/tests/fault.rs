@@ -12,6 +12,7 @@ use super::*;
 pub struct FailingDisk {
     pages: Arc<InMemoryBackend>,
     fails: Arc<AtomicBool>,
+    is_full: Arc<AtomicBool>,
     syncs: Arc<AtomicU64>,
 }
 
@@ -32,6 +33,9 @@ impl StorageBackend for FailingDisk {
         self.syncs.fetch_add(1, Ordering::SeqCst);
         if self.fails.load(Ordering::SeqCst) {
             return Err(io::Error::other("the disk is gone"));
+        }
+        if self.is_full.load(Ordering::SeqCst) {
+            return Err(io::ErrorKind::StorageFull.into());
         }
         self.pages.sync_data()
     }
@@ -75,6 +79,16 @@ async fn only_entries_are_committed_in_two_phases() {
 }
 
 #[tokio::test]
+async fn store_remembers_that_the_disk_was_full() {
+    let disk = FailingDisk::default();
+    let store = store_on(&disk);
+    disk.is_full.store(true, Ordering::SeqCst);
+    let answer = start_append(&store, entries(1, 0..=0)).await;
+    assert!(answer.await.unwrap().is_err());
+    assert!(store.full_disk().is_set());
+}
+
+#[tokio::test]
 async fn store_stays_failed_after_a_failed_fsync() {
     let disk = FailingDisk::default();
     let mut store = store_on(&disk);
@@ -93,6 +107,7 @@ async fn store_stays_failed_after_a_failed_fsync() {
         .clone()
         .unwrap();
     assert!(why.starts_with("the log cannot be written: "), "{why}");
+    assert!(!store.full_disk().is_set());
 
     // the disk works again, but the store must not use it
     disk.fails.store(false, Ordering::SeqCst);

@@ -236,7 +236,8 @@ async fn unreadable_format_stops_node_and_prevents_restart() {
     let refusal = check_format(dir.path())
         .expect_err("check an unreadable directory")
         .to_string();
-    for reason in [failure.expect("wait until the node stops"), refusal] {
+    let failure = failure.expect("wait until the node stops");
+    for reason in [failure.to_string(), refusal] {
         assert!(
             reason.contains("which Sojourn 9.9.9 introduced") && reason.contains("hint: "),
             "{reason}"
