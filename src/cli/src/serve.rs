@@ -21,7 +21,7 @@ use std::time::Duration;
 use clap::Args;
 use sojourn_base::config::Setting;
 use sojourn_base::config::{Config, SettingsProblem, read_secret_file};
-use sojourn_base::error::{Error};
+use sojourn_base::error::Error;
 use sojourn_base::logging;
 use sojourn_control::protocol::OneTimeLink;
 use sojourn_node::private_file::{self, PrivateFile};

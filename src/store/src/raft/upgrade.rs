@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
+use hyper::StatusCode;
 use serde::{Deserialize, Serialize};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection::{self, Fault};
@@ -309,9 +310,10 @@ async fn find_blocks(
             }
             Ok(Ok(_)) => return None,
             // the first version of the program does not know the request
-            Ok(Err(CallError::Refused(why))) if why.contains(routes::FORMAT) => {
-                "it runs the previous version, which reads only format 1".into()
-            }
+            Ok(Err(CallError::Refused {
+                status: StatusCode::NOT_FOUND,
+                ..
+            })) => "it runs the previous version, which reads only format 1".into(),
             Ok(Err(e)) => e.to_string(),
             Err(_) => "it does not answer".into(),
         };

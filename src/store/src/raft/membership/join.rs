@@ -23,9 +23,7 @@ use tokio::time::timeout;
 
 use crate::raft::rpc::routes;
 use crate::raft::store::{LogStore, NodeIdentity, log_path};
-use crate::raft::transport::connection::{
-    CallError, NOT_A_CLUSTER_NODE, PeerConnection, PeerEndpoint,
-};
+use crate::raft::transport::connection::{CallError, PeerConnection, PeerEndpoint};
 use crate::raft::transport::format_headers::FormatHeaders;
 use crate::raft::transport::join_token::JoinToken;
 use crate::raft::transport::keys::{Ed25519PublicKey, PrivateKey};
@@ -190,11 +188,11 @@ async fn call_token_node<Q: Serialize, A: DeserializeOwned>(
     let hint = "check that the node runs; if the token was used or has expired, `sojourn cluster token` prints a new one";
     match timeout(RESPONSE_TIMEOUT, connection.call(route, request)).await {
         Ok(Ok(response)) => Ok(response),
-        Ok(Err(CallError::Refused(reason))) => {
+        Ok(Err(CallError::Refused { reason, .. })) => {
             Err(Error::Forbidden(format!("the cluster refused: {reason}").into()))
         }
         Ok(Err(CallError::Unavailable(reason))) => Err(Error::Unavailable(reason)),
-        Ok(Err(CallError::NotSent(reason))) if reason.ends_with(NOT_A_CLUSTER_NODE) => {
+        Ok(Err(CallError::Untrusted(_))) => {
             Err(Error::Forbidden(format!(
                 "{} belongs to another cluster than the token, or the cluster's secret was rotated after the token was \
              made\nhint: `sojourn cluster token` prints a new one",

@@ -138,10 +138,12 @@ impl MembershipController {
         .await
         {
             Ok(Ok(())) => Ok(()),
-            Ok(Err(CallError::Refused(reason))) => Err(Error::Conflict(reason.into())),
-            Ok(Err(CallError::NotSent(reason) | CallError::Unavailable(reason))) => {
-                Err(Error::Unavailable(reason))
-            }
+            Ok(Err(CallError::Refused { reason, .. })) => Err(Error::Conflict(reason.into())),
+            Ok(Err(
+                CallError::NotSent(reason)
+                | CallError::Untrusted(reason)
+                | CallError::Unavailable(reason),
+            )) => Err(Error::Unavailable(reason)),
             Ok(Err(CallError::OutcomeUnknown(_))) | Err(_) => Err(Error::OutcomeUnknown),
         }
     }
@@ -531,7 +533,7 @@ async fn notify_removed_node(connection: Arc<PeerConnection>) {
         )
         .await
         {
-            Ok(Ok(()) | Err(CallError::Refused(_))) => return,
+            Ok(Ok(()) | Err(CallError::Refused { .. })) => return,
             _ => sleep(REMOVAL_NOTICE_TIMEOUT).await,
         }
     }

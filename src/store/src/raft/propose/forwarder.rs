@@ -232,7 +232,10 @@ impl Forwarder {
         let results = match response {
             Ok(Ok(results)) if results.len() == batch.len() => results,
             Ok(Err(
-                error @ (CallError::NotSent(_) | CallError::Refused(_) | CallError::Unavailable(_)),
+                error @ (CallError::NotSent(_)
+                | CallError::Untrusted(_)
+                | CallError::Refused { .. }
+                | CallError::Unavailable(_)),
             )) => {
                 // apps may see the reason of the last attempt, but not the leader's address, which
                 // `error` can contain

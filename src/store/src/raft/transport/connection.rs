@@ -45,12 +45,15 @@ pub enum CallError {
     /// The request was not sent.
     #[error("not reached: {0}")]
     NotSent(String),
+    /// The request was not sent, because the server has no certificate of this cluster.
+    #[error("not reached: {0}")]
+    Untrusted(String),
     /// The response was lost. The peer may have carried the request out.
     #[error("no answer: {0}")]
     OutcomeUnknown(String),
     /// The peer rejected the request, which had no effect.
-    #[error("refused: {0}")]
-    Refused(String),
+    #[error("refused: {reason}")]
+    Refused { status: StatusCode, reason: String },
     /// The peer cannot carry the request out at the moment, and did nothing.
     #[error("not now: {0}")]
     Unavailable(String),
@@ -183,7 +186,12 @@ impl PeerConnection {
         match status {
             StatusCode::OK => {}
             StatusCode::SERVICE_UNAVAILABLE => return Err(CallError::Unavailable(why())),
-            _ => return Err(CallError::Refused(why())),
+            _ => {
+                return Err(CallError::Refused {
+                    status,
+                    reason: why(),
+                });
+            }
         }
         readable.map_err(|why| lost(&why))?;
         hand_off_if_long(body.len(), || codec::decode(&body)).map_err(|e| lost(&e))
@@ -204,6 +212,10 @@ impl PeerConnection {
         *open = None;
         let unsent = |why: String| CallError::NotSent(format!("{}: {why}", self.endpoint.address));
         let connected = match timeout(CONNECT_TIMEOUT, self.connect()).await {
+            Ok(Err(e)) if tls::is_untrusted_peer(&e) => Err(CallError::Untrusted(format!(
+                "{}: {NOT_A_CLUSTER_NODE}",
+                self.endpoint.address
+            ))),
             Ok(connected) => connected.map_err(|e| unsent(e.to_string())),
             Err(_) => Err(unsent("connecting took too long".into())),
         };
@@ -221,13 +233,7 @@ impl PeerConnection {
         let stream = TcpStream::connect(&self.endpoint.address).await?;
         stream.set_nodelay(true)?;
         let name = ServerName::try_from(SERVER_NAME).expect("parse the server name");
-        let stream = self.dialer.tls.connect(name, stream).await.map_err(|e| {
-            if tls::is_untrusted_peer(&e) {
-                io::Error::other(NOT_A_CLUSTER_NODE)
-            } else {
-                e
-            }
-        })?;
+        let stream = self.dialer.tls.connect(name, stream).await?;
         let certificate = stream
             .get_ref()
             .1
@@ -264,6 +270,8 @@ impl PeerConnection {
 }
 
 /// Whether the peer closed the connection because this node's key is no longer a member's.
+///
+/// `h2` keeps only the text of an I/O error, so the TLS alert cannot be matched by its type.
 fn is_revocation(error: &hyper::Error) -> bool {
     causes(error).any(|cause| cause.to_string().contains("CertificateRevoked"))
 }

@@ -202,7 +202,7 @@ async fn member_and_server_are_identified_by_their_keys() {
         .call::<(), ()>("/else", &())
         .await;
     assert!(
-        matches!(&refused, Err(CallError::Refused(why)) if why == "no /else here"),
+        matches!(&refused, Err(CallError::Refused { reason, .. }) if reason == "no /else here"),
         "{refused:?}"
     );
     let different = whoami(&server.connection(Some(node(5).public_key()), dialer)).await;
@@ -365,6 +365,7 @@ async fn rotation_accepts_both_authorities_until_its_end() {
         .whoami(joining)
         .await
         .expect_err("a token from before the rotation trusts the old authority");
+    assert!(matches!(error, CallError::Untrusted(_)), "{error:?}");
     assert!(
         error
             .to_string()
@@ -523,7 +524,10 @@ async fn removed_member_loses_its_connections() {
     assert!(!remaining.is_closed().await);
     server.policy.members.lock().clear();
     let refused = whoami(&remaining).await;
-    assert!(matches!(refused, Err(CallError::Refused(_))), "{refused:?}");
+    assert!(
+        matches!(refused, Err(CallError::Refused { .. })),
+        "{refused:?}"
+    );
     assert!(
         is_closed_soon(&remaining).await,
         "a refusal triggers a new check of the authorization"

@@ -169,7 +169,7 @@ async fn join_cannot_take_id_or_key_of_member() {
             &MembershipRequest::Update { id, member },
         )
         .await;
-    assert!(matches!(moved, Err(CallError::Refused(_))), "{moved:?}");
+    assert!(matches!(moved, Err(CallError::Refused { .. })), "{moved:?}");
     assert_eq!(leader.log.context.members.all(), before);
     other
         .log
