@@ -1,6 +1,7 @@
 //! What all other crates share: errors, limits, configuration, time, logging and listeners.
 //!
-//! It uses no other crate of Sojourn, and knows neither accounts nor the replicated log.
+//! It uses no other crate of Sojourn, and knows neither accounts nor the replicated log. `outbound`
+//! has what all connections to other servers share.
 
 pub mod clock;
 pub mod config;
@@ -11,6 +12,7 @@ pub mod limits;
 pub mod listen;
 pub mod locale;
 pub mod logging;
+pub mod outbound;
 pub mod random;
 pub mod tasks;
 pub mod text;

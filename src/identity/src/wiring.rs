@@ -133,7 +133,7 @@ impl Identity {
         costs: CryptoCosts,
         events: Arc<SessionEventBuffer>,
     ) -> Result<Self> {
-        let http_client = HttpClient::new(config.outbound_ca.as_deref())?;
+        let http_client = HttpClient::new(config.outbound_ca.as_deref());
         let hash_pool = Arc::new(hash_pool);
         let touch_queue = TouchQueue::start(log.clone());
         let active = ActiveSettings::new(config.clone(), None, &state, &http_client);

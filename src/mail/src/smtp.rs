@@ -16,8 +16,9 @@ use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
 use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter, MailParameter};
 use lettre::transport::smtp::{Error as SmtpError, SMTP_PORT, SUBMISSION_PORT, SUBMISSIONS_PORT};
 use percent_encoding::percent_decode_str;
-use sojourn_base::config::{Secret, SmtpOptions, StartTls, read_certificates};
+use sojourn_base::config::{Secret, SmtpOptions, StartTls};
 use sojourn_base::error::{Error, Result};
+use sojourn_base::outbound::tls::private_authorities;
 use sojourn_identity::{Identity, MailFailure, MailFailureCause};
 use tokio::time::timeout;
 
@@ -99,12 +100,9 @@ impl SmtpServer {
             Login::new(decode(user), Secret::new(decode(password)), options.oauth)
         });
         let tls = TlsParameters::builder(host.clone());
-        // `config` warns of a file that cannot be used
-        let authorities = ca_file
-            .and_then(|path| read_certificates(path).ok())
-            .unwrap_or_default();
-        let authorities = authorities
-            .iter()
+        // lettre builds its own configuration, with the same public authorities
+        let authorities = private_authorities(ca_file)
+            .into_iter()
             .filter_map(|authority| Certificate::from_der(authority.to_vec()).ok());
         let tls = authorities.fold(tls, TlsParametersBuilder::add_root_certificate);
         let tls = tls

@@ -7,15 +7,15 @@ use std::fmt::Display;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
-use sojourn_base::config::{Config, Origin, read_certificates};
+use sojourn_base::config::{Config, Origin};
 use sojourn_base::limits::proxy::CONNECT_TIMEOUT;
+use sojourn_base::outbound::tls;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, lookup_host};
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
-use tokio_rustls::rustls::crypto::ring;
+use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
-use tokio_rustls::rustls::{self, ClientConfig, RootCertStore};
 
 use super::address::{AddressPolicy, is_this_machine};
 use super::error::UpstreamError;
@@ -32,7 +32,7 @@ pub struct Connector {
     policy: AddressPolicy,
     ca_file: Option<PathBuf>,
     /// Built for the first connection with TLS.
-    tls: OnceLock<Result<Arc<ClientConfig>, rustls::Error>>,
+    tls: OnceLock<Arc<ClientConfig>>,
 }
 
 impl Connector {
@@ -74,25 +74,13 @@ impl Connector {
         }
         let name = ServerName::try_from(host.to_owned())
             .map_err(|e| failed("no certificate can name the host", e))?;
-        let config = self.tls.get_or_init(|| self.build_tls_config()).clone();
-        let config = config.map_err(|e| failed("cannot set up TLS", e))?;
+        let config = self
+            .tls
+            .get_or_init(|| tls::client_config(self.ca_file.as_deref()))
+            .clone();
         let handshake = TlsConnector::from(config).connect(name, stream).await;
         let stream = handshake.map_err(|e| failed("the TLS handshake failed", e))?;
         Ok(Box::new(stream))
-    }
-
-    fn build_tls_config(&self) -> Result<Arc<ClientConfig>, rustls::Error> {
-        let mut authorities = RootCertStore {
-            roots: webpki_roots::TLS_SERVER_ROOTS.to_vec(),
-        };
-        // `config` warns of a file that cannot be used
-        let own = self.ca_file.as_deref().map(read_certificates);
-        authorities.add_parsable_certificates(own.and_then(Result::ok).into_iter().flatten());
-        let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
-            .with_safe_default_protocol_versions()?
-            .with_root_certificates(authorities)
-            .with_no_client_auth();
-        Ok(Arc::new(config))
     }
 }
 

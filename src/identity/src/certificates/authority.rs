@@ -7,7 +7,7 @@ use std::fmt;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use http_body_util::{BodyExt as _, Full};
+use http_body_util::BodyExt as _;
 use hyper::body::Bytes;
 use hyper::header::{HeaderMap, RETRY_AFTER};
 use hyper::{Request, StatusCode, Uri};
@@ -147,7 +147,7 @@ impl Authority {
         let (head, body) = request.into_parts();
         check_url(&self.directory, &head.uri)?;
         let Ok(body) = body.collect().await;
-        let request = Request::from_parts(head, Full::new(body.to_bytes()));
+        let request = Request::from_parts(head, body.to_bytes());
         let response = self.http_client.send_request(request).await;
         let response = response.map_err(|why| Failure {
             hint: Some("the leader must reach acme.directory; a private CA needs outbound.ca_file"),

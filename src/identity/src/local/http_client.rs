@@ -11,31 +11,21 @@
 mod public_address;
 
 use std::path::Path;
-use std::pin::pin;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use futures_util::future::{Either, select};
-use http_body_util::{BodyExt as _, Full, Limited};
-use hyper::client::conn::http1::handshake;
-use hyper::header::{
-    ACCEPT, AUTHORIZATION, CONNECTION, CONTENT_TYPE, HOST, HeaderValue, USER_AGENT,
-};
+use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
 use hyper::{Method, Request, Response, Uri, http};
-use hyper_util::rt::TokioIo;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::DeserializeOwned;
-use sojourn_base::config::read_certificates;
-use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
-use tokio::io::{AsyncRead, AsyncWrite};
+use sojourn_base::outbound::http::{HttpError, Server};
+use sojourn_base::outbound::tls;
 use tokio::net::{TcpStream, lookup_host};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
-use tokio_rustls::rustls::crypto::ring;
-use tokio_rustls::rustls::pki_types::ServerName;
-use tokio_rustls::rustls::{ClientConfig, RootCertStore, version};
+use tokio_rustls::rustls::ClientConfig;
 
 /// All characters that have a meaning in queries and forms.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
@@ -89,26 +79,13 @@ impl HttpAnswer {
 }
 
 impl HttpClient {
-    /// # Errors
-    /// `Internal` if TLS cannot be prepared.
-    pub fn new(ca_file: Option<&Path>) -> Result<Self> {
-        let mut authorities = RootCertStore {
-            roots: webpki_roots::TLS_SERVER_ROOTS.to_vec(),
-        };
-        // `config` warns of a file that cannot be used
-        let own = ca_file.and_then(|path| read_certificates(path).ok());
-        authorities.add_parsable_certificates(own.into_iter().flatten());
-        let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
-            .with_protocol_versions(&[&version::TLS13, &version::TLS12])
-            .map_err(|e| Error::internal("cannot set up TLS for outgoing requests", e))?
-            .with_root_certificates(authorities)
-            .with_no_client_auth();
+    pub fn new(ca_file: Option<&Path>) -> Self {
         let slots = Arc::new(Semaphore::new(limits::openid::OUTGOING_REQUESTS_MAX));
-        Ok(Self {
-            tls: TlsConnector::from(Arc::new(config)),
+        Self {
+            tls: TlsConnector::from(tls::client_config(ca_file)),
             slots,
             public_slots: Arc::new(Semaphore::new(limits::openid::AGENT_DOCUMENT_FETCHES_MAX)),
-        })
+        }
     }
 
     /// The same trusted authorities, for another protocol.
@@ -176,10 +153,7 @@ impl HttpClient {
     ///
     /// # Errors
     /// Why there is no response. The server may have received the request.
-    pub async fn send_request(
-        &self,
-        request: Request<Full<Bytes>>,
-    ) -> Result<Response<Bytes>, String> {
+    pub async fn send_request(&self, request: Request<Bytes>) -> Result<Response<Bytes>, String> {
         let bytes_max = limits::openid::OUTGOING_ANSWER_BYTES_MAX;
         in_time(
             &self.slots,
@@ -190,38 +164,24 @@ impl HttpClient {
 
     async fn exchange(
         &self,
-        mut request: Request<Full<Bytes>>,
+        request: Request<Bytes>,
         reach: Reach,
         bytes_max: usize,
-    ) -> Result<Response<Bytes>, String> {
-        let uri = request.uri().clone();
-        move_host_to_header(&mut request).map_err(|e| e.to_string())?;
-        let is_https = match uri.scheme_str() {
-            Some("https") => true,
-            Some("http") => false,
-            _ => return Err("the URL begins with neither https:// nor http://".into()),
-        };
-        let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
-        let port = uri.port_u16().unwrap_or(if is_https { 443 } else { 80 });
+    ) -> Result<Response<Bytes>, HttpError> {
+        let server = Server::of(request.uri())?;
         let stream = match reach {
-            Reach::Anywhere => TcpStream::connect((host, port)).await,
+            Reach::Anywhere => TcpStream::connect(server.address()).await,
             Reach::Public { allows_loopback } => {
-                let lookup = lookup_host((host, port));
-                let addresses = public_address::resolve_public(lookup, allows_loopback).await?;
+                let lookup = lookup_host(server.address());
+                let addresses = public_address::resolve_public(lookup, allows_loopback)
+                    .await
+                    .map_err(HttpError::Other)?;
                 TcpStream::connect(addresses.as_slice()).await
             }
         };
-        let stream = stream.map_err(|e| format!("cannot connect to {host}: {e}"))?;
-        if !is_https {
-            return send_over(stream, request, bytes_max).await;
-        }
-        let name = ServerName::try_from(host.to_owned()).map_err(|e| e.to_string())?;
-        let stream = self
-            .tls
-            .connect(name, stream)
-            .await
-            .map_err(|e| format!("cannot connect to {host}: {e}"))?;
-        send_over(stream, request, bytes_max).await
+        let stream = stream.map_err(|e| server.connect_error(e))?;
+        let (head, body) = server.send(stream, &self.tls, request).await?.into_parts();
+        Ok(Response::from_parts(head, body.read(bytes_max).await?))
     }
 }
 
@@ -232,7 +192,7 @@ fn parse_url(url: &str) -> Result<Uri, String> {
 /// Waits for one of the slots and then for the answer, within one time limit.
 async fn in_time(
     slots: &Semaphore,
-    exchange: impl Future<Output = Result<Response<Bytes>, String>>,
+    exchange: impl Future<Output = Result<Response<Bytes>, HttpError>>,
 ) -> Result<Response<Bytes>, String> {
     let answer = async {
         // never closed
@@ -241,7 +201,8 @@ async fn in_time(
     };
     timeout(limits::openid::OUTGOING_REQUEST_TIMEOUT, answer)
         .await
-        .unwrap_or_else(|_| Err("the server does not answer in time".into()))
+        .unwrap_or(Err(HttpError::TimedOut))
+        .map_err(|e| e.to_string())
 }
 
 /// Encodes fields for a query or a form.
@@ -262,7 +223,7 @@ fn build_request(
     uri: &Uri,
     authorization: Option<&str>,
     form: String,
-) -> http::Result<Request<Full<Bytes>>> {
+) -> http::Result<Request<Bytes>> {
     let has_form = method == Method::POST;
     let mut request = Request::builder()
         .method(method)
@@ -276,53 +237,13 @@ fn build_request(
     if let Some(authorization) = authorization {
         request = request.header(AUTHORIZATION, authorization);
     }
-    request.body(Full::new(Bytes::from(form)))
-}
-
-/// Gives a request with an absolute URL the form for a connection of its own.
-fn move_host_to_header(request: &mut Request<Full<Bytes>>) -> http::Result<()> {
-    let uri = request.uri().clone();
-    let host = uri.authority().map_or("", |authority| authority.as_str());
-    let target = uri.path_and_query().map_or("/", |target| target.as_str());
-    *request.uri_mut() = target.parse()?;
-    let headers = request.headers_mut();
-    headers.insert(HOST, host.parse()?);
-    headers.insert(CONNECTION, HeaderValue::from_static("close"));
-    Ok(())
-}
-
-async fn send_over<S>(
-    stream: S,
-    request: Request<Full<Bytes>>,
-    bytes_max: usize,
-) -> Result<Response<Bytes>, String>
-where
-    S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-{
-    let (mut sender, connection) = handshake(TokioIo::new(stream))
-        .await
-        .map_err(|e| e.to_string())?;
-    let receive = pin!(async move {
-        let response = sender
-            .send_request(request)
-            .await
-            .map_err(|e| e.to_string())?;
-        let (head, body) = response.into_parts();
-        let body = Limited::new(body, bytes_max).collect().await;
-        let body = body
-            .map_err(|e| format!("the answer cannot be read: {e}"))?
-            .to_bytes();
-        Ok::<_, String>(Response::from_parts(head, body))
-    });
-    // the connection moves the data, and may end before the answer was read
-    match select(receive, pin!(connection)).await {
-        Either::Left((answer, _)) => answer,
-        Either::Right((_, receive)) => receive.await,
-    }
+    request.body(Bytes::from(form))
 }
 
 #[cfg(test)]
 mod tests {
+    use std::pin::pin;
+
     use tokio::net::TcpListener;
 
     use super::*;
@@ -331,7 +252,7 @@ mod tests {
     #[tokio::test]
     async fn form_reaches_the_server() {
         let server = TestServer::start(|request| (200, format!("\"{}\"", request.target))).await;
-        let client = HttpClient::new(None).expect("prepare the client");
+        let client = HttpClient::new(None);
         let url = format!("{}/token?a=b", server.url);
         let fields = [("code", "a b&c=ä"), ("client", "x-1.y_z~")];
         let answer = client
@@ -361,7 +282,7 @@ mod tests {
             _ => (302, String::new()),
         })
         .await;
-        let client = HttpClient::new(None).expect("prepare the client");
+        let client = HttpClient::new(None);
         let redirect = client
             .get(&server.url, None)
             .await
@@ -390,7 +311,7 @@ mod tests {
     #[tokio::test]
     async fn public_request_does_not_reach_loopback() {
         let server = TestServer::start(|_| (200, "1".into())).await;
-        let client = HttpClient::new(None).expect("prepare the client");
+        let client = HttpClient::new(None);
         assert!(client.get_public(&server.url, 10, false).await.is_err());
         assert!(server.take_requests().is_empty());
         assert!(client.get_public(&server.url, 10, true).await.is_ok());
@@ -403,7 +324,7 @@ mod tests {
             .await
             .expect("listen on a free port");
         let url = format!("http://{}", silent.local_addr().expect("read the address"));
-        let client = HttpClient::new(None).expect("prepare the client");
+        let client = HttpClient::new(None);
         let count = 2 * limits::openid::OUTGOING_REQUESTS_MAX;
         let fetches = (0..count).map(|_| client.get_public(&url, 10, true));
         let mut fetches = pin!(futures_util::future::join_all(fetches));
@@ -427,7 +348,7 @@ mod tests {
             "http://{}",
             listener.local_addr().expect("read the address")
         );
-        let client = HttpClient::new(None).expect("prepare the client");
+        let client = HttpClient::new(None);
         let answer = timeout(
             2 * limits::openid::OUTGOING_REQUEST_TIMEOUT,
             client.get(&url, None),
@@ -440,7 +361,7 @@ mod tests {
     #[tokio::test]
     async fn server_without_known_certificate_is_refused() {
         let server = TestServer::start(|_| (200, "1".into())).await;
-        let client = HttpClient::new(Some(Path::new("/nonexistent"))).expect("prepare the client");
+        let client = HttpClient::new(Some(Path::new("/nonexistent")));
         let refused = client
             .get(&server.url.replace("http:", "https:"), None)
             .await

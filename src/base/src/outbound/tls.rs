@@ -1,0 +1,34 @@
+//! TLS: outgoing connections trust the public certificate authorities and `outbound.ca_file`.
+//!
+//! The public ones are compiled in, so the certificate store of the machine is not used.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use tokio_rustls::rustls::crypto::ring;
+use tokio_rustls::rustls::pki_types::CertificateDer;
+use tokio_rustls::rustls::{ClientConfig, RootCertStore};
+
+use crate::config::read_certificates;
+
+/// The configuration of a TLS client. `ca_file` is the value of `outbound.ca_file`.
+pub fn client_config(ca_file: Option<&Path>) -> Arc<ClientConfig> {
+    let mut authorities = RootCertStore {
+        roots: webpki_roots::TLS_SERVER_ROOTS.to_vec(),
+    };
+    authorities.add_parsable_certificates(private_authorities(ca_file));
+    let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        .with_safe_default_protocol_versions()
+        .expect("use TLS 1.2 and 1.3, which ring supports")
+        .with_root_certificates(authorities)
+        .with_no_client_auth();
+    Arc::new(config)
+}
+
+/// The certificates in `outbound.ca_file`, for a library that accepts no [`ClientConfig`].
+pub fn private_authorities(ca_file: Option<&Path>) -> Vec<CertificateDer<'static>> {
+    // `config` warns of a file that cannot be used
+    ca_file
+        .and_then(|path| read_certificates(path).ok())
+        .unwrap_or_default()
+}
