@@ -208,7 +208,12 @@ impl ControlClient {
             let size = usize::try_from(total - done)
                 .unwrap_or(usize::MAX)
                 .min(buffer.len());
-            let read = self.stream.read(&mut buffer[..size])?;
+            let read = match self.stream.read(&mut buffer[..size]) {
+                Ok(read) => read,
+                // Ctrl-Z and `fg` interrupt a socket that has a timeout
+                Err(e) if e.kind() == io::ErrorKind::Interrupted => continue,
+                Err(e) => return Err(e.into()),
+            };
             if read == 0 {
                 return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
             }
