@@ -1,17 +1,17 @@
 //! Fuzzing: runs every target of `tests/fuzz/targets.rs` on its corpus, and then on mutations of
 //! it.
 //!
-//! Each target runs for one second or `TEST_FUZZ_SECS`. `cargo fuzz` runs the same targets for
-//! longer, guided by coverage. If an input fails, the test prints it; add it to the corpus.
+//! Each target gets a fixed number of mutations, which `TEST_FUZZ_FACTOR` multiplies. `cargo fuzz`
+//! runs the same targets for longer, guided by coverage. If an input fails, the test prints it; add
+//! it to the corpus.
 
 #[path = "../fuzz/targets.rs"]
 mod targets;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
-use std::time::{Duration, Instant};
 
-use crate::process::SeededRng;
+use crate::process::seeded_rng::{SeededRng, fuzz_factor};
 
 /// Longest generated input, in bytes.
 const LENGTH_MAX: usize = 2_048;
@@ -59,14 +59,6 @@ const TOKENS: &[&str] = &[
     "\\",
     "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa",
 ];
-
-fn duration_per_target() -> Duration {
-    let secs = std::env::var("TEST_FUZZ_SECS")
-        .ok()
-        .and_then(|secs| secs.parse().ok())
-        .unwrap_or(1);
-    Duration::from_secs(secs)
-}
 
 fn corpus(target: &str) -> Vec<Vec<u8>> {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -129,7 +121,8 @@ fn run_target(name: &str, target: fn(&[u8]), data: &[u8]) {
     }
 }
 
-fn fuzz(target_name: &str) {
+/// For a quick test, choose `mutations` so that they take less than a second in a debug build.
+fn fuzz(target_name: &str, mutations: u64) {
     let (name, target) = targets::ALL
         .into_iter()
         .find(|(name, _)| *name == target_name)
@@ -139,14 +132,10 @@ fn fuzz(target_name: &str) {
         .iter()
         .for_each(|data| run_target(name, target, data));
     let (mut rng, seed) = SeededRng::seeded();
-    let started = Instant::now();
-    let mut count = 0_u64;
+    let count = mutations * fuzz_factor();
     println!("TEST_SEED={seed}");
-    while started.elapsed() < duration_per_target() {
-        for _ in 0..100 {
-            run_target(name, target, &mutate(&corpus, &mut rng));
-        }
-        count += 100;
+    for _ in 0..count {
+        run_target(name, target, &mutate(&corpus, &mut rng));
     }
     println!(
         "{name}: {} inputs of the corpus, {count} mutations",
@@ -156,36 +145,36 @@ fn fuzz(target_name: &str) {
 
 #[test]
 fn fragmented_commands_decode_the_same() {
-    fuzz("frames");
+    fuzz("frames", 20_000);
 }
 
 #[test]
 fn forged_cookies_are_never_accepted() {
-    fuzz("cookie");
+    fuzz("cookie", 20_000);
 }
 
 #[test]
 fn headers_of_untrusted_clients_are_ignored() {
-    fuzz("forwarded");
+    fuzz("forwarded", 10_000);
 }
 
 #[test]
 fn anonymous_access_is_limited_to_public_paths() {
-    fuzz("access");
+    fuzz("access", 50_000);
 }
 
 #[test]
 fn patterns_match_like_reference_implementation() {
-    fuzz("glob");
+    fuzz("glob", 1_000);
 }
 
 #[test]
 #[ignore = "is slow (.ci/run)"]
 fn scripts_end_and_change_no_later_script() {
-    fuzz("script");
+    fuzz("script", 100);
 }
 
 #[test]
 fn passkey_members_need_a_complete_map() {
-    fuzz("cbor");
+    fuzz("cbor", 70_000);
 }

@@ -374,13 +374,8 @@ async fn compare(node: &TestNode, server: &ReferenceRedis, (hello, seed): (&str,
 async fn replies_match_redis() {
     let node = start_open_node().await;
     let server = ReferenceRedis::start().await;
-    // fixed seeds, so that a failure points to a change in the code; `TEST_SEED` selects another
-    // one
-    let seeds = match std::env::var_os("TEST_SEED") {
-        Some(_) => vec![SeededRng::seeded().1],
-        None => (1..=4).collect(),
-    };
-    for seed in seeds {
+    let (_, first_seed) = SeededRng::seeded();
+    for seed in (0..4).map(|n| first_seed.wrapping_add(n)) {
         eprintln!("TEST_SEED={seed}");
         compare(&node, &server, ("HELLO 2", seed)).await;
         compare(&node, &server, ("HELLO 3", seed.wrapping_add(1))).await;

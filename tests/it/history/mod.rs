@@ -34,18 +34,15 @@ use std::time::Duration;
 
 use crate::process::SeededRng;
 
-/// The seed if `TEST_SEED` is not set.
-const DEFAULT_SEED: u64 = 20_260_920;
 /// The duration if `TEST_HISTORY_SECS` is not set.
 const DEFAULT_SECS: u64 = 20;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "is slow (.ci/run)"]
 async fn what_clients_see_keeps_promises_under_faults() {
-    let seed = env_number("TEST_SEED").unwrap_or(DEFAULT_SEED);
+    let (mut rng, seed) = SeededRng::seeded();
     let secs = env_number("TEST_HISTORY_SECS").unwrap_or(DEFAULT_SECS);
     println!("TEST_SEED={seed} TEST_HISTORY_SECS={secs}");
-    let mut rng = SeededRng::of(seed);
     let cluster = cluster::FaultyCluster::start().await;
     let apps = apps::HistoryApps::add(async |command| cluster.send_command(0, command).await).await;
     let collections =

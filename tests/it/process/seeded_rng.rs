@@ -4,18 +4,12 @@
 pub struct SeededRng(u64);
 
 impl SeededRng {
-    /// Creates a generator from the seed in `TEST_SEED` or from the clock. Also returns the seed,
-    /// to print it.
+    /// Creates a generator from the seed in `TEST_SEED`. Also returns the seed, to print it.
+    ///
+    /// `.cargo/config.toml` sets the variable. A test program that runs without it uses 0.
     pub fn seeded() -> (Self, u64) {
-        let clock = || {
-            std::time::SystemTime::now()
-                .duration_since(std::time::UNIX_EPOCH)
-                .map_or(0, |t| t.as_secs())
-        };
-        let seed = std::env::var("TEST_SEED")
-            .ok()
-            .and_then(|seed| seed.parse().ok())
-            .unwrap_or_else(clock);
+        let seed =
+            std::env::var("TEST_SEED").map_or(0, |seed| seed.parse().expect("parse TEST_SEED"));
         (Self(seed), seed)
     }
 
@@ -40,4 +34,10 @@ impl SeededRng {
         let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         mixed ^ (mixed >> 31)
     }
+}
+
+/// By how much `TEST_FUZZ_FACTOR` multiplies the number of random inputs.
+pub fn fuzz_factor() -> u64 {
+    std::env::var("TEST_FUZZ_FACTOR")
+        .map_or(1, |factor| factor.parse().expect("parse TEST_FUZZ_FACTOR"))
 }

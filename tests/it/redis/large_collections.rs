@@ -161,9 +161,8 @@ async fn scan_all(client: &mut RespClient, command: &str, key: &str) -> BTreeSet
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn large_collections_match_redis_across_restarts() {
-    let seed = std::env::var("TEST_SEED").map_or(46, |seed| seed.parse().expect("parse the seed"));
+    let (mut rng, seed) = SeededRng::seeded();
     eprintln!("TEST_SEED={seed}");
-    let mut rng = SeededRng::of(seed);
     let mut node = start_open_node().await;
     let server = ReferenceRedis::start().await;
     let mut clients = [

@@ -50,9 +50,8 @@ fn excesses() -> Vec<(&'static str, Vec<String>)> {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn transactions_match_redis_or_change_nothing() {
-    let seed = std::env::var("TEST_SEED").map_or(52, |seed| seed.parse().expect("parse the seed"));
+    let (mut rng, seed) = SeededRng::seeded();
     eprintln!("TEST_SEED={seed}");
-    let mut rng = SeededRng::of(seed);
     let cluster = TestCluster::tuned(
         3,
         tuning::real_time_limits(),

@@ -4,7 +4,6 @@ use std::io::Read;
 
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
-use proptest::test_runner::RngSeed;
 
 use super::workbooks::archive;
 use super::*;
@@ -62,7 +61,6 @@ fn edit_workbook(bytes: Vec<u8>, part: Index, edits: &[Edit]) -> Vec<u8> {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        rng_seed: RngSeed::Fixed(27),
         failure_persistence: None,
         ..ProptestConfig::default()
     })]

@@ -2,7 +2,6 @@
 
 use proptest::prelude::*;
 use proptest::sample::Index;
-use proptest::test_runner::RngSeed;
 use sojourn_base::error::Error;
 use sojourn_base::limits::{ACTIVITY_NEW_ACCOUNT_MS, ACTIVITY_QUEUE_MAX};
 use sojourn_store::state::NewUser;
@@ -243,20 +242,13 @@ async fn check_floods(floods: &[Flood], quiet_at: usize, trim_every: usize) {
     assert!(site.stored_bytes() <= SIZE);
 }
 
-/// `TEST_SEED` chooses other cases, and `PROPTEST_CASES` more.
-fn seeded() -> ProptestConfig {
-    let number = |name| std::env::var(name).ok()?.parse::<u32>().ok();
-    ProptestConfig {
-        cases: number("PROPTEST_CASES").unwrap_or(16),
-        rng_seed: RngSeed::Fixed(number("TEST_SEED").unwrap_or(1).into()),
+proptest! {
+    #![proptest_config(ProptestConfig {
+        cases: 16,
         failure_persistence: None,
         max_shrink_iters: 16,
         ..ProptestConfig::default()
-    }
-}
-
-proptest! {
-    #![proptest_config(seeded())]
+    })]
 
     #[test]
     fn random_floods_displace_nobody_else(

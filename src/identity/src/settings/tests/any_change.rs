@@ -13,7 +13,7 @@ use sojourn_base::config::{
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
 
-use super::seeded;
+use super::with_cases;
 use crate::access::clients::DEVICE_CALLBACK;
 use crate::access::{AccessDecision, AccessTarget, Credential, Subject};
 use crate::actor::Actor;
@@ -609,7 +609,7 @@ async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
 }
 
 proptest! {
-    #![proptest_config(seeded(24))]
+    #![proptest_config(with_cases(24))]
 
     #[test]
     fn every_gain_is_named_and_reported(steps in prop::collection::vec(step(), 1..25)) {

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use serde_json::{Value as Json, json};
 use sojourn_base::config::{OwnValues, Setting, SettingValues, Value, ValueKey};
 
-use super::seeded;
+use super::with_cases;
 use crate::settings::LastStart;
 use crate::settings::derived_rules::derive_rules;
 use crate::settings::merge::{Cluster, Merge, merge};
@@ -239,7 +239,7 @@ fn to_value(number: Option<u8>) -> Value {
 }
 
 proptest! {
-    #![proptest_config(seeded(500))]
+    #![proptest_config(with_cases(500))]
 
     #[test]
     fn merge_agrees_with_a_simple_model(steps in prop::collection::vec(step(), 1..16)) {

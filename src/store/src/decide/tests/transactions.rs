@@ -84,7 +84,6 @@ fn excessive_calls() -> Vec<Vec<Call>> {
 proptest! {
     #![proptest_config(ProptestConfig {
         cases: 16,
-        rng_seed: proptest::test_runner::RngSeed::Fixed(52),
         ..ProptestConfig::default()
     })]
 

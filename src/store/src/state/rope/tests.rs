@@ -66,7 +66,6 @@ fn copied_bytes(old: &Rope, new: &Rope) -> usize {
 proptest! {
     #![proptest_config(ProptestConfig {
         cases: 40,
-        rng_seed: proptest::test_runner::RngSeed::Fixed(46),
         ..ProptestConfig::default()
     })]
 

@@ -3,7 +3,6 @@
 
 use base64::Engine as _;
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 use serde::Deserialize;
 
 use super::super::encoding::{BASE64, encode_hex};
@@ -369,7 +368,6 @@ fn members(hash: &mut ExportedHash) -> Vec<&mut String> {
 fn damaged_rows_never_panic_or_leak() {
     let config = ProptestConfig {
         cases: 5_000,
-        rng_seed: RngSeed::Fixed(27),
         failure_persistence: None,
         ..ProptestConfig::default()
     };

@@ -1,10 +1,9 @@
 //! The store beside a plain list: random requests, and after each of them a kill.
 //!
 //! After each step, a copy of the files is opened, as if the process had been killed. It must hold
-//! what the list holds. `TEST_SEED` repeats a run, `TEST_FUZZ_SECS` makes it longer.
+//! what the list holds. `TEST_SEED` repeats a run, `TEST_FUZZ_FACTOR` makes it longer.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
 
 use openraft::LogIdOptionExt as _;
 
@@ -14,13 +13,14 @@ use super::*;
 #[path = "../../../../../../tests/it/process/seeded_rng.rs"]
 #[allow(dead_code, reason = "other tests use the rest")]
 mod seeded_rng;
-use seeded_rng::SeededRng;
+use seeded_rng::{SeededRng, fuzz_factor};
 
 /// The sizes of entries in bytes. A few of the larger ones fill the journal, and the last is too
 /// large for it.
 const SIZES: [usize; 8] = [1, 100, 100, 100, 3_000, 20_000, 90_000, 140_000];
 
-/// Requests to one store. Each run sends at least as many, however slow the machine is.
+const STORES: u64 = 4;
+/// Requests to one store.
 const STEPS_PER_STORE: u32 = 60;
 
 /// A directory in memory, if there is one: a kill leaves what the kernel has, and fsyncs would take
@@ -213,16 +213,9 @@ impl LogModel {
 #[tokio::test]
 async fn killed_store_has_what_a_list_has() {
     let (mut rng, seed) = SeededRng::seeded();
-    let secs = std::env::var("TEST_FUZZ_SECS")
-        .ok()
-        .and_then(|secs| secs.parse().ok())
-        .unwrap_or(3);
     println!("TEST_SEED={seed}");
-    let started = Instant::now();
     let mut steps = 0;
-    let is_over =
-        |steps: u32| steps >= STEPS_PER_STORE && started.elapsed() >= Duration::from_secs(secs);
-    while !is_over(steps) {
+    for _ in 0..STORES * fuzz_factor() {
         let mut dir = dir_in_memory();
         let mut store = open(&dir.path);
         let mut model = LogModel::new();
@@ -242,9 +235,6 @@ async fn killed_store_has_what_a_list_has() {
                 model.continue_with(&opened);
                 store = opened;
                 dir = copy;
-            }
-            if is_over(steps) {
-                break;
             }
         }
         drop(store);
