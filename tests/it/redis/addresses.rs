@@ -14,11 +14,10 @@ async fn localhost_means_ipv4_and_ipv6() {
     let port = free_address().port();
     let node = TestNode::with(&[("redis.listen", &format!("localhost:{port}"))]).await;
     assert_eq!(connect(&node).await.run_line("SET k v").await, "+OK");
-    let has_ipv6 = TcpListener::bind((Ipv6Addr::LOCALHOST, 0)).is_ok();
-    if has_ipv6 {
-        let mut client = RespClient::connect((Ipv6Addr::LOCALHOST, port).into()).await;
-        assert_eq!(client.run_line("GET k").await, "$v");
-    }
+    TcpListener::bind((Ipv6Addr::LOCALHOST, 0))
+        .expect("bind ::1; hint: enable IPv6 on the loopback interface");
+    let mut client = RespClient::connect((Ipv6Addr::LOCALHOST, port).into()).await;
+    assert_eq!(client.run_line("GET k").await, "$v");
 }
 
 #[tokio::test]

@@ -14,10 +14,11 @@ mod report;
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufRead as _, BufReader, IsTerminal as _, Write};
-use std::os::unix::fs::{DirBuilderExt as _, FileTypeExt as _, MetadataExt as _};
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use rustix::fs::FileType;
 use rustix::process::geteuid;
 use sojourn_base::random;
 use sojourn_control::protocol::FinishedBackup;
@@ -72,16 +73,30 @@ impl BackupTarget {
         if path == Path::new(STANDARD_STREAM) || is_standard_output(path) {
             return Ok(Self::StandardOutput);
         }
-        match fs::metadata(path) {
-            Ok(metadata) if metadata.file_type().is_block_device() => {
-                Err(io::Error::other("it is a disk"))
+        Self::open_as(path, file_type(path))
+    }
+
+    fn open_as(path: &Path, file_type: Option<FileType>) -> io::Result<Self> {
+        match file_type {
+            Some(FileType::BlockDevice) => Err(io::Error::other("it is a disk")),
+            Some(
+                FileType::CharacterDevice
+                | FileType::Fifo
+                | FileType::Socket
+                | FileType::Symlink
+                | FileType::Unknown,
+            ) => OpenOptions::new().write(true).open(path).map(Self::InPlace),
+            Some(FileType::RegularFile | FileType::Directory) | None => {
+                PrivateFile::create(path).map(Self::NewFile)
             }
-            Ok(metadata) if !metadata.is_file() && !metadata.is_dir() => {
-                OpenOptions::new().write(true).open(path).map(Self::InPlace)
-            }
-            _ => PrivateFile::create(path).map(Self::NewFile),
         }
     }
+}
+
+/// The type of the file to which a path leads, through any links.
+fn file_type(path: &Path) -> Option<FileType> {
+    let status = rustix::fs::stat(path).ok()?;
+    Some(FileType::from_raw_mode(status.st_mode))
 }
 
 /// Whether a path such as `/dev/stdout` leads to this command's standard output.
@@ -354,30 +369,44 @@ fn find_other_owner(directory: &Path) -> Option<String> {
 mod tests {
     use std::os::unix::fs::symlink;
 
-    use rustix::fs::{CWD, FileType, Mode, makedev, mknodat};
+    use rustix::fs::{CWD, Mode, makedev, mknodat};
 
     use super::*;
 
-    #[test]
-    fn disk_is_refused_also_through_a_link() {
-        let dir = tempfile::tempdir().expect("create a directory");
-        let disk = dir.path().join("disk");
-        // no driver has the number 0, so nothing could be written
-        if mknodat(
+    /// Creates a special file and a link to it.
+    fn create_with_link(dir: &Path, file_type: FileType) -> [PathBuf; 2] {
+        let (file, link) = (dir.join("file"), dir.join("link"));
+        // no driver has the number 0, so nothing could be written to a device
+        mknodat(
             CWD,
-            &disk,
-            FileType::BlockDevice,
+            &file,
+            file_type,
             Mode::RUSR | Mode::WUSR,
             makedev(0, 0),
         )
-        .is_err()
-        {
-            // only root may create devices
-            return;
+        .expect("create the file");
+        symlink(&file, &link).expect("create the link");
+        [file, link]
+    }
+
+    /// Only root may create a disk, so a socket shows that the type is found through a link.
+    #[test]
+    fn disk_is_refused_also_through_a_link() {
+        let dir = tempfile::tempdir().expect("create a directory");
+        for path in create_with_link(dir.path(), FileType::Socket) {
+            assert_eq!(file_type(&path), Some(FileType::Socket));
+            let refusal = BackupTarget::open_as(&path, Some(FileType::BlockDevice))
+                .map(drop)
+                .expect_err("open a disk");
+            assert_eq!(refusal.to_string(), "it is a disk");
         }
-        let link = dir.path().join("link");
-        symlink(&disk, &link).expect("create the link");
-        for path in [disk, link] {
+    }
+
+    #[test]
+    #[ignore = "needs root to create a device (tests/all)"]
+    fn real_block_device_is_refused() {
+        let dir = tempfile::tempdir().expect("create a directory");
+        for path in create_with_link(dir.path(), FileType::BlockDevice) {
             let refusal = BackupTarget::open(&path)
                 .map(drop)
                 .expect_err("open a disk");
