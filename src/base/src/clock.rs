@@ -6,6 +6,8 @@
 //! `raft` derives from both.
 
 mod synchronisation;
+#[cfg(any(test, feature = "test-helpers"))]
+pub mod tick_timer;
 
 use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};

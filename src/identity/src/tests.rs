@@ -336,23 +336,23 @@ async fn unknown_address_takes_as_long_as_costly_hash() {
         address: None,
         is_known: false,
     };
-    let started = Instant::now();
     identity
         .sign_in
         .hash_pool
         .verify("wrong", Some(BCRYPT), requester)
         .await
         .expect("verify the password");
-    let costly = started.elapsed();
+    let costly = identity.sign_in.hash_pool.slowest_check();
+    assert!(!costly.is_zero());
     for email in ["bob@example.com", "nobody@example.com", ADA] {
         let started = Instant::now();
         assert!(matches!(
             sign_in(&identity, email, "wrong horse battery").await,
             Err(Error::InvalidCredentials)
         ));
-        // half, because on a busy machine the first measurement includes waiting for a thread
+        // a lower bound, which no pause can break
         assert!(
-            started.elapsed() >= costly / 2,
+            started.elapsed() >= costly,
             "{email}: {:?} of {costly:?}",
             started.elapsed()
         );

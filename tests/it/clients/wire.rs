@@ -63,6 +63,7 @@ impl RawRespConnection {
             match self.stream.read(&mut chunk) {
                 Ok(0) => panic!("closed after {:?}", String::from_utf8_lossy(&self.buffer)),
                 Ok(n) => self.buffer.extend_from_slice(&chunk[..n]),
+                Err(e) if e.kind() == std::io::ErrorKind::Interrupted => {}
                 Err(e) => panic!("{e} after {:?}", String::from_utf8_lossy(&self.buffer)),
             }
         }

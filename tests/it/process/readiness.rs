@@ -116,12 +116,11 @@ async fn stopping_node_serves_until_the_balancer_knows() {
     let second = ready(setups[1].spawn_with(&["serve", "--join", &token]));
     let mut balancer = TestBrowser::at(&second.url);
     let interval = Duration::from_millis(500);
-    // the node learns the interval from these rounds, so they include the page, which is slow at first
-    for _ in 0..3 {
-        balancer.get("/readyz").await;
-        balancer.get("/login").await;
-        tokio::time::sleep(interval).await;
-    }
+    // the node waits twice the longest interval that it has seen, so a late request below is in time
+    balancer.get("/readyz").await;
+    balancer.get("/login").await;
+    tokio::time::sleep(3 * interval).await;
+    balancer.get("/readyz").await;
     second.signal(Signal::TERM);
     let mut refusals = 0;
     let signaled = Instant::now();
@@ -156,9 +155,12 @@ fn service_manager_learns_how_the_node_is() {
     let wait_for = |expected: &str| {
         let mut message = [0; 1_024];
         loop {
-            let length = manager
-                .recv(&mut message)
-                .unwrap_or_else(|e| panic!("{expected}: {e}"));
+            let length = match manager.recv(&mut message) {
+                Ok(length) => length,
+                // a pause of this process interrupts a socket that has a timeout
+                Err(e) if e.kind() == std::io::ErrorKind::Interrupted => continue,
+                Err(e) => panic!("{expected}: {e}"),
+            };
             if String::from_utf8_lossy(&message[..length])
                 .lines()
                 .any(|line| line.starts_with(expected))

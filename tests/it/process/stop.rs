@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use reqwest::StatusCode;
 use rustix::process::Signal;
+use sojourn_base::clock::tick_timer::TickTimer;
 
 use super::cluster::{free_address, until};
 use crate::harness::PASSWORD;
@@ -109,7 +110,7 @@ async fn second_sigterm_stops_at_once_without_loss() {
     let _slow = SlowSignIn::begin(&node, "ada@example.com");
     node.signal(Signal::TERM);
     wait_for_log(&node, "stopping");
-    let signaled = Instant::now();
+    let signaled = TickTimer::start();
     node.signal(Signal::TERM);
     assert_eq!(node.wait().code(), Some(1));
     assert!(
@@ -369,7 +370,7 @@ fn silent_redis_clients_do_not_delay_the_stop() {
     answers
         .read_line(&mut String::new())
         .expect("read the answer");
-    let signaled = Instant::now();
+    let signaled = TickTimer::start();
     assert_eq!(node.stop(), Some(0));
     assert!(
         signaled.elapsed() < sojourn_base::limits::DRAIN_TIMEOUT / 4,

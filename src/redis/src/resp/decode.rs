@@ -288,6 +288,8 @@ fn read_length(
     at: usize,
     error: &str,
 ) -> Result<Option<(i64, usize)>, ProtocolError> {
+    #[cfg(test)]
+    tests::LENGTHS_READ.set(tests::LENGTHS_READ.get() + 1);
     let rest = &input[at..];
     // fast path for the usual short lengths
     if let [digit @ b'0'..=b'9', b'\r', b'\n', ..] = rest {
@@ -324,8 +326,15 @@ fn printable_char(byte: u8) -> char {
 
 #[cfg(test)]
 mod tests {
+    use std::cell::Cell;
+
     use super::*;
     use proptest::prelude::*;
+
+    thread_local! {
+        /// The work of the decoder: it reads only the lengths of arguments, and skips their bytes.
+        pub(super) static LENGTHS_READ: Cell<usize> = const { Cell::new(0) };
+    }
 
     /// Decodes complete commands that arrive in packets.
     fn decode_all<'a>(
@@ -364,6 +373,25 @@ mod tests {
         match decode_all([input], request_limits) {
             Err(DecodeError::Protocol(ProtocolError(text))) => text,
             other => panic!("expected a protocol error: {other:?}"),
+        }
+    }
+
+    #[test]
+    fn slowly_sent_command_is_decoded_in_linear_time() {
+        let args: Vec<String> = (0..2_000).map(|n| n.to_string()).collect();
+        let input = encode(&args);
+        for packet_bytes in [200, 7, 1] {
+            let packets = input.as_bytes().chunks(packet_bytes);
+            // each packet may repeat the one argument that was incomplete before it
+            let linear = args.len()..=args.len() + packets.len();
+            LENGTHS_READ.set(0);
+            let commands = decode_all(packets, RequestLimits::AUTHENTICATED).expect("decode");
+            assert_eq!(commands, [args.as_slice()]);
+            let read = LENGTHS_READ.get();
+            assert!(
+                linear.contains(&read),
+                "read {read} lengths instead of {linear:?}"
+            );
         }
     }
 

@@ -1,9 +1,12 @@
 //! Scripts: those of common session libraries, and what scripts can access.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use sojourn_base::clock::thread_cpu_time;
 
 use super::*;
 use crate::decide::Locks;
+use crate::decide::redis::SANDBOXES_CREATED;
 use crate::decide::required_locks;
 
 impl World {
@@ -452,12 +455,20 @@ fn scripts_leave_nothing_to_later_ones() {
     }
 }
 
+/// Creating a sandbox costs far more than running a short script in it.
 #[test]
 fn short_scripts_start_quickly() {
     let world = World::new();
     world.eval(RELEASE_PHPREDIS, &["lock"], &["x"]);
-    let started = Instant::now();
-    (0..1_000).for_each(|_| drop(world.eval(RELEASE_PHPREDIS, &["lock"], &["x"])));
-    let each = started.elapsed() / 1_000;
+    let sandboxes_before = SANDBOXES_CREATED.get();
+    let cpu_before = thread_cpu_time();
+    for _ in 0..1_000 {
+        assert_eq!(
+            world.eval(RELEASE_PHPREDIS, &["lock"], &["x"]),
+            Reply::Int(0)
+        );
+    }
+    assert_eq!(SANDBOXES_CREATED.get(), sandboxes_before);
+    let each = (thread_cpu_time() - cpu_before) / 1_000;
     assert!(each < Duration::from_millis(20), "{each:?}");
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::FutureExt as _;
@@ -11,6 +11,7 @@ use http_body_util::BodyExt as _;
 use hyper::body::Incoming;
 use hyper::{HeaderMap, Request, StatusCode};
 use parking_lot::Mutex;
+use sojourn_base::clock::tick_timer::TickTimer;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
@@ -43,8 +44,8 @@ impl PeerPolicy for TestPeerPolicy {
     }
 }
 
-/// Answers `/whoami` with the caller's key, and counts the requests to `/count`. Rejects other
-/// routes, and callers that are no longer listed.
+/// Answers `/whoami` with the caller's key, and counts the requests to `/count` and `/never`.
+/// Rejects other routes, and callers that are no longer listed.
 struct EchoHandler {
     policy: Arc<TestPeerPolicy>,
     changes: watch::Sender<()>,
@@ -79,7 +80,10 @@ impl PeerRequestHandler for EchoHandler {
                 _ if self.clone().authorize(caller).await.is_none() => {
                     Err(RpcRefusal::forbidden("no member".into()))
                 }
-                "/never" => std::future::pending().await,
+                "/never" => {
+                    self.counted.fetch_add(1, Ordering::Relaxed);
+                    std::future::pending().await
+                }
                 "/whoami" => Ok(Bytes::from(codec::encode(&caller))),
                 "/count" => {
                     let body = request.into_body().collect().await;
@@ -383,7 +387,7 @@ async fn idle_strangers_do_not_keep_members_out() {
         strangers.push(TcpStream::connect(&server.address).await.expect("connect"));
     }
     let connection = server.connection(Some(server.key), dialer(&authority(), 2));
-    let started = Instant::now();
+    let started = TickTimer::start();
     // the strangers use the same address, which is blocked for up to a second
     while whoami(&connection).await.is_err() {
         assert!(
@@ -437,27 +441,24 @@ async fn excess_connections_evict_the_members_oldest() {
 #[tokio::test]
 async fn evicted_connection_drops_its_pending_requests() {
     let server = open_for_member().await;
-    let started = Instant::now();
     let mut pending = Vec::new();
-    for _ in 0..17 {
+    for sent in 0..17 {
         let connection = server.connect_member().await;
-        pending.push(
-            async move { connection.call::<(), Ed25519PublicKey>("/never", &()).await }.boxed(),
-        );
-        // sends the request before the next connection is opened
-        let _ = timeout(
-            Duration::from_millis(20),
-            pending.last_mut().expect("take the last request"),
-        )
-        .await;
+        let mut call =
+            async move { connection.call::<(), Ed25519PublicKey>("/never", &()).await }.boxed();
+        // the request must arrive before the next connection is opened
+        while server.handler.counted.load(Ordering::Relaxed) == sent {
+            let answer = timeout(Duration::from_millis(1), &mut call).await;
+            assert!(answer.is_err(), "{answer:?}");
+        }
+        pending.push(call);
     }
     let first = timeout(Duration::from_secs(5), &mut pending[0])
         .await
         .expect("wait for the evicted connection");
     assert!(
         matches!(first, Err(CallError::OutcomeUnknown(_))),
-        "{first:?} after {:?}",
-        started.elapsed()
+        "{first:?}"
     );
     assert!(
         timeout(Duration::from_millis(20), &mut pending[1])

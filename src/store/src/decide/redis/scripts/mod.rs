@@ -31,6 +31,8 @@ use super::reply::{CommandResult, Reply, errors};
 use super::txn::Txn;
 use crate::decide::RunMode;
 use convert::ScriptRespVersion;
+#[cfg(test)]
+pub(crate) use sandbox::SANDBOXES_CREATED;
 use sandbox::{Sandbox, ScriptOutcome};
 use stop::Stop;
 

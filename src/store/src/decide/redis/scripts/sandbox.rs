@@ -37,6 +37,8 @@ const STACK_PER_BYTE: usize = 512;
 
 thread_local! {
     static IDLE_SANDBOX: RefCell<Option<Sandbox>> = const { RefCell::new(None) };
+    #[cfg(test)]
+    pub static SANDBOXES_CREATED: std::cell::Cell<u32> = const { std::cell::Cell::new(0) };
 }
 
 pub(super) struct Sandbox {
@@ -69,6 +71,8 @@ impl Sandbox {
 
     fn new() -> mlua::Result<Self> {
         static PRELUDE: OnceLock<Vec<u8>> = OnceLock::new();
+        #[cfg(test)]
+        SANDBOXES_CREATED.set(SANDBOXES_CREATED.get() + 1);
         let libraries = StdLib::STRING | StdLib::TABLE | StdLib::MATH | StdLib::DEBUG;
         let lua = Lua::new_with(libraries, LuaOptions::new())?;
         let code = match PRELUDE.get() {

@@ -1,5 +1,7 @@
 //! Tests of joining a cluster with a token.
 
+use sojourn_base::clock::tick_timer::TickTimer;
+
 use super::*;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -132,7 +134,7 @@ async fn join_cannot_take_id_or_key_of_member() {
     let key = leader.log.membership.own_member.public_key.clone();
     let own = PrivateKey::from_seed(&[7; 32]);
     let leader_key = PrivateKey::from_seed(&leader.log.store.identity().seed);
-    let started = Instant::now();
+    let started = TickTimer::start();
     for (id, key) in [
         (id, &own.public_key()[..]),
         (77, &key[..]),

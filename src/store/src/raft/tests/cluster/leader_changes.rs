@@ -4,6 +4,7 @@
 use openraft::EntryPayload;
 use openraft::errors::{ClientWriteError, RaftError};
 use openraft::raft::AppendEntriesRequest;
+use sojourn_base::clock::tick_timer::TickTimer;
 
 use super::*;
 use crate::decide::EndUserSessions;
@@ -39,7 +40,7 @@ async fn discarded_write_has_unknown_outcome() {
     }
     let before = last_entry(leader);
     let log = leader.log.clone();
-    let started = Instant::now();
+    let started = TickTimer::start();
     let write = tokio::spawn(async move { log.submit(begin("interrupted", "ada", 0)).await });
     leader
         .wait_until("the write is in the log", |node| last_entry(node) > before)

@@ -1,6 +1,8 @@
 //! Tests of the format that the cluster writes: when it rises, and that older programs are refused
 //! afterwards.
 
+use sojourn_base::clock::tick_timer::TickTimer;
+
 use super::*;
 use crate::raft::propose::pending_op::LEADER_TIMEOUT;
 use crate::raft::upgrade::{UPTIME_MIN, check_format};
@@ -147,7 +149,7 @@ async fn follower_refuses_unreadable_change_at_once() {
         change: UserChange::Together(vec![approve]),
         end: None,
     };
-    let started = Instant::now();
+    let started = TickTimer::start();
     let refusal = learner
         .log
         .submit(change)
@@ -155,7 +157,10 @@ async fn follower_refuses_unreadable_change_at_once() {
         .expect_err("change a user too early")
         .to_string();
     assert!(refusal.contains("`sojourn cluster upgrade`"), "{refusal}");
-    assert!(started.elapsed() < LEADER_TIMEOUT, "it was sent again");
+    assert!(
+        started.elapsed() < LEADER_TIMEOUT * 3 / 4,
+        "it was sent again"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
