@@ -19,6 +19,8 @@ jobs:
       image: rust:1.95.0-bookworm
       # --init reaps the children of killed processes; Chromium needs more shared memory than the default
       options: --init --shm-size 2g
+    env:
+      TEST_CACHE: /var/cache/sojourn-ci
     steps:
       - uses: actions/checkout@v4
         with:
@@ -32,7 +34,19 @@ jobs:
           apt-get update
           apt-get install --yes --no-install-recommends sudo
 
+      - name: Cache compiled libraries and tools
+        uses: actions/cache@v4
+        with:
+          path: ${{ env.TEST_CACHE }}
+          # This file names the image. There are no restore-keys, because Cargo never deletes outdated libraries.
+          key: >-
+            ci-${{ hashFiles('.github/workflows/ci.yml', 'Cargo.lock', 'Cargo.toml', 'cluster/examples/profile.go',
+            'tests/support/clients/package.json', 'tests/support/clients/redigo.go', 'tests/support/*/requirements*.txt') }}
+
       - run: .ci/run
+
+      - name: Keep Sojourn's own packages out of the cache
+        run: CARGO_TARGET_DIR="$TEST_CACHE" cargo clean --locked --workspace
 
   dependencies:
     runs-on: ubuntu-24.04

@@ -1,23 +1,58 @@
 # shellcheck shell=bash disable=SC2154 # steps.sh sets `target`
 # The checks of .ci/run, which tests/all runs too.
 
-# The steps that need nothing but Rust.
-check_rust() {
-    step "compile the tests" cargo test --locked --no-run || finish
-    step "cargo test" cargo test --locked --no-fail-fast
-    step "format" cargo fmt --all --check
-    step "Clippy" cargo clippy --locked --all-targets --quiet -- -D warnings
+# Tests that need the machine to themselves, as in .config/nextest.toml.
+timed_tests='process::(flood|growing|proxies::balancers|rolling|slow_disks)::|history::|hostile::'
+timed_tests+='|process::rotation::(?!secret_rotation_waits_for_stopped_node )'
+
+# Installs the planned tools and compiles the tests, at the same time unless the plan changes the compilers.
+prepare_tests() {
+    if command -v c++ > /dev/null && has_rust_components; then
+        in_parallel compile_tests install_tools
+    else
+        install_tools && compile_tests
+    fi
 }
 
-# The steps that need what `plan_ci_tools` lists.
+install_tools() {
+    step "install tools" install_plan
+}
+
+compile_tests() {
+    step "compile the tests" cargo test --locked --no-run
+}
+
+# The steps that need nothing but Rust.
+check_rust() {
+    step "cargo test" cargo_test
+    lint_rust
+}
+
+# These steps, and those that need what `plan_ci_tools` lists.
 check_with_tools() {
-    # as in .config/nextest.toml
-    local timed='process::(flood|growing|proxies::balancers|rolling|rotation|slow_disks)::|backup_duty::|history::|hostile::'
-    step "shellcheck and ruff" lint_scripts
+    step "cargo test" cargo_test
     step "slow tests, and tests with browser, proxies and real clients" \
-        run_ignored 3 "^(?!$timed).*\(\.ci/run\)$" --tests
+        run_ignored 3 "^(?!$timed_tests).*\(\.ci/run\)$" --tests | lint_beside_tests
     step "tests that measure how long a cluster is unavailable, one at a time" \
-        run_ignored 1 "^($timed).*\(\.ci/run\)$" --test it
+        run_ignored 1 "^($timed_tests).*\(\.ci/run\)$" --test it
+}
+
+# Copies the output of `cargo test`, and runs the linters meanwhile. Clippy locks the target directory, so it starts
+# only when the first test program runs: from then on, `cargo test` does not need the lock.
+lint_beside_tests() {
+    sed --unbuffered '/^running [0-9]/q'
+    in_parallel cat lint_at_low_priority
+}
+
+lint_at_low_priority() (
+    renice -n 19 -p $BASHPID > /dev/null
+    lint_rust
+    step "shellcheck and ruff" lint_scripts
+)
+
+lint_rust() {
+    step "format" cargo fmt --all --check
+    step "Clippy" cargo clippy --locked --all-targets --quiet -- -D warnings
 }
 
 lint_scripts() {
@@ -26,26 +61,4 @@ lint_scripts() {
         ':!*.rs' ':!*.md' ':!cluster/three')
     "$target/linters/bin/shellcheck" --external-sources "${shell[@]}" &&
         "$target/linters/bin/ruff" check --config .config/ruff.toml --no-cache
-}
-
-# ignored_tests PATTERN: prints the ignored tests for which "NAME REASON" matches this Perl regular expression
-ignored_tests() {
-    local names
-    mapfile -t names < <(cargo test --locked --tests -- --ignored --list 2> /dev/null | sed -n 's/: test$//p')
-    [ ${#names[@]} != 0 ] || return 1
-    # only a run prints the reasons. It executes none of these tests, because they are ignored
-    cargo test --locked --tests -- --exact --color=never "${names[@]}" 2> /dev/null |
-        sed -n 's/^test \([^ ]*\) \.\.\. ignored, /\1 /p' | grep -P "$1" | cut -d ' ' -f 1
-}
-
-# run_ignored THREADS PATTERN CARGO_ARGUMENT…: runs these tests; the arguments select the test programs. A name
-# leaves out the crate, so tests/architecture.rs checks that no two ignored tests share one
-run_ignored() {
-    local names
-    mapfile -t names < <(ignored_tests "$2")
-    if [ ${#names[@]} = 0 ]; then
-        echo "the tests do not compile, or no ignored test matches $2" >&2
-        return 1
-    fi
-    cargo test --locked --no-fail-fast "${@:3}" -- --ignored --test-threads="$1" --exact "${names[@]}"
 }

@@ -2,7 +2,8 @@
 # Finds out which tools the tests lack, lists them, asks, and installs them.
 #
 # Only Debian packages without a service are installed on the system. Packages of servers would start one, so they are
-# unpacked into target/servers. All other tools go into target, too.
+# unpacked into target/servers. All other tools go into target, too. A tool's file `installed` is written last, so an
+# interrupted installation starts again.
 
 PATH=$target/servers/bin:$PATH:/usr/sbin:/sbin
 
@@ -29,14 +30,24 @@ need_library() {
 
 # need_server COMMAND PACKAGE
 need_server() {
-    command -v "$1" > /dev/null || servers+=("$2")
+    local program
+    if ! program=$(command -v "$1") || { [[ $program == "$target"/* ]] && ! is_unpacked "$2"; }; then
+        servers+=("$2")
+    fi
+}
+
+# is_unpacked PACKAGE: also checks its libraries, because a cache can come from another machine
+is_unpacked() {
+    xargs --no-run-if-empty --arg-file="$target/servers/$1/installed" dpkg --status > /dev/null 2>&1
+}
+
+has_rust_components() {
+    cargo fmt --version > /dev/null 2>&1 && cargo clippy --version > /dev/null 2>&1
 }
 
 plan_rust_tools() {
     need c++ build-essential # compiles SQLite and Luau
-    if ! cargo fmt --version > /dev/null 2>&1 || ! cargo clippy --version > /dev/null 2>&1; then
-        plan install_rust_components "with rustup: rustfmt and clippy"
-    fi
+    has_rust_components || plan install_rust_components "with rustup: rustfmt and clippy"
 }
 
 plan_ci_tools() {
@@ -177,7 +188,7 @@ install_debian_packages() {
     [ $((${#packages[@]} + ${#servers[@]})) != 0 ] || return 0
     as_root apt-get update -qq || return 1
     if [ ${#servers[@]} != 0 ]; then
-        mapfile -t libraries < <(apt-cache depends --important "${servers[@]}" | awk '$2 ~ /^lib/ && $2 !~ /^libjs-/ { print $2 }')
+        mapfile -t libraries < <(server_libraries "${servers[@]}")
     fi
     # with SYSTEMD_OFFLINE, systemctl also starts no service that a dependency brings, such as D-Bus
     as_root env DEBIAN_FRONTEND=noninteractive SYSTEMD_OFFLINE=1 \
@@ -187,10 +198,16 @@ install_debian_packages() {
     done
 }
 
+# server_libraries PACKAGE…
+server_libraries() {
+    apt-cache depends --important "$@" | awk '$2 ~ /^lib/ && $2 !~ /^libjs-/ { print $2 }'
+}
+
 unpack_server() (
-    mkdir -p "$target/servers/$1" && cd "$target/servers/$1" &&
+    rm -rf "$target/servers/$1" && mkdir "$target/servers/$1" && cd "$target/servers/$1" &&
         apt-get download -qq "$1" && dpkg-deb --extract ./*.deb . && rm ./*.deb &&
-        find "$PWD/usr" -regex '.*/usr/s?bin/[^/]*' -exec ln -sf {} ../bin \;
+        find "$PWD/usr" -regex '.*/usr/s?bin/[^/]*' -exec ln -sf {} ../bin \; &&
+        server_libraries "$1" > libraries && mv libraries installed
 )
 
 # Debian's package redis-server is only the service, and this link to a program of redis-tools.
@@ -209,7 +226,7 @@ install_rust_components() {
 
 # install_venv FOLDER REQUIREMENTS
 install_venv() {
-    python3 -m venv "$1" && "$1/bin/pip" install --quiet --disable-pip-version-check --requirement "$2"
+    python3 -m venv --clear "$1" && "$1/bin/pip" install --quiet --disable-pip-version-check --requirement "$2"
 }
 
 install_linters() {
@@ -226,7 +243,7 @@ install_clients() {
     # the scripts use several versions of one package, which contradicts the peer dependencies
     local npm=(npm install --prefix "$folder" --legacy-peer-deps --no-audit --no-fund --loglevel=error)
     local go=(env GOCACHE="$folder/go-cache" GO111MODULE=off GOFLAGS='' GOPATH=/usr/share/gocode go build)
-    mkdir -p "$folder" && cp tests/support/clients/package.json "$folder/" && "${npm[@]}" || return 1
+    rm -rf "$folder" && mkdir "$folder" && cp tests/support/clients/package.json "$folder/" && "${npm[@]}" || return 1
     # Debian's Node may be too old for these packages
     if [ "$(node --print 'process.features.require_module')" != true ]; then
         "${npm[@]}" --no-save node@20.20.2 || return 1
