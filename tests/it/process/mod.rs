@@ -22,6 +22,7 @@ mod commands;
 mod credentials;
 mod damage;
 mod disk;
+mod doctor;
 mod files;
 mod first_admin;
 mod flood;

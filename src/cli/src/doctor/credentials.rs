@@ -6,7 +6,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-use super::ProbeResponse;
+use super::client::ProbeResponse;
 use super::probes::{Probe, ProbeKind};
 use super::report::ProbeOutcome;
 use super::upstream::StandInUpstream;

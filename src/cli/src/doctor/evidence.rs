@@ -9,10 +9,11 @@ use std::net::IpAddr;
 use sojourn_base::limits::DOCTOR_PROBE_PREFIX;
 use sojourn_control::protocol::ReceivedProbe;
 
+use super::client::ProbeResponse;
+use super::credentials;
 use super::probes::{self, Probe, ProbeKind};
 use super::report::{Finding, ProbeOutcome};
 use super::upstream::{StandInUpstream, UpstreamRequest};
-use super::{ProbeResponse, credentials};
 
 /// Whether the requests that reach the service can be observed: the stand-in receives them, or the
 /// service echoes them.

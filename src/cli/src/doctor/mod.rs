@@ -7,9 +7,11 @@
 //!
 //! - `probes`: the requests with forged headers. `upstream`: the stub that replaces the service.
 //! - `credentials`: the requests with keys and for tickets, which must not reach the service.
+//! - `client`: sends them.
 //! - `evidence`: decides what happened to each probe. `report`: prints the findings and how to fix
 //!   the proxy.
 
+mod client;
 mod credentials;
 mod evidence;
 mod probes;
@@ -18,29 +20,25 @@ mod upstream;
 
 use std::io::{Read as _, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::sync::Arc;
-use std::time::Duration;
+use std::path::PathBuf;
 
 use clap::Args;
+use hyper::{Request, Uri};
 use sojourn_base::config::hide_url_credentials;
 use sojourn_base::error::Hinted;
 use sojourn_base::random;
 use sojourn_control::protocol::DefinedAttribute;
 use sojourn_control::{NodeRequest, UserRequest};
-use tokio_rustls::rustls::crypto::ring;
-use ureq::http::{HeaderName, HeaderValue, Uri};
-use ureq::tls::TlsConfig;
 
 use super::{CommonArgs, Failure};
+use client::{PROXY_TIMEOUT, ProbeClient, ProbeResponse, RESPONSE_BYTES_MAX};
 use evidence::ProbeEvidence;
 use probes::Probe;
 use report::{Finding, ProbeOutcome};
 use upstream::StandInUpstream;
 
-/// How long one response of the proxy may take.
-const PROXY_TIMEOUT: Duration = Duration::from_secs(20);
-/// Maximum bytes of a response body that are searched.
-const RESPONSE_BYTES_MAX: u64 = 1 << 20;
+const PRIVATE_CA_HINT: &str = "if the certificate is from a private CA, name the CA's certificate in \
+                               outbound.ca_file, or in SOJOURN_OUTBOUND_CA_FILE for this command";
 
 #[derive(Debug, Args)]
 pub(super) struct DoctorArgs {
@@ -63,13 +61,6 @@ pub(super) struct DoctorArgs {
     json: bool,
 }
 
-struct ProbeResponse {
-    /// 0: the connection was closed without a response.
-    status: u16,
-    /// Headers and body, as text to search.
-    text: String,
-}
-
 impl DoctorArgs {
     pub(super) fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
         let base = ServiceUrl::parse(&self.url)?;
@@ -78,8 +69,10 @@ impl DoctorArgs {
             .chars()
             .map(|c| if c.is_ascii_alphanumeric() { c } else { 'x' })
             .collect();
-        let agent = http_agent();
-        let send = |probe: &Probe| self.send_probe(&agent, &base, probe);
+        let client = ProbeClient::new(ca_file(common).as_deref()).map_err(|e| {
+            Failure::because("cannot send requests", e, "check the limit of open files")
+        })?;
+        let send = |probe: &Probe| self.send_probe(&client, &base, probe);
         let plain = Probe::unforged(&nonce);
         let plain_response = send(&plain)?;
         let is_service_visible =
@@ -174,13 +167,13 @@ impl DoctorArgs {
 
     fn send_probe(
         &self,
-        agent: &ureq::Agent,
+        client: &ProbeClient,
         base: &ServiceUrl,
         probe: &Probe,
     ) -> Result<ProbeResponse, Failure> {
         let path = probe.path.as_deref().unwrap_or(&base.path);
         let url = format!("{}://{}{path}?{}", base.scheme, base.authority, probe.mark);
-        let mut request = agent.get(&url);
+        let mut request = Request::get(url);
         for (name, value) in &probe.headers {
             request = request.header(name, value);
         }
@@ -190,27 +183,23 @@ impl DoctorArgs {
         if let Some(cookie) = self.cookie.as_ref().filter(|_| probe.is_signed_in()) {
             request = request.header("Cookie", cookie);
         }
-        let mut response = request.call().map_err(|e| {
-            Failure::because(
-                format!("{} does not answer", hide_url_credentials(&self.url)),
-                e,
-                "give the URL that browsers use",
-            )
-        })?;
-        let header_line = |(name, value): (&HeaderName, &HeaderValue)| {
-            format!("{name}: {}\n", String::from_utf8_lossy(value.as_bytes()))
-        };
-        let mut text: String = response.headers().iter().map(header_line).collect();
-        let status = response.status().as_u16();
-        let body = response
-            .body_mut()
-            .with_config()
-            .limit(RESPONSE_BYTES_MAX)
-            .read_to_vec()
-            .unwrap_or_default();
-        text += &String::from_utf8_lossy(&body);
-        Ok(ProbeResponse { status, text })
+        client.send(request).map_err(|e| {
+            let hint = if e.is_unknown_issuer() {
+                PRIVATE_CA_HINT
+            } else {
+                "give the URL that browsers use"
+            };
+            let url = hide_url_credentials(&self.url);
+            Failure::because(format!("{url} does not answer"), e, hint)
+        })
     }
+}
+
+/// The value of `outbound.ca_file`. The probes also work for a user who may not read the settings
+/// of the installed node.
+fn ca_file(common: &CommonArgs) -> Option<PathBuf> {
+    let config = common.load_config().or_else(|_| common.load_given_config());
+    config.ok()?.outbound_ca
 }
 
 /// The headers in which services receive attributes. Without a node on this machine they are
@@ -274,27 +263,12 @@ fn send_absolute_form(base: &ServiceUrl, probe: &Probe) -> Option<ProbeResponse>
     .ok()?;
     let mut response = Vec::new();
     stream
-        .take(RESPONSE_BYTES_MAX)
+        .take(RESPONSE_BYTES_MAX as u64)
         .read_to_end(&mut response)
         .ok()?;
     let text = String::from_utf8_lossy(&response).into_owned();
     let status = text.split(' ').nth(1)?.parse().ok()?;
     Some(ProbeResponse { status, text })
-}
-
-fn http_agent() -> ureq::Agent {
-    let tls = TlsConfig::builder()
-        .unversioned_rustls_crypto_provider(Arc::new(ring::default_provider()))
-        .build();
-    let config = ureq::Agent::config_builder()
-        .http_status_as_error(false)
-        .max_redirects(0)
-        .max_redirects_will_error(false)
-        .proxy(None)
-        .timeout_global(Some(PROXY_TIMEOUT))
-        .user_agent("sojourn-doctor")
-        .tls_config(tls);
-    config.build().new_agent()
 }
 
 /// The error if even a request without forged headers does not reach the stand-in.
