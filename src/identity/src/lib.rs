@@ -183,9 +183,9 @@ pub use sojourn_store::state::{
     SessionEvent, TokenKind, User, UserEdit, UserOutcome,
 };
 pub use users::admins::Admins;
-pub use users::directory::filter::{PeopleFilter, PeopleView, RoleFilter, Since};
-pub use users::directory::folding::SearchWords;
-pub use users::directory::pasted::{ListedPerson, split_pasted_list};
+pub use users::index::filter::{PeopleFilter, PeopleView, RoleFilter, Since};
+pub use users::index::folding::SearchWords;
+pub use users::index::pasted::{ListedPerson, split_pasted_list};
 pub use users::passwords;
 pub use users::person_name::is_in_family_first_script;
 pub use users::rate_limit::{DeviceCookie, RateLimits};

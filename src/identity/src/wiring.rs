@@ -46,7 +46,7 @@ use crate::sessions::touch_queue::TouchQueue;
 use crate::settings::Settings;
 use crate::settings_store::SettingsStore;
 use crate::users::admins::Admins;
-use crate::users::directory::Directory;
+use crate::users::index::UserIndex;
 use crate::users::passwords::HashPool;
 use crate::users::rate_limit::RateLimits;
 use crate::users::user_store::UserStore;
@@ -433,7 +433,7 @@ impl Identity {
             invitations: invitations.clone(),
         });
         let administration = Arc::new(Administration {
-            directory: Arc::new(Directory::new(state.clone())),
+            user_index: Arc::new(UserIndex::new(state.clone())),
             log: log.clone(),
             hash_pool: hash_pool.clone(),
             config: config.clone(),

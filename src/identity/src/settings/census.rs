@@ -10,7 +10,7 @@ use sojourn_base::error::Result;
 use super::Settings;
 use crate::access::AudienceView;
 use crate::access::impact::AccessChange;
-use crate::users::directory::People;
+use crate::users::index::People;
 
 /// The users who are approved and not disabled, by their groups.
 #[derive(Debug)]
@@ -25,7 +25,7 @@ impl Settings {
     /// # Errors
     /// `Internal`.
     pub async fn take_census(&self) -> Result<Census> {
-        self.administration.directory.read(Census::take).await
+        self.administration.user_index.read(Census::take).await
     }
 }
 

@@ -62,7 +62,7 @@ impl Settings {
     pub async fn show_groups(&self) -> Result<Vec<GroupView>> {
         let values = self.load_shown_values().await?;
         let mut groups: BTreeMap<String, GroupView> = BTreeMap::new();
-        for (name, count) in self.administration.directory.count_members().await? {
+        for (name, count) in self.administration.user_index.count_members().await? {
             groups.entry(name).or_default().members = count;
         }
         for invitation in self.invitations.list_invitations_with_groups().await? {
@@ -192,7 +192,7 @@ impl Settings {
     /// Removes the groups that have members. It serves a warning, so a failure removes all.
     pub(super) async fn retain_empty_groups(&self, names: &mut Vec<String>) {
         if !names.is_empty() {
-            let counts = self.administration.directory.count_members().await;
+            let counts = self.administration.user_index.count_members().await;
             names.retain(|name| counts.as_ref().is_ok_and(|it| !it.contains_key(name)));
         }
     }

@@ -3,9 +3,9 @@
 //! What people and admins do with an account is in `account_changes`.
 
 pub(crate) mod admins;
-pub(crate) mod directory;
 pub(crate) mod email_address;
 pub(crate) mod group_names;
+pub(crate) mod index;
 pub mod passwords;
 pub(crate) mod person_name;
 pub(crate) mod rate_limit;

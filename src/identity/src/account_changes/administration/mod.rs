@@ -43,14 +43,13 @@ use crate::local::live_config::LiveConfig;
 use crate::permission::Permission;
 use crate::sessions::Sessions;
 use crate::users::admins::Admins;
-use crate::users::directory::Directory;
 use crate::users::email_address::normalize_email;
 use crate::users::group_names::normalize_groups;
+use crate::users::index::UserIndex;
 use crate::users::passwords::HashPool;
 use crate::users::user_store::UserStore;
 use crate::users::user_store::changes::{address_taken_error, all_sessions_of, check_user_outcome};
 use crate::users::username::normalize_username;
-use crate::visitor::Visitor;
 
 /// One page of accounts.
 #[derive(Debug, Default)]
@@ -67,7 +66,7 @@ pub struct Administration {
     pub(crate) config: Arc<LiveConfig>,
     pub(crate) recorder: Arc<Recorder>,
     pub(crate) users: Arc<UserStore>,
-    pub(crate) directory: Arc<Directory>,
+    pub(crate) user_index: Arc<UserIndex>,
     pub(crate) admins: Arc<Admins>,
     pub(crate) sessions: Arc<Sessions>,
     pub(crate) outbox: Arc<Outbox>,
@@ -80,24 +79,6 @@ pub struct Administration {
 }
 
 impl Administration {
-    /// Up to `limit` accounts that wait for approval, oldest first, and how many there are in
-    /// total.
-    ///
-    /// # Errors
-    /// As for [`Actor::require`].
-    pub async fn list_unapproved_accounts(
-        &self,
-        visitor: &Visitor,
-        limit: u32,
-    ) -> Result<(Vec<AccountView>, u64)> {
-        Actor::from(visitor).require(Permission::ReadPeople, self.log.now())?;
-        let (rows, count) = self
-            .users
-            .query(move |users| users.list_unapproved(limit))
-            .await?;
-        Ok((self.view_accounts(&rows).await?, count))
-    }
-
     /// The first `limit` of these rows as a page. A further row means that there is another page.
     async fn to_search_result(
         &self,

@@ -10,12 +10,12 @@ use sojourn_store::state::{Factor, UserRow, UserSummary};
 use super::{AccountSearchResult, Administration};
 use crate::actor::Actor;
 use crate::permission::Permission;
-use crate::users::directory::People;
-use crate::users::directory::filter::{PeopleFilter, PeopleView};
-use crate::users::directory::folding::SearchWords;
-use crate::users::directory::pasted::{ListedPerson, find_namesakes, match_names};
-use crate::users::directory::person::{Person, can_sign_in};
 use crate::users::email_address::normalize_email;
+use crate::users::index::People;
+use crate::users::index::filter::{PeopleFilter, PeopleView};
+use crate::users::index::folding::SearchWords;
+use crate::users::index::pasted::{ListedPerson, find_namesakes, match_names};
+use crate::users::index::person::{Person, can_sign_in};
 use crate::users::username::normalize_username;
 use crate::{AccountView, FactorType};
 
@@ -98,7 +98,7 @@ impl Administration {
             .into()
             .require(Permission::ReadPeople, self.log.now())?;
         let now = self.log.to_date(self.log.now());
-        let found = self.directory.read(move |people| {
+        let found = self.user_index.read(move |people| {
             let matches = search.find_in(people, now);
             (
                 matches.len() as u64,
@@ -150,7 +150,7 @@ impl Administration {
             return self.to_search_result(rows.await?, limit).await;
         }
         let now = self.log.to_date(self.log.now());
-        let ids = self.directory.read(move |people| {
+        let ids = self.user_index.read(move |people| {
             let matches = people.iter().filter(|(_, person)| {
                 filter.selects(person, now)
                     && person.email > after
@@ -178,7 +178,7 @@ impl Administration {
             .into()
             .require(Permission::ReadPeople, self.log.now())?;
         let now = self.log.to_date(self.log.now());
-        self.directory.read(move |people| count(people, now)).await
+        self.user_index.read(move |people| count(people, now)).await
     }
 
     /// Whom each entry of a pasted list names; see [`crate::split_pasted_list`].
@@ -210,7 +210,7 @@ impl Administration {
             Ok((found, names))
         });
         let (mut found, names) = by_login.await?;
-        let all = self.directory.read(move |people| {
+        let all = self.user_index.read(move |people| {
             let matches = match_names(people, &names);
             found.extend(names.into_iter().zip(matches));
             found
@@ -230,7 +230,7 @@ impl Administration {
         actor
             .into()
             .require(Permission::ReadPeople, self.log.now())?;
-        let known = self.directory.read(move |people| {
+        let known = self.user_index.read(move |people| {
             let namesakes = find_namesakes(people, &names);
             namesakes.iter().map(|it| !it.is_empty()).collect()
         });

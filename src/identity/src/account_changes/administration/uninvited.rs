@@ -11,7 +11,7 @@ use crate::account_changes::account_view::AccountView;
 use crate::actor::Actor;
 use crate::audit::security_log::event::Event;
 use crate::permission::Permission;
-use crate::users::directory::filter::PeopleView;
+use crate::users::index::filter::PeopleView;
 
 impl Administration {
     /// How many people cannot sign in, and have no valid invitation by email.
@@ -22,7 +22,7 @@ impl Administration {
         actor.require(Permission::ReadPeople, self.log.now())?;
         let now = self.log.to_date(self.log.now());
         let invitations = self.invitations.clone();
-        let count = self.directory.read(move |people| {
+        let count = self.user_index.read(move |people| {
             let uninvited = people.iter().filter(|(id, person)| {
                 PeopleView::CannotSignIn.selects(person, now)
                     && !invitations.is_welcome_mailed(id, &person.email)

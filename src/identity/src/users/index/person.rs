@@ -1,4 +1,4 @@
-//! Person: what the directory keeps of one account.
+//! Person: what the index keeps of one account.
 
 use sojourn_base::clock::Millis;
 use sojourn_store::state::{Factor, Role, UserSummary};

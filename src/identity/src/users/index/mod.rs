@@ -1,4 +1,4 @@
-//! Directory: all people in memory, so that admins can filter, search, sort and count them.
+//! Index: all people in memory, so that admins can filter, search, sort and count them.
 //!
 //! Names, groups and factors have no columns in SQLite, and decoding every row takes too long for a
 //! page. The first question reads all users, in parts, and keeps about 400 bytes of each. Later
@@ -29,7 +29,7 @@ const UPDATE_INTERVAL: Duration = Duration::from_secs(10);
 /// Everyone, by id.
 pub(crate) type People = HashMap<String, Person>;
 
-pub(crate) struct Directory {
+pub(crate) struct UserIndex {
     state: Arc<State>,
     /// `None` before the first question, and after a failed update.
     people: Mutex<Option<People>>,
@@ -37,7 +37,7 @@ pub(crate) struct Directory {
     updater: OnceLock<JoinSet<()>>,
 }
 
-impl Directory {
+impl UserIndex {
     pub fn new(state: Arc<State>) -> Self {
         Self {
             state,
@@ -56,8 +56,8 @@ impl Directory {
             tasks.spawn(keep_updated(Arc::downgrade(self)));
             tasks
         });
-        let directory = self.clone();
-        let answer = tokio::task::spawn_blocking(move || directory.with_current(question)).await;
+        let index = self.clone();
+        let answer = tokio::task::spawn_blocking(move || index.with_current(question)).await;
         answer
             .map_err(|e| Error::internal("listing people", e))?
             .map_err(|e| Error::internal("listing people", e))
@@ -94,14 +94,14 @@ fn count_members(people: &People) -> BTreeMap<String, u64> {
     counts.map(|(name, count)| (name.clone(), count)).collect()
 }
 
-async fn keep_updated(directory: Weak<Directory>) {
+async fn keep_updated(index: Weak<UserIndex>) {
     loop {
         tokio::time::sleep(UPDATE_INTERVAL).await;
-        let Some(directory) = directory.upgrade() else {
+        let Some(index) = index.upgrade() else {
             return;
         };
         // the next question meets the same error, and reports it
-        let _ = tokio::task::spawn_blocking(move || directory.with_current(|_| ())).await;
+        let _ = tokio::task::spawn_blocking(move || index.with_current(|_| ())).await;
     }
 }
 
