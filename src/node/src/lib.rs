@@ -68,6 +68,7 @@ use backups::BackupMaker;
 use commands::ControlService;
 use data_dir::DataDir;
 use disk_room::wait_for_room;
+use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 pub use joining::JoinOptions;
 use ports::Ports;
@@ -165,11 +166,11 @@ impl RunningNode {
     /// What has failed, or that the node was removed from its cluster.
     pub async fn wait_until_ended(&mut self) -> Result<()> {
         let ended = tokio::select! {
-            // a failed log ends tasks, too
-            biased;
             ended = self.wait_for_failure_or_removal() => ended,
-            // the log still works, so the node stops in the usual way
-            error = self.wait_for_lost_task() => return Err(error),
+            error = self.wait_for_lost_task() => {
+                // a failed log ends tasks, too. If it still works, the node stops in the usual way
+                self.wait_for_failure_or_removal().now_or_never().ok_or(error)?
+            }
         };
         self.has_ended = true;
         self.will_start_again = matches!(ended, Err(Error::DiskFull(_)));
