@@ -332,23 +332,31 @@ fn stopping_node_answers_every_redis_command() {
     }
 }
 
-#[test]
-fn stopping_node_buffers_nothing_after_protocol_error() {
+/// Starts and stops a node, and sends it commands until it refuses one. Then sends `last_bytes`.
+///
+/// `None` if the node closes the connection first, as it must if this thread stands still for a moment.
+fn send_to_refusing_node(last_bytes: &[u8]) -> Option<(NodeSetup, NodeProcess, TcpStream)> {
     let address = free_address();
     let setup = NodeSetup::new().with("SOJOURN_REDIS_LISTEN", &address);
-    let mut node = setup.start();
+    let node = setup.start();
     let mut stream = TcpStream::connect(&address).expect("connect to the Redis port");
     let mut answers = BufReader::new(stream.try_clone().expect("duplicate the stream"));
     node.signal(Signal::TERM);
     let mut answer = String::new();
     while !answer.starts_with("-LOADING ") {
         answer.clear();
-        stream.write_all(b"INCR key\r\n").expect("send a command");
-        answers.read_line(&mut answer).expect("read the answer");
+        stream.write_all(b"INCR key\r\n").ok()?;
+        answers.read_line(&mut answer).ok()?;
     }
-    stream
-        .write_all(b"*x\r\n")
-        .expect("send what is no command");
+    stream.write_all(last_bytes).ok()?;
+    Some((setup, node, stream))
+}
+
+#[test]
+fn stopping_node_buffers_nothing_after_protocol_error() {
+    let (_setup, mut node, mut stream) = (0..100)
+        .find_map(|_| send_to_refusing_node(b"*x\r\n"))
+        .expect("get a refusal from a stopping node");
     // far more than the system buffers
     let sent = (0..1_024)
         .take_while(|_| stream.write_all(&[b'x'; 64 << 10]).is_ok())
