@@ -11,6 +11,7 @@ mod cycles;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 /// The crates that consist of several layers, with their modules from the top layer down. A module
 /// may use those after it.
@@ -89,6 +90,7 @@ const OWNED: &[(&str, &[&str])] = &[
     ("toml", &["base/src/config/settings_file"]),
 ];
 
+#[derive(Clone)]
 struct Source {
     /// Path below `src` without extension, for example `store/src/state/entries`.
     name: String,
@@ -117,7 +119,8 @@ impl Source {
 
 /// Our own modules.
 fn sources() -> Vec<Source> {
-    let mut sources = read_folder("src");
+    static ALL: LazyLock<Vec<Source>> = LazyLock::new(|| read_folder("src"));
+    let mut sources = ALL.clone();
     sources.retain(|source| !source.name.starts_with("patches/"));
     sources
 }
