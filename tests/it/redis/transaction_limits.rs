@@ -82,7 +82,9 @@ async fn transactions_match_redis_or_change_nothing() {
                     .collect();
                 let excessive = [&lines[..at], &excess, &lines[at..]].concat();
                 let reply = transact_patiently(&mut clients[0], &excessive).await;
-                if is_slow && reply == "-ERR outcome unknown" {
+                // a script becomes a long step, too, if the commands before it did much work
+                let may_be_long = is_slow || (at > 0 && why == "ran for too long");
+                if may_be_long && reply == "-ERR outcome unknown" {
                     // On a busy machine, a debug build reaches the limit after the caller has
                     // stopped waiting. The node then closes the connection.
                     clients[0] = connect(&cluster.nodes[node]).await;
