@@ -6,9 +6,11 @@ use std::time::Duration;
 
 use sojourn_base::error::Result;
 use sojourn_base::logging::captured_log::capture_thread_log;
+use sojourn_http::HttpListener;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
+use super::listener::serve;
 use super::*;
 use crate::{BodyType, Route};
 

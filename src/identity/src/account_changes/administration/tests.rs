@@ -9,6 +9,7 @@ use super::*;
 use crate::actor::Actor;
 use crate::authentication::factors::test_device::TestDevice;
 use crate::test_log::client;
+use crate::visitor::Visitor;
 use crate::wiring::Identity;
 use crate::{Browser, Cookies, OperatorSignUp, PasswordSignIn, SignInStep, SignUp};
 
