@@ -78,7 +78,7 @@ fn old_program_restores_backup_before_upgrade() {
     let node = setup.start();
     let backup = setup.file("backup").display().to_string();
     setup.done(&["backup", &backup]);
-    // now the data directory cannot go back any more
+    // if this raises the format, the data directory cannot go back any more
     setup.done(&["cluster", "upgrade"]);
     assert_eq!(node.stop(), Some(0));
 
