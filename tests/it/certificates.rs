@@ -11,7 +11,7 @@ mod handshakes;
 mod redirect;
 mod relay;
 mod renewals;
-mod tls_client;
+pub mod tls_client;
 
 use std::net::SocketAddr;
 use std::path::Path;

@@ -4,9 +4,10 @@
 //! `tests/data/formats`, and list their content. The tests open both in several ways, and look for
 //! everything through the public interfaces. Unpacking needs tar and gzip.
 //!
-//! `format_8` checks what formats 5 to 8 added, and `format_9` what that format did. `upgrade` checks
-//! what old data refuses until the cluster changes its format.
+//! `format_8` checks what formats 5 to 8 added, and `format_9` and `format_10` what those formats did.
+//! `upgrade` checks what old data refuses until the cluster changes its format.
 
+mod format_10;
 mod format_8;
 mod format_9;
 mod upgrade;
@@ -33,6 +34,7 @@ use crate::harness::{TestBrowser, TestNode, body, tuning};
 use crate::wire::RespClient;
 use format_8::{Format8Data, SharedSettings};
 use format_9::Format9Data;
+use format_10::{Format10Data, Format10Site};
 
 /// Names and values, as a browser keeps them.
 type Cookies = Vec<(String, String)>;
@@ -53,6 +55,7 @@ struct GoldenData {
     shared: Option<SharedSettings>,
     /// From format 9 on: commands that read a large collection, and the digest of its members.
     collections: Option<BTreeMap<String, String>>,
+    format_10: Option<Format10Site>,
     parts: Vec<GoldenPart>,
 }
 
@@ -77,6 +80,7 @@ struct GoldenPart {
     /// What came with formats 5 to 8.
     format_8: Option<Format8Data>,
     format_9: Option<Format9Data>,
+    format_10: Option<Format10Data>,
 }
 
 /// What formats 2 to 4 added: second factors, providers, apps with OpenID Connect and their grants.
@@ -184,6 +188,21 @@ impl GoldenData {
         node
     }
 
+    /// Starts a node on the backup of the old program.
+    async fn restore_old_backup(&self) -> TestNode {
+        let dir = tempfile::tempdir().expect("create a directory");
+        let backup = dir.path().join("backup");
+        let mut gzip = Command::new("gzip");
+        gzip.arg("-dc")
+            .arg(self.folder.join("backup.gz"))
+            .stdout(File::create(&backup).expect("create the backup"));
+        assert!(
+            gzip.status().expect("run gzip").success(),
+            "cannot unpack backup.gz"
+        );
+        self.restore(backup).await
+    }
+
     /// Starts a node on a backup.
     async fn restore(&self, backup: PathBuf) -> TestNode {
         let mut node = self.new_node();
@@ -259,7 +278,12 @@ impl GoldenData {
             };
             check_list(node, tokens, "/tokens", &part.tokens).await;
         }
-        for user in &self.users {
+        // `format_10` starts a directory for the others
+        for user in self
+            .users
+            .iter()
+            .filter(|it| it["password_scheme"] != "ldap")
+        {
             let email = user["email"].as_str().expect("read the address");
             let needs_factor = self.parts.iter().any(|part| part.needs_factor(email));
             let has_password =
@@ -533,17 +557,9 @@ async fn old_data_directories_open_without_loss() {
 #[tokio::test]
 async fn old_backups_are_restored_without_loss() {
     for golden in GoldenData::all() {
-        let dir = tempfile::tempdir().expect("create a directory");
-        let backup = dir.path().join("backup");
-        let mut gzip = Command::new("gzip");
-        gzip.arg("-dc")
-            .arg(golden.folder.join("backup.gz"))
-            .stdout(File::create(&backup).expect("create the backup"));
-        assert!(
-            gzip.status().expect("run gzip").success(),
-            "cannot unpack backup.gz"
-        );
-        golden.check_data(&golden.restore(backup).await, true).await;
+        golden
+            .check_data(&golden.restore_old_backup().await, true)
+            .await;
     }
 }
 

@@ -7,7 +7,7 @@ mod linking;
 mod programs;
 mod random;
 mod real;
-mod server;
+pub mod server;
 mod sign_in;
 mod sync;
 

@@ -1,0 +1,118 @@
+//! Format 10: uses what this format added to the data, as the files in `tests/support/golden` write it.
+//!
+//! That is `certificates`, the accounts of a `directory`, machines, upstreams and devices (`clients`), the
+//! authors of `members`, and the notice of dropped events. `decisions` asks about the rules that apps have
+//! copied. These checks change the settings and restart the node, so they have nodes of their own.
+//! `format_9` also uses this format's guest links and grants of agents.
+
+mod certificates;
+mod clients;
+mod decisions;
+mod directory;
+
+use serde::Deserialize;
+
+use super::{GoldenData, GoldenPart, as_items, browser_with, run_json};
+use crate::harness::{TestNode, eventually};
+use crate::proxy::wire::EchoService;
+use certificates::Certificate;
+use clients::{Devices, Machine};
+use decisions::Decisions;
+use directory::LinkedAccounts;
+
+/// What format 10 added outside the parts.
+#[derive(Deserialize)]
+pub(super) struct Format10Site {
+    certificates: Vec<Certificate>,
+    decisions: Decisions,
+    /// The time of the newest event that the audit log had no room for.
+    dropped_until: String,
+}
+
+/// What format 10 added to one part of the files.
+#[derive(Deserialize)]
+pub(super) struct Format10Data {
+    accounts: LinkedAccounts,
+    machine: Machine,
+    devices: Devices,
+}
+
+impl Format10Site {
+    async fn check(&self, mut node: TestNode, parts: &[GoldenPart], is_restored: bool) {
+        self.decisions.check(&node).await;
+        certificates::check_list(&node, &self.certificates).await;
+        let warnings = node.run_with(&["activity"], "").await.err;
+        assert!(warnings.contains(&self.dropped_until), "{warnings}");
+        check_author_of_members(&node).await;
+
+        let parts = Vec::from_iter(parts.iter().flat_map(|part| &part.format_10));
+        let accounts = Vec::from_iter(parts.iter().map(|data| &data.accounts));
+        directory::check(&node, &accounts).await;
+        let upstream = EchoService::start().await;
+        for data in &parts {
+            let user = browser_with(&node, &data.accounts.session);
+            data.devices.check(&node, user, is_restored).await;
+            set_upstream(&node, &data.machine.app, &upstream).await;
+        }
+        set_upstream(&node, "secure", &upstream).await;
+        node.set("proxy.networks", "127.0.0.1");
+        node.restart().await;
+        for data in &parts {
+            let user = browser_with(&node, &data.accounts.session);
+            data.machine.check(&node, &user, &upstream).await;
+        }
+        certificates::check_handshakes(&mut node, &self.certificates).await;
+    }
+}
+
+/// A node with `proxy.networks` probes all upstreams, and the stored ports may belong to other programs.
+/// `SharedSettings::check` compares the stored values.
+async fn set_upstream(node: &TestNode, app: &str, upstream: &EchoService) {
+    node.done(&["app", "set", app, "--upstream", &upstream.url])
+        .await;
+}
+
+/// A command of the old program has listed this address, so the audit log names a command when it joins.
+async fn check_author_of_members(node: &TestNode) {
+    let email = "awaited-journal@example.com";
+    node.done(&["user", "add", email]).await;
+    eventually("a command lets the account join its group", async || {
+        let events = run_json(node, &format!("activity --user {email}")).await;
+        let mut events = as_items(&events).iter();
+        events.any(|it| it["action"] == "user.changed" && it["way"] == "command")
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn features_work_with_old_data_directories() {
+    for golden in GoldenData::all() {
+        if let Some(site) = &golden.format_10 {
+            let node = golden.open_directory(&[]).await;
+            site.check(node, &golden.parts, false).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn features_work_with_old_backups() {
+    for golden in GoldenData::all() {
+        if let Some(site) = &golden.format_10 {
+            let node = golden.restore_old_backup().await;
+            site.check(node, &golden.parts, true).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn upgrade_changes_no_decision_of_copied_rules() {
+    for golden in GoldenData::all() {
+        if let Some(site) = &golden.format_10 {
+            let mut node = golden.open_directory(&[]).await;
+            node.done(&["cluster", "upgrade"]).await;
+            // compares the apps in its file with those of the cluster
+            node.restart().await;
+            site.decisions.check(&node).await;
+        }
+    }
+}

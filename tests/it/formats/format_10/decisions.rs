@@ -1,0 +1,51 @@
+//! Decisions: access is what the old program said, wherever apps have copied rules.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use serde_json::{Value, json};
+use sojourn_control::ControlResponse;
+use sojourn_control::protocol::SettingsRequest;
+
+use crate::harness::TestNode;
+
+/// What `sojourn settings check` has printed.
+#[derive(Deserialize)]
+pub(super) struct Decisions {
+    /// The flags `user`, `from` and `with`.
+    askers: Vec<Value>,
+    /// By method and URL or app: a word for each asker, such as `+member` or `-not_member`.
+    answers: BTreeMap<String, String>,
+}
+
+impl Decisions {
+    pub(super) async fn check(&self, node: &TestNode) {
+        for (request, expected) in &self.answers {
+            let mut answers = Vec::new();
+            // nobody signs in to an OIDC client with a key
+            let is_url = request.contains('/');
+            for asker in self
+                .askers
+                .iter()
+                .filter(|it| is_url || it["with"].is_null())
+            {
+                answers.push(ask(node, request, asker.clone()).await);
+            }
+            assert_eq!(answers.join(" "), *expected, "{request}");
+        }
+    }
+}
+
+async fn ask(node: &TestNode, request: &str, mut question: Value) -> String {
+    let (method, url) = request.split_once(' ').expect("split the request");
+    question["method"] = json!(method);
+    question["url"] = json!(url);
+    let question = serde_json::from_value(question).expect("read the question");
+    let response = node.ask(SettingsRequest::Check(question)).await;
+    let Ok(ControlResponse::AccessCheck(check)) = response else {
+        panic!("check {request}: {response:?}")
+    };
+    let sign = if check.allowed { '+' } else { '-' };
+    let reason = json!(check.reason);
+    format!("{sign}{}", reason.as_str().expect("read the reason"))
+}
