@@ -18,9 +18,10 @@ pub mod tuning;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use reqwest::StatusCode;
+use sojourn_base::clock::tick_timer::TickTimer;
 use sojourn_base::clock::{Clock as _, ManualClock};
 use sojourn_base::config::{Config, Setting, SettingsFile, SettingsSources};
 use sojourn_control::ControlClient;
@@ -46,9 +47,9 @@ const RAW_SILENCE: Duration = Duration::from_millis(1_500);
 /// How long [`eventually`] waits; long enough for a busy machine.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Polls a condition until it holds; panics with `what` after 20 seconds.
+/// Polls a condition until it holds; panics with `what` after the process has run for 20 seconds.
 pub async fn eventually(what: &str, mut is_met: impl AsyncFnMut() -> bool) {
-    let started = Instant::now();
+    let started = TickTimer::start();
     while !is_met().await {
         assert!(
             started.elapsed() < WAIT_TIMEOUT,

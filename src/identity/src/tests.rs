@@ -321,7 +321,8 @@ async fn new_browser_is_reported_after_first_day() {
 
 #[tokio::test]
 async fn unknown_address_takes_as_long_as_costly_hash() {
-    let (identity, _) = with_ada().await;
+    let identity = Identity::with_in_memory_log().0.with_slow_hashes();
+    sign_up(&identity, ADA).await.expect("create the account");
     identity
         .accounts
         .add_user(

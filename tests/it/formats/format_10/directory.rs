@@ -3,10 +3,11 @@
 //! A server in this process has the same entries.
 
 use serde::Deserialize;
+use sojourn_store::jobs::Job;
 
 use crate::formats::format_8::signed_in;
 use crate::formats::{Cookies, browser_with, run_json};
-use crate::harness::{TestNode, eventually};
+use crate::harness::TestNode;
 use crate::ldap::server::{READER_PASSWORD, TestDirectory, dn_of, password_of};
 
 #[derive(Deserialize)]
@@ -38,11 +39,10 @@ impl Entry {
 }
 
 pub(super) async fn check(node: &TestNode, parts: &[&LinkedAccounts]) {
-    eventually("the status knows of the old syncs", async || {
-        let status = node.run_with(&["status"], "").await.out;
-        status.contains("the directory office fails (last complete: ")
-    })
-    .await;
+    node.run_job(Job::LdapSync).await;
+    let status = node.run_with(&["status"], "").await.out;
+    let failure = "the directory office fails (last complete: ";
+    assert!(status.contains(failure), "{status}");
     let directory = TestDirectory::with(&[]).await;
     for part in parts {
         for entry in [&part.added, &part.linked, &part.departed] {
