@@ -278,12 +278,7 @@ impl GoldenData {
             };
             check_list(node, tokens, "/tokens", &part.tokens).await;
         }
-        // `format_10` starts a directory for the others
-        for user in self
-            .users
-            .iter()
-            .filter(|it| it["password_scheme"] != "ldap")
-        {
+        for user in &self.users {
             let email = user["email"].as_str().expect("read the address");
             let needs_factor = self.parts.iter().any(|part| part.needs_factor(email));
             let has_password =
