@@ -26,6 +26,7 @@ const MODULES: &[(&str, &[&str])] = &[
     (
         "base",
         &[
+            "outbound",
             "listen",
             "tasks",
             "logging",
@@ -73,7 +74,7 @@ const OWNED: &[(&str, &[&str])] = &[
             "http/",
             "web/",
             "store/src/raft/transport",
-            "identity/src/local/http_client",
+            "base/src/outbound/http",
         ],
     ),
     ("openraft", &["store/src/raft"]),
@@ -246,6 +247,19 @@ fn files_below<'a>(sources: &'a [Source], start: &str) -> Vec<&'a Source> {
 /// Fails with one line for each violation.
 fn assert_none(violations: &[String]) {
     assert!(violations.is_empty(), "{}", violations.join("\n"));
+}
+
+#[test]
+fn only_hinted_takes_hints_apart() {
+    let search = r#"\.(contains|find|replace|r?split|strip_)\w*\("[^"]*hint:"#;
+    let search = regex_lite::Regex::new(search).expect("compile the pattern");
+    let mut violations = Vec::new();
+    for source in sources() {
+        for (number, _) in source.code.iter().filter(|(_, line)| search.is_match(line)) {
+            violations.push(format!("src/{}.rs:{number}: use Hinted", source.name));
+        }
+    }
+    assert_none(&violations);
 }
 
 #[test]

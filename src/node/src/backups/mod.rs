@@ -19,7 +19,7 @@ use std::sync::Arc;
 
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{BackupConfig, Config};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_control::protocol::{BackupFailure, BackupStatus, FinishedBackup};
 use sojourn_store::raft::RaftLog;
 use sojourn_store::replicated_log::ReplicatedLog as _;
@@ -251,7 +251,7 @@ impl BackupMaker {
 
 /// An error in one line.
 fn describe(error: &Error) -> String {
-    let line = error.to_string().replace("\nhint: ", "; hint: ");
+    let line = Hinted::parse(error).in_one_line();
     line.chars().take(REASON_CHARS_MAX).collect()
 }
 

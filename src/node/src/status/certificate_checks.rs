@@ -1,6 +1,7 @@
 //! Certificate checks: the hosts for which ACME has not delivered. `resource_checks` covers files.
 
 use serde::{Deserialize, Serialize};
+use sojourn_base::error::Hinted;
 use sojourn_identity::{CertificateHealth, CertificateView};
 
 use super::ClusterFacts;
@@ -103,7 +104,7 @@ fn describe(certificate: &CertificateView, facts: &ClusterFacts) -> Option<Findi
         ),
     };
     if let Some(error) = &certificate.last_error {
-        message += &format!(": {}", error.replace("\nhint: ", "; "));
+        message += &format!(": {}", Hinted::parse(error).without_label());
     }
     Some(Finding(message, hint))
 }

@@ -63,15 +63,15 @@ fn describe_conflict(Conflict { key, file, cluster }: &Conflict) -> String {
 }
 
 /// One finding for all nodes of which `describe` says the same.
-fn group_nodes(
+fn group_nodes<T: Default + Ord>(
     facts: &ClusterFacts,
-    describe: impl Fn(&SettingsNote) -> String,
-) -> impl Iterator<Item = (String, String)> {
-    let mut nodes_by_text = BTreeMap::<String, Vec<u64>>::new();
+    describe: impl Fn(&SettingsNote) -> T,
+) -> impl Iterator<Item = (String, T)> {
+    let mut nodes_by_text = BTreeMap::<T, Vec<u64>>::new();
     for (id, note) in &facts.settings_notes {
         nodes_by_text.entry(describe(note)).or_default().push(*id);
     }
-    nodes_by_text.remove("");
+    nodes_by_text.remove(&T::default());
     let groups = nodes_by_text.into_iter();
     groups.map(|(text, nodes)| (facts.call_all(&nodes), text))
 }
@@ -88,6 +88,16 @@ fn with_refusal(text: String, found: &Disagreements) -> String {
     format!("{text}; {REFUSED}: {}", found.refusal)
 }
 
+/// The edits of a node that conflict with the cluster, and whether the cluster has refused them.
+fn describe_edits(note: &SettingsNote) -> (String, bool) {
+    let found = &note.disagreements;
+    let is_refused = !found.conflicts.is_empty() && !found.refusal.is_empty();
+    (
+        with_refusal(describe_all(&found.conflicts), found),
+        is_refused,
+    )
+}
+
 /// Finds edits of a file that are not in effect, missing sources, and values of the cluster that do not fit
 /// a node.
 pub fn check_disagreements(facts: &ClusterFacts) -> Vec<Finding> {
@@ -100,8 +110,8 @@ pub fn check_disagreements(facts: &ClusterFacts) -> Vec<Finding> {
             "restart it with them; or `sojourn settings keep` keeps the values, and `sojourn settings unset KEY` resets one",
         )
     });
-    let conflicts = find(|it| with_refusal(describe_all(&it.conflicts), it)).map(|(nodes, text)| {
-        let hint = if text.contains(REFUSED) {
+    let conflicts = group_nodes(facts, describe_edits).map(|(nodes, (text, is_refused))| {
+        let hint = if is_refused {
             "correct the file and restart that node; `sojourn settings keep` drops its edits instead"
         } else {
             "`sojourn settings apply --conflicts` on that node takes these values from its file; `sojourn settings keep` \

@@ -3,7 +3,6 @@
 //! Install the recorder before any module creates a handle: earlier handles count nothing.
 
 use std::sync::OnceLock;
-use std::time::Duration;
 
 use hyper::StatusCode;
 use metrics::Gauge;
