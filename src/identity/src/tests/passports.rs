@@ -1,7 +1,5 @@
 //! Passports: whom apps see that read sessions through Redis, and when that changes.
 
-use std::time::Duration;
-
 use serde_json::{Value, json};
 use sojourn_base::config::MfaPolicy;
 use sojourn_store::jobs::Worker as _;
