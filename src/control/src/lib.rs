@@ -33,6 +33,7 @@ mod failure;
 pub mod protocol;
 pub mod recipes;
 mod requests;
+mod response_line;
 mod server;
 mod settings_messages;
 mod socket_path;

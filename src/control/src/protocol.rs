@@ -42,6 +42,7 @@ pub use super::requests::{
     ActivityRequest, AppRequest, BackupScope, CertificateRequest, ClusterRequest, ControlRequest,
     LdapRequest, NodeRequest, SessionRequest, TokenRequest, UserRequest,
 };
+pub use super::response_line::ResponseLine;
 pub use super::settings_messages::{GroupRequest, SettingsRequest};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -282,20 +283,4 @@ pub struct AppWithSecret {
     /// The URL that identifies Sojourn in OpenID Connect.
     #[serde(default)]
     pub issuer: String,
-}
-
-/// One line of a response. The last one is `Done` or `Failed`.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum ResponseLine {
-    /// A heartbeat.
-    Working,
-    /// Progress of the request.
-    Progress { done: u64, total: u64 },
-    /// This many raw bytes follow after the line, then another line.
-    File { bytes: u64 },
-    /// The result.
-    Done(Box<ControlResponse>),
-    /// Why the request failed.
-    Failed(ControlFailure),
 }

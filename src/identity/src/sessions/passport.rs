@@ -36,17 +36,10 @@ struct PassportWorker {
     applied_policy: Option<(MfaPolicy, bool)>,
 }
 
-impl PassportWorker {
-    fn policy(&self) -> (MfaPolicy, bool) {
-        let config = self.sessions.config.load();
-        (config.users.mfa, config.users.auto_approve)
-    }
-}
-
 impl Worker for PassportWorker {
     fn run(&mut self) -> BoxFuture<'_, Result<()>> {
         Box::pin(async {
-            let policy = self.policy();
+            let policy = self.sessions.passport_policy();
             let changed = self.sessions.update_all_passports().await?;
             self.applied_policy = (changed < BATCH_MAX).then_some(policy);
             Ok(())
@@ -54,7 +47,7 @@ impl Worker for PassportWorker {
     }
 
     fn is_urgent(&self) -> bool {
-        self.applied_policy != Some(self.policy())
+        self.applied_policy != Some(self.sessions.passport_policy())
     }
 }
 
@@ -83,6 +76,11 @@ impl Sessions {
         if let Err(error) = updated.await {
             tracing::warn!(user, %error, "apps may see the change of an account only in a minute");
         }
+    }
+
+    fn passport_policy(&self) -> (MfaPolicy, bool) {
+        let config = self.config.load();
+        (config.users.mfa, config.users.auto_approve)
     }
 
     /// The worker that corrects all sessions.
