@@ -14,10 +14,11 @@ async fn localhost_means_ipv4_and_ipv6() {
     let port = free_address().port();
     let node = TestNode::with(&[("redis.listen", &format!("localhost:{port}"))]).await;
     assert_eq!(connect(&node).await.run_line("SET k v").await, "+OK");
-    TcpListener::bind((Ipv6Addr::LOCALHOST, 0))
-        .expect("bind ::1; hint: enable IPv6 on the loopback interface");
-    let mut client = RespClient::connect((Ipv6Addr::LOCALHOST, port).into()).await;
-    assert_eq!(client.run_line("GET k").await, "$v");
+    let has_ipv6 = TcpListener::bind((Ipv6Addr::LOCALHOST, 0)).is_ok();
+    if has_ipv6 {
+        let mut client = RespClient::connect((Ipv6Addr::LOCALHOST, port).into()).await;
+        assert_eq!(client.run_line("GET k").await, "$v");
+    }
 }
 
 #[tokio::test]
@@ -47,4 +48,15 @@ async fn unix_socket_replaces_only_an_abandoned_one() {
     assert!(refusal.starts_with("-NOAUTH"), "{refusal}");
     node.stop().await;
     assert!(!path.exists());
+}
+
+/// `cargo test` must pass in a container without IPv6, where `localhost_means_ipv4_and_ipv6` tests only
+/// the fallback to IPv4.
+#[tokio::test]
+#[ignore = "needs IPv6 on the loopback interface (.ci/run)"]
+async fn localhost_accepts_clients_over_ipv6() {
+    let port = free_address().port();
+    let _node = TestNode::with(&[("redis.listen", &format!("localhost:{port}"))]).await;
+    let mut client = RespClient::connect((Ipv6Addr::LOCALHOST, port).into()).await;
+    assert_eq!(client.run_line("SET k v").await, "+OK");
 }
