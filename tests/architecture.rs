@@ -54,7 +54,7 @@ const FORBIDDEN: &[(&str, &[&str])] = &[
     ("identity/", &["sojourn_store::raft"]),
     // the program cannot choose cheap cryptography or other timers
     ("cli/", &["start_tuned", "Tuning"]),
-    ("node/", &["insecure_for_tests"]),
+    ("node/", &["insecure_for_tests", "cached_for_tests"]),
     // the state machine gets settings and random values from its callers
     (
         "store/src/decide",
@@ -676,7 +676,10 @@ fn services_use_only_their_own_fields() {
         let code = source.code.iter().flat_map(|it| it.1.split_whitespace());
         let code: String = code.collect();
         let mut forbidden = vec!["&Identity".to_owned(), "<Identity>".to_owned()];
-        for service in &services {
+        for service in services
+            .iter()
+            .filter(|it| code.contains(&format!("self.{it}.")))
+        {
             let others = services.iter().chain(&["state", "log"]);
             forbidden.extend(others.map(|other| format!("self.{service}.{other}.")));
         }

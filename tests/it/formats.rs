@@ -28,9 +28,10 @@ use sojourn_control::{
     BackupScope, ClusterRequest, ControlClient, ControlRequest, ControlResponse, SessionRequest,
     TokenRequest, UserRequest,
 };
+use sojourn_identity::CryptoCosts;
 use sojourn_node::RestoreOptions;
 
-use crate::harness::{TestBrowser, TestNode, body, tuning};
+use crate::harness::{TestBrowser, TestNode, body};
 use crate::wire::RespClient;
 use format_8::{Format8Data, SharedSettings};
 use format_9::Format9Data;
@@ -134,7 +135,7 @@ impl GoldenData {
     fn new_node(&self) -> TestNode {
         let mut node = TestNode::unopened("");
         node.token = None;
-        node.tuning = tuning::real_costs();
+        node.tuning.costs = CryptoCosts::cached_for_tests();
         // the backup was written a little later
         node.clock = Arc::new(ManualClock::at(self.stopped_at_ms + 60_000));
         node.set("redis.listen", "127.0.0.1:0");
@@ -482,16 +483,17 @@ fn as_items(value: &Value) -> &[Value] {
 
 fn check_items(what: &str, listed: &[Value], expected: &[Value]) {
     assert_eq!(listed.len(), expected.len(), "{what}: {listed:?}");
-    for item in expected {
+    for (at, item) in expected.iter().enumerate() {
+        let item = with_millis(item);
         let members = item.as_object().expect("read an item");
         let is_same = |found: &Value| {
             // a version may count memory in another way
             members
                 .iter()
-                .all(|(name, value)| name == "used_bytes" || found[name] == with_millis(value))
+                .all(|(name, value)| name == "used_bytes" || found[name] == *value)
         };
         assert!(
-            listed.iter().any(is_same),
+            is_same(&listed[at]) || listed.iter().any(is_same),
             "{what}: {item} is missing in {listed:?}"
         );
     }

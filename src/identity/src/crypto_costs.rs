@@ -8,11 +8,12 @@ use std::sync::Arc;
 
 use crate::authentication::factors::recovery_codes;
 use crate::authorization::oauth::signing_keys::{KeyGenerator, generate_key};
-use crate::users::passwords::Argon2Cost;
+use crate::users::passwords::{Argon2Cost, Argon2Memory, CompareHash};
 
 #[derive(Clone)]
 pub struct CryptoCosts {
     pub(crate) passwords: Argon2Cost,
+    pub(crate) compare_hash: CompareHash,
     /// Stored hashes do not record this number, so codes work only with the one that hashed them.
     pub(crate) recovery_code_iterations: NonZeroU32,
     pub(crate) key_generator: KeyGenerator,
@@ -22,6 +23,7 @@ impl CryptoCosts {
     pub fn production() -> Self {
         Self {
             passwords: Argon2Cost::PRODUCTION,
+            compare_hash: Argon2Memory::matches,
             recovery_code_iterations: recovery_codes::ITERATIONS,
             key_generator: Arc::new(generate_key),
         }

@@ -9,7 +9,7 @@ use sojourn_base::error::Result;
 
 use crate::authorization::oauth::signing_keys::generate_key;
 use crate::crypto_costs::CryptoCosts;
-use crate::users::passwords::Argon2Cost;
+use crate::users::passwords::{Argon2Cost, Argon2Memory, PasswordHash};
 
 /// The signing keys that the tests of this process share.
 static KEY_POOL: Mutex<Vec<Vec<u8>>> = Mutex::new(Vec::new());
@@ -28,10 +28,31 @@ impl CryptoCosts {
                 memory_kib: 8,
                 passes: 1,
             },
+            compare_hash: Argon2Memory::matches,
             recovery_code_iterations: NonZeroU32::MIN,
             key_generator: Arc::new(move || pooled_key(taken.fetch_add(1, Ordering::Relaxed))),
         }
     }
+
+    /// For data that the real program has written: its costs, but this process derives each hash only once.
+    pub fn cached_for_tests() -> Self {
+        Self {
+            compare_hash: compare_once,
+            key_generator: Self::insecure_for_tests().key_generator,
+            ..Self::production()
+        }
+    }
+}
+
+fn compare_once(memory: &mut Argon2Memory, password: &[u8], hash: &PasswordHash) -> Result<bool> {
+    static RESULTS: Mutex<Vec<(Vec<u8>, PasswordHash, bool)>> = Mutex::new(Vec::new());
+    let mut results = RESULTS.lock();
+    if let Some((.., is_match)) = results.iter().find(|it| it.0 == password && it.1 == *hash) {
+        return Ok(*is_match);
+    }
+    let is_match = memory.matches(password, hash)?;
+    results.push((password.to_vec(), hash.clone(), is_match));
+    Ok(is_match)
 }
 
 fn pooled_key(index: usize) -> Result<Vec<u8>> {

@@ -114,7 +114,8 @@ impl Identity {
         log: Arc<dyn ReplicatedLog>,
         settings: IdentitySettings,
     ) -> Result<Self> {
-        let hash_pool = HashPool::new(settings.hash_threads, settings.costs.passwords)?;
+        let hash_pool = HashPool::new(settings.hash_threads, settings.costs.passwords)?
+            .comparing_by(settings.costs.compare_hash);
         Self::wire(
             state,
             log,

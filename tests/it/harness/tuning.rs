@@ -55,8 +55,7 @@ pub fn real_time_limits() -> Tuning {
     tuning
 }
 
-/// For tests of rehashing, of overload and of races with a running hash, and for data
-/// that the real program reads or has written.
+/// For tests of rehashing, of overload and of races with a running hash.
 pub fn real_costs() -> Tuning {
     Tuning {
         costs: CryptoCosts::production(),

@@ -31,7 +31,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 pub use cost::Argon2Cost;
-use derive::Argon2Memory;
+pub(crate) use derive::Argon2Memory;
 pub use exported::{ExportedHash, HASH_SCHEMES};
 use hash::SALT_BYTES;
 pub use hash::{PasswordHash, parse_hash, scheme_name};
@@ -76,11 +76,15 @@ pub struct Requester<'a> {
     pub is_known: bool,
 }
 
+/// Tells whether a password derives a hash. Tests of old data replace it by one that remembers its results.
+pub(crate) type CompareHash = fn(&mut Argon2Memory, &[u8], &PasswordHash) -> Result<bool>;
+
 /// The threads that hash passwords. They use at most 19 MiB each, and nothing after some idle time.
 pub struct HashPool {
     pool: WorkerPool<Argon2Memory>,
     /// Of new hashes.
     cost: Argon2Cost,
+    compare: CompareHash,
     /// The longest time that a hash of another program took to verify since the start, in
     /// nanoseconds.
     slowest_nanos: AtomicU64,
@@ -104,9 +108,14 @@ impl HashPool {
         Ok(Self {
             pool,
             cost,
+            compare: Argon2Memory::matches,
             slowest_nanos: AtomicU64::new(0),
             hasher: RandomState::new(),
         })
+    }
+
+    pub(crate) fn comparing_by(self, compare: CompareHash) -> Self {
+        Self { compare, ..self }
     }
 
     /// One thread with a queue for `queue_max` passwords.
@@ -191,10 +200,11 @@ impl HashPool {
         };
         let candidates = candidate_forms(password);
         let cost = self.cost;
+        let compare = self.compare;
         let has_other_cost = hash.as_ref().is_some_and(|hash| !cost.is_cost_of(hash));
         let work = move |memory: &mut Argon2Memory| {
             let started = Instant::now();
-            check_candidates(&candidates, hash.as_ref(), cost, memory)
+            check_candidates(&candidates, hash.as_ref(), cost, compare, memory)
                 .map(|check| (check, started.elapsed()))
         };
         let (check, took) = self.pool.run(self.fairness_keys(requester), work).await??;
@@ -238,14 +248,15 @@ fn check_candidates(
     candidates: &[String],
     hash: Option<&PasswordHash>,
     cost: Argon2Cost,
+    compare: CompareHash,
     memory: &mut Argon2Memory,
 ) -> Result<PasswordCheck> {
     for (at, candidate) in candidates.iter().enumerate() {
         let Some(hash) = hash else {
-            black_box(memory.matches(candidate.as_bytes(), &cost.dummy_hash())?);
+            black_box(compare(memory, candidate.as_bytes(), &cost.dummy_hash())?);
             continue;
         };
-        if memory.matches(candidate.as_bytes(), hash)? {
+        if compare(memory, candidate.as_bytes(), hash)? {
             let needs_rehash = !cost.is_met_by(hash) || at + 1 < candidates.len();
             return Ok(PasswordCheck {
                 is_match: true,
@@ -255,7 +266,7 @@ fn check_candidates(
     }
     if hash.is_some_and(|hash| !cost.is_cost_of(hash)) {
         // a cheap hash would otherwise reveal that the account exists
-        black_box(memory.matches(b"", &cost.dummy_hash())?);
+        black_box(compare(memory, b"", &cost.dummy_hash())?);
     }
     Ok(PasswordCheck::MISMATCH)
 }

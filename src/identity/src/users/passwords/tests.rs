@@ -165,8 +165,14 @@ async fn refusals_take_as_long_as_the_slowest() {
 fn cheap_hash_costs_a_current_one_too() {
     let mut memory = Argon2Memory::default();
     let cheap = parse_hash(FOREIGN[13]).expect("parse PBKDF2");
-    let checked = check_candidates(&candidate_forms("wrong"), Some(&cheap), COST, &mut memory)
-        .expect("check");
+    let checked = check_candidates(
+        &candidate_forms("wrong"),
+        Some(&cheap),
+        COST,
+        Argon2Memory::matches,
+        &mut memory,
+    )
+    .expect("check");
     assert_eq!(checked, PasswordCheck::MISMATCH);
     assert!(!memory.blocks.is_empty(), "argon2 ran as well");
 }
@@ -247,7 +253,14 @@ async fn missing_hash_costs_the_same_work() {
         );
     }
     let mut memory = Argon2Memory::default();
-    check_candidates(&candidate_forms(PASSWORD), None, COST, &mut memory).expect("check");
+    check_candidates(
+        &candidate_forms(PASSWORD),
+        None,
+        COST,
+        Argon2Memory::matches,
+        &mut memory,
+    )
+    .expect("check");
     assert_eq!(
         memory.blocks.len(),
         COST.memory_kib as usize,
