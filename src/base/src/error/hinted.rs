@@ -18,9 +18,9 @@ impl Hinted {
     /// Reads a text whose hint, if any, follows a line break or a semicolon.
     pub fn parse(text: impl fmt::Display) -> Self {
         let text = text.to_string();
-        match text.split_once(LABEL) {
+        match split_at_label(&text) {
             Some((message, hint)) => Self {
-                message: trim_separator(message).to_owned(),
+                message: message.to_owned(),
                 hint: Some(hint.to_owned()),
             },
             None => Self {
@@ -56,16 +56,24 @@ impl Hinted {
     }
 
     fn join(&self, separator: &str) -> String {
-        // an error that wraps another one may have the hints of both
-        let hints = self.hint.iter().flat_map(|hint| hint.split(LABEL));
         let mut parts = vec![self.message.as_str()];
-        parts.extend(hints.map(trim_separator));
+        let mut rest = self.hint.as_deref();
+        // an error that wraps another one may have the hints of both
+        while let Some((hint, more)) = rest.and_then(split_at_label) {
+            parts.push(hint);
+            rest = Some(more);
+        }
+        parts.extend(rest);
         parts.join(separator)
     }
 }
 
-fn trim_separator(text: &str) -> &str {
-    text.trim_end_matches([' ', '\n', ';'])
+/// Skips a label without its separator, because messages quote other programs: "login_hint: invalid".
+fn split_at_label(text: &str) -> Option<(&str, &str)> {
+    let mut positions = text.match_indices(LABEL).map(|(at, _)| at);
+    let at = positions.find(|at| text[..*at].trim_end_matches(' ').ends_with(['\n', ';']))?;
+    let before = text[..at].trim_end_matches([' ', '\n', ';']);
+    Some((before, &text[at + LABEL.len()..]))
 }
 
 impl fmt::Display for Hinted {
@@ -98,6 +106,13 @@ mod tests {
         assert_eq!(plain.in_one_line(), "full");
         let hinted = plain.or_hint("wait").or_hint("retry");
         assert_eq!(hinted.hint.as_deref(), Some("wait"));
+    }
+
+    #[test]
+    fn quoted_label_is_no_hint() {
+        let text = "bad login_hint: ada; hint: check login_hint: it is optional";
+        assert_eq!(Hinted::parse(text).message, "bad login_hint: ada");
+        assert_eq!(Hinted::parse(text).in_one_line(), text);
     }
 
     #[test]
