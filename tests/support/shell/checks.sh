@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154 # steps.sh sets `target`
+# shellcheck shell=bash disable=SC2034,SC2154 # steps.sh sets `target` and reads `has_failed`
 # The checks of .ci/run, which tests/all runs too.
 
 # Tests that need the machine to themselves, as in .config/nextest.toml.
@@ -32,7 +32,7 @@ check_rust() {
 check_with_tools() {
     step "cargo test" cargo_test
     step "slow tests, and tests with browser, proxies and real clients" \
-        run_ignored 3 "^(?!$timed_tests).*\(\.ci/run\)$" --tests | lint_beside_tests
+        run_ignored 3 "^(?!$timed_tests).*\(\.ci/run\)$" --tests | lint_beside_tests || has_failed=yes
     step "tests that measure how long a cluster is unavailable, one at a time" \
         run_ignored 1 "^($timed_tests).*\(\.ci/run\)$" --test it
 }

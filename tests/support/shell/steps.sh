@@ -5,6 +5,8 @@
 target=$(realpath --canonicalize-missing "${CARGO_TARGET_DIR:-target}")
 # results are kept in files, because steps also run in subshells
 logs=$(mktemp -d) || exit 1
+# for a subshell that fails before it can record its step
+has_failed=no
 trap 'rm -rf "$logs"' EXIT
 trap 'exit 130' INT
 
@@ -30,6 +32,7 @@ in_parallel() {
     # a pipeline, because background jobs would ignore Ctrl-C
     { "$1" >&3 3>&- | "$2" < /dev/null > "$logs/parallel" 2>&1 3>&-; } 3>&1
     status=$?
+    [ $status = 0 ] || has_failed=yes
     cat "$logs/parallel"
     return $status
 }
@@ -47,7 +50,8 @@ summarize() {
 # Prints the summary and exits, with status 1 if a step failed.
 finish() {
     printf '\n%s\n%s s in all\n' "$(cat "$logs/summary")" $SECONDS
-    if compgen -G "$logs/failed.*" > /dev/null; then exit 1; else exit 0; fi
+    [ -s "$logs/summary" ] || has_failed=yes
+    if [ $has_failed = yes ] || compgen -G "$logs/failed.*" > /dev/null; then exit 1; else exit 0; fi
 }
 
 # Prints the comment at the top of the script.
