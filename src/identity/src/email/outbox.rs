@@ -669,7 +669,10 @@ impl Outbox {
                 }
                 Err(error) => Err(error),
             };
-            result = result.and(resolved);
+            if let Err(error) = resolved {
+                tracing::warn!(mail = id, %error, "could not prepare a mail; it is tried again");
+                result = Err(error);
+            }
         }
         (mails, result)
     }

@@ -89,6 +89,11 @@ impl Health {
     /// The job has succeeded, or has passed to another leader.
     pub fn end_failure(&mut self) {
         self.failing_since = None;
+        self.failing_for = Duration::ZERO;
+    }
+
+    pub fn has_failed_for_long(&self) -> bool {
+        self.failing_for >= FAILING_TIME_MAX
     }
 
     pub fn report(&self, job: Job) -> JobReport {
@@ -110,7 +115,7 @@ impl Health {
             if self.panicked_at.is_some_and(|at| at >= since) {
                 return Some(JobTrouble::Panicked);
             }
-            if self.failing_for >= FAILING_TIME_MAX {
+            if self.has_failed_for_long() {
                 return Some(JobTrouble::Failing {
                     for_secs: since.elapsed().as_secs(),
                     error: self.last_error.clone(),

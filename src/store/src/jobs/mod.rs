@@ -5,6 +5,7 @@
 //!
 //! # Decisions
 //! - **A job's first run is at once,** on a new leader too, because the cluster may have been down.
+//!   A job whose effect cannot be undone may have a `start_delay`.
 //! - **A run is cancelled only when the node stops.** It may consist of several writes, and a former
 //!   leader forwards the rest. So a job can run on two nodes for a moment, and a run that hangs is
 //!   reported (`health`), but not repeated.

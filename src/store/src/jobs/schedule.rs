@@ -120,7 +120,11 @@ impl Job {
                 pause_after_error: Duration::from_secs(1),
                 ..minutes(1).on_leader().long()
             },
-            Self::ProviderGroups => minutes(60).on_leader().since(format::OPENID).long(),
+            Self::ProviderGroups => Schedule {
+                // nothing brings the groups back, so leave time to correct a wrong file or clock
+                start_delay: Duration::from_hours(1),
+                ..minutes(60).on_leader().since(format::OPENID).long()
+            },
             Self::ProviderTokens => minutes(1).on_leader().long(),
             Self::SecretRotation | Self::Settings => millis(250),
             Self::SigningKeys => minutes(1).on_leader().since(format::OPENID),
@@ -134,6 +138,8 @@ pub(super) struct Schedule {
     pub is_leader_only: bool,
     /// The job waits until the cluster writes this format.
     pub since_format: u32,
+    /// How long the node must have been running.
+    pub start_delay: Duration,
     /// From the end of one run to the start of the next.
     pub pause: Duration,
     /// The pause is at least this many times as long as the run before it, up to `pause_max`. So a
@@ -151,6 +157,7 @@ impl Schedule {
         Self {
             is_leader_only: false,
             since_format: 0,
+            start_delay: Duration::ZERO,
             pause,
             pause_factor: 0,
             pause_max: pause,

@@ -79,6 +79,7 @@ pub(super) struct Supervisor {
     worker: Option<Box<dyn Worker>>,
     /// For a job of the leader, the term that `worker` belongs to.
     term: Option<u64>,
+    started_at: Instant,
     due_at: Instant,
     /// `None` unless the last run has failed.
     backoff: Option<Duration>,
@@ -100,7 +101,8 @@ impl Supervisor {
             new_worker,
             worker: None,
             term: None,
-            due_at: Instant::now(),
+            started_at: Instant::now(),
+            due_at: Instant::now() + job.schedule().start_delay,
             backoff: None,
             log_limit: LogLimit::new(LOG_INTERVAL),
         }
@@ -136,7 +138,7 @@ impl Supervisor {
         if self.schedule.is_leader_only && self.term != role.leading_term {
             self.term = role.leading_term;
             self.worker = None;
-            self.due_at = Instant::now();
+            self.due_at = self.started_at + self.schedule.start_delay;
             self.backoff = None;
             self.handle.health.lock().end_failure();
         }
@@ -187,6 +189,13 @@ impl Supervisor {
         Ok(())
     }
 
+    fn log_failure(&self, error: &Error) {
+        if let Some(left_out) = self.log_limit.allow() {
+            let job = self.job.name();
+            tracing::warn!(job, %error, left_out, "a background job failed, and will run again");
+        }
+    }
+
     fn plan_next_run(&mut self, end: &RunEnd, took: Duration) {
         self.handle.health.lock().end_run(end);
         let job = self.job.name();
@@ -198,13 +207,15 @@ impl Supervisor {
                 self.schedule.pause_after(took)
             }
             RunEnd::Failed(error @ (Error::Unavailable(_) | Error::OutcomeUnknown)) => {
-                tracing::debug!(job, %error, "a background job waits for the cluster");
+                if self.handle.health.lock().has_failed_for_long() {
+                    self.log_failure(error);
+                } else {
+                    tracing::debug!(job, %error, "a background job waits for the cluster");
+                }
                 backoff.min(self.schedule.pause)
             }
             RunEnd::Failed(error) => {
-                if let Some(left_out) = self.log_limit.allow() {
-                    tracing::warn!(job, %error, left_out, "a background job failed, and will run again");
-                }
+                self.log_failure(error);
                 self.schedule.pause_after_error
             }
             RunEnd::Panicked => {

@@ -100,7 +100,6 @@ async fn jobs_run_at_once_and_then_periodically() {
         (Job::Backups, 1),
         (Job::Clocks, 1),
         (Job::LdapSync, 300),
-        (Job::ProviderGroups, 3_600),
     ] {
         let node = Node::start(job);
         assert_eq!(node.runs_until(2 * pause).await, [0, pause, 2 * pause]);
@@ -192,7 +191,7 @@ async fn panic_between_runs_does_not_end_the_job() {
 
 #[tokio::test(start_paused = true)]
 async fn lasting_errors_are_reported_while_the_node_leads() {
-    let node = Node::start(Job::ProviderGroups);
+    let node = Node::start(Job::LdapSync);
     node.script.lock().result = || Err(Error::OutcomeUnknown);
     assert_eq!(node.runs_until(59).await, [0, 1, 3, 7, 15, 31]);
     assert_eq!(node.trouble(), None);
@@ -244,4 +243,12 @@ async fn long_run_after_one_error_is_not_reported() {
     node.script.lock().run_time = Duration::from_hours(1);
     assert_eq!(node.runs_until(3_000).await, [1]);
     assert_eq!(node.trouble(), None);
+}
+
+#[tokio::test(start_paused = true)]
+async fn election_neither_skips_nor_renews_the_start_delay() {
+    let node = Node::start(Job::ProviderGroups);
+    assert_eq!(node.runs_until(1_000).await, NO_RUNS);
+    node.script.lock().role.leading_term = Some(2);
+    assert_eq!(node.runs_until(7_200).await, [3_600, 7_200]);
 }
