@@ -177,7 +177,7 @@ async fn recent_write_cookie_lasts_while_nodes_may_lag() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn followers_take_over_when_leader_stops() {
-    let mut cluster = TestCluster::tuned(3, tuning::real_elections(), &[]).await;
+    let mut cluster = TestCluster::tuned(3, tuning::automatic_elections(), &[]).await;
     let ada = cluster.nodes[0].person("ada@example.com").await;
     let leader = cluster.leader().await;
     cluster.nodes[leader].stop().await;
@@ -247,7 +247,7 @@ async fn isolated_node_refuses_reads_that_may_be_stale() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn restarted_member_waits_for_a_majority() {
-    let mut cluster = TestCluster::tuned(3, tuning::real_elections(), &[]).await;
+    let mut cluster = TestCluster::tuned(3, tuning::automatic_elections(), &[]).await;
     let ada = cluster.nodes[0].person("ada@example.com").await;
     for node in &mut cluster.nodes {
         node.stop().await;
@@ -354,7 +354,7 @@ async fn removed_node_stops_and_rejoins_under_new_id() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "is slow (.ci/run)"]
 async fn node_removed_while_stopped_ends_after_restart() {
-    let mut cluster = TestCluster::tuned(3, tuning::real_elections(), &[]).await;
+    let mut cluster = TestCluster::tuned(3, tuning::automatic_elections(), &[]).await;
     let id = cluster.nodes[2].id().await;
     cluster.nodes[2].stop().await;
     assert_eq!(
@@ -380,7 +380,7 @@ async fn node_removed_while_stopped_ends_after_restart() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn rolling_restart_fails_no_write() {
-    let mut cluster = TestCluster::tuned(3, tuning::real_elections(), &[]).await;
+    let mut cluster = TestCluster::tuned(3, tuning::automatic_elections(), &[]).await;
     let mut ada = cluster.nodes[0].person("ada@example.com").await;
     for at in 0..3 {
         let mut writer = ada.at_url(&cluster.nodes[(at + 1) % 3].url);
@@ -417,7 +417,7 @@ async fn rolling_restart_fails_no_write() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn cluster_finds_node_at_new_address() {
-    let mut cluster = TestCluster::tuned(3, tuning::real_elections(), &[]).await;
+    let mut cluster = TestCluster::tuned(3, tuning::automatic_elections(), &[]).await;
     let ada = cluster.nodes[0].person("ada@example.com").await;
     let at = (cluster.leader().await + 1) % 3;
     let id = cluster.nodes[at].id().await;
@@ -506,7 +506,7 @@ async fn commands_find_accounts_created_on_other_nodes() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "is slow (.ci/run)"]
 async fn node_follows_leader_that_joined_during_its_absence() {
-    let mut cluster = TestCluster::tuned(3, tuning::real_elections(), &[]).await;
+    let mut cluster = TestCluster::tuned(3, tuning::automatic_elections(), &[]).await;
     let ada = cluster.nodes[0].person("ada@example.com").await;
     cluster.nodes[2].stop().await;
     let stopped = cluster.nodes.remove(2);

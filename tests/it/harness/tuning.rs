@@ -41,10 +41,11 @@ pub fn usual() -> Tuning {
     }
 }
 
-/// For tests of elections and failover.
-pub fn real_elections() -> Tuning {
+/// For tests in which the nodes must elect a leader by themselves. The tests of `process` and of
+/// `store` cover the production timers.
+pub fn automatic_elections() -> Tuning {
     let mut tuning = usual();
-    tuning.log.timers = RaftTimers::PRODUCTION;
+    tuning.log.timers.elects_by_timeout = true;
     tuning
 }
 

@@ -218,7 +218,7 @@ async fn nodes_agree_if_leader_has_no_redis_port() {
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
 async fn cut_off_node_lets_go_and_returns() {
-    let mut cluster = TestCluster::tuned(2, tuning::real_elections(), &[]).await;
+    let mut cluster = TestCluster::tuned(2, tuning::automatic_elections(), &[]).await;
     // fixed, so that no other test gets these ports while they are closed
     let ports = [free_address(), free_address()];
     cluster.nodes[0].set("redis.listen", &ports[0].to_string());
