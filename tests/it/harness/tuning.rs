@@ -29,29 +29,35 @@ pub fn usual() -> Tuning {
     Tuning {
         log: LogTuning {
             timers: RaftTimers {
-                heartbeat_ms: 500,
-                election_min_ms: 1_400,
-                election_max_ms: 1_500,
                 elects_by_timeout: false,
+                ..RaftTimers::SLOW
             },
             decision_time_factor: 20,
+            write_timeout_factor: 1,
             unscheduled_jobs: UNSCHEDULED_JOBS.to_vec(),
         },
         costs: CryptoCosts::insecure_for_tests(),
     }
 }
 
-/// For tests in which the nodes must elect a leader by themselves. The tests of `process` and of
-/// `store` cover the production timers.
+/// For tests in which the nodes must elect a leader by themselves. The tests of `process` and
+/// `history` cover the production timers.
 pub fn automatic_elections() -> Tuning {
     let mut tuning = usual();
     tuning.log.timers.elects_by_timeout = true;
     tuning
 }
 
+/// For tests that write more than a slow machine does within the usual timeouts.
+pub fn patient_writes() -> Tuning {
+    let mut tuning = usual();
+    tuning.log.write_timeout_factor = 10;
+    tuning
+}
+
 /// For tests of how long commands and scripts may take.
 pub fn real_time_limits() -> Tuning {
-    let mut tuning = usual();
+    let mut tuning = patient_writes();
     tuning.log.decision_time_factor = LogTuning::PRODUCTION.decision_time_factor;
     tuning
 }

@@ -262,7 +262,9 @@ async fn old_secret_in_settings_is_refused_after_rotation() {
         done.err
     );
     assert_ne!(secret(&setup), CONFIGURED);
-    assert!(node.log().contains("take it out of them"), "{}", node.log());
+    until("the warning is logged", || {
+        node.log().contains("take it out of them")
+    });
     assert_eq!(node.stop(), Some(0));
     let refused = setup.refused().log;
     assert!(

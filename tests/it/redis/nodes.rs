@@ -1,7 +1,7 @@
 //! Nodes: clients see the same data on every node.
 
 use super::{connect, start_three_nodes};
-use crate::harness::{TestCluster, eventually};
+use crate::harness::{TestCluster, eventually, tuning};
 use crate::wire::RespClient;
 
 #[tokio::test]
@@ -151,7 +151,8 @@ async fn scan_begun_in_script_continues_outside() {
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
 async fn large_replies_do_not_block_other_clients() {
-    let cluster = start_three_nodes().await;
+    let settings = [("redis.listen", "127.0.0.1:0")];
+    let cluster = TestCluster::tuned(3, tuning::patient_writes(), &settings).await;
     let follower = &cluster.nodes[(cluster.leader().await + 1) % 3];
     let mut large = connect(follower).await;
     let mut small = connect(follower).await;

@@ -1,8 +1,8 @@
 //! Transaction limits: a transaction that meets a limit changes nothing, and any other has the effect
 //! that it has in redis-server. The leader and a follower answer alike.
 
+use super::connect;
 use super::large_collections::{KEYS, random_command, run_on_both};
-use super::{connect, start_three_nodes};
 use crate::harness::{TestCluster, tuning};
 use crate::process::SeededRng;
 use crate::redis_compatibility::ReferenceRedis;
@@ -82,9 +82,7 @@ async fn transactions_match_redis_or_change_nothing() {
                     .collect();
                 let excessive = [&lines[..at], &excess, &lines[at..]].concat();
                 let reply = transact_patiently(&mut clients[0], &excessive).await;
-                // a script becomes a long step, too, if the commands before it did much work
-                let may_be_long = is_slow || (at > 0 && why == "ran for too long");
-                if may_be_long && reply == "-ERR outcome unknown" {
+                if is_slow && reply == "-ERR outcome unknown" {
                     // On a busy machine, a debug build reaches the limit after the caller has
                     // stopped waiting. The node then closes the connection.
                     clients[0] = connect(&cluster.nodes[node]).await;
@@ -152,7 +150,8 @@ async fn full_memory_refuses_a_transaction_whole_on_every_node() {
 
 #[tokio::test]
 async fn committed_write_keeps_its_reply_beside_large_ones_on_every_node() {
-    let cluster = start_three_nodes().await;
+    let settings = [("redis.listen", "127.0.0.1:0")];
+    let cluster = TestCluster::tuned(3, tuning::patient_writes(), &settings).await;
     let leader = cluster.leader().await;
     let lines = ["INCR n".into(), format!("MGET{}", " large".repeat(40))];
     for (count, node) in [(1, leader), (2, (leader + 1) % 3)] {

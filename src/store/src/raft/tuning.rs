@@ -11,6 +11,8 @@ pub struct LogTuning {
     pub timers: RaftTimers,
     /// Multiplies every limit on the CPU time of a decision. The limits on work stay.
     pub decision_time_factor: u32,
+    /// Multiplies how long a write may wait for a leader, for its turn and for its outcome.
+    pub write_timeout_factor: u32,
     /// The jobs that run only on request.
     pub unscheduled_jobs: Vec<Job>,
 }
@@ -19,6 +21,7 @@ impl LogTuning {
     pub const PRODUCTION: Self = Self {
         timers: RaftTimers::PRODUCTION,
         decision_time_factor: 1,
+        write_timeout_factor: 1,
         unscheduled_jobs: Vec::new(),
     };
 }
@@ -41,6 +44,14 @@ impl RaftTimers {
         heartbeat_ms: 50,
         election_min_ms: 150,
         election_max_ms: 240,
+        elects_by_timeout: true,
+    };
+
+    /// For tests: the lease outlasts a pause of the process, and an idle cluster uses little CPU.
+    pub const SLOW: Self = Self {
+        heartbeat_ms: 500,
+        election_min_ms: 1_400,
+        election_max_ms: 1_500,
         elects_by_timeout: true,
     };
 

@@ -403,7 +403,7 @@ impl FairQueue {
     }
 
     /// Refuses the Ops that have waited too long, and drops unused lanes.
-    pub fn expire(&mut self) {
+    pub fn expire(&mut self, timeout_factor: u32) {
         let now = Instant::now();
         for lane in &mut self.lanes {
             let reason = if lane.is_paused(now) {
@@ -416,7 +416,8 @@ impl FairQueue {
                     let Some(pending) = queue.pop_front() else {
                         break;
                     };
-                    if now.duration_since(pending.queued_at()) > pending.wait_max() {
+                    if now.duration_since(pending.queued_at()) > pending.wait_max() * timeout_factor
+                    {
                         lane.bytes -= pending.approx_bytes();
                         pending.fail(Error::Unavailable(reason.into()));
                     } else {

@@ -197,7 +197,8 @@ impl Forwarder {
             {
                 return Some(leader);
             }
-            let expired = batch.extract_if(.., |pending| pending.waited() >= LEADER_TIMEOUT);
+            let expired =
+                batch.extract_if(.., |pending| pending.waited() >= self.tuned(LEADER_TIMEOUT));
             expired.for_each(|pending| pending.fail(no_leader_error()));
             if self.has_stopped() {
                 batch
@@ -225,7 +226,7 @@ impl Forwarder {
             .map(|pending| op_formats::readable_op(pending.op(), format))
             .collect();
         let response = timeout(
-            RESPONSE_TIMEOUT,
+            self.tuned(RESPONSE_TIMEOUT),
             leader.call::<_, Vec<ForwardedOpResult>>(routes::FORWARD, &ops),
         )
         .await;
@@ -261,7 +262,8 @@ impl Forwarder {
             _ => 0,
         };
         let index = results.iter().map(index_of).max().unwrap_or(0);
-        let is_applied_here = self.context.wait_until_applied(index, APPLY_TIMEOUT).await;
+        let limit = self.tuned(APPLY_TIMEOUT);
+        let is_applied_here = self.context.wait_until_applied(index, limit).await;
         let mut not_appended = Vec::new();
         let mut reason = String::new();
         for (pending, result) in batch.into_iter().zip(results) {
@@ -294,10 +296,16 @@ impl Forwarder {
         let forwards = self.forwards.upgrade();
         for pending in batch {
             match &forwards {
-                Some(forwards) if pending.waited() < LEADER_TIMEOUT => pending.enqueue(forwards),
+                Some(forwards) if pending.waited() < self.tuned(LEADER_TIMEOUT) => {
+                    pending.enqueue(forwards)
+                }
                 _ => pending.fail(Error::Unavailable(reason.to_owned())),
             }
         }
+    }
+
+    fn tuned(&self, timeout: Duration) -> Duration {
+        timeout * self.context.tuning.write_timeout_factor
     }
 }
 

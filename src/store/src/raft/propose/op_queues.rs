@@ -38,6 +38,7 @@ pub struct OpQueues {
     stop_proposing: watch::Sender<bool>,
     /// Whether the proposer has no record in flight.
     idle: watch::Receiver<bool>,
+    submit_timeout: Duration,
 }
 
 /// The tasks that serve the queues. The creator of the queues starts them.
@@ -84,6 +85,7 @@ impl OpQueues {
                 leading_term,
                 stop_proposing,
                 idle,
+                submit_timeout: SUBMIT_TIMEOUT * context.tuning.write_timeout_factor,
             }),
             tasks,
         )
@@ -107,7 +109,7 @@ impl OpQueues {
         } else {
             pending.enqueue(&self.forwards);
         }
-        match timeout(SUBMIT_TIMEOUT, answer).await {
+        match timeout(self.submit_timeout, answer).await {
             Ok(Ok(answer)) => answer.and_then(|applied| check_upgraded(applied.outcome)),
             // too late, or the task that had the Op has ended
             _ => Err(Error::OutcomeUnknown),

@@ -210,7 +210,7 @@ impl Proposer {
             return;
         }
         self.last_check = Instant::now();
-        waiting.expire();
+        waiting.expire(self.context.tuning.write_timeout_factor);
         let mut others = self.context.members.voters();
         others.retain(|id| *id != self.context.id);
         self.in_flight_max = in_flight_max(self.context.round_trips.to_majority(&others));

@@ -17,8 +17,9 @@ use tokio::net::TcpListener;
 use super::super::store::{LogStore, approx_entry_bytes};
 use super::super::types::{Member, TypeConfig, Vote};
 use super::super::{JoinToken, MembershipRequest, RaftLog, RaftSettings, prepare_join};
-use super::{NOW, RunningLog, begin, user};
+use super::{NOW, RunningLog, begin, patient_writes, slow_timers, user};
 use crate::decide::{CompareAndSet, Op, Outcome};
+use crate::raft::LogTuning;
 use crate::raft::membership::join::{JoinRequest, request_membership};
 use crate::raft::rpc::messages::PeerStatus;
 use crate::raft::rpc::routes;
@@ -51,10 +52,20 @@ pub struct RaftTestNode {
 
 impl RaftTestNode {
     async fn open(dir: tempfile::TempDir, secret: &str, join: Option<JoinToken>) -> Self {
+        Self::open_tuned(dir, secret, join, slow_timers()).await
+    }
+
+    async fn open_tuned(
+        dir: tempfile::TempDir,
+        secret: &str,
+        join: Option<JoinToken>,
+        tuning: LogTuning,
+    ) -> Self {
         Self::open_with(
             dir,
             RaftSettings {
                 join_token: join,
+                tuning,
                 ..RaftSettings::single_node(secret)
             },
         )
@@ -100,12 +111,18 @@ impl RaftTestNode {
         let secret = prepare_join(dir.path(), &token)
             .await
             .expect("prepare to join");
-        Self::join_with(dir, &secret, token).await
+        let tuning = self.log.context.tuning.clone();
+        let node = Self::open_tuned(dir, &secret, Some(token), tuning).await;
+        node.into_voter().await
     }
 
     async fn join_with(dir: tempfile::TempDir, secret: &str, token: JoinToken) -> Self {
         let node = Self::open(dir, secret, Some(token)).await;
-        node.wait_until("the node is a voter", |node| {
+        node.into_voter().await
+    }
+
+    async fn into_voter(self) -> Self {
+        self.wait_until("the node is a voter", |node| {
             node.log
                 .context
                 .members
@@ -113,8 +130,8 @@ impl RaftTestNode {
                 .contains(&node.log.node_id())
         })
         .await;
-        node.log.refresh().await.expect("refresh the node");
-        node
+        self.log.refresh().await.expect("refresh the node");
+        self
     }
 
     async fn wait_until(&self, condition: &str, is_met: impl Fn(&Self) -> bool) {
@@ -205,7 +222,11 @@ fn directory() -> tempfile::TempDir {
 }
 
 pub async fn three_nodes() -> [RaftTestNode; 3] {
-    let one = RaftTestNode::found_cluster().await;
+    three_nodes_with(slow_timers()).await
+}
+
+async fn three_nodes_with(tuning: LogTuning) -> [RaftTestNode; 3] {
+    let one = RaftTestNode::open_tuned(directory(), SECRET, None, tuning).await;
     let two = one.join().await;
     let three = two.join().await;
     [one, two, three]
@@ -566,7 +587,11 @@ async fn old_secret_and_tokens_are_refused_after_rotation() {
 
 /// Three nodes, of which the first leads.
 async fn three_nodes_leader_first() -> Vec<RaftTestNode> {
-    let mut nodes = Vec::from(three_nodes().await);
+    three_tuned_nodes(slow_timers()).await
+}
+
+async fn three_tuned_nodes(tuning: LogTuning) -> Vec<RaftTestNode> {
+    let mut nodes = Vec::from(three_nodes_with(tuning).await);
     let leader = nodes
         .iter()
         .position(|node| node.log.op_queues.may_propose())
@@ -577,7 +602,7 @@ async fn three_nodes_leader_first() -> Vec<RaftTestNode> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn large_concurrent_writes_through_follower_succeed() {
-    let nodes = three_nodes_leader_first().await;
+    let nodes = three_tuned_nodes(patient_writes()).await;
     let write = async |n: usize| {
         let Op::BeginSession(mut op) = begin(&format!("sid{n}"), &format!("user{n}"), 0) else {
             unreachable!()
@@ -618,7 +643,7 @@ async fn leader_hands_over_to_reachable_voters_only() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "is slow (.ci/run)"]
 async fn writes_without_majority_fail_in_time() {
-    let nodes = three_nodes_leader_first().await;
+    let nodes = three_tuned_nodes(LogTuning::PRODUCTION).await;
     tokio::join!(nodes[1].log.shutdown(), nodes[2].log.shutdown());
     let written = tokio::time::timeout(
         Duration::from_secs(15),

@@ -11,7 +11,7 @@ use futures_util::future::join_all;
 use sojourn_base::clock::ManualClock;
 use tempfile::TempDir;
 
-use super::{RaftLog, RaftSettings};
+use super::{LogTuning, RaftLog, RaftSettings, RaftTimers};
 use crate::decide::{BeginSession, EditSession, EndUserSessions, Op, Outcome, RefundAttempts};
 use crate::replicated_log::ReplicatedLog;
 use crate::state::{
@@ -24,6 +24,23 @@ mod proposer;
 mod snapshots;
 
 const NOW: i64 = 1_800_000_000_000;
+
+/// For tests that are not about timers.
+fn slow_timers() -> LogTuning {
+    LogTuning {
+        timers: RaftTimers::SLOW,
+        ..LogTuning::PRODUCTION
+    }
+}
+
+/// For tests that write more than a slow machine does within the usual timeouts.
+fn patient_writes() -> LogTuning {
+    LogTuning {
+        write_timeout_factor: 10,
+        decision_time_factor: 20,
+        ..slow_timers()
+    }
+}
 
 struct RunningLog {
     log: Arc<RaftLog>,
@@ -385,7 +402,12 @@ async fn entries_expired_during_downtime_are_removed_at_start() {
 
 #[tokio::test]
 async fn records_of_many_ops_are_bounded_in_size() {
-    let (_dir, node) = RunningLog::create().await;
+    let dir = tempfile::tempdir().expect("create a directory");
+    let settings = RaftSettings {
+        tuning: patient_writes(),
+        ..RaftSettings::single_node(cluster::SECRET)
+    };
+    let node = RunningLog::open_with(settings, NOW, dir.path()).await;
     let names: Vec<String> = (0..150).map(|n| format!("sid{n}")).collect();
     join_all(names.iter().map(|name| node.begin(name, name))).await;
     let merge = format!("{{\"x\":\"{}\"}}", "x".repeat(60_000));

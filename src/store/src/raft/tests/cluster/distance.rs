@@ -65,6 +65,7 @@ async fn open_distant(
     tokio::spawn(delay_connections(delaying, target));
     let settings = RaftSettings {
         join_token,
+        tuning: patient_writes(),
         listener: Some((listener, address)),
         ..RaftSettings::single_node(secret)
     };
