@@ -28,7 +28,7 @@ fn last_entry(node: &RaftTestNode) -> LogId {
 /// repeated.
 #[tokio::test(flavor = "multi_thread")]
 async fn discarded_write_has_unknown_outcome() {
-    let nodes = three_tuned_nodes(LogTuning::PRODUCTION).await;
+    let nodes = three_nodes_leader_first().await;
     let leader = &nodes[0];
     leader
         .wait_until("no change is in progress", RaftTestNode::is_settled)
@@ -95,7 +95,7 @@ async fn discarded_write_has_unknown_outcome() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn new_leader_decides_after_applying_earlier_entries() {
-    let nodes = three_tuned_nodes(LogTuning::PRODUCTION).await;
+    let nodes = three_tuned_nodes(patient_writes()).await;
     let leader = &nodes[0];
     let next = &nodes[1];
     // the next leader has the entry in its log, but cannot apply it yet
