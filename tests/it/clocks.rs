@@ -221,6 +221,9 @@ async fn paused_machine_ends_sessions_on_time() {
 async fn paused_cluster_ends_sessions_on_time() {
     let cluster = TestCluster::start(3).await;
     let ada = cluster.nodes[0].person("ada@example.com").await;
+    // the session began before the pause
+    cluster.pass(60_000);
+    compare_clocks(&cluster.nodes).await;
     // the clock of one machine stays wrong
     for node in &cluster.nodes[1..] {
         node.clock.jump_wall(2 * HOUR * 1_000);

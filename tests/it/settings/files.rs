@@ -143,6 +143,7 @@ async fn edit_waits_for_a_leader() {
     restart_with(&mut cluster.nodes[0], &wiki_rule("guests")).await;
     cluster.nodes[1].restart().await;
     cluster.nodes[2].restart().await;
+    cluster.leader().await;
     wait_for_status(&cluster.nodes[0], "all is well").await;
     all_admit(&cluster, &guests, &staff).await;
 }
