@@ -9,6 +9,10 @@ const express = require('express');
 
 const page = `<!doctype html><title>App</title><link rel="icon" href="data:,">
 <script type="importmap">{"imports": {"oidc-client-ts": "/oidc-client-ts.js", "jwt-decode": "/jwt-decode.js"}}</script>
+<script>
+// a failed test prints the page
+addEventListener('error', (event) => document.body.append(location.href + ': ' + event.message), true);
+</script>
 <script type="module">
 // SETTINGS
 const isCallback = location.pathname === '/callback';
