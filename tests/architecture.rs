@@ -121,9 +121,7 @@ impl Source {
 /// Our own modules.
 fn sources() -> Vec<Source> {
     static ALL: LazyLock<Vec<Source>> = LazyLock::new(|| read_folder("src"));
-    let mut sources = ALL.clone();
-    sources.retain(|source| !source.name.starts_with("patches/"));
-    sources
+    ALL.clone()
 }
 
 /// All files below this folder of the project, sorted by name.

@@ -64,6 +64,7 @@ mod recovery;
 pub(crate) mod rpc;
 pub(crate) mod secret;
 pub(crate) mod snapshot;
+mod stable;
 mod stamp;
 mod start;
 mod state_machine;

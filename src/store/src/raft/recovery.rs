@@ -116,6 +116,7 @@ mod tests {
 
     use super::*;
     use crate::raft::rpc::body::TempFile;
+    use crate::raft::stable::Stable;
     use crate::raft::state_machine::SnapshotFile;
     use crate::raft::store::NodeIdentity;
     use crate::raft::tests::user;
@@ -172,7 +173,7 @@ mod tests {
             &snapshot::SnapshotHead {
                 index: 9,
                 stamp: 1,
-                label: codec::encode(&(last_log_id, &last_membership)),
+                label: codec::encode(&Stable((last_log_id, last_membership.clone()))),
             },
             &path,
         )

@@ -21,6 +21,7 @@ use super::snapshot::backup::{SnapshotAttempt, SnapshotControl};
 use super::snapshot::paths::{
     newest_snapshot, remove_older_snapshots, remove_partial_files, snapshot_path,
 };
+use super::stable::Stable;
 use crate::raft::full_disk::FullDiskFlag;
 use crate::raft::rpc::body::TempFile;
 use crate::raft::store::approx_entry_bytes;
@@ -87,7 +88,7 @@ impl StateMachine {
         };
         if let Some(path) = newest_snapshot(dir)? {
             let head = machine.state.load(&path)?;
-            (machine.last_applied, machine.membership) = codec::decode(&head.label)?;
+            Stable((machine.last_applied, machine.membership)) = codec::decode(&head.label)?;
             remove_older_snapshots(&path);
         }
         if fault_injection::is_injected(Fault::ForgetApplied) {
@@ -282,7 +283,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let Some(path) = newest_snapshot(&self.snapshots.dir)? else {
             return Ok(None);
         };
-        let (last_log_id, last_membership) = codec::decode(&snapshot::read_head(&path)?.label)?;
+        let Stable((last_log_id, last_membership)) =
+            codec::decode(&snapshot::read_head(&path)?.label)?;
         Ok(Some(Snapshot {
             meta: SnapshotMeta {
                 last_log_id,
@@ -314,7 +316,10 @@ impl SnapshotBuilder {
         let head = snapshot::SnapshotHead {
             index: self.index(),
             stamp: self.stamp,
-            label: codec::encode(&(&self.meta.last_log_id, &self.meta.last_membership)),
+            label: codec::encode(&Stable((
+                self.meta.last_log_id,
+                self.meta.last_membership.clone(),
+            ))),
         };
         let generation = self.generation.clone();
         let large = self.large_collections.clone();

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use futures_util::poll;
 use openraft::errors::RaftError;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::raft::{AppendEntriesRequest, AppendResult};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -46,7 +46,7 @@ impl AppendOrder {
         raft: &Raft,
         request: AppendEntriesRequest<TypeConfig>,
         follows_unanswered: bool,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RaftError<TypeConfig>> {
+    ) -> Result<AppendResult<TypeConfig>, RaftError<TypeConfig>> {
         let vote = request.vote;
         let previous = request.prev_log_id.map_or(0, |id| id.index);
         let last = request

@@ -15,6 +15,7 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::time::timeout;
 
 use crate::raft::hand_off::hand_off_if_long;
+use crate::raft::stable::Stable;
 use crate::raft::transport::refusal::RpcRefusal;
 use crate::raft::types::{SnapshotMeta, Vote};
 use crate::state::codec;
@@ -78,7 +79,7 @@ pub async fn receive_snapshot(mut body: Incoming, path: &Path) -> io::Result<(Vo
             "the snapshot ended in its header",
         ));
     }
-    codec::decode(&header[4..])
+    codec::decode(&header[4..]).map(|Stable(header)| header)
 }
 
 /// Reads and decodes a request of at most `bytes_max` bytes.

@@ -10,14 +10,16 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use openraft::errors::{NetworkError, RPCError, Unreachable};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::raft::{AppendError, AppendResult};
 use parking_lot::Mutex;
 use serde::{Serialize, de::DeserializeOwned};
 use tokio::time::timeout;
 
+use super::raft_messages::{AppendRequest, AppendResponse};
 use super::round_trip::RoundTrips;
 use super::routes;
 use crate::raft::membership::members::ClusterMembers;
+use crate::raft::stable::{Stable, StableLayout as _};
 use crate::raft::store::LogStore;
 use crate::raft::transport::connection::{CallError, PeerConnection};
 use crate::raft::transport::pool::{ConnectionPool, Priority};
@@ -100,17 +102,23 @@ impl PeerClient {
     /// When no usable answer arrives, or the peer has lost entries.
     pub(super) async fn append(
         &self,
-        rpc: AppendEntriesRequest<TypeConfig>,
+        rpc: AppendRequest,
         follows_unanswered: bool,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
         let connection = self.connection(self.priority);
         let sent_at = Instant::now();
         let route = if follows_unanswered {
             routes::APPEND_NEXT
         } else {
-            routes::APPEND
+            routes::APPEND_WITH_HINT
         };
-        let answer = Self::call(&connection, route, &rpc, APPEND_TIMEOUT).await?;
+        let response: AppendResponse =
+            Self::call(&connection, route, &rpc.to_layout(), APPEND_TIMEOUT).await?;
+        let answer = response.into_result(&rpc).ok_or_else(|| {
+            Unreachable::new(&io::Error::other(
+                "the follower reports an impossible conflict",
+            ))
+        })?;
         if rpc.entries.is_empty() {
             self.round_trips.record(self.target, sent_at.elapsed());
         } else {
@@ -119,23 +127,16 @@ impl PeerClient {
         }
         let previous = rpc.prev_log_id.map_or(0, |id| id.index);
         match &answer {
-            AppendEntriesResponse::Success => {
-                self.note_acked_index(
-                    rpc.vote,
-                    rpc.entries
-                        .last()
-                        .map_or(previous, |entry| entry.log_id.index),
-                );
-            }
+            Ok(last) => self.note_acked_index(rpc.vote, last.map_or(0, |id| id.index)),
             // An earlier request was lost or overtaken. To openraft, this would look like lost
             // entries.
-            AppendEntriesResponse::Conflict if follows_unanswered => {
+            Err(AppendError::Conflict { .. }) if follows_unanswered => {
                 let gap = io::Error::other("the follower did not receive the entries before these");
                 return Err(RPCError::Network(NetworkError::new(&gap)));
             }
             // openraft assumes that this cannot happen: it would wait forever, or stop this node as
             // well
-            AppendEntriesResponse::Conflict
+            Err(AppendError::Conflict { .. })
                 if (1..=self.acked_index(rpc.vote)).contains(&previous) =>
             {
                 tracing::error!(
@@ -146,14 +147,14 @@ impl PeerClient {
                 _ = Self::call::<_, ()>(
                     &connection,
                     routes::LOST_ENTRIES,
-                    &(rpc.vote, previous),
+                    &(Stable(rpc.vote), previous),
                     VOTE_TIMEOUT,
                 )
                 .await;
                 let lost = io::Error::other("the follower lost entries that it had acknowledged");
                 return Err(RPCError::Unreachable(Unreachable::new(&lost)));
             }
-            _ => {}
+            Err(AppendError::Conflict { .. } | AppendError::HigherVote(_)) => {}
         }
         Ok(answer)
     }

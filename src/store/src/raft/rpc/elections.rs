@@ -58,7 +58,7 @@ pub async fn vote(
     store: &LogStore,
     request: VoteRequest<TypeConfig>,
 ) -> Result<VoteResponse<TypeConfig>, RpcRefusal> {
-    if request.leadership_transfer {
+    if request.leadership_transfer_from.is_some() {
         // openraft would refuse a pre-vote, because the leader is still there
         write_term(store, &request.vote).await?;
     } else {

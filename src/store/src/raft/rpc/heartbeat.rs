@@ -1,7 +1,7 @@
 //! Heartbeats: answers them without waiting for the disk.
 //!
-//! openraft answers a heartbeat only when all entries before it are on disk, and the leader gives
-//! up after a heartbeat's interval. On a slow disk, a leader would therefore lose its quorum with
+//! openraft answers a heartbeat only when all entries before it are on disk, and the leader's
+//! lease lasts a few heartbeats. On a slow disk, a leader would therefore lose its quorum with
 //! every write, and refuse reads and writes. But a heartbeat asks for less: whether this node still
 //! follows the leader. So this module answers as soon as openraft has received it, if the disk has
 //! the entries that it names.
@@ -9,14 +9,14 @@
 use std::future::pending;
 
 use openraft::errors::RaftError;
-use openraft::raft::AppendEntriesResponse;
+use openraft::raft::AppendResult;
 use tokio::sync::oneshot;
 
 use crate::raft::Raft;
 use crate::raft::types::{LogId, TypeConfig, Vote};
 
 /// The response to a request without entries.
-type HeartbeatResult = Result<AppendEntriesResponse<TypeConfig>, RaftError<TypeConfig>>;
+type HeartbeatResult = Result<AppendResult<TypeConfig>, RaftError<TypeConfig>>;
 
 /// Waits for openraft's response to a request without entries, or until the request is certain to
 /// succeed.
@@ -32,7 +32,7 @@ pub async fn answer_early(
         // first, because this passes the request to openraft, before `wait_until_certain` asks
         biased;
         response = response => response,
-        () = wait_until_certain(raft, vote, previous) => Ok(AppendEntriesResponse::Success),
+        () = wait_until_certain(raft, vote, previous) => Ok(Ok(previous)),
     }
 }
 

@@ -1,6 +1,6 @@
 //! RPC: the requests that nodes send each other.
 //!
-//! `routes` lists them, and `messages` has their types apart from openraft's own. `network` is what
+//! `routes` lists them, and `messages` and `raft_messages` have their types. `network` is what
 //! openraft uses to contact other nodes, with a `client` for each. `server` answers all requests,
 //! `access` decides which keys may connect or join, and `body` reads requests within limits.
 //! `status` tells how a node is. `elections` and `heartbeat` answer in time on slow disks.
@@ -18,6 +18,7 @@ pub mod messages;
 pub(crate) mod network;
 mod pipeline;
 pub(crate) mod questions;
+pub(crate) mod raft_messages;
 pub(crate) mod round_trip;
 pub mod routes;
 pub(crate) mod server;

@@ -18,7 +18,7 @@ use hyper::body::Frame;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, type_config::alias::VoteOf};
@@ -27,9 +27,11 @@ use tokio::time::timeout;
 
 use super::client::{AckedIndexes, PeerClient, VOTE_TIMEOUT, to_unreachable};
 use super::pipeline::{self, StreamedAppendResult};
+use super::raft_messages::Candidacy;
 use super::round_trip::RoundTrips;
 use super::routes;
 use crate::raft::membership::members::ClusterMembers;
+use crate::raft::stable::Stable;
 use crate::raft::state_machine::{Snapshot, SnapshotFile};
 use crate::raft::store::LogStore;
 use crate::raft::transport::connection::RpcBody;
@@ -107,7 +109,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         &mut self,
         rpc: AppendEntriesRequest<TypeConfig>,
         _: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
         self.append(rpc, false).await
     }
 
@@ -130,10 +132,11 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         Self::call(
             &self.connection(Priority::Urgent),
             routes::VOTE,
-            &rpc,
+            &Candidacy::new(&rpc),
             VOTE_TIMEOUT,
         )
         .await
+        .map(|Stable(response)| response)
     }
 
     async fn pre_vote(
@@ -142,12 +145,13 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         _: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         let connection = self.connection(Priority::Urgent);
-        let call = Self::call(&connection, routes::PRE_VOTE, &rpc, VOTE_TIMEOUT);
+        let candidacy = Candidacy::new(&rpc);
+        let call = Self::call(&connection, routes::PRE_VOTE, &candidacy, VOTE_TIMEOUT);
         // this node votes for itself next, and openraft would wait for the disk; see `store::terms`
         let (response, term_on_disk) =
             future::join(call, self.store.expect_term(rpc.vote.leader_id.term)).await;
         term_on_disk.map_err(|e| RPCError::Network(NetworkError::new(&e)))?;
-        response
+        response.map(|Stable(response)| response)
     }
 
     async fn transfer_leader(
@@ -155,13 +159,14 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         rpc: TransferLeaderRequest<TypeConfig>,
         _: RPCOption,
     ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
-        Self::call(
+        let response: Result<(), _> = Self::call(
             &self.connection(Priority::Urgent),
             routes::TRANSFER,
-            &rpc,
+            &Stable(rpc),
             VOTE_TIMEOUT,
         )
-        .await
+        .await?;
+        Ok(response.map_err(|Stable(refusal)| refusal))
     }
 
     async fn full_snapshot(
@@ -172,7 +177,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         _: RPCOption,
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
         let network_error = |e: &io::Error| StreamingError::Network(NetworkError::new(e));
-        let header = codec::encode(&(vote, &snapshot.meta));
+        let header = codec::encode(&Stable((vote, snapshot.meta.clone())));
         let body = snapshot_body(header, &snapshot.snapshot.path)
             .await
             .map_err(|e| network_error(&e))?;
@@ -182,7 +187,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             connection.send(routes::SNAPSHOT, body)
         ));
         match future::select(sent, pin!(cancel)).await {
-            Either::Left((Ok(Ok(answer)), _)) => Ok(answer),
+            Either::Left((Ok(Ok(Stable(vote))), _)) => Ok(SnapshotResponse::new(vote)),
             Either::Left((Ok(Err(failed)), _)) => {
                 tracing::warn!(%failed, node = self.target, "cannot send a snapshot to a follower, retrying");
                 Err(StreamingError::Unreachable(to_unreachable(&failed)))

@@ -12,9 +12,10 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::{self, BoxStream, FuturesOrdered};
 use futures_util::{FutureExt as _, Stream, StreamExt as _};
 use openraft::errors::RPCError;
-use openraft::raft::{AppendEntriesRequest, StreamAppendResult};
+use openraft::raft::AppendResult;
 
 use super::client::PeerClient;
+use super::raft_messages::AppendRequest;
 use crate::raft::store::approx_entry_bytes;
 use crate::raft::types::TypeConfig;
 
@@ -25,9 +26,8 @@ const REQUESTS_MAX: usize = 32;
 /// follower that has much to catch up with.
 const BYTES_MAX: usize = 8 << 20;
 
-type AppendRequest = AppendEntriesRequest<TypeConfig>;
 /// How openraft expects the response to one request.
-pub type StreamedAppendResult = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
+pub type StreamedAppendResult = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
 
 /// The requests of openraft to one follower.
 struct Pipeline<'s, S> {
@@ -104,14 +104,8 @@ where
         let client = self.client;
         let follows_unanswered = !self.in_flight.is_empty();
         let response = async move {
-            let previous = request.prev_log_id;
-            let last = request
-                .entries
-                .last()
-                .map(|entry| entry.log_id)
-                .or(previous);
-            let response = client.append(request, follows_unanswered).await;
-            let result = response.map(|response| response.into_stream_result(previous, last));
+            let last = request.last_log_id();
+            let result = client.append(request, follows_unanswered).await;
             let is_complete = matches!(&result, Ok(Ok(acknowledged)) if *acknowledged == last);
             CompletedAppend {
                 result,

@@ -9,6 +9,10 @@ pub const APPEND: &str = "/append";
 pub const APPEND_NEXT: &str = "/append?next";
 /// The query of [`APPEND_NEXT`].
 pub const FOLLOWS_UNANSWERED: &str = "next";
+/// The same request, from a leader that can read the hint of a conflict.
+pub const APPEND_WITH_HINT: &str = "/append?hint";
+/// The query of [`APPEND_WITH_HINT`].
+pub const WANTS_HINT: &str = "hint";
 /// Tells a follower that it lacks entries it once acknowledged.
 pub const LOST_ENTRIES: &str = "/had";
 /// Asks for a vote.

@@ -13,9 +13,6 @@ use futures_util::future::BoxFuture;
 use hyper::body::Incoming;
 use hyper::{Request, StatusCode};
 use openraft::ReadPolicy;
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest,
-};
 use serde::Serialize;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::hex;
@@ -28,6 +25,7 @@ use super::access::PeerAccess;
 use super::append_order::AppendOrder;
 use super::body::{TempFile, decode_body, receive_snapshot};
 use super::messages::{ForwardedOpResult, ReadIndexRequest, ReadIndexResponse};
+use super::raft_messages::{AppendRequest, AppendResponse, Candidacy};
 use super::{elections, heartbeat, questions, routes, status};
 use crate::decide::{Op, Outcome};
 use crate::raft::context::RaftContext;
@@ -39,6 +37,7 @@ use crate::raft::membership::requests::{MembershipController, MembershipRequest}
 use crate::raft::propose::op_queues::OpQueues;
 use crate::raft::propose::pending_op::{IndexedOutcome, PendingOp, ResponseSize};
 use crate::raft::snapshot::backup::SnapshotControl;
+use crate::raft::stable::Stable;
 use crate::raft::state_machine::{Snapshot, SnapshotFile};
 use crate::raft::store::{DAMAGE_HINT, LogStore};
 use crate::raft::transport::admission::PeerKind;
@@ -49,7 +48,7 @@ use crate::raft::transport::listener;
 use crate::raft::transport::pool::{CLUSTER_HEADER, TARGET_NODE_HEADER};
 use crate::raft::transport::refusal::{RpcRefusal, RpcResult};
 use crate::raft::transport::tls::{self, PeerPolicy as _};
-use crate::raft::types::{NodeId, TypeConfig, Vote};
+use crate::raft::types::{NodeId, Vote};
 use crate::raft::{run_blocking, upgrade};
 use crate::state::format::{self, UPGRADE_NEEDED};
 use crate::state::{codec, snapshot};
@@ -173,10 +172,9 @@ impl listener::PeerRequestHandler for PeerService {
             if from.is_none() && routes::requires_member(&route) {
                 return Err(RpcRefusal::forbidden("no member of this cluster".into()));
             }
-            let follows_unanswered = request.uri().query() == Some(routes::FOLLOWS_UNANSWERED);
-            let body = request.into_body();
+            let (head, body) = request.into_parts();
             match route.as_str() {
-                routes::APPEND => self.append_entries(from, body, follows_unanswered).await,
+                routes::APPEND => self.append_entries(from, body, head.uri.query()).await,
                 routes::VOTE => self.vote(from, body).await,
                 routes::PRE_VOTE => self.pre_vote(from, body).await,
                 routes::TRANSFER => self.transfer_leader(body).await,
@@ -277,10 +275,10 @@ impl PeerService {
         &self,
         from: Option<NodeId>,
         body: Incoming,
-        follows_unanswered: bool,
+        query: Option<&str>,
     ) -> RpcResult {
-        let request: AppendEntriesRequest<TypeConfig> =
-            decode_body(body, ENTRIES_BYTES_MAX).await?;
+        let follows_unanswered = query == Some(routes::FOLLOWS_UNANSWERED);
+        let Stable::<AppendRequest>(request) = decode_body(body, ENTRIES_BYTES_MAX).await?;
         check_sender(from, &request.vote)?;
         elections::write_term(&self.store, &request.vote).await?;
         let raft = &self.context.raft;
@@ -294,34 +292,36 @@ impl PeerService {
         } else {
             response.await
         };
-        if !has_entries && matches!(response, Ok(AppendEntriesResponse::Success)) {
+        if !has_entries && matches!(response, Ok(Ok(_))) {
             self.store.note_heartbeat(&vote);
         }
-        encode_result(response)
+        let is_hint_wanted = query == Some(routes::WANTS_HINT);
+        encode_result(response.map(|result| AppendResponse::new(result, is_hint_wanted)))
     }
 
     async fn vote(&self, from: Option<NodeId>, body: Incoming) -> RpcResult {
-        let request: VoteRequest<TypeConfig> = decode_body(body, REQUEST_BYTES_MAX).await?;
+        let candidacy: Candidacy = decode_body(body, REQUEST_BYTES_MAX).await?;
+        let request = candidacy.into_request(self.store.vote());
         check_sender(from, &request.vote)?;
         elections::vote(&self.context.raft, &self.store, request)
             .await
-            .map(|response| encode(&response))
+            .map(|response| encode(&Stable(response)))
     }
 
     async fn pre_vote(&self, from: Option<NodeId>, body: Incoming) -> RpcResult {
-        let request: VoteRequest<TypeConfig> = decode_body(body, REQUEST_BYTES_MAX).await?;
+        let candidacy: Candidacy = decode_body(body, REQUEST_BYTES_MAX).await?;
+        let request = candidacy.into_request(self.store.vote());
         check_sender(from, &request.vote)?;
         elections::pre_vote(&self.context.raft, &self.store, request)
             .await
-            .map(|response| encode(&response))
+            .map(|response| encode(&Stable(response)))
     }
 
     async fn transfer_leader(&self, body: Incoming) -> RpcResult {
-        let request: TransferLeaderRequest<TypeConfig> =
-            decode_body(body, REQUEST_BYTES_MAX).await?;
+        let Stable(request) = decode_body(body, REQUEST_BYTES_MAX).await?;
         let accepted =
             elections::accept_transfer(self.context.raft.clone(), self.store.clone(), request);
-        accepted.await.map(|response| encode(&response))
+        Ok(encode(&accepted.await?.map_err(Stable)))
     }
 
     /// Receives a snapshot into a temporary file and installs it. It is verified first, because
@@ -349,7 +349,8 @@ impl PeerService {
             self.context
                 .raft
                 .install_full_snapshot(vote, snapshot)
-                .await,
+                .await
+                .map(|response| Stable(response.vote)),
         )
     }
 
@@ -489,7 +490,8 @@ impl PeerService {
     /// Stops this node if it lacks entries that it has acknowledged: its vote could elect a leader
     /// without them.
     async fn stop_if_entries_lost(&self, from: Option<NodeId>, body: Incoming) -> RpcResult {
-        let (leader_vote, index): (Vote, u64) = decode_body(body, SMALL_REQUEST_BYTES_MAX).await?;
+        let (Stable(leader_vote), index): (_, u64) =
+            decode_body(body, SMALL_REQUEST_BYTES_MAX).await?;
         check_sender(from, &leader_vote)?;
         let last = self.store.purged_and_last().1.map_or(0, |last| last.index);
         // under a newer leader this node may have truncated them for good reason

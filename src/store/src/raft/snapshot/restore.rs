@@ -13,6 +13,7 @@ use sojourn_base::error::{Error, Result};
 use super::paths;
 use crate::raft::io_error;
 use crate::raft::secret::rotation;
+use crate::raft::stable::Stable;
 use crate::raft::store::{LogStore, log_path};
 use crate::raft::types::{LogId, Member, Membership, StoredMembership, Vote};
 use crate::state::{Key, Record, State, codec, files, snapshot};
@@ -51,7 +52,7 @@ pub fn restore<T>(
     // and so do its backups: the new cluster has none yet
     generation.entries.remove(&Key::backup_duty());
 
-    let (old, _): (Option<LogId>, StoredMembership) =
+    let Stable::<(Option<LogId>, StoredMembership)>((old, _)) =
         codec::decode(&head.label).map_err(unreadable)?;
     let term = old.map_or(0, |id| id.committed_leader_id().term) + 1;
     let store = LogStore::open(log_path(dir)).map_err(io_error)?;
@@ -66,7 +67,7 @@ pub fn restore<T>(
     let head = snapshot::SnapshotHead {
         index: last,
         stamp: state.stamp(),
-        label: codec::encode(&(Some(applied), membership)),
+        label: codec::encode(&Stable((Some(applied), membership))),
     };
     snapshot::write(&generation, &head, &paths::snapshot_path(&snapshots, last))
         .map_err(io_error)?;
@@ -121,10 +122,10 @@ mod tests {
                 },
             )])
             .expect("apply the record");
-        let label = codec::encode(&(
+        let label = codec::encode(&Stable((
             Some(LogId::new_term_index(1, 9)),
             StoredMembership::default(),
-        ));
+        )));
         let backup = dir.path().join("backup");
         let head = snapshot::SnapshotHead {
             index: 9,

@@ -30,6 +30,7 @@ use super::rows::{
     self, NodeIdentity, PURGE_ROWS_MAX, damage_error, from_redb_error, with_path_and_hint,
 };
 use super::write_mark::{self, WriteMark};
+use crate::raft::stable::Stable;
 use crate::raft::types::LogId;
 use crate::state::files::{create_directories, parent_of, sync_directory};
 
@@ -164,7 +165,7 @@ fn replay_journal(
     for journaled in writes {
         rows::write_meta(&write, rows::WRITES, &journaled.number)?;
         if journaled.committed.is_some() {
-            rows::write_meta(&write, rows::COMMITTED, &journaled.committed)?;
+            rows::write_meta(&write, rows::COMMITTED, &Stable(journaled.committed))?;
         }
         rows::insert_rows(&write, &journaled.rows)?;
     }
@@ -285,11 +286,11 @@ pub fn load(database: Database) -> io::Result<OpenedLog> {
         rows::read_meta(&meta, rows::CLUSTER)?.ok_or_else(|| missing_row(rows::CLUSTER))?;
     let seed = rows::read_meta(&meta, rows::SEED)?.ok_or_else(|| missing_row(rows::SEED))?;
     let is_joiner = rows::read_meta(&meta, rows::JOINS)?.ok_or_else(|| missing_row(rows::JOINS))?;
-    let purged = rows::read_meta(&meta, rows::PURGED)?.flatten();
+    let purged = rows::read_stable_meta(&meta, rows::PURGED)?.flatten();
     let writes = rows::read_meta(&meta, rows::WRITES)?.unwrap_or(0);
     let mut recent = RecentEntries::default();
-    recent.vote = rows::read_meta(&meta, rows::VOTE)?;
-    recent.committed = rows::read_meta(&meta, rows::COMMITTED)?.flatten();
+    recent.vote = rows::read_stable_meta(&meta, rows::VOTE)?;
+    recent.committed = rows::read_stable_meta(&meta, rows::COMMITTED)?.flatten();
     drop((meta, read));
     finish_purge(&database, purged)?;
     recent.set_bounds(purged, check_entries(&database, purged)?);

@@ -16,6 +16,7 @@ use std::path::{Path, PathBuf};
 use serde_bytes::{ByteBuf, Bytes};
 
 use super::rows::{LogRow, damage_error};
+use crate::raft::stable::Stable;
 use crate::raft::types::LogId;
 use crate::state::codec;
 use crate::state::files::{parent_of, sync_directory};
@@ -136,7 +137,7 @@ pub fn read(log: &Path, tag: JournalTag, mut last: u64) -> io::Result<Option<Vec
                 number - 1
             )));
         }
-        let (committed, rows): (Option<LogId>, Vec<(u64, ByteBuf)>) = codec::decode(frame)
+        let (Stable(committed), rows): (_, Vec<(u64, ByteBuf)>) = codec::decode(frame)
             .map_err(|e| damage_error(format!("write {number} in log.journal: {e}")))?;
         let rows = rows
             .into_iter()
@@ -222,7 +223,7 @@ fn encode_write(
         .iter()
         .map(|(index, row)| (*index, Bytes::new(row)))
         .collect();
-    let frame = codec::encode(&(committed, rows));
+    let frame = codec::encode(&(Stable(committed), rows));
     let mut write = Vec::with_capacity(pad_to_page(HEADER_BYTES + frame.len()));
     write.extend_from_slice(&tag);
     write.extend_from_slice(&[0; 4]);

@@ -11,6 +11,7 @@ use std::path::Path;
 use redb::{ReadableTable, TableDefinition, WriteTransaction};
 use serde::{Serialize, de::DeserializeOwned};
 
+use crate::raft::stable::{Stable, StableLayout};
 use crate::raft::types::{LogEntry, NodeId};
 use crate::state::codec;
 
@@ -98,7 +99,7 @@ impl NodeIdentity {
 /// # Errors
 /// `InvalidData` with the index, if the row does not decode or contains another entry.
 pub fn decode_entry(index: u64, row: &[u8]) -> io::Result<LogEntry> {
-    let entry: LogEntry =
+    let Stable::<LogEntry>(entry) =
         codec::decode(row).map_err(|e| damage_error(format!("log entry {index}: {e}")))?;
     if entry.log_id.index != index {
         return Err(damage_error(format!(
@@ -123,6 +124,14 @@ pub fn read_meta<T: DeserializeOwned>(
     codec::decode(row.value())
         .map(Some)
         .map_err(|e| damage_error(format!("row {name:?}: {e}")))
+}
+
+/// Like [`read_meta`], for a type of openraft.
+pub fn read_stable_meta<T: StableLayout>(
+    table: &impl ReadableTable<&'static str, &'static [u8]>,
+    name: &str,
+) -> io::Result<Option<T>> {
+    Ok(read_meta(table, name)?.map(|Stable(value)| value))
 }
 
 /// Writes a value of the `meta` table.

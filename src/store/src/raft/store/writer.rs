@@ -24,6 +24,7 @@ use super::journal::WRITE_BYTES_MAX;
 use super::recent_entries::approx_entry_bytes;
 use super::rows::{self, LogRow, PURGE_ROWS_MAX, from_redb_error};
 use super::{FailOnPanic, SharedLogState, closed_error};
+use crate::raft::stable::{Stable, StableLayout as _};
 use crate::raft::types::{AppendCallback, LogEntry, LogId, Vote};
 use crate::state::codec;
 
@@ -317,7 +318,7 @@ impl LogWriter {
 
     fn write_vote(&mut self, write: &WriteTransaction, vote: Vote) -> io::Result<()> {
         self.written_vote = Some(vote);
-        rows::write_meta(write, rows::VOTE, &vote)
+        rows::write_meta(write, rows::VOTE, &Stable(vote))
     }
 
     fn note_secured_term(&self) {
@@ -383,7 +384,7 @@ impl LogWriter {
     fn write_purge(&mut self, write: &WriteTransaction) -> io::Result<bool> {
         let is_marked = self.purged > self.written_purged;
         if is_marked {
-            rows::write_meta(write, rows::PURGED, &self.purged)?;
+            rows::write_meta(write, rows::PURGED, &Stable(self.purged))?;
             self.written_purged = self.purged;
         }
         let Some(range) = self.next_purge_range() else {
@@ -405,7 +406,7 @@ impl LogWriter {
         if committed <= self.written_committed || !is_stored {
             return Ok(false);
         }
-        rows::write_meta(write, rows::COMMITTED, &committed)?;
+        rows::write_meta(write, rows::COMMITTED, &Stable(committed))?;
         self.written_committed = committed;
         Ok(true)
     }
@@ -441,7 +442,7 @@ impl LogWriter {
 }
 
 fn encode_row(entry: &Arc<LogEntry>) -> LogRow {
-    (entry.log_id.index, codec::encode(&**entry))
+    (entry.log_id.index, codec::encode(&entry.to_layout()))
 }
 
 /// Encodes the entries of a group, if it has only appends and may fit into the journal.

@@ -22,8 +22,10 @@ use crate::decide::{CompareAndSet, Op, Outcome};
 use crate::raft::LogTuning;
 use crate::raft::membership::join::{JoinRequest, request_membership};
 use crate::raft::rpc::messages::PeerStatus;
+use crate::raft::rpc::raft_messages::Candidacy;
 use crate::raft::rpc::routes;
 use crate::raft::snapshot::backup::KEPT_LOG_BYTES;
+use crate::raft::stable::Stable;
 use crate::raft::transport::certificates::Certificates;
 use crate::raft::transport::connection::{CallError, PeerConnection, PeerEndpoint};
 use crate::raft::transport::join_token::node_digest;
@@ -425,12 +427,12 @@ async fn cut_off_node_ignores_votes_of_non_members() {
             node.log.context.members.is_out_of_touch()
         })
         .await;
-    let vote = VoteRequest::<TypeConfig>::new(Vote::new(1_000, STRANGER), None);
+    let vote = Candidacy::new(&VoteRequest::new(Vote::new(1_000, STRANGER), None));
     let connection = cut_off.connection_as(77);
     for _ in 0..3 {
         for route in [routes::VOTE, routes::PRE_VOTE] {
             let response = connection
-                .call::<_, VoteResponse<TypeConfig>>(route, &vote)
+                .call::<_, Stable<VoteResponse<TypeConfig>>>(route, &vote)
                 .await;
             let error = response.expect_err("ask for a vote").to_string();
             assert!(
@@ -473,12 +475,15 @@ async fn refused_vote_leaves_no_term_on_disk() {
     // the voter may still write what happened before
     for term in 1_000..1_100 {
         let writes = voter.counters().writes();
-        let vote = VoteRequest::<TypeConfig>::new(Vote::new(term, candidate.node_id()), None);
+        let vote = Candidacy::new(&VoteRequest::new(
+            Vote::new(term, candidate.node_id()),
+            None,
+        ));
         let response = connection
-            .call::<_, VoteResponse<TypeConfig>>(routes::VOTE, &vote)
+            .call::<_, Stable<VoteResponse<TypeConfig>>>(routes::VOTE, &vote)
             .await;
         assert!(
-            !response.expect("ask for a vote").vote_granted,
+            !response.expect("ask for a vote").0.vote_granted,
             "the voter has a leader"
         );
         if voter.counters().writes() == writes {

@@ -8,6 +8,7 @@ use openraft::storage::RaftStateMachine as _;
 use super::*;
 use crate::raft::rpc::body::TempFile;
 use crate::raft::snapshot::paths::{snapshot_path, snapshots_dir};
+use crate::raft::stable::Stable;
 use crate::raft::state_machine::{SnapshotFile, StateMachine};
 use crate::raft::types::{LogId, SnapshotMeta, StoredMembership};
 use crate::state::{Change, Effect, Record, State, codec, files, snapshot};
@@ -64,7 +65,7 @@ impl TestSnapshot {
         let head = snapshot::SnapshotHead {
             index: INDEX,
             stamp: 1,
-            label: codec::encode(&(last_log_id, last_membership)),
+            label: codec::encode(&Stable((last_log_id, last_membership))),
         };
         let path = dir.path().join("sent.snapshot");
         snapshot::write(&source.generation(), &head, &path).expect("write the snapshot");

@@ -4,6 +4,7 @@ use std::fs;
 use std::panic::catch_unwind;
 
 use super::*;
+use crate::raft::stable::Stable;
 use crate::state::codec;
 
 const ENTRIES: u64 = 400;
@@ -344,7 +345,7 @@ async fn log_with_inconsistent_rows_is_rejected() {
                 .unwrap()
                 .remove(9)
                 .unwrap();
-            rows::write_meta(write, rows::COMMITTED, &Some(id(1, 9))).unwrap();
+            rows::write_meta(write, rows::COMMITTED, &Stable(Some(id(1, 9)))).unwrap();
         },
     )
     .await;
@@ -357,12 +358,12 @@ async fn log_with_inconsistent_rows_is_rejected() {
         (9, b"\x02".to_vec(), "log entry 9: frame of format 2"),
         (
             9,
-            codec::encode(&entry(1, 8)),
+            codec::encode(&Stable(entry(1, 8))),
             "log entry 9: its row holds entry 8",
         ),
         (
             8,
-            codec::encode(&entry(7, 8)),
+            codec::encode(&Stable(entry(7, 8))),
             "entry 8 has a later term than the entry after it",
         ),
     ] {

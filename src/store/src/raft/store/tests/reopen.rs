@@ -4,6 +4,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
 use super::*;
+use crate::raft::stable::Stable;
 
 fn copy_as_if_killed(from: &TestLogDir) -> TestLogDir {
     let copy = dir();
@@ -138,7 +139,7 @@ async fn purge_in_steps_removes_all_rows() {
 async fn rows_left_by_an_interrupted_purge_are_removed() {
     let dir = closed_log(entries(1, 0..=9)).await;
     disk::change(&dir.path, |write| {
-        rows::write_meta(write, rows::PURGED, &Some(id(1, 6))).unwrap()
+        rows::write_meta(write, rows::PURGED, &Stable(Some(id(1, 6)))).unwrap()
     });
 
     let store = open(&dir.path);

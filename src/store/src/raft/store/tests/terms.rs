@@ -22,7 +22,7 @@ fn vote_on_disk(store: &LogStore) -> Option<Vote> {
         .unwrap()
         .open_table(rows::META_TABLE)
         .unwrap();
-    rows::read_meta(&meta, rows::VOTE).unwrap()
+    rows::read_stable_meta(&meta, rows::VOTE).unwrap()
 }
 
 #[tokio::test]

@@ -64,6 +64,7 @@ async fn discarded_write_has_unknown_outcome() {
         .raft
         .append_entries(request)
         .await
+        .expect("reach the log")
         .expect("append the entry of the next leader");
     let outcome = write.await.expect("join the task");
     assert!(matches!(outcome, Err(Error::OutcomeUnknown)), "{outcome:?}");
@@ -172,7 +173,10 @@ async fn intact_follower_ignores_report_of_lost_entries() {
     let last = last_entry(&nodes[1]);
     // it has all entries, or a later leader had it truncate them
     let outdated = Vote::new_committed(vote.leader_id.term - 1, leader.node_id());
-    for report in [(vote, last.index), (outdated, last.index + 100)] {
+    for report in [
+        (Stable(vote), last.index),
+        (Stable(outdated), last.index + 100),
+    ] {
         connection
             .call::<_, ()>(routes::LOST_ENTRIES, &report)
             .await
