@@ -214,6 +214,8 @@ fn read_cluster(read: &mut SettingsReader<'_>) -> ClusterConfig {
         listen: read.optional_parsed(Setting::ClusterListen, parse_address),
         name: name.unwrap_or_else(|| node_name::default_node_name(advertise.as_deref())),
         advertise,
+        peers: read.host_ports(Setting::ClusterPeers),
+        round_trip: read.duration(Setting::ClusterRoundTrip),
         max_staleness: read.duration(Setting::ClusterMaxStaleness),
         stale_reads: read.duration(Setting::ClusterStaleReads),
     }

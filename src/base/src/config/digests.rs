@@ -221,6 +221,8 @@ fn digest_web(web: &WebConfig) -> [SettingDigest; 3] {
 fn digest_cluster(cluster: &ClusterConfig) -> [SettingDigest; 1] {
     // a far node may accept older sessions than the others
     let ClusterConfig {
+        peers: _,
+        round_trip: _,
         listen: _,
         advertise: _,
         name: _,

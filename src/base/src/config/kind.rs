@@ -48,6 +48,7 @@ pub enum ValueKind {
     AddressOrSocketOrOff,
     /// `host:port` at which others reach this node, or nothing.
     HostPortOrNone,
+    HostPorts,
     /// The name of a node, or nothing.
     NodeNameOrNone,
     DomainOrNone,
@@ -121,6 +122,7 @@ impl ValueKind {
             Self::List
                 | Self::Secrets
                 | Self::Hosts
+                | Self::HostPorts
                 | Self::Networks
                 | Self::TimesOfDay
                 | Self::Languages
@@ -156,6 +158,7 @@ impl ValueKind {
             Self::HostPortOrNone => {
                 r#"a host and a port such as "10.0.0.7:3001", or "" for none"#.into()
             }
+            Self::HostPorts => r#"a list of hosts with ports such as ["10.0.0.7:3001"]"#.into(),
             Self::NodeNameOrNone => {
                 r#"a name such as "node-1", or "" for the name of the host"#.into()
             }

@@ -140,6 +140,10 @@ impl<'a> SettingsReader<'a> {
         self.read_setting(key, |v| parse_optional(v, parse_host_port))
     }
 
+    pub(super) fn host_ports(&mut self, key: Setting) -> Vec<String> {
+        self.list(key, parse_host_port)
+    }
+
     pub(super) fn optional_domain(&mut self, key: Setting) -> Option<String> {
         self.read_setting(key, |v| {
             parse_optional(v, |name| origin::parse_domain(name.trim_start_matches('.')))

@@ -152,6 +152,10 @@ schema! {
     ClusterName = "cluster.name" in Machine: NodeNameOrNone, "",
         "name of this node in commands and status output; empty: the host of cluster.advertise, or the name of this \
          machine";
+    ClusterPeers = "cluster.peers" in Machine: HostPorts, [],
+        "where to look for the other nodes after all their addresses have changed";
+    ClusterRoundTrip = "cluster.round_trip" in Machine: Duration(1, 600), "100ms",
+        "longest round trip between two voters; above 100ms, elections and failover take longer in proportion";
     ClusterMaxStaleness = "cluster.max_staleness" in Cluster: Duration(100, 60 * SECOND), "1s",
         "how long any node may still accept a session after it was revoked";
     ClusterStaleReads = "cluster.stale_reads" in Cluster: Duration(0, limits::STALE_READS_MAX.as_secs() * SECOND), "0s",

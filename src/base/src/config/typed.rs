@@ -120,6 +120,10 @@ pub struct ClusterConfig {
     pub advertise: Option<String>,
     /// How operators call this node. Never a number.
     pub name: String,
+    /// Further addresses at which members may be.
+    pub peers: Vec<String>,
+    /// The longest round trip between two voters.
+    pub round_trip: Duration,
     /// How long a node may still accept a revoked session.
     pub max_staleness: Duration,
     /// How much longer a node accepts sessions while no leader answers.

@@ -63,6 +63,10 @@ fn every_setting_is_printed_with_meaning_and_default() {
     advertise = ""
     # name of this node in commands and status output; empty: the host of cluster.advertise, or the name of this machine (default: "")
     name = ""
+    # where to look for the other nodes after all their addresses have changed (default: [])
+    peers = []
+    # longest round trip between two voters; above 100ms, elections and failover take longer in proportion (default: "100ms")
+    round_trip = "100ms"
     # how long any node may still accept a session after it was revoked (default: "1s")
     max_staleness = "1s"
     # how much longer a node keeps accepting sessions while it cannot reach a leader, even revoked ones (default: "0s")
