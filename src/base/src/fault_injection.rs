@@ -29,8 +29,6 @@ pub enum Fault {
     EarlyLeadership,
     /// Operations with an unknown outcome are retried.
     RetryUnknown,
-    /// A leader that restarts continues to lead without an election.
-    LeaderRestore,
     /// An installed snapshot is merged into the old state.
     MergeSnapshot,
     /// A start ignores what the snapshot and the account database contain.
@@ -46,7 +44,7 @@ pub enum Fault {
 }
 
 #[cfg(feature = "planted")]
-const NAMES: [(&str, Fault); 16] = [
+const NAMES: [(&str, Fault); 15] = [
     ("ack-before-fsync", Fault::AckBeforeFsync),
     ("skip-freshness", Fault::SkipFreshness),
     ("freshness-first", Fault::FreshnessFirst),
@@ -56,7 +54,6 @@ const NAMES: [(&str, Fault); 16] = [
     ("drop-tombstone", Fault::DropTombstone),
     ("early-tenure", Fault::EarlyLeadership),
     ("retry-unknown", Fault::RetryUnknown),
-    ("leader-restore", Fault::LeaderRestore),
     ("merge-snapshot", Fault::MergeSnapshot),
     ("forget-applied", Fault::ForgetApplied),
     ("skip-replay", Fault::SkipReplay),

@@ -463,13 +463,15 @@ fn raft_settings(
     secret: String,
     listener: Option<(TcpListener, String)>,
     joining: JoinOptions,
-    tuning: raft::LogTuning,
+    mut tuning: raft::LogTuning,
 ) -> raft::RaftSettings {
+    tuning.timers = tuning.timers.stretched_for(config.cluster.round_trip);
     raft::RaftSettings {
         staleness: staleness_limits(config),
         secret,
         is_secret_configured: config.secret.is_some(),
         listener,
+        peers: config.cluster.peers.clone(),
         join_token: joining.token,
         is_permanent_learner: joining.is_learner,
         newest_format: format::NEWEST,

@@ -81,7 +81,7 @@ pub async fn follow(log: Arc<RaftLog>, topology: watch::Sender<Topology>) {
         nodes.publish(leader, log.node_id(), &topology);
         let statuses = async {
             tokio::time::sleep(pause).await;
-            log.member_statuses().await
+            log.recent_member_statuses().await
         };
         tokio::select! {
             members = statuses => {

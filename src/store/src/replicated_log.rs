@@ -143,6 +143,12 @@ pub trait ReplicatedLog: Send + Sync + 'static {
     /// The ids of all other nodes, with or without a vote.
     fn other_nodes(&self) -> Vec<u64>;
 
+    /// Whether the link to a node is that of a learner, and has been up for a while. It may be
+    /// metered, so what is asked all the time should be asked less often there.
+    fn is_steady_learner_link(&self, _node: u64) -> bool {
+        false
+    }
+
     /// Asks another node what only that node knows. Nothing is written to the log, and no leader
     /// is needed. The caller limits the time.
     ///

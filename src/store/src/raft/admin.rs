@@ -2,73 +2,24 @@
 //!
 //! A change of the membership is sent to the leader, which executes it (`membership::requests`).
 
-use std::time::{Duration, Instant};
+use std::sync::atomic::Ordering;
+use std::time::Duration;
 
-use futures_util::future::join_all;
 use sojourn_base::error::{Error, Result};
-use tokio::time::timeout;
 
 use super::RaftLog;
-use super::context::no_leader_error;
 use super::membership::members::OperatorNotes;
 use super::membership::requests::MembershipRequest;
-use super::rpc::messages::PeerStatus;
-use super::rpc::routes;
-use super::rpc::status::node_status;
+use super::read_index::ReadHealth;
 use super::secret::rotation;
 use super::transport::join_token::{JoinToken, node_digest, token_digest};
 use super::transport::keys::Ed25519PublicKey;
-use super::transport::pool::Priority;
-use super::types::{Member, NodeId};
+use super::tuning::RaftTimers;
 use crate::decide::{Op, Outcome};
 use crate::replicated_log::ReplicatedLog as _;
 use crate::state::{Key, State};
 
-/// How long another node may take to report its status.
-const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// A member, as this node sees it.
-#[derive(Debug, Clone)]
-pub struct MemberStatus {
-    pub id: NodeId,
-    /// The address of its cluster port.
-    pub address: String,
-    pub is_voter: bool,
-    /// Whether it is to become a voter, but cannot replace a failed one yet.
-    pub is_joining: bool,
-    /// Its own report; `None` when it does not answer.
-    pub status: Option<PeerStatus>,
-    /// How long the request for its status took.
-    pub response_time: Duration,
-}
-
 impl RaftLog {
-    /// Asks every member for its status.
-    pub async fn member_statuses(&self) -> Vec<MemberStatus> {
-        let requests =
-            self.context
-                .members
-                .all()
-                .into_iter()
-                .map(|(id, member, is_voter)| async move {
-                    let started = Instant::now();
-                    let status = if id == self.node_id() {
-                        Some(node_status(&self.context))
-                    } else {
-                        self.request_status(id, &member).await
-                    };
-                    MemberStatus {
-                        id,
-                        address: member.address,
-                        is_voter,
-                        is_joining: self.context.members.is_joining(id),
-                        status,
-                        response_time: started.elapsed(),
-                    }
-                });
-        join_all(requests).await
-    }
-
     /// The state that this log feeds.
     pub fn state(&self) -> &State {
         &self.context.state
@@ -116,29 +67,39 @@ impl RaftLog {
         }
     }
 
-    /// The last log index that this node has applied, and the last that the leader has applied, if
-    /// it answers.
-    pub async fn replication_progress(&self) -> (u64, Option<u64>) {
-        let leader = self.context.current_leader();
-        let leader_status = match leader.and_then(|id| Some((id, self.context.members.get(id)?))) {
-            Some((id, member)) => self.request_status(id, &member).await,
-            None => None,
-        };
-        (
-            self.applied_index(),
-            leader_status.map(|status| status.applied),
-        )
+    pub fn is_voter(&self) -> bool {
+        self.context.members.voters().contains(&self.node_id())
     }
 
-    async fn request_status(&self, id: NodeId, member: &Member) -> Option<PeerStatus> {
-        let connection = self
-            .context
-            .connections
-            .connection_to(id, member, Priority::Urgent);
-        timeout(STATUS_TIMEOUT, connection.call(routes::STATUS, &()))
+    /// Sets whether this node is about to stop or leave. No change of the membership relies on it then.
+    pub fn set_draining(&self, is_draining: bool) {
+        self.context
+            .is_draining
+            .store(is_draining, Ordering::Relaxed);
+    }
+
+    pub fn is_draining(&self) -> bool {
+        self.context.is_draining.load(Ordering::Relaxed)
+    }
+
+    pub fn timers(&self) -> RaftTimers {
+        self.context.tuning.timers
+    }
+
+    pub fn read_health(&self) -> ReadHealth {
+        self.freshness.health()
+    }
+
+    /// Checks that the cluster would let this node leave, and returns who can lead then.
+    ///
+    /// # Errors
+    /// `Conflict` if the cluster needs this node; `Unavailable` without a leader.
+    pub async fn check_leave(&self) -> Result<u64> {
+        self.refresh().await?;
+        self.membership
+            .controller
+            .check_removal(self.node_id())
             .await
-            .ok()?
-            .ok()
     }
 
     /// Removes this node from its cluster.
@@ -160,42 +121,6 @@ impl RaftLog {
             }
         }
         removal_notice.record().await;
-        Ok(())
-    }
-
-    /// Corrects this node's address or key in the membership, if they have changed.
-    pub(super) async fn update_own_member(&self) -> Result<()> {
-        let id = self.node_id();
-        let own = &self.membership.own_member;
-        let Some(known) = self.context.members.get(id) else {
-            return Ok(());
-        };
-        let member = Member {
-            is_permanent_learner: known.is_permanent_learner,
-            ..own.clone()
-        };
-        if known == member || own.address.is_empty() {
-            return Ok(());
-        }
-        let leader = match self.context.current_leader() {
-            // the leader still contacts the old address, so this node has to ask other members who
-            // leads
-            None => self
-                .member_statuses()
-                .await
-                .into_iter()
-                .find_map(|member| member.status?.leader),
-            leader => leader,
-        };
-        let leader = leader.ok_or_else(no_leader_error)?;
-        self.membership
-            .controller
-            .send_to_leader(leader, MembershipRequest::Update { id, member })
-            .await?;
-        tracing::info!(
-            address = own.address,
-            "this node's new address or key is in the membership"
-        );
         Ok(())
     }
 

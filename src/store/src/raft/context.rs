@@ -1,22 +1,30 @@
 //! Context: what the tasks and services of the log share.
 
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use openraft::ReadPolicy;
 use openraft::async_runtime::WatchReceiver as _;
+use openraft::raft::linearizable_read::{Linearizer, LinearizerOption};
+use parking_lot::Mutex;
+use serde::{Serialize, de::DeserializeOwned};
 use sojourn_base::error::{Error, Result};
 use tokio::time::timeout;
 
 use super::Raft;
 use super::cluster_clock::ClusterClock;
 use super::membership::members::ClusterMembers;
+use super::rpc::rivals::OwnCandidacy;
 use super::rpc::round_trip::RoundTrips;
 use super::secret::cluster_secret::ClusterSecret;
 use super::store::LogStore;
+use super::transport::connection::PeerConnection;
 use super::transport::format_headers::FormatHeaders;
-use super::transport::pool::ConnectionPool;
+use super::transport::pool::{ConnectionPool, Priority};
+use super::transport::transfers::Transfers;
 use super::tuning::LogTuning;
-use super::types::{Member, NodeId};
+use super::types::{Member, NodeId, TypeConfig};
 use crate::decide::redis::ReceiverCounter;
 use crate::replicated_log::QuestionHandler;
 use crate::state::State;
@@ -29,8 +37,15 @@ pub struct RaftContext {
     pub id: NodeId,
     pub members: Arc<ClusterMembers>,
     pub connections: Arc<ConnectionPool>,
-    /// How far away the followers are, while this node leads.
+    /// How far away the other nodes are.
     pub round_trips: Arc<RoundTrips>,
+    pub own_candidacy: Arc<OwnCandidacy>,
+    /// How many `Abstention`s exist.
+    pub abstentions: Mutex<usize>,
+    /// Whether this node is about to stop or leave.
+    pub is_draining: AtomicBool,
+    /// The log entries and snapshots that are arriving.
+    pub incoming: Transfers,
     /// The format that the cluster writes, and the newest one that this node reads.
     pub formats: Arc<FormatHeaders>,
     pub clock: ClusterClock,
@@ -48,6 +63,46 @@ impl RaftContext {
     /// The leader, as far as this node knows.
     pub fn current_leader(&self) -> Option<NodeId> {
         self.raft.server_metrics().borrow_watched().current_leader
+    }
+
+    /// Waits until [`current_leader`](Self::current_leader) is no longer `known`.
+    pub async fn wait_for_other_leader(&self, known: Option<NodeId>) {
+        let mut metrics = self.raft.server_metrics();
+        while self.current_leader() == known {
+            if metrics.changed().await.is_err() {
+                // the Raft task has ended
+                std::future::pending::<()>().await;
+            }
+        }
+    }
+
+    /// The connection to a member's current address; `None` if it is no member.
+    pub fn connection_to(&self, id: NodeId, priority: Priority) -> Option<Arc<PeerConnection>> {
+        let member = self.members.at_current_address(id)?;
+        Some(self.connections.connection_to(id, &member, priority))
+    }
+
+    /// Sends a short request to a member; `None` if it refuses, or does not answer in time.
+    pub async fn ask<Q: Serialize, A: DeserializeOwned>(
+        &self,
+        id: NodeId,
+        route: &str,
+        request: &Q,
+    ) -> Option<A> {
+        let connection = self.connection_to(id, Priority::Urgent)?;
+        connection.ask(route, request).await.ok()
+    }
+
+    /// Has a quorum confirm that this node leads, and returns the read index.
+    ///
+    /// # Errors
+    /// `Unavailable` if it does not.
+    pub async fn confirm_leadership(&self) -> Result<Linearizer<TypeConfig>> {
+        // two round trips if a heartbeat is in flight, and more after a lost packet
+        let limit = self.tuning.timers.answer_timeout();
+        let option = LinearizerOption::from(ReadPolicy::ReadIndex).with_wait_timeout(limit);
+        let confirmed = self.raft.get_read_linearizer(option).await;
+        confirmed.map_err(|_| not_leading_error())
     }
 
     /// Waits until this node has applied the log up to `index`. Returns `false` if that takes
@@ -79,4 +134,8 @@ impl RaftContext {
 /// The error while no leader is known.
 pub fn no_leader_error() -> Error {
     Error::Unavailable("no leader is known at the moment".into())
+}
+
+pub fn not_leading_error() -> Error {
+    Error::Unavailable("this node does not lead, or reaches no majority".into())
 }

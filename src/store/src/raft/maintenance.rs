@@ -6,7 +6,9 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Instant;
 
+use futures_util::future::join_all;
 use openraft::async_runtime::WatchReceiver as _;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection;
@@ -15,7 +17,11 @@ use super::cluster_clock::ClockMonitor;
 use super::context::RaftContext;
 use super::log_jobs::LogWorker;
 use super::node_names::node_name;
+use super::rpc::messages::ClockReading;
+use super::rpc::routes;
 use super::stamp::{STAMP_INTERVAL_MS, write_stamp};
+use super::transport::pool::Priority;
+use super::tuning::RaftTimers;
 use super::types::NodeId;
 use super::{RaftLog, metrics};
 
@@ -29,7 +35,7 @@ const SNAPSHOT_LOG_BYTES_MIN: u64 = if fault_injection::FREQUENT_SNAPSHOTS {
 };
 const SNAPSHOT_STATE_DIVISOR: u64 = 4;
 
-/// Watches whether other nodes are reachable, and whether this node was removed.
+/// Watches whether other nodes are reachable and near enough, and whether this node was removed.
 ///
 /// Runs apart from [`Maintenance`]: a leader that was removed may wait there forever for the
 /// log, and must still find out.
@@ -37,6 +43,7 @@ const SNAPSHOT_STATE_DIVISOR: u64 = 4;
 pub struct MemberMonitor {
     removal_detector: RemovalDetector,
     unreachable: HashSet<NodeId>,
+    too_far: HashSet<NodeId>,
 }
 
 impl LogWorker for MemberMonitor {
@@ -44,7 +51,13 @@ impl LogWorker for MemberMonitor {
         log.context
             .connections
             .retain_members(|id| log.context.members.contains(id));
+        let is_learner = log.context.members.is_permanent_learner(log.context.id);
+        log.context.connections.set_own_node_learner(is_learner);
         log_reachability(&log.context, &mut self.unreachable);
+        if !is_learner {
+            measure_round_trips(&log.context).await;
+            log_distant_voters(&log.context, &mut self.too_far);
+        }
         if self.removal_detector.is_removed(log).await {
             log.membership.removal_notice.record().await;
         }
@@ -62,9 +75,9 @@ impl LogWorker for Maintenance {
     async fn run(&mut self, log: &Arc<RaftLog>) -> Result<()> {
         let context = &log.context;
         let is_leading = log.op_queues.may_propose();
-        if let Err(e) = log.update_own_member().await {
-            tracing::debug!(error = %e, "this node's new address or key is not in the membership yet");
-        }
+        log.membership
+            .announce(log.freshness.was_ever_confirmed())
+            .await;
         let mut wrapped = Ok(());
         if is_leading {
             log.membership.controller.promote_caught_up_learners().await;
@@ -91,6 +104,46 @@ impl LogWorker for Maintenance {
             started.map_err(|e| Error::internal("a snapshot could not be started", e))?;
         }
         wrapped
+    }
+}
+
+/// Measures how far away the other voters are, since any of them may lead next. This also keeps the
+/// connections open that a failover needs.
+async fn measure_round_trips(context: &RaftContext) {
+    let others = context
+        .members
+        .voters()
+        .into_iter()
+        .filter(|id| *id != context.id);
+    let probes = others.map(|id| async move {
+        let connection = context.connection_to(id, Priority::Urgent)?;
+        let sent_at = Instant::now();
+        let _: ClockReading = connection.ask(routes::CLOCK, &()).await.ok()?;
+        context.connection_to(id, Priority::Log)?.keep_open();
+        // without the time to connect
+        let took = sent_at.max(connection.open_since()?).elapsed();
+        context.round_trips.record(id, took);
+        Some(())
+    });
+    join_all(probes).await;
+}
+
+/// Logs each present or future voter that is too far away, once.
+fn log_distant_voters(context: &RaftContext, too_far: &mut HashSet<NodeId>) {
+    for (id, round_trip) in context.round_trips.confirmed() {
+        if !context.tuning.timers.is_too_far(round_trip) || context.members.is_permanent_learner(id)
+        {
+            too_far.remove(&id);
+        } else if too_far.insert(id) {
+            tracing::warn!(
+                node = id,
+                name = node_name(context, id),
+                round_trip_ms = round_trip.as_millis(),
+                "another node is too far away to form a quorum with this one; hint: set {} on every voter, or let \
+                 the distant node join with --learner",
+                RaftTimers::setting_for(round_trip)
+            );
+        }
     }
 }
 

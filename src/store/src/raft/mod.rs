@@ -47,6 +47,7 @@
 //! - A node's id is never reused. A node that was removed needs an empty data directory to come
 //!   back.
 
+mod abstention;
 mod admin;
 mod clock_follower;
 mod cluster_clock;
@@ -55,6 +56,7 @@ mod full_disk;
 mod hand_off;
 mod log_jobs;
 mod maintenance;
+mod member_status;
 pub(crate) mod membership;
 mod metrics;
 mod node_names;
@@ -88,9 +90,11 @@ use crate::decide::redis::ReceiverCounter;
 use crate::decide::{Op, Outcome};
 use crate::jobs::Jobs;
 use crate::replicated_log::{BoxFuture, Confirmation, Consistency, QuestionHandler, ReplicatedLog};
-pub use admin::MemberStatus;
+use abstention::Abstention;
 use context::RaftContext;
 pub use log_jobs::LogWorker;
+use member_status::LastStatuses;
+pub use member_status::MemberStatus;
 use membership::LocalMembership;
 pub use membership::join::{prepare_join, was_made_to_join};
 pub use membership::removal::{Removal, check_not_removed};
@@ -98,7 +102,7 @@ pub use membership::requests::MembershipRequest;
 use propose::op_queues::OpQueues;
 use propose::proposer;
 use read_index::Freshness;
-pub use read_index::StalenessLimits;
+pub use read_index::{ReadHealth, StalenessLimits};
 use rpc::server::RpcServer;
 pub use secret::cluster_secret::{is_token_for_cluster, was_cluster_secret};
 pub use secret::rotation::RotationProgress;
@@ -127,6 +131,7 @@ pub struct RaftLog {
     op_queues: Arc<OpQueues>,
     snapshots: Arc<SnapshotControl>,
     membership: LocalMembership,
+    last_statuses: LastStatuses,
     rpc_server: RpcServer,
     /// Aborted when the log shuts down.
     tasks: Tasks,
@@ -239,13 +244,7 @@ impl RaftLog {
 
     /// Waits until [`current_leader`](Self::current_leader) is no longer `known`.
     pub async fn wait_for_other_leader(&self, known: Option<u64>) {
-        let mut metrics = self.context.raft.server_metrics();
-        while self.current_leader() == known {
-            if metrics.changed().await.is_err() {
-                // the Raft task has ended
-                std::future::pending::<()>().await;
-            }
-        }
+        self.context.wait_for_other_leader(known).await;
     }
 
     /// Stands for election, unless a quorum still follows a leader. Does not wait for the result.
@@ -261,7 +260,7 @@ impl RaftLog {
     /// Hands leadership over ahead of [`shutdown`](Self::shutdown), if this node leads and another
     /// voter can take over. It forwards all writes from then on.
     pub async fn step_down_early(&self) {
-        if self.membership.controller.most_current_voter().is_some() {
+        if self.membership.controller.find_successor().await.is_some() {
             self.step_down().await;
         }
     }
@@ -271,6 +270,7 @@ impl RaftLog {
             return;
         }
         let _ = tokio::time::timeout(LAST_STAMP_TIMEOUT, stamp::write_stamp(&self.context)).await;
+        Abstention::begin(&self.context).keep_until_shutdown();
         self.op_queues.drain().await;
         if let Err(e) = self.membership.controller.hand_over_leadership().await {
             tracing::warn!(error = %e, "stopping without handing over leadership");
@@ -359,6 +359,10 @@ impl ReplicatedLog for RaftLog {
     fn other_nodes(&self) -> Vec<u64> {
         let all = self.context.members.all().into_iter().map(|(id, ..)| id);
         all.filter(|id| *id != self.context.id).collect()
+    }
+
+    fn is_steady_learner_link(&self, node: u64) -> bool {
+        self.steady_learner_link_since(node).is_some()
     }
 
     fn ask_node(&self, node: u64, question: Bytes) -> BoxFuture<'_, Result<Bytes>> {

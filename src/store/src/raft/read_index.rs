@@ -4,14 +4,15 @@
 //! acknowledged before it *sent* the request is then applied here, so reads are fresh until that
 //! moment is `max_staleness` ago. A process that was paused wakes up stale by the boot clock. The
 //! boot clock of a virtual machine may stand still with it; then the wall clock shows the pause, so
-//! it counts as well if it has advanced further. One request is in flight at a time; all callers
-//! that wait share the next.
+//! it counts as well if it has advanced further. `requests` decides when to ask.
 
+mod requests;
+
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
-use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use openraft::ReadPolicy;
+use parking_lot::Mutex;
 use sojourn_base::clock::Clock;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection::{self, Fault};
@@ -29,10 +30,6 @@ use crate::replicated_log::{Confirmation, Consistency};
 /// How long a caller waits for the leader. A request that is in flight at that moment is completed
 /// first.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long one request may take. Then the current leader, which may be another, is asked again.
-const READ_INDEX_TIMEOUT: Duration = Duration::from_millis(500);
-/// How long to wait before the next request while callers wait.
-const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 /// How many callers may wait at once.
 const WAITERS_MAX: usize = 65_536;
 
@@ -49,6 +46,14 @@ pub struct StalenessLimits {
     pub max_staleness: Duration,
     /// How much older the data may be while no leader answers.
     pub stale_reads: Duration,
+}
+
+/// Whether a node can serve: only if its data is confirmed in less than `max_staleness`.
+#[derive(Debug, Clone, Copy)]
+pub struct ReadHealth {
+    /// How long the quickest of the last confirmations took; `None` if there was none lately.
+    pub confirmation_time: Option<Duration>,
+    pub max_staleness: Duration,
 }
 
 /// A caller that waits until this node is fresh.
@@ -68,11 +73,13 @@ pub struct Freshness {
     stale_reads_us: AtomicI64,
     /// Whether no leader has answered for longer than [`REFRESH_TIMEOUT`].
     is_unanswered: AtomicBool,
+    /// When the last confirmation arrived, and how long the last few had taken.
+    last_answer: Mutex<Option<(Instant, [Duration; 6])>>,
     waiters: mpsc::Sender<ReadWaiter>,
 }
 
 impl Freshness {
-    /// Starts the task that asks the leader: when callers wait, and every quarter of
+    /// Starts the task that asks the leader: when callers wait, and several times within
     /// `max_staleness`.
     ///
     /// The task ends when the returned value is dropped.
@@ -90,13 +97,13 @@ impl Freshness {
             max_staleness_us: AtomicI64::new(to_us(limits.max_staleness)),
             stale_reads_us: AtomicI64::new(to_us(limits.stale_reads)),
             is_unanswered: AtomicBool::new(false),
+            last_answer: Mutex::new(None),
             waiters,
         });
-        tokio::spawn(serve_waiters(
+        tokio::spawn(requests::run(
             Arc::downgrade(&freshness),
             client,
             new_waiters,
-            limits.max_staleness / 4,
         ));
         freshness
     }
@@ -116,11 +123,28 @@ impl Freshness {
             .store(to_us(limits.stale_reads), Ordering::Relaxed);
     }
 
-    /// How often the leader is asked; `None` if this node refuses all reads.
-    fn interval(&self) -> Option<Duration> {
+    /// `None` if this node refuses all reads.
+    fn max_staleness(&self) -> Option<Duration> {
         let max_staleness_us = self.max_staleness_us.load(Ordering::Relaxed);
         let max_staleness_us = u64::try_from(max_staleness_us).ok()?;
-        Some(Duration::from_micros(max_staleness_us) / 4)
+        Some(Duration::from_micros(max_staleness_us))
+    }
+
+    /// Whether a leader has answered since this node started.
+    pub fn was_ever_confirmed(&self) -> bool {
+        self.last_answer.lock().is_some()
+    }
+
+    /// How well the leader's answers keep this node fresh.
+    pub fn health(&self) -> ReadHealth {
+        let max_staleness = self.max_staleness().unwrap_or_default();
+        let last = *self.last_answer.lock();
+        // until then, requests are only delayed
+        let recent = last.filter(|(at, _)| at.elapsed() < max_staleness.max(REFRESH_TIMEOUT));
+        ReadHealth {
+            confirmation_time: recent.and_then(|(_, times)| times.into_iter().min()),
+            max_staleness,
+        }
     }
 
     /// When the last request was sent that the leader confirmed.
@@ -148,7 +172,12 @@ impl Freshness {
     }
 
     /// Notes that the leader has confirmed a request.
-    fn confirm(&self, sent_at: Confirmation) {
+    fn confirm(&self, sent_at: Confirmation, took: Duration) {
+        let mut last_answer = self.last_answer.lock();
+        let mut times = last_answer.map_or([took; 6], |(_, times)| times);
+        times.rotate_right(1);
+        times[0] = took;
+        *last_answer = Some((Instant::now(), times));
         self.fresh_as_of_us
             .fetch_max(sent_at.boot_us, Ordering::AcqRel);
         self.wall_offset_us
@@ -205,12 +234,6 @@ fn to_us(time: Duration) -> i64 {
     i64::try_from(time.as_micros()).unwrap_or(i64::MAX)
 }
 
-fn ticks_every(interval: Duration) -> tokio::time::Interval {
-    let mut ticks = tokio::time::interval(interval);
-    ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-    ticks
-}
-
 fn wall_offset_us(clock: &dyn Clock) -> i64 {
     clock.wall_ms().saturating_mul(1_000) - clock.boot_us()
 }
@@ -223,16 +246,17 @@ pub struct ReadIndexClient {
 }
 
 impl ReadIndexClient {
-    /// Sends one request, and waits until its index is applied. Returns when it was sent.
-    async fn confirm(&self) -> Option<Confirmation> {
+    /// Sends one request, and waits until its index is applied. Returns when it was sent. The
+    /// leader has `limit` to answer, unless another is elected meanwhile.
+    async fn confirm(&self, limit: Duration) -> Option<Confirmation> {
         let (boot_us, wall_ms) = self.context.clock.boot_and_wall();
         let leader = self.context.current_leader()?;
         let confirmed = if leader == self.context.id {
-            timeout(READ_INDEX_TIMEOUT, self.confirm_as_leader())
+            timeout(REFRESH_TIMEOUT, self.confirm_as_leader())
                 .await
                 .ok()?
         } else {
-            self.confirm_with_leader(leader, boot_us).await
+            self.confirm_with_leader(leader, boot_us, limit).await
         };
         confirmed.map(|()| Confirmation {
             boot_us,
@@ -243,12 +267,7 @@ impl ReadIndexClient {
     async fn confirm_as_leader(&self) -> Option<()> {
         // a new leader may not know cluster time yet
         (*self.leading_term.borrow())?;
-        let linearizer = self
-            .context
-            .raft
-            .get_read_linearizer(ReadPolicy::ReadIndex)
-            .await
-            .ok()?;
+        let linearizer = self.context.confirm_leadership().await.ok()?;
         linearizer
             .await_ready(&self.context.raft)
             .await
@@ -256,17 +275,21 @@ impl ReadIndexClient {
             .map(|_| ())
     }
 
-    async fn confirm_with_leader(&self, leader: NodeId, sent_at: i64) -> Option<()> {
-        let member = self.context.members.get(leader)?;
-        let connection = self
-            .context
-            .connections
-            .connection_to(leader, &member, Priority::Urgent);
+    async fn confirm_with_leader(
+        &self,
+        leader: NodeId,
+        sent_at: i64,
+        limit: Duration,
+    ) -> Option<()> {
+        let connection = self.context.connection_to(leader, Priority::Urgent)?;
         let request = ReadIndexRequest {
             wall_ms: self.context.clock.boot_and_wall().1,
         };
         let call = connection.call::<_, ReadIndexResponse>(routes::READ_INDEX, &request);
-        let response = timeout(READ_INDEX_TIMEOUT, call).await.ok()?.ok()?;
+        let response = tokio::select! {
+            response = timeout(limit, call) => response.ok()?.ok()?,
+            () = self.context.wait_for_other_leader(Some(leader)) => return None,
+        };
         self.context.clock.follow_leader(response.now, sent_at);
         self.context
             .clock
@@ -275,68 +298,6 @@ impl ReadIndexClient {
             .wait_until_applied(response.index, REFRESH_TIMEOUT)
             .await
             .then_some(())
-    }
-}
-
-/// Asks the leader every `interval`, and while callers wait.
-///
-/// All callers that wait share one request, and the next one if it fails, until [`REFRESH_TIMEOUT`]
-/// has passed.
-async fn serve_waiters(
-    freshness: Weak<Freshness>,
-    client: ReadIndexClient,
-    mut new_waiters: mpsc::Receiver<ReadWaiter>,
-    interval: Duration,
-) {
-    let mut ticks = ticks_every(interval);
-    let mut waiters: Vec<ReadWaiter> = Vec::new();
-    let mut unanswered_since = None;
-    loop {
-        if waiters.is_empty() {
-            tokio::select! {
-                _ = ticks.tick() => {}
-                received = new_waiters.recv_many(&mut waiters, WAITERS_MAX) => if received == 0 { return },
-            }
-        } else {
-            tokio::time::sleep(RETRY_INTERVAL).await;
-            waiters.extend(std::iter::from_fn(|| new_waiters.try_recv().ok()));
-        }
-        if freshness.strong_count() == 0 {
-            return;
-        }
-        let sent_at = client.confirm().await;
-        let Some(freshness) = freshness.upgrade() else {
-            return;
-        };
-        match sent_at {
-            Some(sent_at) => {
-                unanswered_since = None;
-                client.context.members.forbid_unverified();
-                freshness.confirm(sent_at);
-                // sending fails if the caller has stopped waiting
-                waiters
-                    .drain(..)
-                    .for_each(|waiter| _ = waiter.answer.send(true));
-            }
-            None => {
-                unanswered_since.get_or_insert_with(Instant::now);
-                // dropping a waiter tells its caller that no leader answers
-                waiters.retain(|waiter| waiter.since.elapsed() < REFRESH_TIMEOUT);
-            }
-        }
-        let interval = freshness.interval().unwrap_or(ticks.period());
-        if interval != ticks.period() {
-            ticks = ticks_every(interval);
-        }
-        let unanswered_for =
-            |limit: Duration| unanswered_since.is_some_and(|since| since.elapsed() > limit);
-        client
-            .context
-            .members
-            .set_out_of_touch(unanswered_for(interval * 4));
-        freshness
-            .is_unanswered
-            .store(unanswered_for(REFRESH_TIMEOUT), Ordering::Relaxed);
     }
 }
 

@@ -9,10 +9,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::async_runtime::WatchReceiver as _;
+use openraft::metrics::WaitError;
 use openraft::{Config, SnapshotPolicy};
 use sojourn_base::clock::Clock;
 use sojourn_base::error::{Error, Result};
-use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::tasks::Tasks;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -21,6 +21,7 @@ use super::clock_follower::ClockFollower;
 use super::cluster_clock::ClusterClock;
 use super::context::RaftContext;
 use super::maintenance::{Maintenance, MemberMonitor};
+use super::member_status::LastStatuses;
 use super::membership::LocalMembership;
 use super::membership::join::{self, JoinRequest};
 use super::membership::members::ClusterMembers;
@@ -42,6 +43,7 @@ use super::transport::join_token::JoinToken;
 use super::transport::keys::{Ed25519PublicKey, PrivateKey};
 use super::transport::pool::ConnectionPool;
 use super::transport::tls;
+use super::transport::transfers::Transfers;
 use super::tuning::{LogTuning, RaftTimers};
 use super::types::{Member, StoredMembership};
 use super::upgrade::FormatUpgrader;
@@ -57,7 +59,7 @@ const START_TIMEOUT: Duration = Duration::from_secs(120);
 /// answer.
 const LEADER_CONTACT_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// How long a new member waits for its first snapshot.
+/// How long a new member waits for its first snapshot to begin.
 const FIRST_SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 /// Settings of the replicated log.
@@ -71,6 +73,8 @@ pub struct RaftSettings {
     /// The cluster port, and the address (`host:port`) at which other nodes reach it. Without it no
     /// node can join.
     pub listener: Option<(TcpListener, String)>,
+    /// Further addresses at which members may be.
+    pub peers: Vec<String>,
     /// The token of the cluster to join, until this node is a member.
     pub join_token: Option<JoinToken>,
     /// Whether this node never becomes a voter.
@@ -93,6 +97,7 @@ impl RaftSettings {
             secret: secret.into(),
             is_secret_configured: false,
             listener: None,
+            peers: Vec::new(),
             join_token: None,
             is_permanent_learner: false,
             newest_format: NEWEST,
@@ -211,6 +216,8 @@ impl RaftLog {
         .await?;
 
         let is_only_voter = lead_if_only_voter(&context, &op_queues).await?;
+        let is_learner = context.members.is_permanent_learner(context.id);
+        context.connections.set_own_node_learner(is_learner);
         let read_indexes = ReadIndexClient {
             context: context.clone(),
             leading_term: op_queues.leading_term.clone(),
@@ -236,9 +243,11 @@ impl RaftLog {
             membership: LocalMembership {
                 controller,
                 own_member,
+                peers: settings.peers,
                 has_just_joined,
                 removal_notice,
             },
+            last_statuses: LastStatuses::default(),
             rpc_server,
             tasks,
             jobs,
@@ -275,6 +284,7 @@ async fn start_raft(
         dialer,
         &identity.cluster,
         formats.clone(),
+        tuning.timers.answer_timeout(),
     ));
     let members = Arc::new(ClusterMembers::empty());
     let round_trips = Arc::new(RoundTrips::default());
@@ -284,6 +294,7 @@ async fn start_raft(
         round_trips.clone(),
         store.clone(),
     );
+    let own_candidacy = network.own_candidacy.clone();
     let raft = Raft::build(
         identity.node,
         Arc::new(raft_config(tuning.timers)?),
@@ -299,6 +310,10 @@ async fn start_raft(
         members,
         connections,
         round_trips,
+        own_candidacy,
+        abstentions: 0.into(),
+        is_draining: false.into(),
+        incoming: Transfers::default(),
         formats,
         clock: ClusterClock::new(clock, state.stamp()),
         state,
@@ -368,7 +383,7 @@ fn raft_config(timers: RaftTimers) -> Result<Config> {
         // openraft counts entries only; `snapshot::backup` purges the log by entries and bytes
         max_in_snapshot_log_to_keep: u64::MAX,
         replication_lag_threshold: 20_000,
-        enable_leader_restore: Some(fault_injection::is_injected(Fault::LeaderRestore)),
+        enable_leader_restore: Some(false),
         // keeps a node that was merely slow from unseating the leader
         enable_pre_vote: Some(true),
         ..Config::default()
@@ -427,12 +442,7 @@ async fn initialize_or_join(
             LEADER_CONTACT_TIMEOUT
         };
         let refusal = response.and_then(Result::err);
-        let wait = raft.wait(Some(contact_timeout));
-        if wait
-            .metrics(|m| m.membership_config.nodes().next().is_some(), "members")
-            .await
-            .is_ok()
-        {
+        if wait_for_first_members(context, contact_timeout).await {
             return Ok(true);
         }
         let not_joined = "this node was made to join a cluster and is not a member yet\nhint: start it with --join TOKEN";
@@ -445,6 +455,20 @@ async fn initialize_or_join(
             .map_err(|e| start_error(&e))?;
     }
     Ok(false)
+}
+
+/// Waits until the leader has sent a membership: for `limit`, or longer while data is arriving.
+async fn wait_for_first_members(context: &RaftContext, limit: Duration) -> bool {
+    let wait = context.raft.wait(Some(limit));
+    loop {
+        match wait
+            .metrics(|m| m.membership_config.nodes().next().is_some(), "members")
+            .await
+        {
+            Err(WaitError::Timeout(..)) if context.incoming.is_any_in_progress() => {}
+            waited => return waited.is_ok(),
+        }
+    }
 }
 
 /// Waits until the log is read, and returns the membership in it.

@@ -1,4 +1,5 @@
-//! Tuning: the log's timers. The program always uses [`LogTuning::PRODUCTION`].
+//! Tuning: the log's timers. The program uses [`LogTuning::PRODUCTION`], stretched for
+//! `cluster.round_trip`.
 //!
 //! Tests pass other values, so that their results do not depend on how fast or busy the machine is.
 
@@ -29,6 +30,8 @@ impl LogTuning {
 /// The timers of elections and replication.
 #[derive(Debug, Clone, Copy)]
 pub struct RaftTimers {
+    /// The longest round trip between voters for which these timers are made.
+    pub round_trip: Duration,
     pub heartbeat_ms: u64,
     pub election_min_ms: u64,
     /// Also the leader's lease.
@@ -41,6 +44,7 @@ impl RaftTimers {
     /// A voter stands for election after the longest election timeout plus its own without a
     /// heartbeat, so a killed leader is replaced after 0.4 to 0.5 s.
     pub const PRODUCTION: Self = Self {
+        round_trip: Duration::from_millis(100),
         heartbeat_ms: 50,
         election_min_ms: 150,
         election_max_ms: 240,
@@ -49,15 +53,51 @@ impl RaftTimers {
 
     /// For tests: the lease outlasts a pause of the process, and an idle cluster uses little CPU.
     pub const SLOW: Self = Self {
+        round_trip: Duration::from_millis(500),
         heartbeat_ms: 500,
         election_min_ms: 1_400,
         election_max_ms: 1_500,
         elects_by_timeout: true,
     };
 
+    /// These timers, or longer ones if the voters are further apart.
+    ///
+    /// One heartbeat is in flight at a time. So the leader's lease should last for two round trips
+    /// and the interval between heartbeats; writes wait while it has expired.
+    #[must_use]
+    pub fn stretched_for(self, round_trip: Duration) -> Self {
+        if round_trip <= self.round_trip {
+            return self;
+        }
+        let ms = round_trip.as_millis() as u64;
+        Self {
+            round_trip,
+            heartbeat_ms: self.heartbeat_ms.max(ms / 4),
+            election_min_ms: self.election_min_ms.max(ms * 3 / 2),
+            election_max_ms: self.election_max_ms.max(ms * 12 / 5),
+            ..self
+        }
+    }
+
+    /// Whether two round trips of this length outlast the leader's lease.
+    pub fn is_too_far(self, round_trip: Duration) -> bool {
+        2 * round_trip > Duration::from_millis(self.election_max_ms)
+    }
+
+    /// The line of the configuration file that suits this round trip.
+    pub fn setting_for(round_trip: Duration) -> String {
+        let ms = round_trip.as_millis().next_multiple_of(50);
+        format!("cluster.round_trip = \"{ms}ms\"")
+    }
+
+    /// How long a voter may take to answer a short request, with a new connection.
+    pub(super) fn answer_timeout(self) -> Duration {
+        Duration::from_secs(1).max(4 * self.round_trip)
+    }
+
     /// Leadership is handed only to a voter that answered a heartbeat within this time. It may miss
     /// one, and answer the next one late.
-    pub(super) fn heartbeat_age_max(self) -> Duration {
-        Duration::from_millis(2 * self.heartbeat_ms + 200)
+    pub(super) fn heartbeat_age_max(self, round_trip: Duration) -> Duration {
+        Duration::from_millis(2 * self.heartbeat_ms + 200) + 2 * round_trip
     }
 }

@@ -18,7 +18,6 @@ use hyper::StatusCode;
 use serde::{Deserialize, Serialize};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection::{self, Fault};
-use tokio::time::timeout;
 
 use super::context::RaftContext;
 use super::log_jobs::LogWorker;
@@ -42,8 +41,6 @@ const FORMAT_FILE: &str = "format";
 const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// How long every node must have run before the leader raises the format by itself.
 pub const UPTIME_MIN: Duration = Duration::from_secs(3_600);
-/// How long a member may take to report which formats it reads.
-const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The format that the cluster writes, and what a newer one waits for. Operators see it as JSON.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -290,32 +287,32 @@ async fn find_blocks(
     let newest = context.formats.newest;
     let requests = members.into_iter().map(|(id, member)| async move {
         let report = if id == context.id {
-            Ok(Ok(report_format(context)))
+            Ok(report_format(context))
         } else {
             let connection = context
                 .connections
                 .connection_to(id, &member, Priority::Urgent);
-            timeout(REPORT_TIMEOUT, connection.call(routes::FORMAT, &())).await
+            connection.ask(routes::FORMAT, &()).await
         };
         let reason = match report {
-            Ok(Ok(FormatReport {
+            Ok(FormatReport {
                 newest: readable,
                 version,
                 ..
-            })) if readable < newest => {
+            }) if readable < newest => {
                 format!("version {version} reads only up to format {readable}")
             }
-            Ok(Ok(report)) if report.uptime_secs < uptime_min.as_secs() => {
+            Ok(report) if report.uptime_secs < uptime_min.as_secs() => {
                 "it has run for less than an hour".into()
             }
-            Ok(Ok(_)) => return None,
+            Ok(_) => return None,
             // the first version of the program does not know the request
-            Ok(Err(CallError::Refused {
+            Err(CallError::Refused {
                 status: StatusCode::NOT_FOUND,
                 ..
-            })) => "it runs the previous version, which reads only format 1".into(),
-            Ok(Err(e)) => e.to_string(),
-            Err(_) => "it does not answer".into(),
+            }) => "it runs the previous version, which reads only format 1".into(),
+            Err(CallError::OutcomeUnknown(_)) => "it does not answer".into(),
+            Err(e) => e.to_string(),
         };
         Some(UpgradeBlock {
             id,

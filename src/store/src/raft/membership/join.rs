@@ -23,7 +23,8 @@ use tokio::time::timeout;
 
 use crate::raft::rpc::routes;
 use crate::raft::store::{LogStore, NodeIdentity, log_path};
-use crate::raft::transport::connection::{CallError, PeerConnection, PeerEndpoint};
+use crate::raft::transport::connection::{CallError, PeerConnection};
+use crate::raft::transport::connector::{Connector, LinkTimers, PeerEndpoint};
 use crate::raft::transport::format_headers::FormatHeaders;
 use crate::raft::transport::join_token::JoinToken;
 use crate::raft::transport::keys::{Ed25519PublicKey, PrivateKey};
@@ -184,7 +185,12 @@ async fn call_token_node<Q: Serialize, A: DeserializeOwned>(
     };
     // the cluster refuses this node if it writes a newer format than this program reads
     let formats = FormatHeaders::new(NEWEST, ClusterFormat::default());
-    let connection = PeerConnection::new(endpoint, dialer, HeaderMap::new(), formats);
+    let timers = LinkTimers::answering_within(RESPONSE_TIMEOUT / 2);
+    let connection = PeerConnection::new(
+        Connector::new(endpoint, dialer, timers),
+        HeaderMap::new(),
+        formats,
+    );
     let hint = "check that the node runs; if the token was used or has expired, `sojourn cluster token` prints a new one";
     match timeout(RESPONSE_TIMEOUT, connection.call(route, request)).await {
         Ok(Ok(response)) => Ok(response),

@@ -38,7 +38,7 @@ pub struct ClusterMembers {
     changes: watch::Sender<()>,
     /// See [`ClusterMembers::allow_unverified`].
     is_unverified_allowed: AtomicBool,
-    /// Held while a node is admitted, or while no node may be admitted.
+    /// Held during every change of the membership or the leader, and while none may happen.
     pub change_lock: tokio::sync::Mutex<()>,
     /// How many checks in a row have found an unfinished change of the membership.
     pub joint_config_checks: AtomicU32,
@@ -161,10 +161,11 @@ impl ClusterMembers {
     /// The change in the log may itself need this member's vote. Its key proves its identity at the
     /// new address.
     pub fn note_address(&self, id: NodeId, address: &str) {
+        let mut noted = self.noted_addresses.lock();
         if self.get(id).is_some_and(|member| member.address != address) {
-            self.noted_addresses
-                .lock()
-                .insert(id, (address.to_owned(), Instant::now()));
+            noted.insert(id, (address.to_owned(), Instant::now()));
+        } else {
+            noted.remove(&id);
         }
     }
 
@@ -222,6 +223,15 @@ impl ClusterMembers {
     /// Whether the node with this id is a member.
     pub fn contains(&self, id: NodeId) -> bool {
         self.view.load().members.contains_key(&id)
+    }
+
+    /// Whether the node with this id is a member that is not to become a voter.
+    pub fn is_permanent_learner(&self, id: NodeId) -> bool {
+        let view = self.view.load();
+        view.members
+            .get(&id)
+            .is_some_and(|it| it.is_permanent_learner)
+            && !view.voters.contains(&id)
     }
 
     /// The number of members.

@@ -1,9 +1,11 @@
 //! Membership: which nodes belong to the cluster, and how they join, change their address and
 //! leave.
 
+pub(crate) mod addresses;
 pub(crate) mod join;
 pub(crate) mod members;
 pub(crate) mod peer_lookup;
+pub(crate) mod quorum;
 pub(crate) mod removal;
 pub(crate) mod requests;
 mod token_use;
@@ -19,6 +21,8 @@ pub struct LocalMembership {
     pub controller: MembershipController,
     /// This node as the membership should describe it.
     pub own_member: Member,
+    /// Further addresses at which members may be.
+    pub peers: Vec<String>,
     /// Whether this node joined the cluster, with a token, since it was opened.
     pub has_just_joined: bool,
     pub removal_notice: Arc<RemovalNotice>,

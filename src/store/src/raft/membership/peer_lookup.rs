@@ -17,16 +17,13 @@ use parking_lot::Mutex;
 use sojourn_base::hex;
 use sojourn_base::logging::LogLimit;
 use tokio::sync::Semaphore;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 use crate::raft::context::RaftContext;
 use crate::raft::rpc::routes;
 use crate::raft::transport::keys::Ed25519PublicKey;
-use crate::raft::transport::pool::Priority;
-use crate::raft::types::{Member, NodeId};
+use crate::raft::types::NodeId;
 
-/// How long a member may take to answer.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// How many members are asked about one key, and how many keys are looked up at once.
 const ASKED_MEMBERS_MAX: usize = 8;
 const LOOKUPS_MAX: usize = 4;
@@ -128,33 +125,14 @@ impl PeerLookup {
             .filter(|(id, member, _)| *id != self.context.id && !member.public_key.is_empty());
         let mut responses: FuturesUnordered<_> = others
             .take(ASKED_MEMBERS_MAX)
-            .map(|(id, member, _)| self.ask_member(id, member, key))
+            .map(|(id, ..)| self.context.ask(id, routes::FIND_KEY, key))
             .collect();
         while let Some(found) = responses.next().await {
-            if found.is_some() {
-                return found;
+            if let Some(Some(id)) = found {
+                return Some(id);
             }
         }
         None
-    }
-
-    async fn ask_member(
-        &self,
-        id: NodeId,
-        member: Member,
-        key: &Ed25519PublicKey,
-    ) -> Option<NodeId> {
-        let connection = self
-            .context
-            .connections
-            .connection_to(id, &member, Priority::Urgent);
-        timeout(
-            RESPONSE_TIMEOUT,
-            connection.call::<_, Option<NodeId>>(routes::FIND_KEY, key),
-        )
-        .await
-        .ok()?
-        .ok()?
     }
 
     fn warn_unknown_key(&self, key: &Ed25519PublicKey) {

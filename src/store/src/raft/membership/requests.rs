@@ -3,8 +3,9 @@
 //!
 //! A new node starts as a learner. When it has caught up with the log, the leader makes it a voter,
 //! unless it is a permanent learner. openraft allows one change at a time and refuses a second one
-//! until the first is committed.
+//! until the first is committed. `quorum` refuses changes that would stop the cluster.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -15,9 +16,12 @@ use openraft::errors::{ChangeMembershipError, ClientWriteError, RaftError};
 use openraft::{ChangeMembers, Instant as _};
 use serde::{Deserialize, Serialize};
 use sojourn_base::error::{Error, ObjectKind, Result};
+use tokio::sync::MutexGuard;
 use tokio::time::{sleep, timeout};
 
-use crate::raft::context::{RaftContext, no_leader_error};
+use super::quorum;
+use crate::raft::abstention::Abstention;
+use crate::raft::context::{RaftContext, no_leader_error, not_leading_error};
 use crate::raft::node_names::node_name;
 use crate::raft::propose::op_queues::OpQueues;
 use crate::raft::rpc::routes;
@@ -107,7 +111,7 @@ impl MembershipController {
         let mut leader = self.context.current_leader().ok_or_else(no_leader_error)?;
         let removes_leader = matches!(&request, MembershipRequest::Remove { id } if *id == leader);
         if removes_leader && self.context.members.voters().len() > 1 {
-            let id = self.pick_successor(leader)?;
+            let id = self.check_removal(leader).await?;
             self.send_to_leader(leader, MembershipRequest::TransferLeadership { id })
                 .await?;
             leader = self.wait_for_next_leader(leader).await?;
@@ -126,11 +130,10 @@ impl MembershipController {
         }
         let not_member =
             || Error::Unavailable("the leader is not in this node's list of members yet".into());
-        let member = self.context.members.get(leader).ok_or_else(not_member)?;
         let connection = self
             .context
-            .connections
-            .connection_to(leader, &member, Priority::Log);
+            .connection_to(leader, Priority::Log)
+            .ok_or_else(not_member)?;
         match timeout(
             RESPONSE_TIMEOUT,
             connection.call::<_, ()>(routes::MEMBERSHIP, &request),
@@ -148,14 +151,35 @@ impl MembershipController {
         }
     }
 
-    /// A voter to take over leadership; one that this node can reach, if possible.
-    fn pick_successor(&self, leader: NodeId) -> Result<NodeId> {
-        let mut others = self.context.members.voters();
-        others.retain(|id| *id != leader);
-        let successor = others
-            .into_iter()
-            .min_by_key(|id| self.context.connections.is_unreachable(*id));
-        successor.ok_or_else(|| Error::Conflict("there is no other voter".into()))
+    /// Checks that the cluster would work without this member. Returns who can lead then.
+    ///
+    /// # Errors
+    /// `Conflict`, with the reason.
+    pub async fn check_removal(&self, id: NodeId) -> Result<NodeId> {
+        let leader = self.context.current_leader().ok_or_else(no_leader_error)?;
+        let mut voters = self.latest_voters().await?;
+        if !voters.contains(&id) {
+            return Ok(leader);
+        }
+        voters.retain(|voter| *voter != id);
+        if voters.is_empty() {
+            return Err(Error::Conflict(
+                "the last voter cannot be removed\nhint: to end the cluster, stop this node".into(),
+            ));
+        }
+        quorum::check_majority(&self.context, &voters, leader).await
+    }
+
+    /// The voters once all changes in the log are complete. The next change starts from them.
+    async fn latest_voters(&self) -> Result<Vec<NodeId>> {
+        let voters = self.context.raft.with_raft_state(|state| {
+            let membership = state.membership_state.effective().membership();
+            let latest = membership.get_joint_config().last();
+            latest.into_iter().flatten().copied().collect()
+        });
+        voters
+            .await
+            .map_err(|e| Error::internal("cannot read the membership", e))
     }
 
     /// Waits until a node other than `old` leads, and returns its id.
@@ -184,7 +208,7 @@ impl MembershipController {
                 member,
                 authority,
             } => self.add_learner(id, member, &authority).await,
-            MembershipRequest::Update { id, member } => self.update_member(id, member).await,
+            MembershipRequest::Update { id, member } => self.update_member(id, member, false).await,
             MembershipRequest::Promote { id } => self.promote(id).await,
             MembershipRequest::Remove { id } => self.remove(id).await,
             MembershipRequest::TransferLeadership { id } => self.transfer_leadership(id).await,
@@ -212,7 +236,7 @@ impl MembershipController {
             return if members.voters().contains(&id) {
                 Ok(())
             } else {
-                self.update_member(id, member).await
+                self.update_member(id, member, true).await
             };
         }
         let _guard = members.change_lock.lock().await;
@@ -250,9 +274,14 @@ impl MembershipController {
         }
     }
 
-    async fn update_member(&self, id: NodeId, member: Member) -> Result<()> {
+    /// Only a node that joins chooses its role: any other may have missed its promotion.
+    async fn update_member(&self, id: NodeId, mut member: Member, is_joining: bool) -> Result<()> {
         self.check_key_is_unique(id, &member)?;
         self.context.members.note_address(id, &member.address);
+        let _guard = self.lock_changes().await?;
+        if !is_joining {
+            member.is_permanent_learner = self.context.members.is_permanent_learner(id);
+        }
         match self.context.members.get(id) {
             Some(known) if known == member => Ok(()),
             Some(_) => {
@@ -263,15 +292,28 @@ impl MembershipController {
         }
     }
 
+    /// Lets one change at a time be checked and made. Two that each keep a quorum may lose it together.
+    async fn lock_changes(&self) -> Result<MutexGuard<'_, ()>> {
+        let locked = timeout(RETRY_TIMEOUT, self.context.members.change_lock.lock()).await;
+        let guard = locked.map_err(|_| change_in_progress_error())?;
+        let _read_index = self.context.confirm_leadership().await?;
+        Ok(guard)
+    }
+
     async fn promote(&self, id: NodeId) -> Result<()> {
+        let _guard = self.lock_changes().await?;
         let member = self
             .context
             .members
             .get(id)
             .ok_or(Error::NotFound(ObjectKind::Node))?;
-        if self.context.members.voters().contains(&id) {
+        let mut voters = self.latest_voters().await?;
+        if voters.contains(&id) {
             return Ok(());
         }
+        voters.push(id);
+        quorum::check_majority(&self.context, &voters, self.context.id).await?;
+        quorum::check_node(&self.context, id).await?;
         if member.is_permanent_learner {
             let member = Member {
                 is_permanent_learner: false,
@@ -285,17 +327,14 @@ impl MembershipController {
     }
 
     async fn remove(&self, id: NodeId) -> Result<()> {
+        let _guard = self.lock_changes().await?;
         let member = self
             .context
             .members
             .get(id)
             .ok_or(Error::NotFound(ObjectKind::Node))?;
         let voters = self.context.members.voters();
-        if voters == [id] {
-            return Err(Error::Conflict(
-                "the last voter cannot be removed\nhint: to end the cluster, stop this node".into(),
-            ));
-        }
+        self.check_removal(id).await?;
         if id == self.context.id {
             return Err(Error::Unavailable(
                 "the leader must hand over leadership before it is removed".into(),
@@ -334,6 +373,15 @@ impl MembershipController {
         if id == self.context.id {
             return Ok(());
         }
+        // the leader accepts no writes while it waits for its successor
+        let _guard = self.lock_changes().await?;
+        let mut voters = self.latest_voters().await?;
+        if self.context.is_draining.load(Ordering::Relaxed) {
+            // this node is about to leave
+            voters.retain(|voter| *voter != self.context.id);
+        }
+        quorum::check_majority(&self.context, &voters, id).await?;
+        let _abstention = Abstention::begin(&self.context);
         self.start_handover(id).await?;
         let changed = self
             .context
@@ -357,7 +405,7 @@ impl MembershipController {
     /// # Errors
     /// `Unavailable` when no other node takes over.
     pub async fn hand_over_leadership(&self) -> Result<()> {
-        let Some(successor) = self.most_current_voter() else {
+        let Some(successor) = self.find_successor().await else {
             return Ok(());
         };
         self.start_handover(successor).await?;
@@ -381,26 +429,34 @@ impl MembershipController {
         started.map_err(|e| Error::internal("leadership could not be handed over", e))
     }
 
-    /// The voter with the longest log among those that have just answered a heartbeat.
-    pub(crate) fn most_current_voter(&self) -> Option<NodeId> {
+    /// The first of the reachable voters that is not about to stop itself.
+    pub(crate) async fn find_successor(&self) -> Option<NodeId> {
+        for id in self.reachable_voters()? {
+            if !quorum::is_draining(&self.context, id).await {
+                return Some(id);
+            }
+        }
+        None
+    }
+
+    /// The near voters that have just answered a heartbeat, longest log first. `None` on a follower.
+    pub(crate) fn reachable_voters(&self) -> Option<Vec<NodeId>> {
         let metrics = self.context.raft.metrics();
         let metrics = metrics.borrow_watched();
         let matched = metrics.replication.as_ref()?;
         let heartbeats = metrics.heartbeat.as_ref()?;
-        let age_max = self.context.tuning.timers.heartbeat_age_max();
+        let timers = self.context.tuning.timers;
         let is_reachable = |id: &NodeId| {
             let answered_at = heartbeats.get(id).and_then(Option::as_ref);
-            answered_at.is_some_and(|at| at.elapsed() < age_max)
+            let round_trip = self.context.round_trips.to_peer(*id).unwrap_or_default();
+            answered_at.is_some_and(|at| at.elapsed() < timers.heartbeat_age_max(round_trip))
+                && !timers.is_too_far(round_trip)
+                && !self.context.connections.is_unreachable(*id)
         };
-        let voters = self.context.members.voters();
-        let others = voters
-            .into_iter()
-            .filter(|id| *id != self.context.id && is_reachable(id));
-        others.max_by_key(|id| {
-            matched
-                .get(id)
-                .and_then(|log_id| log_id.as_ref().map(|id| id.index))
-        })
+        let mut voters = self.context.members.voters();
+        voters.retain(|id| *id != self.context.id && is_reachable(id));
+        voters.sort_by_key(|id| Reverse(matched.get(id).copied()));
+        Some(voters)
     }
 
     /// Makes learners that have caught up voters, unless they are permanent learners. Only the
@@ -499,14 +555,13 @@ impl MembershipController {
     async fn propose_change(&self, change: ChangeMembers<NodeId, Member>) -> Result<()> {
         match self.context.raft.change_membership(change, false).await {
             Ok(_) => Ok(()),
-            Err(RaftError::APIError(ClientWriteError::ForwardToLeader(_))) => Err(
-                Error::Unavailable("this node does not lead, or reaches no majority".into()),
-            ),
+            Err(RaftError::APIError(ClientWriteError::ForwardToLeader(_))) => {
+                Err(not_leading_error())
+            }
             Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(
-                ChangeMembershipError::InProgress(_),
-            ))) => Err(Error::Unavailable(
-                "another change of the membership is in progress".into(),
-            )),
+                ChangeMembershipError::InProgress(_)
+                | ChangeMembershipError::UncommittedLeaderLog(_),
+            ))) => Err(change_in_progress_error()),
             Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(e))) => {
                 Err(Error::Conflict(
                     format!("{e}\nhint: try again when the change in progress is finished").into(),
@@ -521,6 +576,10 @@ impl MembershipController {
             }
         }
     }
+}
+
+fn change_in_progress_error() -> Error {
+    Error::Unavailable("another change of the membership is in progress".into())
 }
 
 /// Notifies a node of its removal. A node that misses the notice finds out when other nodes refuse

@@ -126,7 +126,7 @@ impl Forwarder {
                     .for_each(|pending| pending.enqueue(&self.local_ops));
                 continue;
             }
-            let Some(member) = self.context.members.get(leader) else {
+            let Some(connection) = self.context.connection_to(leader, Priority::Log) else {
                 let error = || {
                     Error::Unavailable(
                         "the leader is not in this node's list of members yet".into(),
@@ -135,10 +135,6 @@ impl Forwarder {
                 batch.into_iter().for_each(|pending| pending.fail(error()));
                 continue;
             };
-            let connection = self
-                .context
-                .connections
-                .connection_to(leader, &member, Priority::Log);
             let forwarder = self.clone();
             let permit = in_flight.clone().acquire_owned().await;
             tokio::spawn(async move {

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use openraft::ReadPolicy;
 use openraft::async_runtime::WatchReceiver as _;
 use sojourn_base::fault_injection::{self, Fault};
 use tokio::sync::watch;
@@ -19,11 +18,10 @@ use crate::raft::cluster_clock::ClusterClock;
 use crate::raft::context::RaftContext;
 use crate::raft::rpc::messages::ClockReading;
 use crate::raft::rpc::routes;
-use crate::raft::transport::pool::Priority;
 use crate::raft::types::NodeId;
 
-/// How long a voter may take to report its clocks.
-const CLOCK_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long a voter may take to report its clocks: longer than any `cluster.round_trip`.
+const CLOCK_TIMEOUT: Duration = Duration::from_millis(750);
 /// For how long voters that do not answer are asked again, and how often.
 const SYNC_TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
@@ -80,12 +78,7 @@ impl LeadershipMonitor {
         if fault_injection::is_injected(Fault::EarlyLeadership) {
             return true;
         }
-        match self
-            .context
-            .raft
-            .get_read_linearizer(ReadPolicy::ReadIndex)
-            .await
-        {
+        match self.context.confirm_leadership().await {
             Ok(linearizer) if proposer::is_from_term(&linearizer, term) => {
                 linearizer.await_ready(&self.context.raft).await.is_ok()
             }
@@ -105,21 +98,12 @@ impl LeadershipMonitor {
         let wait = self.context.raft.wait(None);
         let mut stop_proposing = self.stop_proposing.clone();
         let is_synced = tokio::select! {
-            () = sync_with_voters(&self.context.clock, &others, |id| self.request_clock(id)) => true,
+            () = sync_with_voters(&self.context.clock, &others, |id| self.context.ask(id, routes::CLOCK, &())) => true,
             _ = wait.metrics(|m| m.current_leader != Some(m.id) || m.current_term != term, "the term ends") => false,
             _ = stop_proposing.wait_for(|stop| *stop) => false,
         };
         self.context.clock.update_wall_clock(&others);
         is_synced
-    }
-
-    async fn request_clock(&self, id: NodeId) -> Option<ClockReading> {
-        let connection = self.context.connections.connection_to(
-            id,
-            &self.context.members.get(id)?,
-            Priority::Urgent,
-        );
-        connection.call(routes::CLOCK, &()).await.ok()
     }
 }
 

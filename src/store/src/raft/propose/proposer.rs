@@ -17,7 +17,6 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt as _, StreamExt as _};
-use openraft::ReadPolicy;
 use openraft::errors::ClientWriteError;
 use openraft::impls::ProgressResponder;
 use openraft::raft::ClientWriteResult;
@@ -413,7 +412,7 @@ impl Proposer {
         term: u64,
         ops: &[DecidedOp],
     ) -> BoxFuture<'static, ProposalResult> {
-        let raft = self.context.raft.clone();
+        let context = self.context.clone();
         // The caller's node must have applied what the outcome says, for example that a session has
         // ended already. Apps need not wait for that, because their next read asks the leader.
         let is_for_apps = ops.iter().all(|op| op.pending.app().is_some());
@@ -423,7 +422,7 @@ impl Proposer {
             self.context.state.applied()
         };
         async move {
-            match raft.get_read_linearizer(ReadPolicy::ReadIndex).await {
+            match context.confirm_leadership().await {
                 Ok(linearizer) if is_from_term(&linearizer, term) => {
                     ProposalResult::Applied(Applied {
                         index,

@@ -17,9 +17,11 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 
 use crate::raft::Raft;
+use crate::raft::transport::transfers::Transfers;
 use crate::raft::types::{TypeConfig, Vote};
 
-/// How long a request waits for the one before it. If that was lost, the leader gives up both.
+/// How long a request waits for the one before it while nothing arrives. If that was lost, the
+/// leader gives up both.
 const GAP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// What openraft has received from the last leader.
@@ -36,8 +38,7 @@ impl AppendOrder {
         }
     }
 
-    /// Has openraft append the entries of a request. If `follows_unanswered`, waits for the request
-    /// before it.
+    /// Has openraft append the entries of a request.
     ///
     /// # Errors
     /// Those of openraft.
@@ -45,7 +46,6 @@ impl AppendOrder {
         &self,
         raft: &Raft,
         request: AppendEntriesRequest<TypeConfig>,
-        follows_unanswered: bool,
     ) -> Result<AppendResult<TypeConfig>, RaftError<TypeConfig>> {
         let vote = request.vote;
         let previous = request.prev_log_id.map_or(0, |id| id.index);
@@ -53,9 +53,6 @@ impl AppendOrder {
             .entries
             .last()
             .map_or(previous, |entry| entry.log_id.index);
-        if follows_unanswered {
-            self.wait_for(vote, previous).await;
-        }
         let mut response = pin!(raft.append_entries(request));
         // the first poll puts the request into openraft's queue
         let polled = poll!(&mut response);
@@ -67,12 +64,21 @@ impl AppendOrder {
     }
 
     /// Waits until openraft has received the entry `previous` from the leader with this vote.
-    async fn wait_for(&self, vote: Vote, previous: u64) {
+    pub async fn wait_for(&self, vote: Vote, previous: u64, incoming: &Transfers) {
         let is_next = |received: &Option<(Vote, u64)>| {
             received.is_some_and(|(of, last)| of == vote && previous <= last)
         };
-        // after the timeout, openraft reports the gap
-        let _ = timeout(GAP_TIMEOUT, self.received.subscribe().wait_for(is_next)).await;
+        let mut received = self.received.subscribe();
+        // on a thin link, a short request overtakes a long one by seconds
+        while timeout(GAP_TIMEOUT, received.wait_for(is_next))
+            .await
+            .is_err()
+        {
+            if !incoming.is_any_in_progress() {
+                // openraft reports the gap
+                return;
+            }
+        }
     }
 
     fn note_received(&self, vote: Vote, last: u64) {
@@ -95,9 +101,10 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn request_waits_for_the_one_before_it() {
         let order = AppendOrder::new();
+        let incoming = Transfers::default();
         let vote = Vote::new_committed(3, 7);
         order.note_received(Vote::new_committed(2, 8), 90);
-        let mut early = pin!(order.wait_for(vote, 22));
+        let mut early = pin!(order.wait_for(vote, 22, &incoming));
         assert!(
             poll!(&mut early).is_pending(),
             "another leader sent the entry"
@@ -108,7 +115,12 @@ mod tests {
         // a heartbeat names an older entry
         order.note_received(vote, 5);
         assert!(poll!(&mut early).is_ready());
-        assert!(order.wait_for(vote, 20).now_or_never().is_some());
-        order.wait_for(vote, 99).await;
+        assert!(order.wait_for(vote, 20, &incoming).now_or_never().is_some());
+
+        let transfer = incoming.begin();
+        let mut after_gap = pin!(order.wait_for(vote, 99, &incoming));
+        assert!(timeout(60 * GAP_TIMEOUT, &mut after_gap).await.is_err());
+        drop(transfer);
+        after_gap.await;
     }
 }

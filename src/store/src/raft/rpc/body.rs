@@ -23,7 +23,7 @@ use crate::state::codec;
 /// Most bytes of the header of a snapshot.
 const HEADER_BYTES_MAX: u32 = 1 << 20;
 
-/// How long a request may take to arrive, and how long a snapshot may pause.
+/// How long a request without log entries may take to arrive, and how long a snapshot may pause.
 const READ_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A temporary file, removed on drop unless it was renamed.
@@ -87,11 +87,20 @@ pub async fn decode_body<T: DeserializeOwned>(
     body: Incoming,
     bytes_max: usize,
 ) -> Result<T, RpcRefusal> {
+    decode_body_within(body, bytes_max, READ_TIMEOUT).await
+}
+
+/// Like [`decode_body`], with another time limit.
+pub async fn decode_body_within<T: DeserializeOwned>(
+    body: Incoming,
+    bytes_max: usize,
+    limit: Duration,
+) -> Result<T, RpcRefusal> {
     let malformed = |why: String| RpcRefusal {
         status: StatusCode::BAD_REQUEST,
         reason: why,
     };
-    let mut body = match timeout(READ_TIMEOUT, Limited::new(body, bytes_max).collect()).await {
+    let mut body = match timeout(limit, Limited::new(body, bytes_max).collect()).await {
         Ok(Ok(body)) => body.aggregate(),
         Ok(Err(e)) if e.is::<LengthLimitError>() => {
             let why = format!("the request has more than {bytes_max} bytes");

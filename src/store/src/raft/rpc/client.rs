@@ -13,9 +13,10 @@ use openraft::errors::{NetworkError, RPCError, Unreachable};
 use openraft::raft::{AppendError, AppendResult};
 use parking_lot::Mutex;
 use serde::{Serialize, de::DeserializeOwned};
-use tokio::time::timeout;
+use tokio::time::sleep;
 
 use super::raft_messages::{AppendRequest, AppendResponse};
+use super::rivals::OwnCandidacy;
 use super::round_trip::RoundTrips;
 use super::routes;
 use crate::raft::membership::members::ClusterMembers;
@@ -25,15 +26,15 @@ use crate::raft::transport::connection::{CallError, PeerConnection};
 use crate::raft::transport::pool::{ConnectionPool, Priority};
 use crate::raft::types::{Member, NodeId, TypeConfig, Vote};
 
-/// How long a follower may take to append entries. This includes an fsync.
-const APPEND_TIMEOUT: Duration = Duration::from_secs(5);
 /// From this round trip on, a follower is distant.
 const DISTANT: Duration = Duration::from_millis(1);
 /// A follower that takes longer to write entries has a slow disk. It also gets the next ones before
 /// it has answered. Otherwise it would learn of them too late to answer reads.
 const SLOW_WRITE: Duration = Duration::from_millis(50);
-/// How long a vote may take. openraft gives up earlier and asks again.
-pub(super) const VOTE_TIMEOUT: Duration = Duration::from_secs(1);
+/// How often a permanent learner gets a heartbeat. Entries and commits reach it at once.
+const LEARNER_HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
+/// How often a delayed heartbeat checks whether the learner was promoted, or has disconnected.
+const PACING_STEP: Duration = Duration::from_millis(50);
 
 /// The last entry that each follower acknowledged to this node, and the vote by which this node led
 /// then.
@@ -45,12 +46,14 @@ pub struct PeerClient {
     pub(super) members: Arc<ClusterMembers>,
     pub(super) round_trips: Arc<RoundTrips>,
     pub(super) acked_indexes: Arc<AckedIndexes>,
+    pub(super) own_candidacy: Arc<OwnCandidacy>,
     pub(super) store: LogStore,
     pub(super) target: NodeId,
     /// The peer as openraft described it when it created the client.
     pub(super) initial_member: Member,
     /// The connection to use for entries and snapshots.
     pub(super) priority: Priority,
+    pub(super) last_heartbeat_at: Option<Instant>,
 }
 
 impl PeerClient {
@@ -95,6 +98,33 @@ impl PeerClient {
             .map_or(0, |known| known.1)
     }
 
+    /// Whether the peer is known to have the entry before those of the request.
+    pub(super) fn has_acked_previous(&self, request: &AppendRequest) -> bool {
+        request
+            .prev_log_id
+            .is_none_or(|id| id.index <= self.acked_index(request.vote))
+    }
+
+    /// Waits until the next heartbeat is due. No lease and no election depends on those of a learner.
+    pub(super) async fn pace_heartbeat(&mut self) {
+        while self.is_heartbeat_early() {
+            sleep(PACING_STEP).await;
+        }
+        self.last_heartbeat_at = Some(Instant::now());
+    }
+
+    fn is_heartbeat_early(&self) -> bool {
+        let Some(last_at) = self.last_heartbeat_at else {
+            return false;
+        };
+        self.members.is_permanent_learner(self.target)
+            && last_at.elapsed() < LEARNER_HEARTBEAT_INTERVAL
+            && self
+                .connection(Priority::Urgent)
+                .open_since()
+                .is_some_and(|opened_at| opened_at < last_at)
+    }
+
     /// Sends entries or a heartbeat. `follows_unanswered` says whether earlier requests are still
     /// in flight.
     ///
@@ -112,8 +142,9 @@ impl PeerClient {
         } else {
             routes::APPEND_WITH_HINT
         };
-        let response: AppendResponse =
-            Self::call(&connection, route, &rpc.to_layout(), APPEND_TIMEOUT).await?;
+        // no timeout: the connection fails when it makes no progress
+        let response = connection.call(route, &rpc.to_layout()).await;
+        let response: AppendResponse = response.map_err(|failed| to_unreachable(&failed))?;
         let answer = response.into_result(&rpc).ok_or_else(|| {
             Unreachable::new(&io::Error::other(
                 "the follower reports an impossible conflict",
@@ -144,13 +175,8 @@ impl PeerClient {
                     entry = previous,
                     "a follower lost entries that it had acknowledged; hint: its own log says what to do"
                 );
-                _ = Self::call::<_, ()>(
-                    &connection,
-                    routes::LOST_ENTRIES,
-                    &(Stable(rpc.vote), previous),
-                    VOTE_TIMEOUT,
-                )
-                .await;
+                let report = (Stable(rpc.vote), previous);
+                _ = self.ask::<_, ()>(routes::LOST_ENTRIES, &report).await;
                 let lost = io::Error::other("the follower lost entries that it had acknowledged");
                 return Err(RPCError::Unreachable(Unreachable::new(&lost)));
             }
@@ -159,18 +185,14 @@ impl PeerClient {
         Ok(answer)
     }
 
-    pub(super) async fn call<Q: Serialize, A: DeserializeOwned>(
-        connection: &PeerConnection,
+    /// Sends a short, urgent request.
+    pub(super) async fn ask<Q: Serialize, A: DeserializeOwned>(
+        &self,
         route: &str,
         request: &Q,
-        limit: Duration,
     ) -> Result<A, RPCError<TypeConfig>> {
-        match timeout(limit, connection.call(route, request)).await {
-            Ok(result) => result.map_err(|failed| RPCError::Unreachable(to_unreachable(&failed))),
-            Err(_) => Err(RPCError::Network(NetworkError::new(&io::Error::from(
-                io::ErrorKind::TimedOut,
-            )))),
-        }
+        let response = self.connection(Priority::Urgent).ask(route, request).await;
+        response.map_err(|failed| to_unreachable(&failed).into())
     }
 }
 

@@ -7,7 +7,6 @@ use std::io;
 use std::path::Path;
 use std::pin::pin;
 use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::Stream;
@@ -23,24 +22,21 @@ use openraft::raft::{
 };
 use openraft::{OptionalSend, type_config::alias::VoteOf};
 use tokio::io::AsyncReadExt as _;
-use tokio::time::timeout;
 
-use super::client::{AckedIndexes, PeerClient, VOTE_TIMEOUT, to_unreachable};
+use super::client::{AckedIndexes, PeerClient, to_unreachable};
 use super::pipeline::{self, StreamedAppendResult};
 use super::raft_messages::Candidacy;
+use super::rivals::OwnCandidacy;
 use super::round_trip::RoundTrips;
 use super::routes;
 use crate::raft::membership::members::ClusterMembers;
 use crate::raft::stable::Stable;
 use crate::raft::state_machine::{Snapshot, SnapshotFile};
 use crate::raft::store::LogStore;
-use crate::raft::transport::connection::RpcBody;
+use crate::raft::transport::connector::RpcBody;
 use crate::raft::transport::pool::{ConnectionPool, Priority};
 use crate::raft::types::{Member, NodeId, TypeConfig};
 use crate::state::codec;
-
-/// How long a complete snapshot may take.
-const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 /// How many bytes of a snapshot are read at a time.
 const CHUNK_BYTES: usize = 256 << 10;
@@ -50,6 +46,7 @@ pub struct PeerClientFactory {
     connections: Arc<ConnectionPool>,
     members: Arc<ClusterMembers>,
     round_trips: Arc<RoundTrips>,
+    pub own_candidacy: Arc<OwnCandidacy>,
     acked_indexes: Arc<AckedIndexes>,
     store: LogStore,
 }
@@ -67,6 +64,7 @@ impl PeerClientFactory {
             connections,
             members,
             round_trips,
+            own_candidacy: Arc::default(),
             acked_indexes: Arc::default(),
             store,
         }
@@ -82,6 +80,8 @@ impl PeerClientFactory {
             target,
             initial_member: member.clone(),
             priority,
+            own_candidacy: self.own_candidacy.clone(),
+            last_heartbeat_at: None,
         }
     }
 }
@@ -121,7 +121,12 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
-        Box::pin(future::ready(Ok(pipeline::send_all(self, requests))))
+        Box::pin(async move {
+            if self.priority == Priority::Urgent {
+                self.pace_heartbeat().await;
+            }
+            Ok(pipeline::send_all(self, requests))
+        })
     }
 
     async fn vote(
@@ -129,14 +134,9 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         rpc: VoteRequest<TypeConfig>,
         _: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        Self::call(
-            &self.connection(Priority::Urgent),
-            routes::VOTE,
-            &Candidacy::new(&rpc),
-            VOTE_TIMEOUT,
-        )
-        .await
-        .map(|Stable(response)| response)
+        self.ask(routes::VOTE, &Candidacy::new(&rpc))
+            .await
+            .map(|Stable(response)| response)
     }
 
     async fn pre_vote(
@@ -144,9 +144,9 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         rpc: VoteRequest<TypeConfig>,
         _: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let connection = self.connection(Priority::Urgent);
+        self.own_candidacy.note(&rpc);
         let candidacy = Candidacy::new(&rpc);
-        let call = Self::call(&connection, routes::PRE_VOTE, &candidacy, VOTE_TIMEOUT);
+        let call = self.ask(routes::PRE_VOTE, &candidacy);
         // this node votes for itself next, and openraft would wait for the disk; see `store::terms`
         let (response, term_on_disk) =
             future::join(call, self.store.expect_term(rpc.vote.leader_id.term)).await;
@@ -159,13 +159,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         rpc: TransferLeaderRequest<TypeConfig>,
         _: RPCOption,
     ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let response: Result<(), _> = Self::call(
-            &self.connection(Priority::Urgent),
-            routes::TRANSFER,
-            &Stable(rpc),
-            VOTE_TIMEOUT,
-        )
-        .await?;
+        let response: Result<(), _> = self.ask(routes::TRANSFER, &Stable(rpc)).await?;
         Ok(response.map_err(|Stable(refusal)| refusal))
     }
 
@@ -182,18 +176,12 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             .await
             .map_err(|e| network_error(&e))?;
         let connection = self.connection(self.priority);
-        let sent = pin!(timeout(
-            SNAPSHOT_TIMEOUT,
-            connection.send(routes::SNAPSHOT, body)
-        ));
+        let sent = pin!(connection.send(routes::SNAPSHOT, body));
         match future::select(sent, pin!(cancel)).await {
-            Either::Left((Ok(Ok(Stable(vote))), _)) => Ok(SnapshotResponse::new(vote)),
-            Either::Left((Ok(Err(failed)), _)) => {
+            Either::Left((Ok(Stable(vote)), _)) => Ok(SnapshotResponse::new(vote)),
+            Either::Left((Err(failed), _)) => {
                 tracing::warn!(%failed, node = self.target, "cannot send a snapshot to a follower, retrying");
                 Err(StreamingError::Unreachable(to_unreachable(&failed)))
-            }
-            Either::Left((Err(_), _)) => {
-                Err(network_error(&io::Error::from(io::ErrorKind::TimedOut)))
             }
             Either::Right((closed, _)) => Err(StreamingError::Closed(closed)),
         }

@@ -17,14 +17,16 @@ use openraft::raft::AppendResult;
 use super::client::PeerClient;
 use super::raft_messages::AppendRequest;
 use crate::raft::store::approx_entry_bytes;
+use crate::raft::transport::connection::SHORT_REQUEST_BYTES_MAX;
+use crate::raft::transport::silence::WINDOW_BYTES;
 use crate::raft::types::TypeConfig;
 
 /// Most requests in flight to one follower: twice as many as records, because each may be followed
 /// by its commit.
 const REQUESTS_MAX: usize = 32;
 /// While about so many bytes are in flight, no further request is sent. This bounds the memory of a
-/// follower that has much to catch up with.
-const BYTES_MAX: usize = 8 << 20;
+/// follower that has much to catch up with, and what is sent again after a failure.
+const BYTES_MAX: usize = WINDOW_BYTES as usize;
 
 /// How openraft expects the response to one request.
 pub type StreamedAppendResult = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
@@ -98,11 +100,20 @@ where
     }
 
     /// Adds a request to those in flight.
-    fn send(&mut self, request: AppendRequest) {
+    fn send(&mut self, mut request: AppendRequest) {
         let bytes: usize = request.entries.iter().map(approx_entry_bytes).sum();
         self.bytes_in_flight += bytes;
         let client = self.client;
         let follows_unanswered = !self.in_flight.is_empty();
+        if bytes > SHORT_REQUEST_BYTES_MAX
+            && !follows_unanswered
+            && !client.has_acked_previous(&request)
+        {
+            // The leader still searches for the end of the follower's log. The answer is the same
+            // without the entries, which the follower would probably discard.
+            request.entries.clear();
+            self.requests = None;
+        }
         let response = async move {
             let last = request.last_log_id();
             let result = client.append(request, follows_unanswered).await;

@@ -17,13 +17,9 @@ use crate::raft::types::NodeId;
 /// `Unavailable` if it gives none.
 pub async fn ask(context: &RaftContext, node: NodeId, question: Bytes) -> Result<Bytes> {
     let no_answer = |why: &str| Error::Unavailable(format!("node {node} gave no answer: {why}"));
-    let member = context
-        .members
-        .at_current_address(node)
-        .ok_or_else(|| no_answer("it is no member"))?;
     let connection = context
-        .connections
-        .connection_to(node, &member, Priority::Questions);
+        .connection_to(node, Priority::Questions)
+        .ok_or_else(|| no_answer("it is no member"))?;
     let answer: Option<Bytes> = connection
         .call(routes::QUESTION, &question)
         .await

@@ -1,10 +1,10 @@
-//! Round trips: how far away the followers are, and how slow their disks, measured by this leader.
+//! Round trips: how far away the other nodes are, and how slow the disks of followers.
 //!
 //! Requests without log entries, such as heartbeats, show the distance. Even these may wait for a
 //! busy processor, so the shortest time of the last seconds counts. Requests with entries also wait
 //! for the disk.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
@@ -14,7 +14,9 @@ use crate::raft::types::NodeId;
 /// How long a period lasts. The current period and the one before it count.
 const PERIOD: Duration = Duration::from_secs(5);
 /// After this time without an answer, the distance of a follower counts as unknown.
-const SILENCE_MAX: Duration = Duration::from_secs(1);
+const SILENCE_MAX: Duration = Duration::from_secs(3);
+/// A round trip is reported after so many answers. The first includes the time to connect.
+const ANSWERS_MIN: u64 = 4;
 
 /// The round trips between this node and each peer.
 #[derive(Default)]
@@ -30,6 +32,13 @@ struct PeerRoundTrips {
     shortest: [Duration; 2],
     period_began_at: Instant,
     last_at: Instant,
+    answers: u64,
+}
+
+impl PeerRoundTrips {
+    fn current(&self) -> Option<Duration> {
+        (self.last_at.elapsed() < SILENCE_MAX).then(|| self.shortest[0].min(self.shortest[1]))
+    }
 }
 
 impl RoundTrips {
@@ -43,6 +52,7 @@ impl RoundTrips {
             shortest: [took; 2],
             period_began_at: now,
             last_at: now,
+            answers: 0,
         };
         let mut peers = self.heartbeats.lock();
         let times = peers.entry(peer).or_insert_with(first);
@@ -52,6 +62,7 @@ impl RoundTrips {
         }
         times.shortest[0] = times.shortest[0].min(took);
         times.last_at = now;
+        times.answers += 1;
     }
 
     /// Records how long `peer` took to write entries to disk.
@@ -69,11 +80,16 @@ impl RoundTrips {
 
     /// The round trip to a peer; `None` while it does not answer.
     pub fn to_peer(&self, peer: NodeId) -> Option<Duration> {
+        self.heartbeats.lock().get(&peer)?.current()
+    }
+
+    /// The round trips that were measured often enough to tell an operator.
+    pub fn confirmed(&self) -> BTreeMap<NodeId, Duration> {
         let peers = self.heartbeats.lock();
-        let times = peers
-            .get(&peer)
-            .filter(|times| times.last_at.elapsed() < SILENCE_MAX)?;
-        times.shortest.into_iter().min()
+        let measured = peers.iter().filter(|(_, it)| it.answers >= ANSWERS_MIN);
+        measured
+            .filter_map(|(id, it)| Some((*id, it.current()?)))
+            .collect()
     }
 
     /// The round trip after which a majority of the voters can have answered this node, which is

@@ -35,6 +35,10 @@ pub const MEMBERSHIP: &str = "/wish";
 pub const REMOVED: &str = "/removed";
 /// Asks for the node's status.
 pub const STATUS: &str = "/status";
+/// Asks what keeps the node from being part of a quorum. Older programs do not know this.
+pub const OBSTACLES: &str = "/obstacles";
+/// Asks who leads, and at which address. Older programs do not know this.
+pub const LEADER: &str = "/leader";
 /// Asks which member has a public key, if any.
 pub const FIND_KEY: &str = "/knows";
 /// Asks which certificate authorities the node trusts.
@@ -63,6 +67,7 @@ pub fn requires_member(route: &str) -> bool {
             | REMOVED
             | TRUST_STATUS
             | FIND_KEY
+            | LEADER
             | LOST_ENTRIES
             | QUESTION
     )

@@ -6,13 +6,14 @@
 //! connection.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use hyper::body::Incoming;
 use hyper::{Request, StatusCode};
-use openraft::ReadPolicy;
+use openraft::raft::AppendResult;
 use serde::Serialize;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::hex;
@@ -20,18 +21,21 @@ use sojourn_base::random;
 use sojourn_base::tasks::Tasks;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
+use tokio::time::timeout;
 
 use super::access::PeerAccess;
 use super::append_order::AppendOrder;
-use super::body::{TempFile, decode_body, receive_snapshot};
+use super::body::{TempFile, decode_body, decode_body_within, receive_snapshot};
 use super::messages::{ForwardedOpResult, ReadIndexRequest, ReadIndexResponse};
 use super::raft_messages::{AppendRequest, AppendResponse, Candidacy};
 use super::{elections, heartbeat, questions, routes, status};
 use crate::decide::{Op, Outcome};
 use crate::raft::context::RaftContext;
 use crate::raft::hand_off::hand_off_if_long;
+use crate::raft::membership::addresses::locate_leader;
 use crate::raft::membership::join::{JoinInfo, JoinRequest, older_joiner_reason};
 use crate::raft::membership::peer_lookup::{PeerIdentity, PeerLookup};
+use crate::raft::membership::quorum::Obstacles;
 use crate::raft::membership::removal::RemovalNotice;
 use crate::raft::membership::requests::{MembershipController, MembershipRequest};
 use crate::raft::propose::op_queues::OpQueues;
@@ -48,7 +52,7 @@ use crate::raft::transport::listener;
 use crate::raft::transport::pool::{CLUSTER_HEADER, TARGET_NODE_HEADER};
 use crate::raft::transport::refusal::{RpcRefusal, RpcResult};
 use crate::raft::transport::tls::{self, PeerPolicy as _};
-use crate::raft::types::{NodeId, Vote};
+use crate::raft::types::{NodeId, TypeConfig, Vote};
 use crate::raft::{run_blocking, upgrade};
 use crate::state::format::{self, UPGRADE_NEEDED};
 use crate::state::{codec, snapshot};
@@ -60,6 +64,12 @@ const ENTRIES_BYTES_MAX: usize = 64 << 20;
 const REQUEST_BYTES_MAX: usize = 8 << 20;
 /// Most bytes of a request that only identifies a node.
 const SMALL_REQUEST_BYTES_MAX: usize = 64 << 10;
+
+/// How long this node's disk may take for entries that have arrived. The leader cannot purge them
+/// before it has an answer.
+const DISK_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long entries may take to arrive from a peer that this node cannot verify yet.
+const UNVERIFIED_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The server on the cluster port, if this node has one.
 pub struct RpcServer {
@@ -187,6 +197,8 @@ impl listener::PeerRequestHandler for PeerService {
                     self.removal_notice.record().await;
                     Ok(encode(&()))
                 }
+                routes::OBSTACLES => Ok(encode(&Obstacles::of(&self.context))),
+                routes::LEADER => Ok(encode(&locate_leader(&self.context))),
                 routes::FIND_KEY => self.find_key(body).await,
                 routes::LOST_ENTRIES => self.stop_if_entries_lost(from, body).await,
                 routes::TRUST_STATUS => Ok(encode(&self.context.cluster_secret.trust_status())),
@@ -277,16 +289,40 @@ impl PeerService {
         body: Incoming,
         query: Option<&str>,
     ) -> RpcResult {
-        let follows_unanswered = query == Some(routes::FOLLOWS_UNANSWERED);
-        let Stable::<AppendRequest>(request) = decode_body(body, ENTRIES_BYTES_MAX).await?;
+        let transfer = self.context.incoming.begin();
+        let limit = from.map_or(UNVERIFIED_TIMEOUT, |_| Duration::MAX);
+        let Stable::<AppendRequest>(request) =
+            decode_body_within(body, ENTRIES_BYTES_MAX, limit).await?;
+        drop(transfer);
         check_sender(from, &request.vote)?;
+        let follows_unanswered = query == Some(routes::FOLLOWS_UNANSWERED);
+        if follows_unanswered {
+            let previous = request.prev_log_id.map_or(0, |id| id.index);
+            self.append_order
+                .wait_for(request.vote, previous, &self.context.incoming)
+                .await;
+        }
+        let appended = timeout(DISK_TIMEOUT, self.append(request, follows_unanswered)).await;
+        let result =
+            appended.map_err(|_| RpcRefusal::unavailable(&"the disk does not respond"))??;
+        Ok(encode(&AppendResponse::new(
+            result,
+            query == Some(routes::WANTS_HINT),
+        )))
+    }
+
+    async fn append(
+        &self,
+        request: AppendRequest,
+        follows_unanswered: bool,
+    ) -> Result<AppendResult<TypeConfig>, RpcRefusal> {
         elections::write_term(&self.store, &request.vote).await?;
         let raft = &self.context.raft;
         let has_entries = !request.entries.is_empty();
         let may_answer_early = !has_entries && !follows_unanswered;
         let vote = request.vote;
         let previous = request.prev_log_id;
-        let response = self.append_order.append(raft, request, follows_unanswered);
+        let response = self.append_order.append(raft, request);
         let response = if may_answer_early {
             heartbeat::answer_early(raft, vote, previous, response).await
         } else {
@@ -295,8 +331,7 @@ impl PeerService {
         if !has_entries && matches!(response, Ok(Ok(_))) {
             self.store.note_heartbeat(&vote);
         }
-        let is_hint_wanted = query == Some(routes::WANTS_HINT);
-        encode_result(response.map(|result| AppendResponse::new(result, is_hint_wanted)))
+        response.map_err(|e| RpcRefusal::internal(&e))
     }
 
     async fn vote(&self, from: Option<NodeId>, body: Incoming) -> RpcResult {
@@ -312,9 +347,11 @@ impl PeerService {
         let candidacy: Candidacy = decode_body(body, REQUEST_BYTES_MAX).await?;
         let request = candidacy.into_request(self.store.vote());
         check_sender(from, &request.vote)?;
-        elections::pre_vote(&self.context.raft, &self.store, request)
-            .await
-            .map(|response| encode(&Stable(response)))
+        let round_trip = self.context.tuning.timers.round_trip;
+        let is_outranked = self.context.own_candidacy.outranks(&request, round_trip);
+        let mut response = elections::pre_vote(&self.context.raft, &self.store, request).await?;
+        response.vote_granted &= !is_outranked;
+        Ok(encode(&Stable(response)))
     }
 
     async fn transfer_leader(&self, body: Incoming) -> RpcResult {
@@ -327,6 +364,7 @@ impl PeerService {
     /// Receives a snapshot into a temporary file and installs it. It is verified first, because
     /// openraft stops a node that cannot install a snapshot.
     async fn install_snapshot(&self, from: Option<NodeId>, body: Incoming) -> RpcResult {
+        let _transfer = self.context.incoming.begin();
         let path = self
             .snapshots
             .dir
@@ -362,8 +400,7 @@ impl PeerService {
         }
         let linearizer = self
             .context
-            .raft
-            .get_read_linearizer(ReadPolicy::ReadIndex)
+            .confirm_leadership()
             .await
             .map_err(|e| RpcRefusal::unavailable(&e))?;
         if let Some(from) = from {

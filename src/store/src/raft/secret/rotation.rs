@@ -16,7 +16,6 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use sojourn_base::error::{Error, Result};
-use tokio::time::timeout;
 
 use super::cluster_secret::{Rotation, RotationStage};
 use crate::decide::{CompareAndSet, Op, Outcome};
@@ -32,10 +31,8 @@ use crate::state::{Key, State, codec, format};
 
 /// How often an operator's command looks whether the rotation has ended.
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
-/// How long a member may take to report its trusted authorities.
-const TRUST_STATUS_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long an operator's command waits for the end of a rotation, which takes three rounds of
-/// requests.
+/// requests. Distant voters get longer.
 const ROTATION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The progress of a rotation. Operators see it as JSON.
@@ -88,9 +85,9 @@ impl RaftLog {
             Some(rotation) => rotation,
             None => self.start_rotation().await?,
         };
+        let limit = ROTATION_TIMEOUT.max(40 * self.timers().round_trip);
         let started = Instant::now();
-        while !self.has_rotated_to(&rotation.new_authority) && started.elapsed() < ROTATION_TIMEOUT
-        {
+        while !self.has_rotated_to(&rotation.new_authority) && started.elapsed() < limit {
             tokio::time::sleep(CHECK_INTERVAL).await;
         }
         let statuses = self.request_trust_status(self.member_list()).await;
@@ -227,12 +224,11 @@ impl RaftLog {
                 .context
                 .connections
                 .connection_to(id, &member, Priority::Urgent);
-            let status = timeout(
-                TRUST_STATUS_TIMEOUT,
-                connection.call(routes::TRUST_STATUS, &()),
+            (
+                id,
+                member,
+                connection.ask(routes::TRUST_STATUS, &()).await.ok(),
             )
-            .await;
-            (id, member, status.ok().and_then(std::result::Result::ok))
         });
         join_all(requests).await
     }

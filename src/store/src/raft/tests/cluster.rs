@@ -27,7 +27,8 @@ use crate::raft::rpc::routes;
 use crate::raft::snapshot::backup::KEPT_LOG_BYTES;
 use crate::raft::stable::Stable;
 use crate::raft::transport::certificates::Certificates;
-use crate::raft::transport::connection::{CallError, PeerConnection, PeerEndpoint};
+use crate::raft::transport::connection::{CallError, PeerConnection};
+use crate::raft::transport::connector::{Connector, LinkTimers, PeerEndpoint};
 use crate::raft::transport::join_token::node_digest;
 use crate::raft::transport::keys::{Authority, Ed25519PublicKey, PrivateKey};
 use crate::raft::transport::pool::{ConnectionPool, Priority};
@@ -39,6 +40,7 @@ mod data_key;
 mod distance;
 mod join;
 mod leader_changes;
+mod quorum;
 mod restored;
 mod upgrade;
 
@@ -177,7 +179,12 @@ impl RaftTestNode {
     fn connection_with(&self, certificates: &Arc<Certificates>) -> Arc<PeerConnection> {
         let dialer = tls::build_member_dialer(certificates).expect("configure TLS");
         let formats = self.log.context.formats.clone();
-        let pool = ConnectionPool::new(dialer, &self.log.store.identity().cluster, formats);
+        let pool = ConnectionPool::new(
+            dialer,
+            &self.log.store.identity().cluster,
+            formats,
+            Duration::from_secs(2),
+        );
         pool.connection_to(
             self.log.node_id(),
             &self.log.membership.own_member,
@@ -577,7 +584,12 @@ async fn old_secret_and_tokens_are_refused_after_rotation() {
     let dialer =
         tls::build_joining_dialer(&authority, &token.private_key()).expect("configure TLS");
     let formats = nodes[0].log.context.formats.clone();
-    let connection = PeerConnection::new(endpoint, dialer, hyper::HeaderMap::new(), formats);
+    let timers = LinkTimers::answering_within(Duration::from_secs(2));
+    let connection = PeerConnection::new(
+        Connector::new(endpoint, dialer, timers),
+        hyper::HeaderMap::new(),
+        formats,
+    );
     let response = connection
         .call::<_, [u8; 16]>(routes::CLUSTER_ID, &())
         .await;
@@ -633,15 +645,20 @@ async fn leader_hands_over_to_reachable_voters_only() {
     let stopped = nodes.pop().expect("take the third node");
     let reachable = nodes[1].log.node_id();
     stopped.log.shutdown().await;
-    let chosen = |node: &RaftTestNode| node.log.membership.controller.most_current_voter();
+    let chosen = |node: &RaftTestNode| node.log.membership.controller.reachable_voters();
     nodes[0]
         .wait_until("the stopped node is not chosen", |node| {
-            chosen(node) == Some(reachable)
+            chosen(node) == Some(vec![reachable])
         })
         .await;
+    nodes[1].log.set_draining(true);
+    let successor = nodes[0].log.membership.controller.find_successor();
+    assert_eq!(successor.await, None);
     nodes[1].log.shutdown().await;
     nodes[0]
-        .wait_until("no voter is chosen", |node| chosen(node).is_none())
+        .wait_until("no voter is chosen", |node| {
+            chosen(node) == Some(Vec::new())
+        })
         .await;
 }
 

@@ -6,41 +6,36 @@
 
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
 
 use bytes::{Buf as _, Bytes};
-use http_body_util::combinators::UnsyncBoxBody;
+use futures_util::FutureExt as _;
+use futures_util::future::{BoxFuture, Shared};
 use http_body_util::{BodyExt as _, Full, Limited};
-use hyper::client::conn::http2::{Builder, SendRequest};
-use hyper::{Request, Response, StatusCode, body::Incoming};
-use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use hyper::body::{Body as _, Incoming};
+use hyper::client::conn::http2::SendRequest;
+use hyper::{Request, Response, StatusCode};
+use parking_lot::Mutex;
 use serde::{Serialize, de::DeserializeOwned};
 use sojourn_base::error::Result;
-use tokio::net::TcpStream;
-use tokio::sync::Mutex;
-use tokio::time::timeout;
-use tokio_rustls::rustls::pki_types::ServerName;
+use tokio::time::{sleep, timeout};
 
 use super::certificates::TrustSet;
+use super::connector::{Connector, RpcBody, causes};
 use super::format_headers::FormatHeaders;
-use super::keys::{self, Ed25519PublicKey, SERVER_NAME};
-use super::tls::{self, Dialer};
+use super::keys::SERVER_NAME;
+use super::tls;
 use crate::raft::hand_off::hand_off_if_long;
 use crate::state::codec;
 
-/// How long connecting may take, with the TLS handshake.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long a connection may be silent before a ping, and how long the peer may take to answer it.
-const PING_INTERVAL: Duration = Duration::from_secs(1);
-/// The flow-control window: how many bytes may be in transit unread.
-const WINDOW_BYTES: u32 = 8 << 20;
-
-/// The body of a request.
-pub type RpcBody = UnsyncBoxBody<Bytes, io::Error>;
+/// A longer request takes over a tenth of a second at 1 Mbit/s.
+pub const SHORT_REQUEST_BYTES_MAX: usize = 16 << 10;
+/// How long a request waits for a peer that could not be reached before.
+const UNREACHABLE_WAIT: Duration = Duration::from_secs(1);
 
 /// Why a request has no response.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Clone, thiserror::Error)]
 pub enum CallError {
     /// The request was not sent.
     #[error("not reached: {0}")]
@@ -59,80 +54,76 @@ pub enum CallError {
     Unavailable(String),
 }
 
-/// The address of a peer, and who must answer there.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PeerEndpoint {
-    /// `host:port` of its cluster port.
-    pub address: String,
-    /// The key that the peer must prove to hold; `None` accepts any node of the cluster.
-    pub key: Option<Ed25519PublicKey>,
-}
-
 /// The error if the server has no certificate of the cluster.
 pub const NOT_A_CLUSTER_NODE: &str = "the server at this address is not a node of this cluster";
 
 /// An open HTTP/2 connection, and the trust set that it was opened under.
+#[derive(Clone)]
 struct Http2Session {
     sender: SendRequest<RpcBody>,
     trust: Option<Arc<TrustSet>>,
+    opened_at: Instant,
 }
+
+/// A session that is being opened, or the result.
+type Opening = Shared<BoxFuture<'static, Result<Http2Session, CallError>>>;
 
 /// A connection to a peer.
 pub struct PeerConnection {
-    endpoint: PeerEndpoint,
-    dialer: Dialer,
+    pub(super) connector: Arc<Connector>,
     /// Headers of each request: the cluster, and the node that the request is for.
     headers: hyper::HeaderMap,
     formats: Arc<FormatHeaders>,
-    session: Mutex<Option<Http2Session>>,
-    /// Whether the last attempt to connect failed.
-    is_unreachable: AtomicBool,
-    /// Whether the peer last reported that this node is not a member.
-    is_revoked: Arc<AtomicBool>,
+    session: Mutex<Option<Opening>>,
 }
 
 impl PeerConnection {
-    /// Creates a connection to `endpoint`, which is opened by the first request.
+    /// Creates a connection, which is opened by the first request.
     pub fn new(
-        endpoint: PeerEndpoint,
-        dialer: Dialer,
+        connector: Connector,
         headers: hyper::HeaderMap,
         formats: Arc<FormatHeaders>,
     ) -> Arc<Self> {
         Arc::new(Self {
-            endpoint,
-            dialer,
+            connector: Arc::new(connector),
             headers,
             formats,
             session: Mutex::new(None),
-            is_unreachable: AtomicBool::new(false),
-            is_revoked: Arc::default(),
         })
-    }
-
-    /// The peer's address and key.
-    pub fn endpoint(&self) -> &PeerEndpoint {
-        &self.endpoint
     }
 
     /// Whether the last attempt to connect failed.
     pub fn is_unreachable(&self) -> bool {
-        self.is_unreachable.load(Ordering::Relaxed)
+        self.connector.is_unreachable.load(Ordering::Relaxed)
     }
 
     /// Whether the peer last reported that this node is not a member.
     pub fn is_revoked(&self) -> bool {
-        self.is_revoked.load(Ordering::Relaxed)
+        self.connector.is_revoked.load(Ordering::Relaxed)
     }
 
-    /// Whether no connection is open at the moment.
-    #[cfg(test)]
-    pub async fn is_closed(&self) -> bool {
-        self.session
-            .lock()
-            .await
-            .as_ref()
-            .is_none_or(|open| open.sender.is_closed())
+    /// When the current session was opened; `None` if there is none.
+    pub fn open_since(&self) -> Option<Instant> {
+        let session = self.session.lock();
+        let session = session.as_ref()?.peek()?.as_ref().ok()?;
+        (!session.sender.is_closed()).then_some(session.opened_at)
+    }
+
+    /// Opens a session in the background, unless there is one.
+    pub fn keep_open(&self) {
+        drop(self.current_opening());
+    }
+
+    /// Like [`call`](Self::call), for a short request that the peer answers at once. Waits as long
+    /// as suits the link.
+    pub async fn ask<Q: Serialize, A: DeserializeOwned>(
+        &self,
+        route: &str,
+        request: &Q,
+    ) -> Result<A, CallError> {
+        let limit = self.connector.timers.answer_timeout;
+        let answer = timeout(limit, self.call(route, request)).await;
+        answer.map_err(|_| CallError::OutcomeUnknown(self.connector.endpoint.address.clone()))?
     }
 
     /// Sends a request and decodes the response.
@@ -158,13 +149,16 @@ impl PeerConnection {
         body: RpcBody,
     ) -> Result<A, CallError> {
         let mut sender = self.open_session().await?;
+        let bytes = body.size_hint().upper();
+        let is_long = bytes.is_none_or(|bytes| bytes > SHORT_REQUEST_BYTES_MAX as u64);
+        let _transfer = is_long.then(|| self.connector.long_requests.begin());
         let mut request = Request::post(format!("https://{SERVER_NAME}{route}"))
             .body(body)
             .map_err(|e| CallError::NotSent(e.to_string()))?;
         request.headers_mut().extend(self.headers.clone());
         self.formats.add_to(request.headers_mut());
         let lost = |e: &dyn std::fmt::Display| {
-            CallError::OutcomeUnknown(format!("{}: {e}", self.endpoint.address))
+            CallError::OutcomeUnknown(format!("{}: {e}", self.connector.endpoint.address))
         };
         let response = match sender.try_send_request(request).await {
             Ok(response) => response,
@@ -178,7 +172,7 @@ impl PeerConnection {
                 });
             }
         };
-        self.is_revoked.store(false, Ordering::Relaxed);
+        self.connector.is_revoked.store(false, Ordering::Relaxed);
         let status = response.status();
         let readable = self.formats.check_message(response.headers());
         let body = read_body(response).await.map_err(|e| lost(&e))?;
@@ -197,83 +191,68 @@ impl PeerConnection {
         hand_off_if_long(body.len(), || codec::decode(&body)).map_err(|e| lost(&e))
     }
 
-    /// Returns the open connection, or opens one.
+    /// Returns the open session, or waits a while for a new one.
     async fn open_session(&self) -> Result<SendRequest<RpcBody>, CallError> {
-        let mut open = self.session.lock().await;
-        let trust = self.dialer.trust();
-        let is_current = |open: &&Http2Session| {
-            !open.sender.is_closed()
-                && open.trust.as_ref().map(Arc::as_ptr) == trust.as_ref().map(Arc::as_ptr)
+        let Connector {
+            endpoint, timers, ..
+        } = &*self.connector;
+        let limit = if self.is_unreachable() {
+            UNREACHABLE_WAIT
+        } else {
+            timers.answer_timeout
         };
-        if let Some(open) = open.as_ref().filter(is_current) {
-            return Ok(open.sender.clone());
-        }
-        // requests on the old connection can still finish
-        *open = None;
-        let unsent = |why: String| CallError::NotSent(format!("{}: {why}", self.endpoint.address));
-        let connected = match timeout(CONNECT_TIMEOUT, self.connect()).await {
-            Ok(Err(e)) if tls::is_untrusted_peer(&e) => Err(CallError::Untrusted(format!(
-                "{}: {NOT_A_CLUSTER_NODE}",
-                self.endpoint.address
-            ))),
-            Ok(connected) => connected.map_err(|e| unsent(e.to_string())),
-            Err(_) => Err(unsent("connecting took too long".into())),
-        };
-        self.is_unreachable
-            .store(connected.is_err(), Ordering::Relaxed);
-        let connected = connected?;
-        *open = Some(Http2Session {
-            sender: connected.clone(),
-            trust,
-        });
-        Ok(connected)
+        let late =
+            |_| CallError::NotSent(format!("{}: connecting took too long", endpoint.address));
+        let session = timeout(limit, self.current_opening())
+            .await
+            .map_err(late)??;
+        Ok(session.sender)
     }
 
-    async fn connect(&self) -> io::Result<SendRequest<RpcBody>> {
-        let stream = TcpStream::connect(&self.endpoint.address).await?;
-        stream.set_nodelay(true)?;
-        let name = ServerName::try_from(SERVER_NAME).expect("parse the server name");
-        let stream = self.dialer.tls.connect(name, stream).await?;
-        let certificate = stream
-            .get_ref()
-            .1
-            .peer_certificates()
-            .and_then(|chain| chain.first());
-        let key = certificate.and_then(|certificate| keys::certificate_key(certificate).ok());
-        if self.endpoint.key.is_some() && key != self.endpoint.key {
-            return Err(io::Error::other("a different node answers at this address"));
-        }
-        let (sender, connection) = Builder::new(TokioExecutor::new())
-            .timer(TokioTimer::new())
-            .initial_stream_window_size(WINDOW_BYTES)
-            .initial_connection_window_size(WINDOW_BYTES)
-            .max_send_buf_size(WINDOW_BYTES as usize)
-            .keep_alive_interval(PING_INTERVAL)
-            .keep_alive_timeout(PING_INTERVAL)
-            // otherwise a connection outlasts a partition, and holds up the first write after it
-            // until TCP sends again
-            .keep_alive_while_idle(true)
-            .handshake(TokioIo::new(stream))
-            .await
-            .map_err(io::Error::other)?;
-        let is_revoked = self.is_revoked.clone();
-        tokio::spawn(async move {
-            if let Err(e) = connection.await {
-                if is_revocation(&e) {
-                    is_revoked.store(true, Ordering::Relaxed);
-                }
-                tracing::debug!(error = %e, "the connection to a peer ended with an error");
+    fn current_opening(&self) -> Opening {
+        let trust = self.connector.dialer.trust();
+        let mut current = self.session.lock();
+        let mut pause = Duration::ZERO;
+        if let Some(opening) = &*current {
+            match opening.peek() {
+                Some(Err(_)) => pause = self.connector.timers.backoff,
+                // requests on the old session can still finish
+                Some(Ok(session)) if session.is_outdated(trust.as_ref()) => {}
+                Some(Ok(_)) | None => return opening.clone(),
             }
-        });
-        Ok(sender)
+        }
+        let opening = Http2Session::open(self.connector.clone(), pause)
+            .boxed()
+            .shared();
+        // a task, so that it continues when the callers give up
+        tokio::spawn(opening.clone());
+        current.insert(opening).clone()
     }
 }
 
-/// Whether the peer closed the connection because this node's key is no longer a member's.
-///
-/// `h2` keeps only the text of an I/O error, so the TLS alert cannot be matched by its type.
-fn is_revocation(error: &hyper::Error) -> bool {
-    causes(error).any(|cause| cause.to_string().contains("CertificateRevoked"))
+impl Http2Session {
+    async fn open(connector: Arc<Connector>, pause: Duration) -> Result<Self, CallError> {
+        if !pause.is_zero() {
+            sleep(pause).await;
+        }
+        let trust = connector.dialer.trust();
+        let address = &connector.endpoint.address;
+        match connector.connect().await {
+            Ok(sender) => Ok(Self {
+                sender,
+                trust,
+                opened_at: Instant::now(),
+            }),
+            Err(e) if tls::is_untrusted_peer(&e) => Err(CallError::Untrusted(format!(
+                "{address}: {NOT_A_CLUSTER_NODE}"
+            ))),
+            Err(e) => Err(CallError::NotSent(format!("{address}: {e}"))),
+        }
+    }
+
+    fn is_outdated(&self, trust: Option<&Arc<TrustSet>>) -> bool {
+        self.sender.is_closed() || self.trust.as_ref().map(Arc::as_ptr) != trust.map(Arc::as_ptr)
+    }
 }
 
 /// Whether a peer that closes the connection has not processed this request. Its GOAWAY frame names
@@ -284,12 +263,6 @@ fn is_refused_by_closing_peer(error: &hyper::Error) -> bool {
     causes(error)
         .filter_map(|cause| cause.downcast_ref::<h2::Error>())
         .any(|e| e.is_go_away() && e.is_remote() && e.reason() == Some(h2::Reason::NO_ERROR))
-}
-
-fn causes<'e>(
-    error: &'e (dyn std::error::Error + 'static),
-) -> impl Iterator<Item = &'e (dyn std::error::Error + 'static)> {
-    std::iter::successors(Some(error), |error| error.source())
 }
 
 async fn read_body(response: Response<Incoming>) -> io::Result<Bytes> {

@@ -19,7 +19,7 @@ use hyper::body::Incoming;
 use hyper::server::conn::http2::Builder;
 use hyper::service::service_fn;
 use hyper::{Request, Response, StatusCode};
-use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use hyper_util::rt::{TokioExecutor, TokioIo};
 use sojourn_base::listen::{self, wait_for_stop};
 use sojourn_base::logging::LogLimit;
 use tokio::net::{TcpListener, TcpStream};
@@ -34,6 +34,7 @@ use super::certificates::TrustSet;
 use super::format_headers::FormatHeaders;
 use super::keys::{self, Ed25519PublicKey};
 use super::refusal::{RpcRefusal, RpcResult};
+use super::silence::{SILENCE_MAX, WINDOW_BYTES, WatchedStream};
 use super::tls::Acceptor;
 
 /// Concurrent requests per connection, and the bytes of one request's headers.
@@ -43,8 +44,6 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long the check may take whether a key is authorized. An out-of-touch node asks other
 /// members.
 const AUTHORIZE_TIMEOUT: Duration = Duration::from_secs(3);
-/// How long a connection may be silent before a ping, and how long the peer may take to answer it.
-const PING_INTERVAL: Duration = Duration::from_secs(5);
 /// How long a stopping node refuses new requests before it closes connections. Callers then know
 /// that nothing was done, and turn to other nodes; a request that meets the end of a connection may
 /// have been carried out.
@@ -57,7 +56,6 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(10);
 const TOKEN_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// Shortest time between two warnings about rejected requests.
 const WARN_INTERVAL: Duration = Duration::from_secs(30);
-const WINDOW_BYTES: u32 = 8 << 20;
 
 /// Answers the requests of peers.
 pub trait PeerRequestHandler: Send + Sync + 'static {
@@ -140,7 +138,7 @@ struct PeerServer {
 
 /// An authorized peer after the TLS handshake.
 struct PeerSession {
-    stream: TlsStream<TcpStream>,
+    stream: TlsStream<WatchedStream<TcpStream>>,
     kind: PeerKind,
     key: Ed25519PublicKey,
     certificate: CertificateDer<'static>,
@@ -154,6 +152,8 @@ impl PeerServer {
     /// Completes the TLS handshake and checks whether the peer's key is authorized.
     async fn handshake(&self, stream: TcpStream) -> io::Result<PeerSession> {
         let trust_changes = self.acceptor.certificates.subscribe();
+        // the caller pings
+        let stream = WatchedStream::new(stream, |silence| silence >= SILENCE_MAX);
         let stream = timeout(HANDSHAKE_TIMEOUT, self.acceptor.tls.accept(stream))
             .await
             .map_err(io::Error::other)??;
@@ -286,14 +286,11 @@ impl PeerServer {
 fn http2_builder() -> Builder<TokioExecutor> {
     let mut protocol = Builder::new(TokioExecutor::new());
     protocol
-        .timer(TokioTimer::new())
         .initial_stream_window_size(WINDOW_BYTES)
         .initial_connection_window_size(WINDOW_BYTES)
         .max_send_buf_size(WINDOW_BYTES as usize)
         .max_header_list_size(HEADER_BYTES_MAX)
-        .max_concurrent_streams(STREAMS_MAX)
-        .keep_alive_interval(PING_INTERVAL)
-        .keep_alive_timeout(PING_INTERVAL);
+        .max_concurrent_streams(STREAMS_MAX);
     protocol
 }
 

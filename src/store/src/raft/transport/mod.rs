@@ -2,7 +2,8 @@
 //!
 //! HTTP/2 over mutual TLS 1.3 on the cluster port. `keys` and `certificates` say how nodes prove
 //! who they are, `tls` verifies it, `listener` accepts connections within the limits of
-//! `admission`, `pool` and `connection` open them. `refusal` is the answer to a request that is
+//! `admission`, `pool`, `connection` and `connector` open them. `silence` ends those on which
+//! nothing moves, and `transfers` counts what is under way. `refusal` is the answer to a request that is
 //! rejected. `format_headers` keep nodes from reading messages of newer programs, and `join_token`
 //! is what a new node uses before it is a member. `expected_node` notices a member that has lost
 //! its disk.
@@ -10,6 +11,7 @@
 pub mod admission;
 pub mod certificates;
 pub mod connection;
+pub mod connector;
 pub mod expected_node;
 pub mod format_headers;
 pub mod join_token;
@@ -17,7 +19,9 @@ pub mod keys;
 pub mod listener;
 pub mod pool;
 pub mod refusal;
+pub mod silence;
 pub mod tls;
+pub mod transfers;
 
 #[cfg(test)]
 mod tests;

@@ -4,15 +4,22 @@
 //! snapshots: TCP delivers in order, and a vote behind a megabyte of entries arrives late.
 
 use std::collections::HashMap;
+use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use hyper::HeaderMap;
 use hyper::header::HeaderValue;
 use parking_lot::Mutex;
 use sojourn_base::hex;
+use tokio::time::timeout;
 
-use super::connection::{PeerConnection, PeerEndpoint};
+use super::connection::PeerConnection;
+use super::connector::{self, Connector, LinkTimers, PeerEndpoint};
 use super::format_headers::FormatHeaders;
+use super::keys::Ed25519PublicKey;
+use super::silence::SILENCE_MAX;
 use super::tls::Dialer;
 use crate::raft::types::{Member, NodeId};
 
@@ -20,6 +27,12 @@ use crate::raft::types::{Member, NodeId};
 pub const TARGET_NODE_HEADER: &str = "sojourn-to";
 /// The header with the id of the cluster.
 pub const CLUSTER_HEADER: &str = "sojourn-cluster";
+
+/// How long an answer may take over a learner's link, which may pass a satellite.
+const LEARNER_ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
+/// The pause after a failure to connect over a learner's link. A node that has lost its disk must
+/// still be dialed while it starts (`expected_node`). On a loopback address, that leaves no time.
+const LEARNER_BACKOFF: Duration = Duration::from_millis(500);
 
 /// The kind of traffic on a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -39,22 +52,32 @@ pub struct ConnectionPool {
     dialer: Dialer,
     cluster_id: HeaderValue,
     formats: Arc<FormatHeaders>,
+    /// How long an answer may take between voters.
+    answer_timeout: Duration,
+    is_own_node_learner: AtomicBool,
     connections: Mutex<HashMap<(NodeId, Priority), Arc<PeerConnection>>>,
 }
 
 impl ConnectionPool {
     /// Creates an empty pool for the nodes of `cluster`.
-    pub fn new(dialer: Dialer, cluster: &[u8; 16], formats: Arc<FormatHeaders>) -> Self {
+    pub fn new(
+        dialer: Dialer,
+        cluster: &[u8; 16],
+        formats: Arc<FormatHeaders>,
+        answer_timeout: Duration,
+    ) -> Self {
         Self {
             dialer,
             cluster_id: header_value(&hex::encode(cluster)),
             formats,
+            answer_timeout,
+            is_own_node_learner: AtomicBool::new(false),
             connections: Mutex::default(),
         }
     }
 
-    /// Returns the connection to a member. A new one replaces it if the member's address or key has
-    /// changed.
+    /// Returns the connection to a member. A new one replaces it if the member's address, key or
+    /// role has changed.
     pub fn connection_to(
         &self,
         node: NodeId,
@@ -65,20 +88,61 @@ impl ConnectionPool {
             address: member.address.clone(),
             key: member.public_key.as_slice().try_into().ok(),
         };
+        let timers = self.timers(member, priority);
         let mut connections = self.connections.lock();
         if let Some(connection) = connections
             .get(&(node, priority))
-            .filter(|connection| *connection.endpoint() == endpoint)
+            .filter(|it| it.connector.endpoint == endpoint && it.connector.timers == timers)
         {
             return connection.clone();
         }
         let mut headers = HeaderMap::new();
         headers.insert(CLUSTER_HEADER, self.cluster_id.clone());
         headers.insert(TARGET_NODE_HEADER, header_value(&node.to_string()));
-        let connection =
-            PeerConnection::new(endpoint, self.dialer.clone(), headers, self.formats.clone());
+        let mut connector = Connector::new(endpoint, self.dialer.clone(), timers);
+        if let Some((_, sibling)) = connections.iter().find(|((peer, _), _)| *peer == node) {
+            connector.peer_timeouts = sibling.connector.peer_timeouts.clone();
+        }
+        let connection = PeerConnection::new(connector, headers, self.formats.clone());
         connections.insert((node, priority), connection.clone());
         connection
+    }
+
+    fn timers(&self, member: &Member, priority: Priority) -> LinkTimers {
+        let is_learner_link = self.is_learner_link(member);
+        let mut timers = LinkTimers::answering_within(if is_learner_link {
+            LEARNER_ANSWER_TIMEOUT
+        } else {
+            self.answer_timeout
+        });
+        if priority != Priority::Urgent {
+            timers.silence_max = SILENCE_MAX;
+        }
+        if is_learner_link && !is_loopback(&member.address) {
+            timers.backoff = LEARNER_BACKOFF;
+        }
+        timers
+    }
+
+    /// Whether this node or the member is a permanent learner. No quorum waits for such a link, and
+    /// it may be slow or metered.
+    pub fn is_learner_link(&self, member: &Member) -> bool {
+        member.is_permanent_learner || self.is_own_node_learner()
+    }
+
+    pub fn is_own_node_learner(&self) -> bool {
+        self.is_own_node_learner.load(Ordering::Relaxed)
+    }
+
+    pub fn set_own_node_learner(&self, is_learner: bool) {
+        self.is_own_node_learner
+            .store(is_learner, Ordering::Relaxed);
+    }
+
+    /// The key of the node of this cluster that answers at `address`.
+    pub async fn find_key_at(&self, address: &str) -> Option<Ed25519PublicKey> {
+        let key = connector::find_key_at(&self.dialer, address);
+        timeout(LEARNER_ANSWER_TIMEOUT, key).await.ok()?
     }
 
     /// Whether the last attempt to connect to `node` failed.
@@ -103,6 +167,12 @@ impl ConnectionPool {
             .lock()
             .retain(|(node, _), _| is_member(*node));
     }
+}
+
+fn is_loopback(address: &str) -> bool {
+    address
+        .parse()
+        .is_ok_and(|it: SocketAddr| it.ip().is_loopback())
 }
 
 fn header_value(text: &str) -> HeaderValue {

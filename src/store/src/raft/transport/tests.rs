@@ -19,7 +19,8 @@ use tokio::time::timeout;
 
 use super::admission::PeerKind;
 use super::certificates::Certificates;
-use super::connection::{CallError, PeerConnection, PeerEndpoint};
+use super::connection::{CallError, PeerConnection};
+use super::connector::{Connector, LinkTimers, PeerEndpoint};
 use super::format_headers::FormatHeaders;
 use super::keys::{Authority, Ed25519PublicKey, PrivateKey};
 use super::listener::{self, PeerRequestHandler};
@@ -169,7 +170,12 @@ impl TestPeerServer {
             address: self.address.clone(),
             key,
         };
-        PeerConnection::new(endpoint, dialer, HeaderMap::new(), formats())
+        let timers = LinkTimers::answering_within(Duration::from_secs(2));
+        PeerConnection::new(
+            Connector::new(endpoint, dialer, timers),
+            HeaderMap::new(),
+            formats(),
+        )
     }
 
     async fn whoami(&self, dialer: Dialer) -> Result<Ed25519PublicKey, CallError> {
@@ -424,7 +430,9 @@ async fn excess_connections_evict_the_members_oldest() {
     let mut open = 40;
     for _ in 0..100 {
         tokio::time::sleep(Duration::from_millis(20)).await;
-        let ends = connections.iter().map(|connection| connection.is_closed());
+        let ends = connections
+            .iter()
+            .map(async |connection| connection.open_since().is_none());
         open = futures_util::future::join_all(ends)
             .await
             .into_iter()
@@ -470,7 +478,7 @@ async fn evicted_connection_drops_its_pending_requests() {
 
 async fn is_closed_soon(connection: &PeerConnection) -> bool {
     for _ in 0..500 {
-        if connection.is_closed().await {
+        if connection.open_since().is_none() {
             return true;
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
@@ -487,7 +495,12 @@ async fn idle_connection_to_a_silent_peer_ends() {
         key: Some(server.key),
     };
     let dialer = dialer(&authority(), 2);
-    let connection = PeerConnection::new(endpoint, dialer, HeaderMap::new(), formats());
+    let timers = LinkTimers::answering_within(Duration::from_secs(2));
+    let connection = PeerConnection::new(
+        Connector::new(endpoint, dialer, timers),
+        HeaderMap::new(),
+        formats(),
+    );
     // both stay open after the call, but nothing passes between them
     let mut near = None;
     let mut far = TcpStream::connect(&server.address).await.expect("connect");
@@ -522,7 +535,7 @@ async fn removed_member_loses_its_connections() {
         "an idle connection is closed as well"
     );
     whoami(&remaining).await.expect("call the peer");
-    assert!(!remaining.is_closed().await);
+    assert!(remaining.open_since().is_some());
     server.policy.members.lock().clear();
     let refused = whoami(&remaining).await;
     assert!(

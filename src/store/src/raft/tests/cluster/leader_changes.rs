@@ -117,7 +117,12 @@ async fn new_leader_decides_after_applying_earlier_entries() {
         })
         .await
         .expect("disable the account");
-    leader.hand_over_to(next.log.node_id()).await;
+    // the command would refuse a node that is behind, but an election can choose one
+    let id = next.log.node_id();
+    let started = leader.log.context.raft.trigger().transfer_leader(id).await;
+    started.expect("transfer leadership");
+    next.wait_until("it leads", |node| node.log.current_leader() == Some(id))
+        .await;
 
     let log = next.log.clone();
     let mut sign_in = tokio::spawn(async move { log.submit(begin("late", "ada", 0)).await });

@@ -45,7 +45,7 @@ impl RaftTestNode {
     }
 
     /// Adds a permanent learner whose program reads formats up to `newest`.
-    async fn add_learner_reading(&self, newest: u32) -> Self {
+    pub(super) async fn add_learner_reading(&self, newest: u32) -> Self {
         let dir = directory();
         let token = self
             .log
