@@ -78,6 +78,15 @@ groups:
           summary: "A node lags far behind the leader, so it serves stale data or none, or a new node does not vote yet."
           action: "Look for a slow disk or network on the node that `sojourn status` names."
 
+      - alert: SojournVoterTooFar
+        expr: max by (job) (sojourn_problem{kind="voter_too_far"}) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Two voters are too far apart to form a quorum, so the failure of another one can stop the cluster."
+          action: "Set cluster.round_trip on every voter to the value that `sojourn status` names."
+
       - alert: SojournClockOff
         expr: max by (job) (sojourn_problem{kind="clock_off"}) == 1
         for: 5m

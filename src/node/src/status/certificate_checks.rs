@@ -132,7 +132,8 @@ mod tests {
     fn kinds(certificates: Vec<CertificateView>) -> [Vec<String>; 2] {
         let mut facts = facts();
         facts.certificates = CertificatesNote::new(certificates);
-        let (problems, notes) = run_all(&facts);
+        let (problems, mut notes) = run_all(&facts);
+        notes.retain(|it| it.kind != "fault_tolerance");
         for finding in problems.iter().chain(&notes) {
             let message = &finding.message;
             assert!(message.ends_with(": no route; check DNS"), "{message}");

@@ -13,6 +13,10 @@ use super::certificate_checks::{check_failing_renewals, check_pending_certificat
 use super::finding::{Check, Finding};
 use super::job_checks::check_restarted_jobs;
 use super::ldap_checks::{check_conflicts, check_local_admin};
+use super::link_checks::{
+    check_distant_voters, check_fault_tolerance, check_nodes_serve, check_round_trip_settings,
+    check_round_trips, check_slow_confirmations,
+};
 use super::resource_checks::{
     RESOURCE_CHECKS, check_backup_commands, check_backups_are_configured,
 };
@@ -28,18 +32,19 @@ const LAG_MAX: u64 = 10_000;
 const CLOCK_OFFSET_MAX_MS: i64 = 10_000;
 
 /// Finds problems between the nodes, most urgent first.
-const CLUSTER_CHECKS: [Check; 7] = [
+const CLUSTER_CHECKS: [Check; 8] = [
     (MAJORITY_LOST, check_majority),
     ("no_leader", check_leader),
     ("settings_differ", check_settings),
     ("node_silent", check_silent_nodes),
+    ("voter_too_far", check_distant_voters),
     ("rotation_waits", check_rotation),
     ("node_behind", check_nodes_behind),
     ("clock_off", check_clocks),
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 12] = [
+const NOTE_CHECKS: [Check; 16] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
@@ -52,6 +57,10 @@ const NOTE_CHECKS: [Check; 12] = [
     ("ldap_conflicts", check_conflicts),
     ("ldap_no_local_admin", check_local_admin),
     ("job_restarted", check_restarted_jobs),
+    ("reads_wait", check_slow_confirmations),
+    ("round_trip_differs", check_round_trip_settings),
+    ("round_trips", check_round_trips),
+    ("fault_tolerance", check_fault_tolerance),
 ];
 
 /// Runs all checks. Returns the problems and the notes.
@@ -100,6 +109,18 @@ fn check_majority(facts: &ClusterFacts) -> Vec<Finding> {
         return Vec::new();
     }
     let (silent, voters) = silent_voters(facts);
+    if facts
+        .nodes
+        .iter()
+        .any(|it| it.is_this && it.role == Role::Learner)
+    {
+        let message = format!(
+            "this learner is cut off from the quorum: no answer from {}; nobody can sign in here",
+            facts.call_all(&silent)
+        );
+        let hint = "check this node's network; `sojourn status` on a voter shows whether the cluster itself works";
+        return vec![Finding(message, hint)];
+    }
     let message = format!(
         "the majority is lost: no answer from {} ({} of {voters} voters); nobody can sign in here, and nothing can be \
          written",
@@ -168,6 +189,7 @@ fn check_rotation(facts: &ClusterFacts) -> Vec<Finding> {
 fn check_nodes_behind(facts: &ClusterFacts) -> Vec<Finding> {
     let mut findings = check_lagging_nodes(facts);
     findings.extend(check_joining_nodes(facts));
+    findings.extend(check_nodes_serve(facts));
     findings
 }
 
@@ -310,6 +332,7 @@ pub mod tests {
             differing_files: Vec::new(),
             settings_notes: Vec::new(),
             upstream_notes: Vec::new(),
+            link_notes: Vec::new(),
             job_notes: Vec::new(),
             certificates: Default::default(),
             upgrade,
@@ -335,8 +358,10 @@ pub mod tests {
     }
 
     #[test]
-    fn healthy_cluster_has_no_findings() {
-        assert_eq!(run_all(&facts()), (Vec::new(), Vec::new()));
+    fn healthy_cluster_only_says_what_it_survives() {
+        let (problems, notes) = run_all(&facts());
+        assert_eq!((problems.len(), notes.len()), (0, 1));
+        assert_eq!(notes[0].kind, "fault_tolerance");
     }
 
     #[test]

@@ -17,6 +17,7 @@ mod hosts;
 mod job_checks;
 mod labelled_gauge;
 mod ldap_checks;
+mod link_checks;
 mod metrics;
 mod metrics_upkeep;
 mod notes;
@@ -42,6 +43,7 @@ use certificate_checks::CertificatesNote;
 pub use hosts::watch_hosts;
 use job_checks::JobsNote;
 use ldap_checks::LdapFacts;
+use link_checks::LinksNote;
 pub use metrics::measure_people;
 pub use metrics_upkeep::MetricsUpkeep;
 pub use notes::StatusNote;
@@ -68,6 +70,7 @@ struct ClusterFacts {
     differing_files: Vec<DifferingSetting>,
     settings_notes: Vec<(u64, SettingsNote)>,
     upstream_notes: Vec<(u64, UpstreamsNote)>,
+    link_notes: Vec<(u64, LinksNote)>,
     job_notes: Vec<(u64, JobsNote)>,
     /// Empty unless a node with `web.acme` answers.
     certificates: CertificatesNote,
@@ -84,9 +87,9 @@ struct ClusterFacts {
 }
 
 impl ClusterFacts {
-    async fn collect(log: &RaftLog) -> Self {
+    async fn collect(log: &RaftLog, members: impl Future<Output = Vec<MemberStatus>>) -> Self {
         let (members, behind, upgrade, refreshed) = tokio::join!(
-            log.member_statuses(),
+            members,
             log.nodes_behind_rotation(),
             log.upgrade_status(),
             // also the leader itself asks the majority
@@ -96,6 +99,7 @@ impl ClusterFacts {
         let differing_files = settings::find_differing_files(&collect_reports(&members));
         let settings_notes = collect_notes(&members, StatusNote::into_settings);
         let upstream_notes = collect_notes(&members, StatusNote::into_upstreams);
+        let link_notes = collect_notes(&members, StatusNote::into_links);
         let job_notes = collect_notes(&members, StatusNote::into_jobs);
         // all nodes have the same certificates, and this one has seen its own writes
         let mut certificate_notes = collect_notes(&members, StatusNote::into_certificates);
@@ -117,6 +121,7 @@ impl ClusterFacts {
             differing_files,
             settings_notes,
             upstream_notes,
+            link_notes,
             job_notes,
             certificates,
             upgrade,
@@ -163,7 +168,7 @@ impl ClusterFacts {
 
 /// Whether all is well in the cluster of this node.
 pub async fn report(log: &RaftLog) -> ClusterReport {
-    let facts = ClusterFacts::collect(log).await;
+    let facts = ClusterFacts::collect(log, log.member_statuses()).await;
     let (problems, notes) = checks::run_all(&facts);
     let own = facts.nodes.iter().find(|node| node.is_this);
     ClusterReport {

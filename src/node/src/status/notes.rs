@@ -9,6 +9,7 @@ use sojourn_store::raft::RaftLog;
 
 use super::certificate_checks::CertificatesNote;
 use super::job_checks::JobsNote;
+use super::link_checks::LinksNote;
 use super::self_report::SelfReport;
 use super::settings_checks::SettingsNote;
 use super::upstream_probes::UpstreamsNote;
@@ -27,6 +28,7 @@ pub enum StatusNote {
     Upstreams(UpstreamsNote),
     Certificates(CertificatesNote),
     Jobs(JobsNote),
+    Links(LinksNote),
 }
 
 impl StatusNote {
@@ -87,6 +89,7 @@ selectors! {
     into_settings: Settings(SettingsNote);
     into_upstreams: Upstreams(UpstreamsNote);
     into_certificates: Certificates(CertificatesNote);
+    into_links: Links(LinksNote);
     into_jobs: Jobs(JobsNote);
 }
 

@@ -41,7 +41,7 @@ pub async fn check_upstream(log: &RaftLog, config: &Config, app: &str) -> Vec<Cl
     let digest = Upstreams::of(config).digest();
     let deadline = Instant::now() + APPLY_TIME + limits::proxy::CONNECT_TIMEOUT;
     loop {
-        let mut facts = ClusterFacts::collect(log).await;
+        let mut facts = ClusterFacts::collect(log, log.member_statuses()).await;
         let nodes = facts.upstream_notes.len();
         let notes = &mut facts.upstream_notes;
         notes.retain(|(_, note)| note.probed_upstreams == digest);
@@ -124,7 +124,8 @@ mod tests {
             };
             facts.upstream_notes.push((id, note));
         }
-        let (problems, notes) = run_all(&facts);
+        let (problems, mut notes) = run_all(&facts);
+        notes.retain(|it| it.kind != "fault_tolerance");
         let messages = |all: Vec<ClusterFinding>| all.into_iter().map(|it| it.message).collect();
         (messages(problems), messages(notes))
     }

@@ -14,6 +14,7 @@ use sojourn_store::raft::{LogWorker, RaftLog};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 
 use super::job_checks::JobsNote;
+use super::link_checks::LinksNote;
 use super::notes::StatusNote;
 use super::resource_checks::RESOURCE_CHECKS;
 use super::self_report::{FileDigests, SelfReport};
@@ -48,8 +49,12 @@ pub fn start(log: &Arc<RaftLog>, config: &Config, monitor: ResourceMonitor) {
     });
     let weak_log = Arc::downgrade(log);
     StatusNote::publish(log, move || {
-        let note = weak_log.upgrade().and_then(|log| JobsNote::of(log.jobs()));
-        note.map(StatusNote::Jobs).into_iter().collect()
+        let Some(log) = weak_log.upgrade() else {
+            return Vec::new();
+        };
+        let mut notes = vec![StatusNote::Links(LinksNote::of(&log))];
+        notes.extend(JobsNote::of(log.jobs()).map(StatusNote::Jobs));
+        notes
     });
     let update_resources = Arc::new(move || {
         if let Some(current) = read_resources() {
@@ -78,7 +83,7 @@ impl LogWorker for ClusterWatch {
         (self.update_resources)();
         // so that a failure of the job `metrics` shows, too
         job_checks::measure_jobs(log.jobs());
-        let facts = ClusterFacts::collect(log).await;
+        let facts = ClusterFacts::collect(log, log.recent_member_statuses()).await;
         let (problems, _) = checks::run_all(&facts);
         super::metrics::update(&facts, &problems);
         if log.is_leader() {
