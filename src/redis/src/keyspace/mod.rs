@@ -147,7 +147,7 @@ impl Keyspace {
         Box::pin(async move {
             tokio::select! {
                 () = stop => {}
-                () = self.reports.collect(&*self.log, || true) => {}
+                () = self.reports.collect(&*self.log, &self.broker, || true) => {}
                 () = self.watch_tracked_keys() => {}
             }
         })
@@ -157,7 +157,9 @@ impl Keyspace {
     /// runs the scripts of the others, whose `PUBLISH` counts their subscribers. Never returns.
     pub async fn run_leader_tasks(self: Arc<Self>) {
         let log = &*self.log;
-        self.reports.collect(log, || log.is_leader()).await;
+        self.reports
+            .collect(log, &self.broker, || log.is_leader())
+            .await;
     }
 
     /// Whether this node is the only one.

@@ -19,6 +19,7 @@ pub(super) mod reports;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
@@ -50,6 +51,8 @@ pub struct Message {
 
 #[derive(Default)]
 pub struct Broker {
+    /// Whether another node has said that its subscriptions have changed.
+    are_reports_outdated: AtomicBool,
     /// The subscribers of each app, and their number.
     apps: RwLock<Vec<(Arc<AppSubscribers>, usize)>>,
     next_id: AtomicU64,

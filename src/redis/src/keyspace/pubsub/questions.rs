@@ -5,6 +5,7 @@
 //! gives no answer.
 
 use std::collections::HashMap;
+use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -33,6 +34,8 @@ pub enum Question {
         /// The version of each app's subscriptions that the asking node has.
         known_versions: HashMap<String, u64>,
     },
+    /// The subscriptions on the asking node have changed, so its report is outdated. The answer is `()`.
+    Changed,
 }
 
 /// The subscriptions of one app on one node.
@@ -73,6 +76,10 @@ impl QuestionHandler for Broker {
                 Question::Report { known_versions } => {
                     codec::encode(&self.report(&known_versions).await)
                 }
+                Question::Changed => {
+                    self.are_reports_outdated.store(true, Ordering::Relaxed);
+                    codec::encode(&())
+                }
             };
             Some(answer.into())
         })
@@ -80,6 +87,13 @@ impl QuestionHandler for Broker {
 }
 
 impl Broker {
+    /// The version of each app's subscriptions.
+    pub(super) fn versions(&self) -> HashMap<String, u64> {
+        let all = self.all_subscribers().into_iter();
+        all.map(|it| (it.app_name().to_owned(), it.version()))
+            .collect()
+    }
+
     async fn report(&self, known_versions: &HashMap<String, u64>) -> Vec<AppReport> {
         let mut reports = Vec::new();
         for subscribers in self.all_subscribers() {

@@ -3,25 +3,31 @@
 //! `PUBLISH` counts receivers without waiting for another node. So this node asks the others four
 //! times a second, and they send the subscriptions of those apps in which something has changed.
 //! A node that does not answer has no subscribers.
+//!
+//! A learner's link may be metered. So a node also says when its subscriptions have changed, and
+//! over such a link it is otherwise asked rarely.
 
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::future::join_all;
+use futures_util::future::{join, join_all};
 use parking_lot::RwLock;
 use sojourn_base::limits::REDIS_PEER_ANSWER_TIMEOUT;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{codec, format};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
-use super::TopicKind;
 use super::questions::{AppReport, Question, ReportedTopic};
+use super::{Broker, TopicKind};
 use crate::keyspace::Glob;
 
 /// The pause between two requests for reports.
 const REPORT_INTERVAL: Duration = Duration::from_millis(250);
+/// The same over a learner's link, in case a notice was missed.
+const LEARNER_REPORT_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The subscriptions of one node by app name.
 type NodeReport = HashMap<String, Arc<ReportedSubscriptions>>;
@@ -41,7 +47,15 @@ pub(super) struct ReportedSubscriptions {
 
 impl Reports {
     /// Keeps the reports up to date while they are needed. Never returns.
-    pub async fn collect(&self, log: &dyn ReplicatedLog, is_needed: impl Fn() -> bool) {
+    pub async fn collect(
+        &self,
+        log: &dyn ReplicatedLog,
+        broker: &Broker,
+        is_needed: impl Fn() -> bool,
+    ) {
+        // the version of this node's subscriptions that each learner's link was told of
+        let mut announced = HashMap::new();
+        let mut all_asked_at = Instant::now();
         loop {
             // an older program would log each request as a rejected one
             let nodes = if is_needed() && log.format() >= format::LISTS {
@@ -50,19 +64,44 @@ impl Reports {
                 Vec::new()
             };
             self.0.write().retain(|node, _| nodes.contains(node));
-            join_all(nodes.iter().map(|node| self.renew(log, *node))).await;
+            let are_all_due = broker.are_reports_outdated.swap(false, Ordering::Relaxed)
+                || all_asked_at.elapsed() >= LEARNER_REPORT_INTERVAL;
+            if are_all_due {
+                all_asked_at = Instant::now();
+            }
+            announced.retain(|node, _| nodes.contains(node) && log.is_steady_learner_link(*node));
+            // a node that has accepted a notice also sends them
+            let due = nodes
+                .iter()
+                .filter(|node| are_all_due || !announced.contains_key(*node));
+            let renewals = join_all(due.map(|node| self.renew(log, *node)));
+            let versions = broker.versions();
+            let untold = nodes.iter().filter(|node| {
+                log.is_steady_learner_link(**node) && announced.get(*node) != Some(&versions)
+            });
+            let notices = join_all(untold.map(|node| announce_change(log, *node)));
+            let (failed, told) = join(renewals, notices).await;
+            announced.extend(
+                told.into_iter()
+                    .flatten()
+                    .map(|node| (node, versions.clone())),
+            );
+            announced.retain(|node, _| !failed.contains(&Some(*node)));
             sleep(REPORT_INTERVAL).await;
         }
     }
 
-    async fn renew(&self, log: &dyn ReplicatedLog, node: u64) {
+    /// Returns the node if it has sent no report.
+    async fn renew(&self, log: &dyn ReplicatedLog, node: u64) -> Option<u64> {
         let known = self.0.read().get(&node).cloned().flatten();
         let requested = request_report(log, node, known.unwrap_or_default());
         let report = timeout(REDIS_PEER_ANSWER_TIMEOUT, requested).await.ok();
+        let has_failed = !matches!(report, Some(Some(_)));
         // a node that refuses has no subscribers, but asking it costs no time
         let report = report.map(Option::unwrap_or_default);
         // the old report is freed after the lock is released
         let _old = self.0.write().insert(node, report);
+        has_failed.then_some(node)
     }
 
     /// Whether the node has let the time for its last report pass.
@@ -84,6 +123,16 @@ impl Reports {
             .cloned()
             .collect()
     }
+}
+
+/// Returns the node if it has accepted the notice.
+async fn announce_change(log: &dyn ReplicatedLog, node: u64) -> Option<u64> {
+    let notice = log.ask_node(node, Question::Changed.encode());
+    timeout(REDIS_PEER_ANSWER_TIMEOUT, notice)
+        .await
+        .ok()?
+        .ok()?;
+    Some(node)
 }
 
 /// Asks a node for its report. What has not changed is taken from `known`.
