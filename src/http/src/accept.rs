@@ -39,10 +39,13 @@ use super::idle_timeout::{
     ConnectionActivity, HttpConnections, IdleTimeout, TrackedBody, TrackedStream,
 };
 use super::upstream::Tunnel;
-use super::{Handler, HandlerFactory, ResponseBody};
+use super::{Handler, HandlerFactory, ResponseBody, endless};
 
 /// How long the last accepted connections have to send their first request when the server stops.
 const FIRST_REQUEST_WAIT: Duration = Duration::from_millis(50);
+
+/// How long a connection without a request may be silent after the server has stopped.
+const SILENCE_AFTER_STOP: Duration = Duration::from_secs(1);
 
 /// A bound socket, and how to serve its connections.
 pub struct HttpListener {
@@ -95,7 +98,7 @@ const FINAL_READ_WAIT: Duration = Duration::from_millis(5);
 const EVICTION_RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Accepts and serves connections until `stop` is ready, then lets running requests finish within
-/// the drain timeout.
+/// the drain timeout. Tunnels and endless responses end at once.
 #[inline(never)] // keeps its code in this crate; see docs/project/architecture.md
 pub fn serve_listener(
     port: HttpListener,
@@ -178,7 +181,13 @@ async fn accept_until_stop(
     }
     drop(stop_signal);
     let drained = timeout(limits.drain_timeout, async {
-        while tasks.join_next().await.is_some() {}
+        let mut all_ended = pin!(async { while tasks.join_next().await.is_some() {} });
+        while timeout(SILENCE_AFTER_STOP, all_ended.as_mut())
+            .await
+            .is_err()
+        {
+            activities.evict_silent(SILENCE_AFTER_STOP);
+        }
     })
     .await;
     if drained.is_err() {
@@ -225,6 +234,7 @@ impl ConnectionServer {
         let ending = Arc::new(ConnectionEnding {
             is_draining: self.is_draining.clone(),
             tunnel: Mutex::new(None),
+            stopped: self.stopped.clone(),
         });
         let service = connection_service(handler, activity.clone(), ending.clone());
         let tls = self.tls.clone();
@@ -269,12 +279,14 @@ fn set_unacked_data_timeout(stream: &TcpStream, limit: Duration) {
 #[cfg(not(target_os = "linux"))]
 fn set_unacked_data_timeout(_: &TcpStream, _: Duration) {}
 
-/// How a response can end HTTP/1.1 on its connection.
+/// What the responses of a connection have to do with its end.
 struct ConnectionEnding {
     /// If true, the next response closes the connection.
     is_draining: Arc<AtomicBool>,
     /// Runs after the response that has upgraded the connection.
     tunnel: Mutex<Option<BoxFuture<'static, ()>>>,
+    /// Closed when the listener stops.
+    stopped: watch::Receiver<()>,
 }
 
 /// Passes requests to the handler, and reports their progress to `activity`.
@@ -291,7 +303,7 @@ fn connection_service(
         let ending = ending.clone();
         let response = handler(request);
         async move {
-            let mut response = response.await;
+            let mut response = endless::end_at_stop(response.await, &ending.stopped);
             if let Some(tunnel) = Tunnel::take_from(&mut response) {
                 *ending.tunnel.lock() = Some(tunnel);
             } else if is_http1 && ending.is_draining.load(Ordering::Relaxed) {
@@ -357,8 +369,7 @@ struct CloseTriggers {
     ending: Arc<ConnectionEnding>,
 }
 
-/// Serves one connection until it ends, exceeds a limit, or the listener stops. A tunnel counts as a
-/// running request then.
+/// Serves one connection until it ends, exceeds a limit, or the listener stops.
 async fn serve_connection<IO, S>(
     stream: IO,
     builder: &Builder<TokioExecutor>,
@@ -412,12 +423,16 @@ async fn serve_connection<IO, S>(
     })
     .await;
     let tunnel = ending.tunnel.lock().take();
-    if is_finished && let Some(tunnel) = tunnel {
+    if is_finished
+        && !is_closing
+        && let Some(tunnel) = tunnel
+    {
         activity.start_tunnel();
         tokio::select! {
             biased;
             () = tunnel => {}
             () = idle_timeout => {}
+            () = stopped => {}
         }
     }
 }

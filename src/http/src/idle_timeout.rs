@@ -59,6 +59,8 @@ pub struct ConnectionActivity {
     last_chunks_sent: Mutex<Option<(usize, Instant)>>,
     /// Bytes of unsent responses, approximately.
     unsent_bytes: AtomicUsize,
+    /// Response chunks that hyper has taken and not written yet, except small ones.
+    unsent_chunks: AtomicUsize,
     listener_unsent: Arc<UnsentBytes>,
     /// Another client needs this connection, if it is idle.
     is_evicted: AtomicBool,
@@ -113,14 +115,32 @@ impl HttpConnections {
             since.map(|since| (since, activity))
         });
         if let Some((_, activity)) = idle.min_by_key(|(since, _)| *since) {
-            activity.is_evicted.store(true, Relaxed);
-            return activity.waker.wake();
+            return activity.evict();
         }
         let now = Instant::now();
         let stalled = older().map(|activity| (activity.last_progress(now), activity));
         let stalled = stalled.filter(|(since, _)| now - *since >= STALLED_AFTER);
         if let Some((_, activity)) = stalled.min_by_key(|(since, _)| *since) {
             activity.close();
+        }
+    }
+
+    /// Closes the connections that are idle for this long, and have been silent since the last call.
+    ///
+    /// hyper's graceful shutdown waits for an HTTP/2 client to answer a ping, and for a first request
+    /// to be completed. A laptop that has gone to sleep does neither.
+    pub fn evict_silent(&self, idle_min: Duration) {
+        for activity in self.activities.iter().filter_map(Weak::upgrade) {
+            let idle_since = *activity.idle_since.lock();
+            let is_awaited =
+                activity.is_http2.load(Relaxed) || activity.requests_started.load(Relaxed) == 0;
+            if is_awaited
+                && !activity.has_received_bytes.swap(false, Relaxed)
+                && activity.unsent_chunks.load(Relaxed) == 0
+                && idle_since.is_some_and(|since| since.elapsed() >= idle_min)
+            {
+                activity.evict();
+            }
         }
     }
 
@@ -183,6 +203,11 @@ impl ConnectionActivity {
             self.progress_period.store(next, Relaxed);
         }
         has_stalled
+    }
+
+    fn evict(&self) {
+        self.is_evicted.store(true, Relaxed);
+        self.waker.wake();
     }
 
     fn close(&self) {

@@ -8,6 +8,7 @@
 //! down every request.
 
 mod accept;
+mod endless;
 mod http_limits;
 mod idle_timeout;
 pub mod upstream;

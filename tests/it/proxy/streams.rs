@@ -173,17 +173,31 @@ async fn only_an_offered_websocket_becomes_a_tunnel() {
 }
 
 #[tokio::test]
-async fn stopping_node_closes_websockets_after_the_drain() {
+async fn stopping_node_closes_streams_before_other_responses() {
     let service = ManualService::start().await;
     let (mut node, ada) = site(&service.url).await;
     let mut socket = Socket::open(&node, &ada, &service, "/live").await;
+    let mut reader = begin(&node, &ada, "GET /events", "").await;
+    let (mut events, _) = service.request().await;
+    events
+        .write("HTTP/1.1 200 OK\r\nContent-Type: Text/Event-Stream; charset=utf-8\r\n\r\n")
+        .await;
+    let events_head = reader.head().await;
+    let mut downloader = begin(&node, &ada, "GET /file", "").await;
+    let (mut file, _) = service.request().await;
+    file.write("HTTP/1.1 200 OK\r\n\r\n").await;
+    let file_head = downloader.head().await;
     let address = node.url.replace("http://", "");
     let use_socket = async {
         let is_closed = async || tokio::net::TcpStream::connect(&address).await.is_err();
         crate::harness::eventually("the port closes", is_closed).await;
-        socket.expect_open().await;
-        skip_timers(20).await;
         socket.expect_closed().await;
+        assert!(reader.body(&events_head).await.is_some());
+        assert_eq!(events.rest().await, "");
+        file.write("chunk").await;
+        downloader.expect("5\r\nchunk\r\n").await;
+        skip_timers(20).await;
+        assert_eq!(downloader.body(&file_head).await, None);
     };
     tokio::join!(node.stop(), use_socket);
 }

@@ -14,7 +14,8 @@ use super::*;
 use crate::complete_body;
 
 /// A listener that answers every request with `hello`: `/slow` after a minute, `/panic` never.
-/// `/dots` sends a dot per minute, ten times, and `/flood` an endless body.
+/// `/dots` sends a dot per minute, ten times, and `/flood` an endless body. `/events` is an event
+/// stream that stays silent, and `/large` is larger than the first window of HTTP/2.
 struct HttpTestListener {
     address: SocketAddr,
     stop: Option<oneshot::Sender<()>>,
@@ -52,6 +53,11 @@ async fn respond(request: Request<Incoming>) -> Response<ResponseBody> {
     match request.uri().path() {
         "/slow" => tokio::time::sleep(Duration::from_secs(60)).await,
         "/panic" => panic!("on purpose"),
+        "/large" => return Response::new(complete_body(Bytes::from(vec![0; 100_000]))),
+        "/events" => {
+            let response = Response::builder().header(header::CONTENT_TYPE, "text/event-stream");
+            return response.body(streamed(stream::pending())).unwrap();
+        }
         _ => {}
     }
     Response::new(match request.uri().path() {
@@ -419,6 +425,50 @@ async fn stopping_waits_for_requests_until_drain_timeout() {
             sojourn_base::limits::DRAIN_TIMEOUT
         };
         assert!(is_about(started_at.elapsed(), expected));
+    }
+}
+
+/// Only a listener that closes its connections by itself stops in time with these limits.
+fn endless_patience() -> HttpLimits {
+    let hour = Duration::from_secs(3_600);
+    HttpLimits {
+        drain_timeout: hour,
+        head_timeout: hour,
+        ..HttpLimits::default()
+    }
+}
+
+#[tokio::test]
+async fn stopping_ends_only_event_streams_of_http2() {
+    let mut test_listener = test_listener(endless_patience()).await;
+    let io = TokioIo::new(test_listener.connect().await);
+    let mut builder = hyper::client::conn::http2::Builder::new(TokioExecutor::new());
+    builder.initial_stream_window_size(1_000_u32);
+    let (mut sender, connection) = builder.handshake::<_, String>(io).await.unwrap();
+    tokio::spawn(connection);
+    let get = |url: &str| Request::get(url).body(String::new()).unwrap();
+    let events = sender.send_request(get("http://a/events")).await.unwrap();
+    let large = sender.send_request(get("http://a/large")).await.unwrap();
+    test_listener.stop();
+    let ended = timeout(Duration::from_secs(60), events.into_body().collect()).await;
+    assert!(ended.unwrap().is_ok());
+    let large = large.into_body().collect().await.unwrap();
+    assert_eq!(large.to_bytes().len(), 100_000);
+    test_listener.task.await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn silent_clients_do_not_delay_the_stop() {
+    // the preface and empty settings
+    let http2 = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
+    for last_words in [http2, "GET / HTTP/1.1\r\n"] {
+        let mut test_listener = test_listener(endless_patience()).await;
+        let mut stream = test_listener.connect().await;
+        stream.write_all(last_words.as_bytes()).await.unwrap();
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        test_listener.stop();
+        let stopped = timeout(SILENCE_AFTER_STOP * 4, test_listener.task).await;
+        assert!(stopped.is_ok(), "{last_words:?}");
     }
 }
 

@@ -70,7 +70,14 @@ impl Drop for UnsentReservation {
 /// A chunk of a response. hyper keeps it until it is written to the connection.
 struct CountedChunk {
     data: Bytes,
-    _reservation: UnsentReservation,
+    reservation: UnsentReservation,
+}
+
+impl Drop for CountedChunk {
+    fn drop(&mut self) {
+        let activity = &self.reservation.activity;
+        activity.unsent_chunks.fetch_sub(1, Relaxed);
+    }
 }
 
 impl AsRef<[u8]> for CountedChunk {
@@ -154,8 +161,9 @@ impl<B: Body<Data = Bytes> + Unpin> Body for TrackedBody<B> {
             if data.len() < COUNTED_CHUNK_BYTES_MIN {
                 return data;
             }
+            reservation.activity.unsent_chunks.fetch_add(1, Relaxed);
             Bytes::from_owner(CountedChunk {
-                _reservation: reservation.split(data.len()),
+                reservation: reservation.split(data.len()),
                 data,
             })
         };
