@@ -353,6 +353,17 @@ fn send_to_refusing_node(last_bytes: &[u8]) -> Option<(NodeSetup, NodeProcess, T
 }
 
 #[test]
+fn stopping_node_refuses_only_one_redis_command() {
+    let (_setup, _node, mut stream) = (0..100)
+        .find_map(|_| send_to_refusing_node(b"INCR key\r\n"))
+        .expect("get a refusal from a stopping node");
+    let mut rest = String::new();
+    // a reset ends the connection, too
+    let _ = stream.read_to_string(&mut rest);
+    assert_eq!(rest, "");
+}
+
+#[test]
 fn stopping_node_buffers_nothing_after_protocol_error() {
     let (_setup, mut node, mut stream) = (0..100)
         .find_map(|_| send_to_refusing_node(b"*x\r\n"))

@@ -2,9 +2,9 @@
 //!
 //! A client cannot know whether a command was carried out if its connection closes before the
 //! reply. So a connection closes while its client is silent. A client that always has a command
-//! under way is served on for a moment, and then each of its commands is refused with `LOADING`, as
+//! under way is served on for a moment, and then its next commands are refused with `LOADING`, as
 //! by a Redis server that starts: go-redis and redis-py repeat such a command, on a new connection.
-//! ioredis and redis-rb stay on theirs and fail each command, so it closes soon after the first refusal.
+//! ioredis and redis-rb would stay on theirs and fail each command, so it closes with that refusal.
 
 use std::io;
 use std::time::Duration;
@@ -38,8 +38,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         let stopped = Instant::now();
         let mut closes_at = stopped + ANSWERED;
         let mut silent_since = session.last_active_at();
+        let mut is_refused = false;
         // reads what has already arrived even if the client has been silent for long
-        while let Ok(read) = timeout_at((silent_since + SILENCE).min(closes_at), self.read()).await
+        while !is_refused
+            && let Ok(read) = timeout_at((silent_since + SILENCE).min(closes_at), self.read()).await
         {
             if read? == 0 || !session.may_continue() {
                 return Ok(());
@@ -50,6 +52,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
             } else {
                 let why = if is_cut_off { CUT_OFF } else { STOPPING };
                 self.refuse_received_commands(session, why).await?;
+                // a command that has arrived in part gets its refusal, too
+                is_refused = self.unfinished_bytes() == 0;
                 closes_at = closes_at.min(Instant::now() + SILENCE);
             }
             if session.is_closing || !session.may_buffer(self.unfinished_bytes()) {
@@ -62,6 +66,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         {
             self.send_messages(session, message).await?;
         }
+        // makes the connection linger, so that a further command cannot reset it before the refusal is read
+        session.is_closing |= is_refused;
         Ok(())
     }
 }
