@@ -48,7 +48,10 @@ pub fn address_error(e: std::io::Error) -> Error {
 }
 
 /// Binds an address without listening.
-fn bind_socket(setting: &str, address: SocketAddr) -> Result<TcpSocket> {
+///
+/// # Errors
+/// The system refuses; names the setting.
+pub fn bind_socket(setting: &str, address: SocketAddr) -> Result<TcpSocket> {
     let socket = if address.is_ipv4() {
         TcpSocket::new_v4()
     } else {
@@ -86,6 +89,15 @@ pub fn open_port(setting: &str, mut port: Port) -> Result<Port> {
     port.open()
         .map_err(|e| bind_error(setting, port.address(), &e))?;
     Ok(port)
+}
+
+/// Binds an address again, and accepts connections.
+///
+/// # Errors
+/// The system refuses; names the setting.
+pub fn reopen_port(setting: &str, address: &ListenAddress) -> Result<Port> {
+    let port = Port::bind(address).map_err(|e| bind_error(setting, address, &e))?;
+    open_port(setting, port)
 }
 
 fn bind_error(setting: &str, address: impl Display, e: &std::io::Error) -> Error {

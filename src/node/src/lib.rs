@@ -27,7 +27,7 @@
 //! last use is recorded. If a load balancer polls a cluster node for readiness, the node first
 //! keeps serving until the load balancer has seen that it is stopping. A single node skips this,
 //! because no other could answer. A leader with a Sentinel port hands leadership over before all
-//! this.
+//! this. A node that leaves its cluster does the same while it is still a member (`drain`).
 //!
 //! # Decisions
 //! - All addresses are bound first. The Redis port listens when the node is ready, and so does the
@@ -41,6 +41,7 @@ mod certificates;
 mod commands;
 mod data_dir;
 mod disk_room;
+mod drain;
 pub mod first_admin;
 mod jobs;
 mod joining;
@@ -59,7 +60,6 @@ mod tuning;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
@@ -68,6 +68,7 @@ use backups::BackupMaker;
 use commands::ControlService;
 use data_dir::DataDir;
 use disk_room::wait_for_room;
+use drain::Drain;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 pub use joining::JoinOptions;
@@ -93,17 +94,11 @@ use sojourn_redis::keyspace::Keyspace;
 use sojourn_store::raft::{self, RaftLog, Removal};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::{State, format};
-use sojourn_web::ReadinessProbes;
 use starting::StartingServers;
 pub use starting::{NodeProgress, NodeStage, NodeState};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 pub use tuning::Tuning;
-
-/// How long a node of a cluster ends HTTP connections with its responses before it closes them.
-/// Proxies use their connections more often than this, so hardly a request meets a connection that
-/// closes.
-const CONNECTION_NOTICE: Duration = Duration::from_millis(200);
 
 pub struct RunningNode {
     /// The HTTP server's address, with the actual port.
@@ -122,10 +117,7 @@ pub struct RunningNode {
     pub first_admin_link: Option<OneTimeLink>,
     log: Arc<RaftLog>,
     identity: Arc<Identity>,
-    /// Who asks whether this node is ready.
-    readiness_probes: Arc<ReadinessProbes>,
-    /// Whether responses ask clients to reconnect, so that they reach another node.
-    is_draining: Arc<AtomicBool>,
+    drain: Arc<Drain>,
     progress: NodeProgress,
     /// Whether the log failed or the node left its cluster.
     has_ended: bool,
@@ -207,14 +199,12 @@ impl RunningNode {
         };
         self.progress.set(stage, "it finishes what is under way");
         if !self.has_ended && !self.log.is_single_node() {
-            self.identity.replica.start_draining();
-            self.is_draining.store(true, Ordering::Relaxed);
+            self.drain.begin();
             if self.sentinel.is_some() {
                 // so that apps learn the next node while this one still serves them
                 self.log.step_down_early().await;
             }
-            self.readiness_probes.wait_until_informed().await;
-            tokio::time::sleep(CONNECTION_NOTICE).await;
+            self.drain.wait_until_noticed().await;
         }
         self.identity.sessions.close_event_streams();
         self.stop_signal.send_replace(true);
@@ -226,11 +216,7 @@ impl RunningNode {
             tracing::warn!("a server did not stop in time; its connections are closed");
         }
         if !self.has_ended {
-            let identity = &self.identity;
-            tokio::join!(
-                identity.sessions.write_last_uses(),
-                identity.recorder.flush()
-            );
+            self.drain.flush().await;
         }
         self.log.shutdown().await;
     }
@@ -424,8 +410,7 @@ impl Startup {
             first_admin_link,
             log: log.clone(),
             identity: identity.clone(),
-            readiness_probes: Arc::default(),
-            is_draining: Arc::default(),
+            drain: Arc::new(Drain::new(log.clone(), identity.clone())),
             progress: progress.clone(),
             has_ended: false,
             will_start_again: false,
@@ -448,6 +433,7 @@ impl Startup {
             doctor_log,
             data,
             backup_maker,
+            drain: node.drain.clone(),
             started,
         });
         progress.set(

@@ -19,7 +19,7 @@ use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
-use super::addresses::{address_error, open_port, start_listening};
+use super::addresses::{address_error, bind_socket, open_port, reopen_port, start_listening};
 use super::commands::cluster;
 use super::redis_endpoints::RedisEndpoints;
 use super::starting::StartingServers;
@@ -116,24 +116,33 @@ impl RunningNode {
         socket: TcpSocket,
         tls: Option<PortAcceptor>,
     ) -> Result<Arc<DoctorLog>> {
-        let listener = HttpListener {
-            tls,
-            is_draining: self.is_draining.clone(),
-            ..HttpListener::plain(start_listening("web.listen", socket)?)
-        };
+        let listener = start_listening("web.listen", socket)?;
         let settings = sojourn_web::WebSettings::new(config);
         let mut context = WebContext::new(self.identity.clone(), settings);
         let cluster = Arc::new(cluster::StatusForPages(self.log.clone()));
         sojourn_console::attach(&mut context, cluster);
         let doctor_log = context.doctor_log.clone();
-        self.readiness_probes = context.readiness_probes.clone();
+        context.readiness_probes = self.drain.readiness_probes.clone();
         let server = Arc::new(WebServer::new(context));
         self.follow_settings(&server, |server, config| {
             server.set_settings(sojourn_web::WebSettings::new(config));
         });
-        let stop = Box::pin(wait_for_stop(self.stop_signal.subscribe()));
-        self.servers
-            .spawn_essential("the HTTP port", sojourn_web::serve(server, listener, stop));
+        let address = self.web;
+        let is_draining = self.drain.is_draining.clone();
+        let served = self.drain.clone().serve_port(
+            self.stop_signal.subscribe(),
+            listener,
+            move || start_listening("web.listen", bind_socket("web.listen", address)?),
+            move |listener, stop| {
+                let listener = HttpListener {
+                    tls: tls.clone(),
+                    is_draining: is_draining.clone(),
+                    ..HttpListener::plain(listener)
+                };
+                sojourn_web::serve(server.clone(), listener, stop)
+            },
+        );
+        self.servers.spawn_essential("the HTTP port", served);
         Ok(doctor_log)
     }
 
@@ -185,10 +194,7 @@ impl RunningNode {
         tls: Option<TlsAcceptor>,
         keyspace: Arc<Keyspace>,
     ) -> Result<Arc<RedisContext>> {
-        let listener = RedisListener {
-            port: open_port("redis.listen", port)?,
-            tls,
-        };
+        let port = open_port("redis.listen", port)?;
         let stop = wait_for_stop(self.stop_signal.subscribe());
         self.servers.spawn_essential(
             "Redis subscriptions",
@@ -207,16 +213,37 @@ impl RunningNode {
         StatusNote::publish(&self.log, move || {
             cluster::note_unauthenticated_clients(id, weak_context.upgrade())
         });
-        self.run_until_stop(
-            "the Redis port",
-            resp::watch_leader_contact(context.clone()),
+        self.watch_cluster_contact(context.clone());
+        let address = port.address().clone();
+        let port_context = context.clone();
+        let served = self.drain.clone().serve_port(
+            self.stop_signal.subscribe(),
+            port,
+            move || reopen_port("redis.listen", &address),
+            move |port, stop| {
+                let tls = tls.clone();
+                resp::serve_listener(port_context.clone(), RedisListener { port, tls }, stop)
+            },
         );
-        let stop = wait_for_stop(self.stop_signal.subscribe());
-        self.servers.spawn_essential(
-            "the Redis port",
-            resp::serve_listener(context.clone(), listener, Box::pin(stop)),
-        );
+        self.servers.spawn_essential("the Redis port", served);
         Ok(context)
+    }
+
+    /// Makes the Redis port refuse commands while no leader answers, and for good after a removal.
+    fn watch_cluster_contact(&self, context: Arc<RedisContext>) {
+        let log = self.log.clone();
+        let stop = self.stop_signal.subscribe();
+        self.servers.spawn_essential("the Redis port", async move {
+            tokio::select! {
+                // a removal also stops the node
+                biased;
+                _ = log.wait_for_removal() => {}
+                () = wait_for_stop(stop.clone()) => return,
+                () = resp::watch_leader_contact(context.clone()) => return,
+            }
+            context.set_cut_off(true);
+            wait_for_stop(stop).await;
+        });
     }
 
     fn open_sentinel(

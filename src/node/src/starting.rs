@@ -33,7 +33,7 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use super::addresses::address_error;
-use super::commands::{self, ControlService};
+use super::commands::ControlService;
 use super::status;
 
 /// How long the HTTP port refuses connections. A node with a million sessions starts in two
@@ -286,14 +286,15 @@ impl ControlHandler for CommandGate {
                         status::report_start(log.map(Arc::as_ref), &reason).await,
                     ))
                 }
+                (ControlRequest::Cluster(ClusterRequest::Status), Some(log)) if !is_open => {
+                    Ok(ControlResponse::Cluster(status::list_nodes(log).await))
+                }
                 // `cluster status` also asks whether an upgrade waits
-                (
-                    ControlRequest::Cluster(
-                        request
-                        @ (ClusterRequest::Status | ClusterRequest::Upgrade { check: true }),
-                    ),
-                    Some(log),
-                ) if !is_open => commands::cluster::execute(log, request.clone()).await,
+                (ControlRequest::Cluster(ClusterRequest::Upgrade { check: true }), Some(log))
+                    if !is_open =>
+                {
+                    Ok(ControlResponse::Upgrade(log.upgrade_status().await))
+                }
                 _ => {
                     let response = match self.wait_for_service().await {
                         Ok(service) => service.handle(request, caller).await,

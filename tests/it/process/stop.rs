@@ -1,4 +1,4 @@
-//! Stop: signals end a node gracefully, and two nodes never share a directory or port.
+//! Stop: signals and `cluster leave` end a node gracefully, and two nodes never share a directory or port.
 
 use std::io::{BufRead as _, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -8,7 +8,7 @@ use reqwest::StatusCode;
 use rustix::process::Signal;
 use sojourn_base::clock::tick_timer::TickTimer;
 
-use super::cluster::{free_address, until};
+use super::cluster::{free_address, place, ready, until, votes};
 use crate::harness::PASSWORD;
 use crate::program::{NodeProcess, NodeSetup, PATIENCE};
 
@@ -400,4 +400,107 @@ fn silent_redis_clients_do_not_delay_the_stop() {
     answers
         .read_to_string(&mut rest)
         .expect("read until the end of the connection");
+}
+
+/// Two voters. The second has a Redis port at this address.
+fn two_voters(redis: &str) -> ([NodeSetup; 2], [NodeProcess; 2]) {
+    let second = place()
+        .with("SOJOURN_CLUSTER_NAME", "second")
+        .with("SOJOURN_WEB_LISTEN", &free_address())
+        .with("SOJOURN_REDIS_LISTEN", redis);
+    let setups = [place(), second];
+    let first = setups[0].start();
+    let token = setups[0].done(&["cluster", "token"]);
+    let second = ready(setups[1].spawn_with(&["serve", "--join", token.trim()]));
+    until("both nodes vote", || setups.iter().all(|it| votes(it, 2)));
+    (setups, [first, second])
+}
+
+fn wait_for_closed_ports(node: &NodeProcess, redis: &str) {
+    for address in [node.url.trim_start_matches("http://"), redis] {
+        until("the port closes", || TcpStream::connect(address).is_err());
+    }
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn leaving_node_finishes_its_requests_first() {
+    for command in [&["cluster", "leave"][..], &["cluster", "remove", "second"]] {
+        let redis = free_address();
+        let (setups, [first, mut second]) = two_voters(&redis);
+        first.visitor().sign_up("ada@example.com").await;
+        let slow = SlowSignIn::begin(&second, "ada@example.com");
+        std::thread::scope(|scope| {
+            scope.spawn(|| setups[1].done(command));
+            wait_for_closed_ports(&second, &redis);
+            let response = slow.finish();
+            assert!(response.starts_with("HTTP/1.1 200 "), "{response}");
+        });
+        assert_eq!(second.wait().code(), Some(0), "{}", second.log());
+    }
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn drained_node_serves_again_if_leaving_fails() {
+    let redis = free_address();
+    let (setups, [first, second]) = two_voters(&redis);
+    let slow = SlowSignIn::begin(&second, "ada@example.com");
+    std::thread::scope(|scope| {
+        let leave = scope.spawn(|| setups[1].run(&["cluster", "leave"]));
+        wait_for_closed_ports(&second, &redis);
+        first.kill();
+        drop(slow);
+        assert_ne!(leave.join().expect("run the command").status, 0);
+    });
+    let _first = setups[0].start();
+    until("the node is ready", || {
+        setups[1].run(&["healthcheck"]).status == 0
+    });
+    until("the Redis port opens", || {
+        TcpStream::connect(&redis).is_ok()
+    });
+    assert_eq!(
+        second.visitor().get("/healthz").await.status(),
+        StatusCode::OK
+    );
+}
+
+#[test]
+fn refused_leave_does_not_drain_the_node() {
+    let setup = NodeSetup::new();
+    let node = setup.start();
+    let refused = setup.run(&["cluster", "leave"]);
+    assert!(refused.err.contains("the last voter"), "{}", refused.err);
+    assert_eq!(setup.done(&["healthcheck"]), "ready\n");
+    assert!(!node.log().contains("draining"), "{}", node.log());
+}
+
+#[test]
+#[ignore = "is slow (.ci/run)"]
+fn removed_node_runs_no_more_redis_commands() {
+    let redis = free_address();
+    let (setups, _nodes) = two_voters(&redis);
+    let stream = TcpStream::connect(&redis).expect("connect to the Redis port");
+    let mut answers = BufReader::new(&stream);
+    // the answer is empty once the connection has closed
+    let mut ask = |command: &str| {
+        let mut answer = String::new();
+        let _ = (&stream).write_all(command.as_bytes());
+        let _ = answers.read_line(&mut answer);
+        answer
+    };
+    std::thread::scope(|scope| {
+        scope.spawn(|| setups[0].done(&["cluster", "remove", "second"]));
+        until("the port closes", || {
+            // an idle connection would be closed at once
+            ask("PING\r\n");
+            TcpStream::connect(&redis).is_err()
+        });
+        let answer = ask("INCR key\r\n");
+        assert!(
+            answer.is_empty() || answer.starts_with("-LOADING "),
+            "{answer}"
+        );
+    });
 }

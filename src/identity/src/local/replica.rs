@@ -66,6 +66,11 @@ impl Replica {
         self.is_draining.store(true, Ordering::Relaxed);
     }
 
+    /// Undoes [`start_draining`](Self::start_draining).
+    pub fn stop_draining(&self) {
+        self.is_draining.store(false, Ordering::Relaxed);
+    }
+
     /// Waits until this node has applied everything that any node acknowledged before the call.
     ///
     /// # Errors

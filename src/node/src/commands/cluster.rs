@@ -15,6 +15,7 @@ use sojourn_store::raft::{MembershipRequest, RaftLog};
 use sojourn_store::replicated_log::BoxFuture;
 
 use crate::backups::duty;
+use crate::drain::Drain;
 use crate::status::{self, StatusNote};
 
 /// Most clients of one node in the warning of the first `app add`.
@@ -24,7 +25,11 @@ const UNAUTHENTICATED_CLIENTS_MAX: usize = 100;
 ///
 /// # Errors
 /// Those of `raft`.
-pub async fn execute(log: &RaftLog, request: ClusterRequest) -> Result<ControlResponse> {
+pub async fn execute(
+    log: &RaftLog,
+    drain: &Arc<Drain>,
+    request: ClusterRequest,
+) -> Result<ControlResponse> {
     match request {
         ClusterRequest::Status => Ok(ControlResponse::Cluster(status::list_nodes(log).await)),
         ClusterRequest::Report => Ok(ControlResponse::ClusterReport(status::report(log).await)),
@@ -60,9 +65,7 @@ pub async fn execute(log: &RaftLog, request: ClusterRequest) -> Result<ControlRe
             .change_membership(MembershipRequest::Promote { id })
             .await
             .map(|()| ControlResponse::Done),
-        ClusterRequest::Remove { id } if id == log.node_id() => {
-            log.leave().await.map(|()| ControlResponse::Done)
-        }
+        ClusterRequest::Remove { id } if id == log.node_id() => leave(drain).await,
         ClusterRequest::Remove { id } => log
             .change_membership(MembershipRequest::Remove { id })
             .await
@@ -71,8 +74,15 @@ pub async fn execute(log: &RaftLog, request: ClusterRequest) -> Result<ControlRe
             .change_membership(MembershipRequest::TransferLeadership { id })
             .await
             .map(|()| ControlResponse::Done),
-        ClusterRequest::Leave => log.leave().await.map(|()| ControlResponse::Done),
+        ClusterRequest::Leave => leave(drain).await,
     }
+}
+
+/// Leaves in a separate task: if the command disconnects, the node does not stay drained.
+async fn leave(drain: &Arc<Drain>) -> Result<ControlResponse> {
+    let left = tokio::spawn(drain.clone().leave()).await;
+    left.map_err(|e| Error::internal("leaving the cluster", e))??;
+    Ok(ControlResponse::Done)
 }
 
 /// Gives the admin page the report of `sojourn status`.

@@ -31,6 +31,7 @@ use sojourn_web::DoctorLog;
 
 use super::backups::BackupMaker;
 use super::data_dir::TempBackup;
+use super::drain::Drain;
 use audit::AuditEntry;
 
 pub struct ControlService {
@@ -40,6 +41,7 @@ pub struct ControlService {
     pub doctor_log: Arc<DoctorLog>,
     pub data: PathBuf,
     pub backup_maker: Arc<BackupMaker>,
+    pub drain: Arc<Drain>,
     pub started: Instant,
 }
 
@@ -57,7 +59,9 @@ impl ControlService {
             }
             ControlRequest::App(request) => app::execute(&self.identity, &self.log, request).await,
             ControlRequest::Token(request) => token::execute(&self.identity, request).await,
-            ControlRequest::Cluster(request) => cluster::execute(&self.log, request).await,
+            ControlRequest::Cluster(request) => {
+                cluster::execute(&self.log, &self.drain, request).await
+            }
             ControlRequest::Settings(request) => {
                 settings::execute(&self.identity, &self.log, &self.data, request).await
             }

@@ -153,6 +153,8 @@ async fn accept_until_stop(
     stop: impl Future<Output = ()>,
 ) {
     context.warn_after_upgrade();
+    // an earlier listener may have stopped the clients of this context
+    context.clients.resume();
     let RedisListener { mut port, tls } = redis_listener;
     let mut connections = Connections::new(context.clone(), tls);
     let mut apps_check = interval(APPS_CHECK_INTERVAL);

@@ -53,8 +53,8 @@ impl RedisContext {
         *self.cut_off.borrow()
     }
 
-    /// Returns whether this changes anything.
-    fn set_cut_off(&self, is_cut_off: bool) -> bool {
+    /// Sets whether the ports close and refuse commands. Returns whether this changes anything.
+    pub fn set_cut_off(&self, is_cut_off: bool) -> bool {
         self.cut_off
             .send_if_modified(|current| std::mem::replace(current, is_cut_off) != is_cut_off)
     }

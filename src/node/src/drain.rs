@@ -1,0 +1,153 @@
+//! Drain: sends the clients of this node to other nodes, before it stops or leaves its cluster.
+//!
+//! A node that has left can no longer write, so it closes its HTTP and Redis ports and finishes its
+//! requests first. The leader may still refuse to let it go. The node then opens the ports again.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use sojourn_base::error::{Error, Result};
+use sojourn_base::listen::wait_for_stop;
+use sojourn_identity::Identity;
+use sojourn_store::raft::{MembershipRequest, RaftLog};
+use sojourn_web::ReadinessProbes;
+use tokio::sync::watch;
+
+/// How long a node of a cluster ends HTTP connections with its responses before it closes them.
+/// Proxies use their connections more often than this, so hardly a request meets a connection that
+/// closes.
+const CONNECTION_NOTICE: Duration = Duration::from_millis(200);
+
+pub struct Drain {
+    log: Arc<RaftLog>,
+    identity: Arc<Identity>,
+    /// Who asks whether this node is ready.
+    pub readiness_probes: Arc<ReadinessProbes>,
+    /// Whether responses ask clients to reconnect, so that they reach another node.
+    pub is_draining: Arc<AtomicBool>,
+    /// Whether the ports for clients are closed, because the node is about to leave.
+    is_paused: watch::Sender<bool>,
+    /// Each of these ports holds a receiver until its last connection has ended.
+    busy_ports: watch::Sender<()>,
+}
+
+impl Drain {
+    pub fn new(log: Arc<RaftLog>, identity: Arc<Identity>) -> Self {
+        Self {
+            log,
+            identity,
+            readiness_probes: Arc::default(),
+            is_draining: Arc::default(),
+            is_paused: watch::Sender::new(false),
+            busy_ports: watch::Sender::new(()),
+        }
+    }
+
+    /// Reports the node as not ready, while it still serves. Returns `false` if it did so already.
+    pub fn begin(&self) -> bool {
+        self.identity.replica.start_draining();
+        !self.is_draining.swap(true, Ordering::Relaxed)
+    }
+
+    /// Waits until load balancers and proxies have noticed [`begin`](Self::begin).
+    pub async fn wait_until_noticed(&self) {
+        self.readiness_probes.wait_until_informed().await;
+        tokio::time::sleep(CONNECTION_NOTICE).await;
+    }
+
+    /// Writes what the last requests have left in memory.
+    pub async fn flush(&self) {
+        let identity = &self.identity;
+        tokio::join!(
+            identity.sessions.write_last_uses(),
+            identity.recorder.flush()
+        );
+    }
+
+    /// Drains this node and removes it from its cluster. Not cancel-safe.
+    ///
+    /// # Errors
+    /// Those of [`RaftLog::leave`], after which the node serves as before; `Conflict` if it drains already.
+    pub async fn leave(self: Arc<Self>) -> Result<()> {
+        self.log.check_leave().await?;
+        if !self.begin() {
+            let why = "this node is already stopping or leaving\nhint: wait until it has stopped";
+            return Err(Error::Conflict(why.into()));
+        }
+        tracing::info!("draining before this node leaves its cluster");
+        if self.log.current_leader() == Some(self.log.node_id()) {
+            self.hand_over().await;
+        }
+        self.wait_until_noticed().await;
+        self.is_paused.send_replace(true);
+        self.busy_ports.closed().await;
+        self.flush().await;
+        let left = self.log.leave().await;
+        if let Err(error) = &left {
+            tracing::warn!(%error, "leaving the cluster has failed, so this node serves again");
+            self.is_paused.send_replace(false);
+            self.identity.replica.stop_draining();
+            self.is_draining.store(false, Ordering::Relaxed);
+        }
+        left
+    }
+
+    /// Makes the most current other voter the leader, because Sentinel ports send apps to the leader.
+    /// Unlike after [`RaftLog::step_down_early`], this node can lead again.
+    async fn hand_over(&self) {
+        let members = self.log.member_statuses().await;
+        let successor = members
+            .into_iter()
+            .filter(|member| member.is_voter && member.id != self.log.node_id())
+            .filter_map(|member| Some((member.status?.applied, member.id)))
+            .max();
+        if let Some((_, id)) = successor {
+            let request = MembershipRequest::TransferLeadership { id };
+            // leaving tries this again, and reports a failure
+            let _ = self.log.change_membership(request).await;
+        }
+    }
+
+    /// Runs `serve` until the node stops or is about to leave, and again if it has to stay.
+    pub async fn serve_port<L>(
+        self: Arc<Self>,
+        stop: watch::Receiver<bool>,
+        mut listener: L,
+        reopen: impl Fn() -> Result<L>,
+        serve: impl Fn(L, BoxFuture<'static, ()>) -> BoxFuture<'static, ()>,
+    ) {
+        loop {
+            let busy = self.busy_ports.subscribe();
+            let paused = wait_for_pause(self.is_paused.subscribe(), true, stop.clone());
+            serve(listener, paused).await;
+            drop(busy);
+            wait_for_pause(self.is_paused.subscribe(), false, stop.clone()).await;
+            if *stop.borrow() || stop.has_changed().is_err() {
+                return;
+            }
+            listener = match reopen() {
+                Ok(listener) => listener,
+                Err(error) => {
+                    tracing::error!(%error, "cannot open a port again, so this node stops");
+                    return;
+                }
+            };
+        }
+    }
+}
+
+/// Ready when `is_paused` has the expected value, or the node stops.
+fn wait_for_pause(
+    mut is_paused: watch::Receiver<bool>,
+    expected: bool,
+    stop: watch::Receiver<bool>,
+) -> BoxFuture<'static, ()> {
+    Box::pin(async move {
+        tokio::select! {
+            _ = is_paused.wait_for(|it| *it == expected) => {}
+            () = wait_for_stop(stop) => {}
+        }
+    })
+}
