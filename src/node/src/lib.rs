@@ -354,6 +354,7 @@ impl Startup {
         // subscribed before the log is replayed, so that a client that reconnects after a restart
         // gets the events it missed
         state.subscribe(events.clone());
+        let wants_no_vote = joining.is_learner;
         let raft_settings = raft_settings(&config, secret, peers, joining, tuning.log);
         let log = RaftLog::open(&config.data, state.clone(), clock, raft_settings).await?;
         servers.commands.set_log(log.clone());
@@ -366,6 +367,12 @@ impl Startup {
         }
         let agreement = settings::agree_on_settings(&log, &state, &config);
         progress.wait_for_others(&log, agreement).await?;
+        if wants_no_vote && log.is_voter() {
+            tracing::warn!(
+                "--learner has no effect, because this node is already a voter; hint: remove the flag, or run \
+                 `sojourn cluster leave` and join again with --learner and an empty data directory"
+            );
+        }
         let settings = sojourn_identity::IdentitySettings {
             config,
             hash_threads: HashPool::default_threads(),

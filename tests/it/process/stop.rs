@@ -504,3 +504,11 @@ fn removed_node_runs_no_more_redis_commands() {
         );
     });
 }
+
+#[test]
+fn voter_restarts_with_a_warning_about_learner() {
+    let setup = NodeSetup::new();
+    assert_eq!(setup.start().stop(), Some(0));
+    let node = ready(setup.spawn_with(&["serve", "--learner"]));
+    wait_for_log(&node, "--learner has no effect");
+}
