@@ -20,6 +20,7 @@ jobs:
           - command: tests/all
             options: --privileged
           - command: tests/chaos 30m
+          - command: tests/chaos 30m 150ms
           - command: tests/mixed
             packages: nginx-light
           # from format 7, so that the format rises and the settings move into the cluster

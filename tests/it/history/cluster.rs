@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use rustix::process::Signal;
-use sojourn_control::protocol::{ClusterNodeDetails, Password, Role};
-use sojourn_control::{ClusterRequest, ControlRequest, ControlResponse};
+use sojourn_control::protocol::{ClusterNodeDetails, FailureKind, Password, Role};
+use sojourn_control::{ClusterRequest, ControlError, ControlRequest, ControlResponse};
 use tempfile::TempDir;
 
 use super::credentials::NodeAddress;
-use super::network::{FaultyNetwork, SLOTS};
+use super::network::{FaultyNetwork, SLOTS, base_round_trip};
 use super::node::{self, HistoryNodeProcess, HistoryNodeSpec};
 use crate::harness::free_address;
 
@@ -22,7 +22,22 @@ pub const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 /// When a session ends that is used. Those with "remember me" live on.
 pub const SESSION_LIFETIME: Duration = Duration::from_secs(8);
 /// How long the cluster may take to recover from all faults.
-const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
+pub const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long an operator's command may take.
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(8);
+/// The same for a change of the members or the leader: longer than a node waits for the leader.
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(40);
+/// For how long a refused change is repeated.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(12);
+
+/// Why a command to change the members or the leader did not succeed.
+#[derive(Debug)]
+pub enum ChangeError {
+    /// The membership must be as before.
+    Refused(String),
+    /// The change may have been made.
+    Failed(String),
+}
 
 /// One slot for a node. Its ports stay the same if another node takes the slot.
 struct NodeSlot {
@@ -47,7 +62,7 @@ impl FaultyCluster {
     /// Starts `VOTERS` nodes and waits until all vote.
     pub async fn start() -> Arc<Self> {
         let dir = tempfile::tempdir().expect("create a directory");
-        let network = Arc::new(FaultyNetwork::default());
+        let network = Arc::new(FaultyNetwork::new(base_round_trip()));
         let mut slots = Vec::new();
         let mut nodes = Vec::new();
         for at in 0..SLOTS {
@@ -66,6 +81,7 @@ impl FaultyCluster {
                 listen: listen.to_string(),
                 advertise: advertise.to_string(),
                 token: None,
+                is_learner: false,
                 clock_offset_ms: 0,
             };
             slots.push(Mutex::new(NodeSlot {
@@ -101,26 +117,42 @@ impl FaultyCluster {
         Ok(())
     }
 
-    /// Has a new node join in a free slot, and waits until it votes.
-    pub async fn add_node(&self, at: usize) -> Result<(), String> {
-        let through = *self.running().first().ok_or("no node runs")?;
+    /// Creates a join token, which needs a quorum.
+    pub async fn create_token(&self, through: usize) -> Result<String, String> {
         let command = ClusterRequest::Token {
             uses: 1,
             ttl_ms: 120_000,
         };
-        let token = match self.send_command(through, command).await? {
-            ControlResponse::Token(Password(token)) => token,
-            other => return Err(format!("{other:?}")),
-        };
+        match self.send_command(through, command).await? {
+            ControlResponse::Token(Password(token)) => Ok(token),
+            other => Err(format!("{other:?}")),
+        }
+    }
+
+    /// Starts a new node in a free slot.
+    async fn join(&self, at: usize, is_learner: bool) -> Result<(), String> {
+        let through = *self.running().first().ok_or("no node runs")?;
+        let token = self.create_token(through).await?;
         {
             let mut slot = self.slots[at].lock();
             slot.joined += 1;
             let joined = slot.joined;
             slot.spec.data.set_file_name(format!("node{at}-{joined}"));
             slot.spec.token = Some(token);
+            slot.spec.is_learner = is_learner;
             slot.spec.clock_offset_ms = 0;
         }
-        self.start_node(at).await?;
+        self.start_node(at).await
+    }
+
+    /// Has a permanent learner join in a free slot.
+    pub async fn add_learner(&self, at: usize) -> Result<(), String> {
+        self.join(at, true).await
+    }
+
+    /// Has a new node join in a free slot, and waits until it votes.
+    pub async fn add_node(&self, at: usize) -> Result<(), String> {
+        self.join(at, false).await?;
         let begun = Instant::now();
         while begun.elapsed() < RECOVERY_TIMEOUT {
             let members = self.members(at).await.unwrap_or_default();
@@ -242,11 +274,38 @@ impl FaultyCluster {
         request: impl Into<ControlRequest>,
     ) -> Result<ControlResponse, String> {
         let data = self.slots[at].lock().spec.data.clone();
-        node::send_command(data, request).await
+        let response = node::send_command(data, request.into(), COMMAND_TIMEOUT).await;
+        response.map_err(|why| why.to_string())
+    }
+
+    /// Asks the node of this slot once to change the members or the leader.
+    pub async fn try_change(&self, at: usize, request: ClusterRequest) -> Result<(), ChangeError> {
+        let data = self.slots[at].lock().spec.data.clone();
+        match node::send_command(data, request.into(), CHANGE_TIMEOUT).await {
+            Ok(_) => Ok(()),
+            Err(ControlError::Refused(failure)) if failure.kind == FailureKind::Conflict => {
+                Err(ChangeError::Refused(failure.message))
+            }
+            Err(why) => Err(ChangeError::Failed(why.to_string())),
+        }
+    }
+
+    /// Like `try_change`, but repeats a refused command: nodes may still be catching up.
+    pub async fn change(&self, at: usize, request: ClusterRequest) -> Result<(), String> {
+        let begun = Instant::now();
+        loop {
+            match self.try_change(at, request.clone()).await {
+                Ok(()) => return Ok(()),
+                Err(ChangeError::Refused(_)) if begun.elapsed() < CATCH_UP_TIMEOUT => {
+                    tokio::time::sleep(Duration::from_millis(100)).await;
+                }
+                Err(ChangeError::Refused(why) | ChangeError::Failed(why)) => return Err(why),
+            }
+        }
     }
 
     /// The members of the cluster, as the node of this slot sees them.
-    async fn members(&self, at: usize) -> Option<Vec<ClusterNodeDetails>> {
+    pub async fn members(&self, at: usize) -> Option<Vec<ClusterNodeDetails>> {
         match self.send_command(at, ClusterRequest::Status).await {
             Ok(ControlResponse::Cluster(members)) => Some(members),
             _ => None,
@@ -289,14 +348,15 @@ impl FaultyCluster {
                 .is_none_or(|slot| !running.contains(&slot))
             {
                 let result = self
-                    .send_command(through, ClusterRequest::Remove { id: member.id })
+                    .change(through, ClusterRequest::Remove { id: member.id })
                     .await;
                 println!("node {} does not run and is removed: {result:?}", member.id);
             }
         }
     }
 
-    fn slot_of(&self, address: &str) -> Option<usize> {
+    /// The slot of the node that advertises this address.
+    pub fn slot_of(&self, address: &str) -> Option<usize> {
         (0..SLOTS).find(|at| self.slots[*at].lock().spec.advertise == address)
     }
 

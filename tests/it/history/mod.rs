@@ -6,7 +6,8 @@
 //! runs users (`client`) who sign up, write and sign out. They ask with every kind of credential
 //! (`credentials`), and use `apps`. One app saves sessions that have ended (`late_saves`) and changes
 //! large `collections`; another sends `transfers` in transactions.
-//! `record` keeps every request with its result. `nemesis` injects the faults.
+//! `record` keeps every request with its result. `nemesis` injects the faults, among them
+//! `membership` commands while nodes are dead.
 //! Finally, `check` and `logout_tokens` verify the promises from the record alone; for each
 //! session, `check` uses a linearizability checker (`session_model`).
 //!
@@ -21,6 +22,7 @@ mod collections;
 pub mod credentials;
 mod late_saves;
 mod logout_tokens;
+mod membership;
 mod nemesis;
 mod network;
 mod node;
@@ -42,7 +44,8 @@ const DEFAULT_SECS: u64 = 20;
 async fn what_clients_see_keeps_promises_under_faults() {
     let (mut rng, seed) = SeededRng::seeded();
     let secs = env_number("TEST_HISTORY_SECS").unwrap_or(DEFAULT_SECS);
-    println!("TEST_SEED={seed} TEST_HISTORY_SECS={secs}");
+    let round_trip_ms = network::base_round_trip().as_millis();
+    println!("TEST_SEED={seed} TEST_HISTORY_SECS={secs} TEST_ROUND_TRIP_MS={round_trip_ms}");
     let cluster = cluster::FaultyCluster::start().await;
     let apps = apps::HistoryApps::add(async |command| cluster.send_command(0, command).await).await;
     let collections =
@@ -60,6 +63,7 @@ async fn what_clients_see_keeps_promises_under_faults() {
     let history = workload.finish(&cluster).await;
     let mut violations = check::violations(&history);
     violations.extend(collections.finish().await);
+    violations.extend_from_slice(&faults.violations);
     println!("{}", history.summary());
     println!("{faults}");
     // `tests/mutations` searches for this line

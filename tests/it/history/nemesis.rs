@@ -2,7 +2,8 @@
 //!
 //! Each class of faults comes once before any comes twice. A fault took effect if a process was
 //! killed or paused, bytes were held back, a member was replaced, another node became the leader, a
-//! clock was set, an fsync took longer, or a log had no reader and no room.
+//! clock was set, an fsync took longer, a log had no reader and no room, bytes crossed a slow link,
+//! or a membership command was answered while a node was dead.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,7 +14,8 @@ use futures_util::future::join_all;
 use sojourn_control::ClusterRequest;
 
 use super::cluster::{FaultyCluster, VOTERS};
-use super::network::SLOTS;
+use super::membership::{ExtraNode, command_with_dead_nodes};
+use super::network::{NodeLink, SLOTS};
 use crate::process::SeededRng;
 
 const TEN_YEARS_MS: i64 = 3_652 * 86_400_000;
@@ -27,6 +29,8 @@ const STALLS: usize = 10;
 const CUT_MS: u64 = 1_300;
 /// How much longer an fsync takes on a slow disk: longer than openraft waits for a vote.
 const SLOW_FSYNC_MS: u64 = 300;
+/// How long a link is slow at least: long enough to revoke a session and ask for it again.
+const SLOW_LINK_MS: u64 = 4_000;
 
 /// The faults. `TEST_FAULTS` and `tests/mutations` select them by these names.
 ///
@@ -78,6 +82,19 @@ enum NemesisFault {
     /// Nothing reads the leader's log.
     BlockLeaderLog,
     BlockOtherLog,
+    /// The leader is 50 to 600 ms further away from all others.
+    DelayLeader,
+    DelayOther,
+    /// All connections of the leader share 0.25 to 2 Mbit/s.
+    ThinLeader,
+    ThinOther,
+    /// A node is cut off, and then catches up over a thin link.
+    CatchUpOverThinLink,
+    /// Random membership commands while one of three voters is dead.
+    CommandThreeVoters,
+    CommandFourVoters,
+    /// The same with three voters and a learner, which may be dead as well.
+    CommandWithLearner,
 }
 
 use NemesisFault::*;
@@ -109,6 +126,25 @@ const CLASSES: [FaultClass; 11] = [
     ("nothing reads the log", &[BlockLeaderLog, BlockOtherLog]),
 ];
 
+/// Classes that take too long for a short run. `tests/chaos` adds them with `TEST_LONG_FAULTS`.
+const LONG_CLASSES: [FaultClass; 3] = [
+    ("delay", &[DelayLeader, DelayOther]),
+    ("thin link", &[CatchUpOverThinLink, ThinLeader, ThinOther]),
+    (
+        "commands with dead nodes",
+        &[CommandWithLearner, CommandThreeVoters, CommandFourVoters],
+    ),
+];
+
+/// The classes of this run.
+fn enabled_classes() -> Vec<FaultClass> {
+    let mut classes = CLASSES.to_vec();
+    if std::env::var_os("TEST_LONG_FAULTS").is_some() {
+        classes.extend(LONG_CLASSES);
+    }
+    classes
+}
+
 #[derive(Debug, Clone, Copy, Default)]
 struct FaultCount {
     injected: usize,
@@ -121,6 +157,8 @@ pub struct FaultReport {
     counts: BTreeMap<NemesisFault, FaultCount>,
     /// Nodes that did not start again after a fault.
     pub failed_restarts: Vec<String>,
+    /// Promises that membership commands have broken.
+    pub violations: Vec<String>,
 }
 
 impl FaultReport {
@@ -134,7 +172,7 @@ impl FaultReport {
                 .get(fault)
                 .is_some_and(|count| count.effective > 0)
         };
-        CLASSES
+        enabled_classes()
             .iter()
             .find(|(_, faults)| !faults.iter().any(is_effective))
             .map(|(name, _)| *name)
@@ -144,7 +182,7 @@ impl FaultReport {
 impl fmt::Display for FaultReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "faults that took effect / were injected")?;
-        for (name, faults) in CLASSES {
+        for (name, faults) in enabled_classes() {
             let each = faults.iter().map(|fault| {
                 let FaultCount {
                     injected,
@@ -169,7 +207,10 @@ pub async fn run(
     let mut report = FaultReport::default();
     let selected = selected_faults();
     for round in 0.. {
-        let mut classes: Vec<&[NemesisFault]> = CLASSES.iter().map(|(_, faults)| *faults).collect();
+        let mut classes: Vec<&[NemesisFault]> = enabled_classes()
+            .iter()
+            .map(|(_, faults)| *faults)
+            .collect();
         if !selected.is_empty() {
             classes = selected.chunks(1).collect();
         }
@@ -186,7 +227,7 @@ pub async fn run(
             } else {
                 pick(rng, faults.len())
             }];
-            let is_effective = match inject(cluster, rng, fault).await {
+            let is_effective = match inject(cluster, rng, fault, &mut report.violations).await {
                 Ok(is_effective) => is_effective,
                 Err(why) => {
                     report
@@ -214,6 +255,7 @@ fn selected_faults() -> Vec<NemesisFault> {
     let names = std::env::var("TEST_FAULTS").unwrap_or_default();
     let all = CLASSES
         .iter()
+        .chain(&LONG_CLASSES)
         .flat_map(|(_, faults)| faults.iter().copied());
     all.filter(|fault| names.split(',').any(|name| name == format!("{fault:?}")))
         .collect()
@@ -231,6 +273,7 @@ async fn inject(
     cluster: &Arc<FaultyCluster>,
     rng: &mut SeededRng,
     fault: NemesisFault,
+    violations: &mut Vec<String>,
 ) -> Result<bool, String> {
     let Some(leader) = cluster.leader().await else {
         return Ok(false);
@@ -293,6 +336,21 @@ async fn inject(
         PauseOtherMachine => pause_machine(cluster, rng, other).await,
         BlockLeaderLog => block_log(cluster, rng, leader).await,
         BlockOtherLog => block_log(cluster, rng, other).await,
+        DelayLeader => delay(cluster, rng, leader).await,
+        DelayOther => delay(cluster, rng, other).await,
+        ThinLeader => throttle(cluster, rng, leader).await,
+        ThinOther => throttle(cluster, rng, other).await,
+        CatchUpOverThinLink => {
+            cut(cluster, rng, both_directions(other), 4_000).await;
+            throttle(cluster, rng, other).await
+        }
+        CommandThreeVoters => command_with_dead_nodes(cluster, rng, None, violations).await?,
+        CommandFourVoters => {
+            command_with_dead_nodes(cluster, rng, Some(ExtraNode::Voter), violations).await?
+        }
+        CommandWithLearner => {
+            command_with_dead_nodes(cluster, rng, Some(ExtraNode::Learner), violations).await?
+        }
     })
 }
 
@@ -401,6 +459,35 @@ async fn cut(
     cluster.network.delayed_chunks() > before
 }
 
+async fn delay(cluster: &FaultyCluster, rng: &mut SeededRng, victim: usize) -> bool {
+    let link = NodeLink {
+        round_trip: Duration::from_millis(50 + rng.below(551)),
+        bits_per_sec: None,
+    };
+    slow_down(cluster, rng, victim, link).await
+}
+
+async fn throttle(cluster: &FaultyCluster, rng: &mut SeededRng, victim: usize) -> bool {
+    let link = NodeLink {
+        round_trip: Duration::ZERO,
+        bits_per_sec: Some(250_000_u32 << rng.below(4)),
+    };
+    slow_down(cluster, rng, victim, link).await
+}
+
+async fn slow_down(
+    cluster: &FaultyCluster,
+    rng: &mut SeededRng,
+    victim: usize,
+    link: NodeLink,
+) -> bool {
+    let before = cluster.network.delayed_chunks();
+    cluster.network.slow_down(victim, link);
+    wait(rng, SLOW_LINK_MS).await;
+    cluster.network.unblock_all();
+    cluster.network.delayed_chunks() > before
+}
+
 /// Adds a node if only `VOTERS` run, and removes the victim by a command to the node of slot
 /// `through`.
 async fn replace(cluster: &FaultyCluster, victim: usize, through: usize) -> bool {
@@ -418,10 +505,7 @@ async fn replace(cluster: &FaultyCluster, victim: usize, through: usize) -> bool
     let Some(id) = cluster.node_id(victim).await else {
         return false;
     };
-    if let Err(why) = cluster
-        .send_command(through, ClusterRequest::Remove { id })
-        .await
-    {
+    if let Err(why) = cluster.change(through, ClusterRequest::Remove { id }).await {
         println!("node {victim} is not removed: {why}");
         return false;
     }
@@ -439,7 +523,7 @@ async fn transfer(cluster: &FaultyCluster, leader: usize, other: usize) -> bool 
         return false;
     };
     if let Err(why) = cluster
-        .send_command(leader, ClusterRequest::Transfer { id })
+        .change(leader, ClusterRequest::Transfer { id })
         .await
     {
         println!("leadership is not transferred: {why}");

@@ -1,4 +1,4 @@
-//! Network: proxies between the nodes that can hold back messages, in one direction or both.
+//! Network: proxies between the nodes that can delay, throttle and hold back messages.
 //!
 //! Each node advertises the port of a proxy to its peers. The proxy finds out which node has
 //! connected by the kernel's socket tables, so it needs no privileges. While a direction is
@@ -10,28 +10,71 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+use tokio::sync::mpsc;
+use tokio::time::Instant;
 
 /// The maximum number of nodes at one time.
 pub const SLOTS: usize = 5;
 /// How often a waiting connection checks whether its direction is open again.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// The most bytes that a proxy passes on at once.
+const CHUNK_BYTES: usize = 64 << 10;
+/// The same on a thin link, where connections take turns packet by packet.
+const PACKET_BYTES: usize = 1_500;
+/// How many chunks of one connection and direction can be on their way.
+const CHUNKS_IN_FLIGHT: usize = 256;
 
 /// Sender and receiver of bytes, by slot. `None` is a process that is no node.
 type Direction = (Option<usize>, Option<usize>);
+
+/// Bytes on their way, and when they arrive. No bytes mean the end of the connection.
+type Chunk = (Instant, Vec<u8>);
+
+/// The round trip between any two nodes without a fault: `TEST_ROUND_TRIP_MS`, or zero.
+pub fn base_round_trip() -> Duration {
+    Duration::from_millis(super::env_number("TEST_ROUND_TRIP_MS").unwrap_or(0))
+}
+
+/// The link between one node and all others.
+#[derive(Debug, Clone, Copy)]
+pub struct NodeLink {
+    /// Is added to the base round trip.
+    pub round_trip: Duration,
+    /// In each direction, for all connections together.
+    pub bits_per_sec: Option<u32>,
+}
 
 /// The connections from each node to each other node.
 #[derive(Default)]
 pub struct FaultyNetwork {
     /// By sender and receiver.
     is_blocked: [[AtomicBool; SLOTS]; SLOTS],
+    base_round_trip: Duration,
+    /// The node that has a slow link, and that link.
+    slow_link: Mutex<Option<(usize, NodeLink)>>,
+    /// Until when the slow link is busy: towards its node, and from it.
+    busy_until: Mutex<[Option<Instant>; 2]>,
     pids: [AtomicU32; SLOTS],
     delayed_chunks: AtomicU64,
 }
 
 impl FaultyNetwork {
+    pub fn new(base_round_trip: Duration) -> Self {
+        Self {
+            base_round_trip,
+            ..Self::default()
+        }
+    }
+
+    /// Puts the node of this slot behind a slow link.
+    pub fn slow_down(&self, slot: usize, link: NodeLink) {
+        *self.slow_link.lock() = Some((slot, link));
+    }
+
     /// Registers the process that now runs the node of this slot.
     pub fn set_pid(&self, slot: usize, pid: u32) {
         self.pids[slot].store(pid, Ordering::SeqCst);
@@ -42,15 +85,16 @@ impl FaultyNetwork {
         self.is_blocked[from][to].store(true, Ordering::SeqCst);
     }
 
-    /// Opens all directions again.
+    /// Opens all directions again, at full speed.
     pub fn unblock_all(&self) {
+        *self.slow_link.lock() = None;
         self.is_blocked
             .iter()
             .flatten()
             .for_each(|is_blocked| is_blocked.store(false, Ordering::SeqCst));
     }
 
-    /// How many chunks of bytes have had to wait so far.
+    /// How many chunks of bytes have had to wait for a fault so far.
     pub fn delayed_chunks(&self) -> u64 {
         self.delayed_chunks.load(Ordering::SeqCst)
     }
@@ -87,6 +131,8 @@ impl FaultyNetwork {
             .ok()
             .flatten();
         self.wait_until_open((from, Some(slot))).await;
+        // TCP's handshake
+        wait_until(Instant::now() + self.round_trip((from, Some(slot)))).await;
         let Ok(target) = TcpStream::connect(target).await else {
             return;
         };
@@ -99,11 +145,51 @@ impl FaultyNetwork {
         );
     }
 
-    async fn copy(&self, mut read: OwnedReadHalf, mut write: OwnedWriteHalf, direction: Direction) {
-        let mut chunk = vec![0; 64 << 10];
-        while let Ok(n @ 1..) = read.read(&mut chunk).await {
+    async fn copy(&self, read: OwnedReadHalf, write: OwnedWriteHalf, direction: Direction) {
+        let (sender, receiver) = mpsc::channel(CHUNKS_IN_FLIGHT);
+        tokio::join!(
+            self.send(read, sender, direction),
+            self.deliver(receiver, write, direction)
+        );
+    }
+
+    /// Reads as fast as the link allows, and decides when each chunk arrives.
+    async fn send(
+        &self,
+        mut read: OwnedReadHalf,
+        chunks: mpsc::Sender<Chunk>,
+        direction: Direction,
+    ) {
+        let mut buffer = vec![0; CHUNK_BYTES];
+        while let Ok(count @ 1..) = read.read(&mut buffer).await {
+            let rate = self
+                .slow_link_of(direction)
+                .and_then(|(_, link)| link.bits_per_sec);
+            let size = rate.map_or(CHUNK_BYTES, |_| PACKET_BYTES);
+            for bytes in buffer[..count].chunks(size) {
+                let sent = self.occupy_link(direction, bytes.len());
+                wait_until(sent).await;
+                let arrival = sent + self.round_trip(direction) / 2;
+                if chunks.send((arrival, bytes.to_vec())).await.is_err() {
+                    return;
+                }
+            }
+        }
+        let arrival = Instant::now() + self.round_trip(direction) / 2;
+        // fails if the receiver has closed the connection
+        let _ = chunks.send((arrival, Vec::new())).await;
+    }
+
+    async fn deliver(
+        &self,
+        mut chunks: mpsc::Receiver<Chunk>,
+        mut write: OwnedWriteHalf,
+        direction: Direction,
+    ) {
+        while let Some((arrival, bytes)) = chunks.recv().await {
+            wait_until(arrival).await;
             self.wait_until_open(direction).await;
-            if write.write_all(&chunk[..n]).await.is_err() {
+            if write.write_all(&bytes).await.is_err() {
                 break;
             }
         }
@@ -111,6 +197,35 @@ impl FaultyNetwork {
         // has died
         self.wait_until_open(direction).await;
         let _ = write.shutdown().await;
+    }
+
+    /// The slow link and its node, if this direction crosses it.
+    fn slow_link_of(&self, (from, to): Direction) -> Option<(usize, NodeLink)> {
+        let slow_link = *self.slow_link.lock();
+        slow_link.filter(|(slot, _)| [from, to].contains(&Some(*slot)))
+    }
+
+    fn round_trip(&self, direction: Direction) -> Duration {
+        let slow_link = self.slow_link_of(direction);
+        self.base_round_trip + slow_link.map_or(Duration::ZERO, |(_, link)| link.round_trip)
+    }
+
+    /// Queues bytes behind those of all other connections. Returns when the last one is sent.
+    fn occupy_link(&self, direction: Direction, bytes: usize) -> Instant {
+        let now = Instant::now();
+        let Some((slot, link)) = self.slow_link_of(direction) else {
+            return now;
+        };
+        self.delayed_chunks.fetch_add(1, Ordering::SeqCst);
+        let Some(bits_per_sec) = link.bits_per_sec else {
+            return now;
+        };
+        let way = usize::from(direction.0 == Some(slot));
+        let mut busy_until = self.busy_until.lock();
+        let start = busy_until[way].map_or(now, |until| until.max(now));
+        let sent = start + Duration::from_secs(8 * bytes as u64) / bits_per_sec;
+        busy_until[way] = Some(sent);
+        sent
     }
 
     async fn wait_until_open(&self, direction: Direction) {
@@ -151,5 +266,12 @@ impl FaultyNetwork {
                         .any(|target| target.as_os_str() == socket.as_str())
                 })
         })
+    }
+}
+
+/// Unlike tokio's timer, this does not round a time that has just passed up to a millisecond.
+async fn wait_until(time: Instant) {
+    if time > Instant::now() {
+        tokio::time::sleep_until(time).await;
     }
 }

@@ -16,10 +16,11 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::{Clock, Millis, SystemClock};
 use sojourn_base::config::{Config, Setting, SettingsFile, SettingsSources};
-use sojourn_control::ControlClient;
+use sojourn_control::{ControlClient, ControlError, ControlRequest, ControlResponse};
 use sojourn_node::JoinOptions;
 
 use super::cluster::{IDLE_TIMEOUT, SESSION_LIFETIME};
+use super::network::base_round_trip;
 use super::slow_disk::SlowDisk;
 
 /// The variable that holds the `HistoryNodeSpec` of the process, as JSON.
@@ -28,8 +29,10 @@ const SPEC: &str = "SOJOURN_HISTORY_NODE";
 const READY: &str = "history: ready";
 /// How long a start may take on a busy machine.
 const START_TIMEOUT: Duration = Duration::from_secs(15);
-/// How long an operator's command may take.
-const COMMAND_TIMEOUT: Duration = Duration::from_secs(8);
+/// How many round trips a start may take in addition: a joining node waits for a snapshot.
+const START_ROUND_TRIPS: u32 = 200;
+/// Up to this distance, nodes must work without `cluster.round_trip`.
+const DEFAULT_ROUND_TRIP: Duration = Duration::from_millis(100);
 
 /// The settings of a node process.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -42,6 +45,8 @@ pub struct HistoryNodeSpec {
     /// The address to which peers connect: a proxy of `FaultyNetwork`.
     pub advertise: String,
     pub token: Option<String>,
+    /// Whether it joins as a permanent learner.
+    pub is_learner: bool,
     /// Difference between its wall clock and the machine's, in milliseconds.
     pub clock_offset_ms: i64,
 }
@@ -102,7 +107,7 @@ impl HistoryNodeProcess {
                 }
             }
         });
-        match ready.recv_timeout(START_TIMEOUT) {
+        match ready.recv_timeout(START_TIMEOUT + START_ROUND_TRIPS * base_round_trip()) {
             Ok(()) => Ok(Self {
                 child,
                 stdin,
@@ -213,14 +218,14 @@ fn log_path(data: &Path) -> PathBuf {
 /// Sends an operator's command to the node with this data directory.
 pub async fn send_command(
     data: PathBuf,
-    request: impl Into<sojourn_control::ControlRequest>,
-) -> Result<sojourn_control::ControlResponse, String> {
-    let request: sojourn_control::ControlRequest = request.into();
+    request: ControlRequest,
+    timeout: Duration,
+) -> Result<ControlResponse, ControlError> {
     let call = move || ControlClient::connect(&data).and_then(|mut client| client.call(request));
-    match tokio::time::timeout(COMMAND_TIMEOUT, tokio::task::spawn_blocking(call)).await {
-        Ok(Ok(response)) => response.map_err(|why| why.to_string()),
-        Ok(Err(e)) => Err(e.to_string()),
-        Err(_) => Err("no response".into()),
+    match tokio::time::timeout(timeout, tokio::task::spawn_blocking(call)).await {
+        Ok(Ok(response)) => response,
+        Ok(Err(e)) => Err(ControlError::ConnectionFailed(e.to_string())),
+        Err(_) => Err(ControlError::ConnectionFailed("no response".into())),
     }
 }
 
@@ -314,10 +319,15 @@ async fn run(spec: HistoryNodeSpec, clock: Arc<SettableClock>) -> i32 {
             "test",
         ),
     ];
+    let mut environment = Vec::new();
+    if base_round_trip() > DEFAULT_ROUND_TRIP {
+        let round_trip = format!("{}ms", base_round_trip().as_millis());
+        environment.push(("SOJOURN_CLUSTER_ROUND_TRIP".into(), round_trip.into()));
+    }
     let file = SettingsFile::Optional("/nonexistent/sojourn.toml".into());
     let config = Config::load(&SettingsSources {
         file,
-        environment: Vec::new(),
+        environment,
         flags,
     })
     .expect("load the settings");
@@ -328,7 +338,7 @@ async fn run(spec: HistoryNodeSpec, clock: Arc<SettableClock>) -> i32 {
         config,
         JoinOptions {
             token,
-            is_learner: false,
+            is_learner: spec.is_learner,
         },
         clock,
         sojourn_node::Tuning::production(),
