@@ -1,12 +1,13 @@
 //! Mixed: three nodes are upgraded one by one behind nginx, while people, an app and operators use
 //! them.
 //!
-//! Old and new nodes lead each other and send each other snapshots, and one node goes back to the
-//! old program and forward again. At each stage, operators run all commands. After the cluster has
-//! changed its format, the old program is refused. If both programs write the same format, there is
-//! nothing to change. `tests/mixed` builds both programs and names them in `TEST_OLD_BINARY` and
-//! `TEST_NEW_BINARY`.
+//! Old and new nodes hand the leadership to each other and send each other snapshots, and one node
+//! goes back to the old program and forward again. At each stage, operators run all commands. After
+//! the cluster has changed its format, the old program is refused. If both programs write the same
+//! format, all nodes are downgraded instead. `tests/mixed` builds both programs and names them in
+//! `TEST_OLD_BINARY` and `TEST_NEW_BINARY`.
 
+mod handovers;
 pub mod operators;
 mod settings;
 
@@ -67,6 +68,7 @@ impl MixedCluster {
     fn start(binary: &Path, listen: &str, redis: &[String; 3]) -> Self {
         let setups = std::array::from_fn(|at| {
             let mut setup = place()
+                .with("SOJOURN_LOG", handovers::LOG_FILTER)
                 .with("SOJOURN_WEB_LISTEN", &free_address())
                 .with("SOJOURN_PUBLIC_URL", &format!("http://{listen}"))
                 .with("SOJOURN_REDIS_LISTEN", &redis[at]);
@@ -223,7 +225,10 @@ impl MixedCluster {
         self.restart(2, old);
         self.check_upgrade_waits(1);
         self.restart(2, new);
+        self.hand_over_both_ways(0, old);
+        make_leader(&self.setups[1]);
         self.restart(1, old);
+        self.hand_over_both_ways(2, new);
         make_leader(&self.setups[1]);
         self.check_upgrade_waits(2);
         self.restart(1, new);
@@ -243,6 +248,18 @@ impl MixedCluster {
             run_all_commands(&self.setups[2], "upgraded", false).is_empty(),
             "a command is refused after the upgrade"
         );
+    }
+
+    /// Takes all nodes back to the old program, which must write the same format. Then one is
+    /// upgraded again, so that both programs show at the end that nothing was lost.
+    fn downgrade(&mut self, old: &Path, new: &Path) {
+        self.restart(0, old);
+        self.hand_over_both_ways(0, old);
+        self.restart(1, old);
+        self.hand_over_both_ways(2, new);
+        self.restart(2, old);
+        self.use_commands(2, "downgraded", true);
+        self.restart(0, new);
     }
 
     /// Checks that neither the cluster nor a data directory accepts the old program any more.
@@ -436,6 +453,8 @@ async fn rolling_upgrade_and_downgrade_lose_nothing() {
         cluster.upgrade(&old, &new);
         if is_old_format {
             cluster.check_old_program_is_refused(&old, &new);
+        } else {
+            cluster.downgrade(&old, &new);
         }
         // returned, so that the nodes run until the clients have stopped
         cluster
