@@ -489,7 +489,9 @@ fn is_selected_by_a_script(attribute: &str) -> bool {
         ];
         return steps.iter().any(|step| attribute.contains(step));
     }
-    attribute.ends_with("(.ci/run)\"]") || attribute.ends_with("(tests/mixed)\"]")
+    ["(.ci/run)\"]", "(tests/links)\"]", "(tests/mixed)\"]"]
+        .iter()
+        .any(|ending| attribute.ends_with(ending))
 }
 
 #[test]

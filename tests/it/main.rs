@@ -20,6 +20,7 @@ mod cluster;
 mod concurrency;
 mod device_flow;
 mod devices;
+mod distance;
 mod enumeration;
 mod events;
 mod formats;

@@ -334,7 +334,7 @@ async fn restored_cluster_backup_accepts_new_nodes() {
 }
 
 /// Waits until one of the nodes leads, and returns its position.
-fn leading(setups: &[NodeSetup]) -> usize {
+pub fn leading(setups: &[NodeSetup]) -> usize {
     let mut found = None;
     until("a node leads", || {
         found = setups.iter().position(leads);

@@ -1,0 +1,102 @@
+//! Cluster: nodes on a simulated network, with one signed-in user.
+
+use super::network::{Link, Network};
+use super::user::{CATCH_UP_PATIENCE, CountingUser};
+use crate::process::cluster::{free_address, leading, leads, nodes, until, votes};
+use crate::program::{NodeProcess, NodeSetup};
+
+type Settings = &'static [(&'static str, &'static str)];
+
+pub struct LinkedCluster {
+    pub nodes: Vec<NodeProcess>,
+    pub setups: Vec<NodeSetup>,
+    pub network: Network,
+    pub user: CountingUser,
+    /// The Redis port of the first node.
+    pub redis_address: String,
+    settings: Settings,
+}
+
+impl LinkedCluster {
+    /// Starts a single voter. It and all later nodes get these variables.
+    pub async fn one_voter(settings: Settings) -> Self {
+        let mut network = Network::start();
+        let redis_address = free_address();
+        let setup = configure(network.place(0, None), 0, settings)
+            .with("SOJOURN_REDIS_LISTEN", &redis_address);
+        let node = setup.start();
+        let user = CountingUser::sign_up(&node).await;
+        Self {
+            nodes: vec![node],
+            setups: vec![setup],
+            network,
+            user,
+            redis_address,
+            settings,
+        }
+    }
+
+    /// Starts three voters with this link between each two.
+    pub async fn three_voters(link: Option<Link>, settings: Settings) -> Self {
+        let mut cluster = Self::one_voter(settings).await;
+        for count in [2, 3] {
+            cluster.join(link, &[]);
+            until("the new node votes", || votes(&cluster.setups[0], count));
+        }
+        cluster
+    }
+
+    /// Adds a node named `node-NUMBER`, and waits until it is ready.
+    pub fn join(&mut self, link: Option<Link>, flags: &[&str]) {
+        let at = self.setups.len();
+        let setup = configure(self.network.place(at, link), at, self.settings);
+        self.setups.push(setup);
+        let token = join_token(&self.setups[0]);
+        let mut args = vec!["serve", "--join", token.as_str()];
+        args.extend_from_slice(flags);
+        self.start(at, &args);
+    }
+
+    /// Starts a node that is missing from `nodes`, and waits until it is ready.
+    pub fn start(&mut self, at: usize, args: &[&str]) {
+        let starting = self.setups[at].spawn_with(args);
+        let node = starting
+            .ready_within(CATCH_UP_PATIENCE)
+            .unwrap_or_else(|_starting| panic!("node {at} does not get ready"))
+            .unwrap_or_else(|ended| panic!("node {at} did not start: {}", ended.log));
+        self.nodes.insert(at, node);
+    }
+}
+
+fn configure(setup: NodeSetup, at: usize, settings: Settings) -> NodeSetup {
+    let named = setup.with("SOJOURN_CLUSTER_NAME", &format!("node-{at}"));
+    settings
+        .iter()
+        .fold(named, |setup, &(name, value)| setup.with(name, value))
+}
+
+/// Creates a join token. Retries, because a lost packet can cause an election at any time.
+pub fn join_token(setup: &NodeSetup) -> String {
+    let mut token = String::new();
+    until("the node creates a join token", || {
+        let output = setup.run(&["cluster", "token"]);
+        token = output.out;
+        output.status == 0
+    });
+    token.trim().to_owned()
+}
+
+/// Transfers leadership to this voter. Retries, because that is refused until it has caught up.
+pub fn transfer_to(setup: &NodeSetup) {
+    let members = nodes(setup);
+    let own = members.iter().find(|node| node["is_this"] == true);
+    let id = own.expect("find this node")["id"].to_string();
+    until("the chosen node leads", || {
+        setup.run(&["cluster", "transfer", &id]);
+        leads(setup)
+    });
+}
+
+pub fn change_leader(voters: &[NodeSetup]) {
+    transfer_to(&voters[(leading(voters) + 1) % voters.len()]);
+}

@@ -1,0 +1,236 @@
+//! Learners: what it costs to join, restart, catch up and idle behind a slow link.
+
+use std::fs;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use super::cluster::{LinkedCluster, change_leader};
+use super::network::Link;
+use crate::process::SeededRng;
+use crate::process::cluster::until;
+use crate::program::NodeSetup;
+
+const THIN: Link = Link {
+    round_trip_ms: 40,
+    mbit_per_sec: 2,
+};
+const OVERSEAS: Link = Link {
+    round_trip_ms: 150,
+    mbit_per_sec: 10,
+};
+const SATELLITE: Link = Link {
+    round_trip_ms: 600,
+    mbit_per_sec: 1,
+};
+
+/// The learner's number, after three voters.
+const LEARNER: usize = 3;
+const MEGABYTE: u64 = 1_000_000;
+const VALUE_BYTES: u64 = 10_000;
+/// How many entries a node keeps when it purges its log.
+const KEPT_LOG_ENTRIES: usize = 1_000;
+/// Longer than `cluster.max_staleness`, and than any connection may be silent.
+const CUT_DURATION: Duration = Duration::from_secs(17);
+
+/// Three voters on a LAN, and a learner behind a link.
+struct Edge {
+    cluster: LinkedCluster,
+    link: Link,
+    redis: redis::Connection,
+    rng: SeededRng,
+}
+
+impl Edge {
+    async fn join(&mut self) {
+        self.write(MEGABYTE).await;
+        let link = Some(self.link);
+        let carried = self
+            .measure("join, 1 MB", |it| it.join(link, &["--learner"]))
+            .await;
+        assert_sent_once(carried, MEGABYTE);
+    }
+
+    async fn restart(&mut self) {
+        self.stop_learner();
+        let carried = self.measure("restart", start_learner).await;
+        assert!(carried < MEGABYTE / 2, "the data was sent again");
+    }
+
+    async fn catch_up_by_log(&mut self) {
+        self.stop_learner();
+        self.write(3 * MEGABYTE).await;
+        let carried = self.measure("log, 3 MB", start_learner).await;
+        assert_sent_once(carried, 3 * MEGABYTE);
+    }
+
+    /// A new leader must first find out where the learner's log ends.
+    async fn catch_up_from_new_leader(&mut self) {
+        self.stop_learner();
+        self.write(3 * MEGABYTE).await;
+        change_leader(&self.cluster.setups[..LEARNER]);
+        let carried = self
+            .measure("log of a new leader, 3 MB", start_learner)
+            .await;
+        assert_sent_once(carried, 3 * MEGABYTE);
+    }
+
+    async fn catch_up_by_snapshot(&mut self) {
+        self.stop_learner();
+        assert_eq!(
+            snapshot(&self.cluster.setups[LEARNER]),
+            None,
+            "an earlier step did not use the log"
+        );
+        for number in 0..KEPT_LOG_ENTRIES + 10 {
+            self.set("filler", &number.to_be_bytes());
+        }
+        self.cluster.user.write(&self.cluster.nodes[0]).await;
+        // a backup writes a snapshot, after which the node purges its log
+        for voter in &self.cluster.setups[..LEARNER] {
+            until("the voter writes a backup", || {
+                voter.run(&["backup", "backup"]).status == 0
+            });
+        }
+        // a leader postpones purging entries that it is trying to send
+        change_leader(&self.cluster.setups[..LEARNER]);
+        let carried = self.measure("snapshot, 3 MB", start_learner).await;
+        let received =
+            snapshot(&self.cluster.setups[LEARNER]).expect("find the learner's snapshot");
+        let log = self.cluster.nodes[LEARNER].log();
+        assert!(!log.contains("snapshot written"), "{log}");
+        let size = fs::metadata(received).expect("read the size").len();
+        assert_sent_once(carried, size);
+    }
+
+    async fn recover_from_cut(&mut self) {
+        self.cluster.network.cut();
+        self.write(MEGABYTE).await;
+        tokio::time::sleep(CUT_DURATION).await;
+        let served = self.cluster.user.read(&self.cluster.nodes[LEARNER]).await;
+        assert_eq!(served, None, "the learner serves stale data");
+        let carried = self.measure("cut, 1 MB", |it| it.network.restore()).await;
+        assert_sent_once(carried, MEGABYTE);
+    }
+
+    fn stop_learner(&mut self) {
+        assert_eq!(self.cluster.nodes.remove(LEARNER).stop(), Some(0));
+    }
+
+    /// Writes incompressible values, and then the user's counter. Each call uses the same keys.
+    async fn write(&mut self, bytes: u64) {
+        for key in 0..bytes / VALUE_BYTES {
+            let value: Vec<u8> = (0..VALUE_BYTES)
+                .map(|_| self.rng.below(256) as u8)
+                .collect();
+            self.set(&format!("cart:{key}"), &value);
+        }
+        self.cluster.user.write(&self.cluster.nodes[0]).await;
+    }
+
+    fn set(&mut self, key: &str, value: &[u8]) {
+        until("the voters accept a write", || {
+            redis::cmd("SET")
+                .arg(key)
+                .arg(value)
+                .exec(&mut self.redis)
+                .is_ok()
+        });
+    }
+
+    /// Returns the bytes on the link from `connect` until the learner has served and written.
+    async fn measure(&mut self, step: &str, connect: impl FnOnce(&mut LinkedCluster)) -> u64 {
+        let cluster = &mut self.cluster;
+        let before = cluster.network.carried_bytes();
+        let started = Instant::now();
+        connect(cluster);
+        cluster.user.wait_for(&cluster.nodes[LEARNER]).await;
+        let elapsed = started.elapsed();
+        cluster.user.write(&cluster.nodes[LEARNER]).await;
+        let carried = cluster.network.carried_bytes() - before;
+        println!(
+            "{} ms, {} Mbit/s: {step}: serves after {elapsed:.1?}, {} kB on the link",
+            self.link.round_trip_ms,
+            self.link.mbit_per_sec,
+            carried / 1_000
+        );
+        carried
+    }
+}
+
+fn start_learner(cluster: &mut LinkedCluster) {
+    cluster.start(LEARNER, &["serve"]);
+}
+
+/// The lower bound shows that the data did not bypass the link.
+#[track_caller]
+fn assert_sent_once(carried: u64, size: u64) {
+    assert!(
+        (size..2 * size).contains(&carried),
+        "the link carried {carried} bytes to deliver {size}"
+    );
+}
+
+fn snapshot(setup: &NodeSetup) -> Option<PathBuf> {
+    let files = fs::read_dir(setup.data().join("snapshots")).ok()?;
+    let mut paths = files.flatten().map(|file| file.path());
+    paths.find(|path| path.extension().is_some_and(|it| it == "snapshot"))
+}
+
+async fn run_all_steps(cluster: LinkedCluster, link: Link) {
+    let redis = redis::Client::open(format!("redis://{}", cluster.redis_address))
+        .and_then(|client| client.get_connection())
+        .expect("connect to the Redis port");
+    let (rng, _) = SeededRng::seeded();
+    let mut edge = Edge {
+        cluster,
+        link,
+        redis,
+        rng,
+    };
+    edge.join().await;
+    edge.restart().await;
+    edge.catch_up_by_log().await;
+    edge.catch_up_from_new_leader().await;
+    edge.catch_up_by_snapshot().await;
+    edge.recover_from_cut().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow and needs Python (.ci/run)"]
+async fn thin_link_carries_each_transfer_once() {
+    run_all_steps(LinkedCluster::three_voters(None, &[]).await, THIN).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow and needs Python (tests/links)"]
+async fn overseas_link_carries_each_transfer_once() {
+    run_all_steps(LinkedCluster::three_voters(None, &[]).await, OVERSEAS).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow and needs Python (tests/links)"]
+async fn satellite_link_carries_each_transfer_once() {
+    let cluster =
+        LinkedCluster::three_voters(None, &[("SOJOURN_CLUSTER_MAX_STALENESS", "10s")]).await;
+    run_all_steps(cluster, SATELLITE).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow and needs Python (tests/links)"]
+async fn idle_learner_uses_little_traffic() {
+    const WINDOW: Duration = Duration::from_secs(30);
+    const BYTES_PER_SEC_MAX: u64 = 3_000;
+    let mut cluster = LinkedCluster::three_voters(None, &[]).await;
+    cluster.join(Some(THIN), &["--learner"]);
+    cluster.user.visit(&cluster.nodes).await;
+    // a slow machine sends less, unless it causes elections; then a later window decides
+    until("the idle learner uses at most 3 kB/s", || {
+        let started = Instant::now();
+        let before = cluster.network.carried_bytes();
+        std::thread::sleep(WINDOW);
+        let rate = (cluster.network.carried_bytes() - before) / started.elapsed().as_secs();
+        println!("idle learner: {rate} bytes/s");
+        rate <= BYTES_PER_SEC_MAX
+    });
+    cluster.user.visit(&cluster.nodes).await;
+}
