@@ -15,31 +15,23 @@ use std::net::{SocketAddr, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kit::cluster::Cluster;
-use kit::etcd::{self, Client, Etcd};
+use kit::etcd::{self, Etcd};
 use kit::figures::Histogram;
 use kit::load::LoadUser;
 use kit::node::{self, ScratchDir};
+use kit::outage::{PAUSE, kill_etcd_leader, kill_leader};
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
-use kit::writes;
-use tokio::sync::mpsc;
-use tokio::time::timeout;
 
 const ROUNDS: usize = 50;
 /// Rounds of Sojourn per round of etcd.
 const ROUNDS_PER_ETCD_ROUND: usize = 3;
-/// Time between two attempts to write after a kill.
-const WRITE_INTERVAL: Duration = Duration::from_millis(20);
-/// How long writes may be unavailable before the bench fails.
-const FAILOVER_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time between two session checks of a node.
 const CHECK_INTERVAL: Duration = Duration::from_millis(5);
 /// How long a session check may take.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(2);
-/// Pause between two kills.
-const PAUSE: Duration = Duration::from_millis(500);
 
 fn main() {
     print_title(
@@ -68,9 +60,14 @@ fn main() {
     let mut ours = Histogram::default();
     let mut peer = Histogram::default();
     for round in 0..rounds {
-        ours.record(kill_leader(&runtime, &mut cluster, &checks, &writer));
+        let leader = cluster.leader();
+        checks[leader].counts.store(false, Ordering::SeqCst);
+        ours.record(kill_leader(&runtime, &mut cluster, leader, &writer));
+        checks[leader].counts.store(true, Ordering::SeqCst);
+        std::thread::sleep(PAUSE);
         if let Some(etcd) = etcd.as_mut().filter(|_| round % ROUNDS_PER_ETCD_ROUND == 0) {
             peer.record(kill_etcd_leader(&runtime, etcd));
+            std::thread::sleep(PAUSE);
         }
     }
     let (made, failed) = checks
@@ -118,92 +115,6 @@ fn report(ours: &Histogram, peer: &Histogram, made: u64, failed: u64) {
         failed as f64,
         TargetBound::AtMost(0.0),
     );
-}
-
-/// Kills the leader and returns how long no write was acknowledged. Then restarts the node.
-fn kill_leader(
-    runtime: &tokio::runtime::Runtime,
-    cluster: &mut Cluster,
-    checks: &[SessionChecks],
-    cookie: &str,
-) -> Duration {
-    let leader = cluster.leader();
-    let through = cluster.setups[(leader + 1) % 3].address;
-    let request =
-        writes::patching(cookie, 1).replace("\r\ncookie: ", "\r\nconnection: close\r\ncookie: ");
-    checks[leader].counts.store(false, Ordering::SeqCst);
-    let killed = Instant::now();
-    cluster.nodes[leader]
-        .take()
-        .expect("find the running leader")
-        .kill();
-    let outage = runtime.block_on(time_to_first_write(killed, || {
-        let request = request.clone();
-        async move {
-            write_through(through, &request)
-                .await
-                .is_some_and(|reply| reply.starts_with(b"HTTP/1.1 200"))
-        }
-    }));
-    cluster.heal(leader);
-    checks[leader].counts.store(true, Ordering::SeqCst);
-    std::thread::sleep(PAUSE);
-    outage
-}
-
-async fn write_through(address: SocketAddr, request: &str) -> Option<Vec<u8>> {
-    use tokio::io::AsyncWriteExt as _;
-    let mut stream = tokio::net::TcpStream::connect(address).await.ok()?;
-    stream.write_all(request.as_bytes()).await.ok()?;
-    let mut reply = Vec::new();
-    writes::read_reply(&mut stream, &mut reply)
-        .await
-        .then_some(reply)
-}
-
-/// Kills the leader of etcd and returns how long no put was acknowledged. Then restarts the member.
-fn kill_etcd_leader(runtime: &tokio::runtime::Runtime, etcd: &mut Etcd) -> Duration {
-    let leader = etcd.leader();
-    let through = etcd.address((leader + 1) % 3);
-    let client = runtime
-        .block_on(Client::connect(through))
-        .expect("connect to etcd");
-    let request = etcd::put("sess:failover", &[b'x'; writes::VALUE]);
-    let killed = Instant::now();
-    etcd.kill(leader);
-    let outage = runtime.block_on(time_to_first_write(killed, || {
-        let mut client = client.clone();
-        let request = request.clone();
-        async move { client.put(request).await.is_ok() }
-    }));
-    etcd.heal(leader);
-    std::thread::sleep(PAUSE);
-    outage
-}
-
-/// Starts a write every [`WRITE_INTERVAL`], and returns the time from `killed` until the first one
-/// succeeds.
-async fn time_to_first_write<F: Future<Output = bool> + Send + 'static>(
-    killed: Instant,
-    write: impl Fn() -> F,
-) -> Duration {
-    let (sender, mut receiver) = mpsc::unbounded_channel();
-    let mut ticks = tokio::time::interval(WRITE_INTERVAL);
-    while killed.elapsed() < FAILOVER_TIMEOUT {
-        ticks.tick().await;
-        let sender = sender.clone();
-        let write = write();
-        tokio::spawn(async move {
-            if write.await {
-                // fails if an earlier write has already succeeded
-                let _ = sender.send(killed.elapsed());
-            }
-        });
-        if let Ok(Some(outage)) = timeout(WRITE_INTERVAL, receiver.recv()).await {
-            return outage;
-        }
-    }
-    panic!("no write was acknowledged within {FAILOVER_TIMEOUT:?}");
 }
 
 /// A steady stream of session checks to one node.

@@ -16,6 +16,7 @@ use hyper::client::conn::http2::{Builder, SendRequest};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use tokio::net::TcpStream;
 
+use super::delay::start_proxy;
 use super::node::{free_address, post, reply};
 
 /// Printed if etcd is not installed.
@@ -29,17 +30,29 @@ struct Member {
     data: PathBuf,
     client: SocketAddr,
     peer: SocketAddr,
+    /// Where the other members connect: `peer`, or a proxy in front of it.
+    advertised: SocketAddr,
     process: Option<Child>,
 }
 
 /// A cluster of three members.
 pub struct Etcd {
     members: Vec<Member>,
+    round_trip: Option<Duration>,
 }
 
 impl Etcd {
     /// Starts three members in `dir`; `None` if etcd is not installed.
     pub fn start(dir: &Path) -> Option<Self> {
+        Self::start_with(dir, None)
+    }
+
+    /// Like [`Etcd::start`], with this round trip between any two members and timers that suit it.
+    pub fn start_apart(dir: &Path, round_trip: Duration) -> Option<Self> {
+        Self::start_with(dir, Some(round_trip))
+    }
+
+    fn start_with(dir: &Path, round_trip: Option<Duration>) -> Option<Self> {
         Command::new("etcd")
             .arg("--version")
             .stdout(Stdio::null())
@@ -50,16 +63,19 @@ impl Etcd {
         let member = |n: usize| {
             let name = format!("n{n}");
             let data = dir.join(format!("etcd-{n}"));
+            let peer = free_address();
             Member {
                 name,
                 data,
                 client: free_address(),
-                peer: free_address(),
+                peer,
+                advertised: round_trip.map_or(peer, |time| start_proxy(peer, time / 2)),
                 process: None,
             }
         };
         let mut etcd = Self {
             members: (1..=3).map(member).collect(),
+            round_trip,
         };
         (0..3).for_each(|at| etcd.spawn(at));
         etcd.leader();
@@ -70,12 +86,13 @@ impl Etcd {
         let all = self
             .members
             .iter()
-            .map(|m| format!("{}=http://{}", m.name, m.peer))
+            .map(|m| format!("{}=http://{}", m.name, m.advertised))
             .collect::<Vec<_>>()
             .join(",");
         let member = &mut self.members[at];
         let client = format!("http://{}", member.client);
         let peer = format!("http://{}", member.peer);
+        let advertised = format!("http://{}", member.advertised);
         let log =
             std::fs::File::create(member.data.with_extension("log")).expect("create the log file");
         let process = Command::new("etcd")
@@ -97,8 +114,9 @@ impl Etcd {
                 "--listen-peer-urls",
                 &peer,
                 "--initial-advertise-peer-urls",
-                &peer,
+                &advertised,
             ])
+            .args(self.round_trip.into_iter().flat_map(recommended_timers))
             .arg("--data-dir")
             .arg(&member.data)
             .stdin(Stdio::null())
@@ -184,6 +202,16 @@ impl Etcd {
             std::thread::sleep(Duration::from_millis(50));
         }
     }
+}
+
+/// The flags that <https://etcd.io/docs/v3.5/tuning/> recommends: a heartbeat about every round
+/// trip, and an election timeout of at least ten. The shortest gives etcd its fastest failover.
+fn recommended_timers(round_trip: Duration) -> [String; 2] {
+    let ms = round_trip.as_millis();
+    [
+        format!("--heartbeat-interval={ms}"),
+        format!("--election-timeout={}", 10 * ms),
+    ]
 }
 
 impl Drop for Etcd {

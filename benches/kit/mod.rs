@@ -10,6 +10,7 @@
 pub mod child;
 pub mod cluster;
 pub mod contender;
+pub mod delay;
 pub mod etcd;
 pub mod example_proxy;
 pub mod figures;
@@ -17,6 +18,7 @@ pub mod fill;
 pub mod load;
 pub mod node;
 pub mod oauth2_proxy;
+pub mod outage;
 pub mod redis;
 pub mod script;
 pub mod table;
