@@ -234,6 +234,15 @@ groups:
           summary: "Backups are no longer copied off the machine, because the node that now makes them has no backup.command."
           action: "Set backup.command on the node that `sojourn status` names, and restart it. If this is intended, run `sojourn backup --acknowledge`."
 
+      - alert: SojournBackupNotRestored
+        expr: max by (job) (sojourn_problem{kind="backup_not_restored"}) == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A node has created an empty cluster, although backup.folder holds backups of another one."
+          action: "Mount the node's disk, or restore a backup. If a new cluster is intended, run `sojourn backup --acknowledge`."
+
       - alert: SojournMailServerFails
         expr: max by (job) (sojourn_mail_server_failing) == 1
         for: 5m

@@ -120,6 +120,9 @@ pub struct BackupStatus {
     /// Whether a node with `backup.command` has made backups. Only an operator resets it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub expects_copies: bool,
+    /// Whether the cluster was created empty beside backups of another one. Only an operator resets it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_unrestored: bool,
 }
 
 /// A backup that was written, and copied if a command does that.

@@ -52,8 +52,7 @@ pub async fn check_not_expected(
     let Some(address) = config.cluster.listen.filter(|address| address.port() != 0) else {
         return Ok(());
     };
-    // a directory with other files is damaged, not empty; the log says so when it is opened
-    if directory.has_file("log.redb")? || directory.has_file("snapshots")? {
+    if has_data(directory)? {
         return Ok(());
     }
     let wait = expected_wait(address, config.cluster.advertise.as_deref());
@@ -66,6 +65,15 @@ pub async fn check_not_expected(
             config.data.display()
         ).into())),
     }
+}
+
+/// Whether a node has run here, or a backup was restored.
+///
+/// # Errors
+/// The directory cannot be read.
+pub fn has_data(directory: &DataDir) -> Result<bool> {
+    // a directory with other files is damaged, not empty; the log says so when it is opened
+    Ok(directory.has_file("log.redb")? || directory.has_file("snapshots")?)
 }
 
 /// How long a node with these addresses looks for members that expect it.

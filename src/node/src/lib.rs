@@ -347,6 +347,7 @@ impl Startup {
         if let (None, Some((listener, _))) = (&joining.token, &peers) {
             joining::check_not_expected(&directory, &config, listener).await?;
         }
+        let starts_empty = joining.token.is_none() && !joining::has_data(&directory)?;
         let secret = joining::obtain_secret(&directory, &config, joining.token.as_ref()).await?;
         progress.set(NodeStage::Starting, "it reads its data");
         let state = open_state(&config.data).await?;
@@ -367,6 +368,9 @@ impl Startup {
         }
         let agreement = settings::agree_on_settings(&log, &state, &config);
         progress.wait_for_others(&log, agreement).await?;
+        if starts_empty && let Some(folder) = &config.backup.folder {
+            backups::unrestored::check_folder(&log, folder).await;
+        }
         if wants_no_vote && log.is_voter() {
             tracing::warn!(
                 "--learner has no effect, because this node is already a voter; hint: remove the flag, or run \

@@ -358,6 +358,19 @@ fn removed_nodes_end_no_backups_in_silence() {
 
 #[test]
 #[ignore = "needs Prometheus (tests/all)"]
+fn empty_cluster_beside_backups_alerts() {
+    let setup = monitored(NodeSetup::new());
+    let folder = setup.file("backups");
+    fs::create_dir(&folder).expect("create a directory");
+    fs::write(folder.join("monday.backup"), "").expect("write the file");
+    let setup = setup.with("SOJOURN_BACKUP_FOLDER", &folder.display().to_string());
+    let node = setup.start();
+    let alert = "BackupNotRestored";
+    until(alert, || Scrapes::of(&[&node]).check(&[alert]).is_ok());
+}
+
+#[test]
+#[ignore = "needs Prometheus (tests/all)"]
 fn outage_of_all_nodes_alerts() {
     let node = monitored(NodeSetup::new());
     let process = node.start();

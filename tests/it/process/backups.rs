@@ -542,3 +542,29 @@ fn private_key_in_the_settings_is_never_shown() {
         }
     }
 }
+
+#[test]
+#[ignore = "is slow (.ci/run)"]
+fn empty_cluster_beside_backups_is_reported_until_acknowledged() {
+    const PROBLEM: &str = "this cluster was created empty";
+    let is_reported = |setup: &NodeSetup| setup.run(&["status"]).out.contains(PROBLEM);
+    let old = NodeSetup::new();
+    let folder = text(&old.file("backups"));
+    let [old, restored, empty] = [old, NodeSetup::new(), NodeSetup::new()]
+        .map(|setup| setup.with("SOJOURN_BACKUP_FOLDER", &folder));
+    let _old = old.start();
+    old.done(&["backup", "--now"]);
+    restored.done(&["restore", &text(&back_up(&old, "file"))]);
+    let _restored = restored.start();
+    assert!(!is_reported(&old) && !is_reported(&restored));
+
+    let node = empty.start();
+    assert!(node.log().contains(PROBLEM), "{}", node.log());
+    empty.done(&["backup", "--now"]);
+    assert_eq!(node.stop(), Some(0));
+    let _node = empty.start();
+    assert!(is_reported(&empty));
+    assert_eq!(empty.run(&["status"]).status, 1);
+    empty.done(&["backup", "--acknowledge"]);
+    assert!(!is_reported(&empty));
+}

@@ -45,8 +45,8 @@ pub(super) struct BackupArgs {
     /// Run the next scheduled backup now, using the node's `backup` settings
     #[arg(long, conflicts_with_all = ["file", "stale", "check", "new_key"])]
     now: bool,
-    /// Acknowledge that scheduled backups have stopped or are no longer copied, so that
-    /// `sojourn status` stops reporting it
+    /// Acknowledge that scheduled backups have stopped or are no longer copied, or that a new cluster
+    /// is intended, so that `sojourn status` stops reporting it
     #[arg(long, conflicts_with_all = ["file", "stale", "now", "check", "new_key"])]
     acknowledge: bool,
     /// Check that FILE can be restored, by restoring it into a temporary directory

@@ -62,14 +62,19 @@ pub fn have_copies_stopped(status: &BackupStatus, nodes: &[ClusterNodeDetails]) 
             .any(|node| node.id == status.node && lacks_command(node))
 }
 
-/// Stops expecting the backups, or the copies, that these nodes do not make.
+/// Stops expecting the backups, or the copies, that these nodes do not make, or accepts that
+/// the backups of another cluster are not restored.
 ///
 /// # Errors
-/// `Conflict` if neither has stopped; `Unavailable`, `OutcomeUnknown`.
+/// `Conflict` if there is no such problem; `Unavailable`, `OutcomeUnknown`.
 pub async fn acknowledge(log: &RaftLog, nodes: &[ClusterNodeDetails]) -> Result<()> {
     log.refresh().await?;
     match read(log.state()) {
         Some(_) if has_no_folder(nodes) => store(log, None).await,
+        Some(status) if status.has_unrestored => {
+            let status = BackupStatus { has_unrestored: false, ..status };
+            store(log, Some(&status)).await
+        }
         Some(status) if have_copies_stopped(&status, nodes) => {
             let status = BackupStatus { expects_copies: false, ..status };
             store(log, Some(&status)).await

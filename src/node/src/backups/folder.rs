@@ -161,6 +161,15 @@ impl BackupFolder {
     }
 }
 
+/// Whether a folder can be read and holds a backup of any cluster. Blocks.
+pub fn holds_backups(path: &Path) -> bool {
+    let mut items = fs::read_dir(path).into_iter().flatten().flatten();
+    items.any(|item| {
+        let name = item.file_name().to_string_lossy().into_owned();
+        name.ends_with(EXTENSION) || name.ends_with(ENCRYPTED_EXTENSION)
+    })
+}
+
 /// Copies a file, encrypted if there are recipients.
 fn copy(from: &Path, to: &mut PrivateFile, recipients: &[BackupRecipient]) -> io::Result<()> {
     let mut from = File::open(from)?;

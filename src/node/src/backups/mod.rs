@@ -13,6 +13,7 @@
 mod command;
 pub mod duty;
 mod folder;
+pub mod unrestored;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -11,7 +11,7 @@ use super::finding::{Check, DAY_MS, Finding, HOUR_MS, describe_time};
 use super::job_checks::{check_failing_jobs, check_stuck_jobs};
 use super::ldap_checks::{check_failed_sync, check_held_sync};
 use super::upstream_checks::{UPSTREAM_UNREACHABLE, check_upstreams};
-use crate::backups::duty;
+use crate::backups::{duty, unrestored};
 
 const MIB: u64 = 1 << 20;
 
@@ -35,7 +35,7 @@ const BACKUP_LATE_MS_MAX: i64 = HOUR_MS;
 /// How old the last backup may be. There is at least one a day, so two were missed by then.
 const BACKUP_AGE_MS_MAX: i64 = 2 * DAY_MS;
 
-pub const RESOURCE_CHECKS: [Check; 16] = [
+pub const RESOURCE_CHECKS: [Check; 17] = [
     ("disk_low", check_disks),
     ("memory_low", check_memory),
     ("store_full", check_entries),
@@ -47,6 +47,7 @@ pub const RESOURCE_CHECKS: [Check; 16] = [
     ("backup_missing", check_missing_backup),
     ("backup_old", check_backup_age),
     ("backup_not_copied", check_backup_copies),
+    ("backup_not_restored", check_unrestored_backups),
     ("mails_fail", check_mails),
     ("ldap_sync_failed", check_failed_sync),
     ("ldap_sync_held", check_held_sync),
@@ -204,6 +205,13 @@ fn check_backup_copies(facts: &ClusterFacts) -> Vec<Finding> {
     let hint = "set backup.command there and restart the node, or run `sojourn backup --now` on a node that has one; if \
                 this is intended, run `sojourn backup --acknowledge`";
     vec![Finding(message, hint)]
+}
+
+fn check_unrestored_backups(facts: &ClusterFacts) -> Vec<Finding> {
+    let found = facts.backup.iter().filter(|it| it.has_unrestored);
+    found
+        .map(|_| Finding(unrestored::MESSAGE.into(), unrestored::HINT))
+        .collect()
 }
 
 /// A note: a cluster that never made backups may be saved in another way.
