@@ -27,6 +27,8 @@ pub struct Drain {
     pub readiness_probes: Arc<ReadinessProbes>,
     /// Whether responses ask clients to reconnect, so that they reach another node.
     pub is_draining: Arc<AtomicBool>,
+    /// Whether the node stops, so that a failure to leave must not end the drain.
+    is_stopping: AtomicBool,
     /// Whether the ports for clients are closed, because the node is about to leave.
     is_paused: watch::Sender<bool>,
     /// Each of these ports holds a receiver until its last connection has ended.
@@ -40,13 +42,21 @@ impl Drain {
             identity,
             readiness_probes: Arc::default(),
             is_draining: Arc::default(),
+            is_stopping: AtomicBool::new(false),
             is_paused: watch::Sender::new(false),
             busy_ports: watch::Sender::new(()),
         }
     }
 
+    /// Like [`begin`](Self::begin), for good.
+    pub fn begin_stop(&self) {
+        self.is_stopping.store(true, Ordering::Relaxed);
+        self.begin();
+    }
+
     /// Reports the node as not ready, while it still serves. Returns `false` if it did so already.
-    pub fn begin(&self) -> bool {
+    fn begin(&self) -> bool {
+        self.log.set_draining(true);
         self.identity.replica.start_draining();
         !self.is_draining.swap(true, Ordering::Relaxed)
     }
@@ -71,43 +81,32 @@ impl Drain {
     /// # Errors
     /// Those of [`RaftLog::leave`], after which the node serves as before; `Conflict` if it drains already.
     pub async fn leave(self: Arc<Self>) -> Result<()> {
-        self.log.check_leave().await?;
+        let id = self.log.check_leave().await?;
         if !self.begin() {
             let why = "this node is already stopping or leaving\nhint: wait until it has stopped";
             return Err(Error::Conflict(why.into()));
         }
         tracing::info!("draining before this node leaves its cluster");
         if self.log.current_leader() == Some(self.log.node_id()) {
-            self.hand_over().await;
+            // now, because Sentinel ports send apps to the leader; leaving tries again, and reports a failure
+            let request = MembershipRequest::TransferLeadership { id };
+            let _ = self.log.change_membership(request).await;
         }
         self.wait_until_noticed().await;
         self.is_paused.send_replace(true);
         self.busy_ports.closed().await;
         self.flush().await;
         let left = self.log.leave().await;
-        if let Err(error) = &left {
+        if let Err(error) = &left
+            && !self.is_stopping.load(Ordering::Relaxed)
+        {
             tracing::warn!(%error, "leaving the cluster has failed, so this node serves again");
             self.is_paused.send_replace(false);
+            self.log.set_draining(false);
             self.identity.replica.stop_draining();
             self.is_draining.store(false, Ordering::Relaxed);
         }
         left
-    }
-
-    /// Makes the most current other voter the leader, because Sentinel ports send apps to the leader.
-    /// Unlike after [`RaftLog::step_down_early`], this node can lead again.
-    async fn hand_over(&self) {
-        let members = self.log.member_statuses().await;
-        let successor = members
-            .into_iter()
-            .filter(|member| member.is_voter && member.id != self.log.node_id())
-            .filter_map(|member| Some((member.status?.applied, member.id)))
-            .max();
-        if let Some((_, id)) = successor {
-            let request = MembershipRequest::TransferLeadership { id };
-            // leaving tries this again, and reports a failure
-            let _ = self.log.change_membership(request).await;
-        }
     }
 
     /// Runs `serve` until the node stops or is about to leave, and again if it has to stay.

@@ -199,7 +199,7 @@ impl RunningNode {
         };
         self.progress.set(stage, "it finishes what is under way");
         if !self.has_ended && !self.log.is_single_node() {
-            self.drain.begin();
+            self.drain.begin_stop();
             if self.sentinel.is_some() {
                 // so that apps learn the next node while this one still serves them
                 self.log.step_down_early().await;
