@@ -301,9 +301,14 @@ fn connection_service(
         let active_request = activity.start_request(request.version());
         let is_http1 = request.version() < Version::HTTP_2;
         let ending = ending.clone();
+        // the stream that answers a POST has an end, and the client cannot resume it
+        let is_get = request.method() == hyper::Method::GET;
         let response = handler(request);
         async move {
-            let mut response = endless::end_at_stop(response.await, &ending.stopped);
+            let mut response = response.await;
+            if is_get {
+                response = endless::end_at_stop(response, &ending.stopped);
+            }
             if let Some(tunnel) = Tunnel::take_from(&mut response) {
                 *ending.tunnel.lock() = Some(tunnel);
             } else if is_http1 && ending.is_draining.load(Ordering::Relaxed) {
