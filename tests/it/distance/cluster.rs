@@ -2,7 +2,7 @@
 
 use super::network::{Link, Network};
 use super::user::{CATCH_UP_PATIENCE, CountingUser};
-use crate::process::cluster::{free_address, leading, leads, nodes, until, votes};
+use crate::process::cluster::{leading, leads, nodes, until, votes};
 use crate::program::{NodeProcess, NodeSetup};
 
 type Settings = &'static [(&'static str, &'static str)];
@@ -12,8 +12,6 @@ pub struct LinkedCluster {
     pub setups: Vec<NodeSetup>,
     pub network: Network,
     pub user: CountingUser,
-    /// The Redis port of the first node.
-    pub redis_address: String,
     settings: Settings,
 }
 
@@ -21,9 +19,7 @@ impl LinkedCluster {
     /// Starts a single voter. It and all later nodes get these variables.
     pub async fn one_voter(settings: Settings) -> Self {
         let mut network = Network::start();
-        let redis_address = free_address();
-        let setup = configure(network.place(0, None), 0, settings)
-            .with("SOJOURN_REDIS_LISTEN", &redis_address);
+        let setup = configure(network.place(0, None), 0, settings);
         let node = setup.start();
         let user = CountingUser::sign_up(&node).await;
         Self {
@@ -31,7 +27,6 @@ impl LinkedCluster {
             setups: vec![setup],
             network,
             user,
-            redis_address,
             settings,
         }
     }
@@ -57,6 +52,12 @@ impl LinkedCluster {
         self.start(at, &args);
     }
 
+    pub fn connect_redis(&self, at: usize) -> redis::Connection {
+        redis::Client::open(format!("unix://{}", redis_socket(&self.setups[at])))
+            .and_then(|client| client.get_connection())
+            .expect("connect to the Redis port")
+    }
+
     /// Starts a node that is missing from `nodes`, and waits until it is ready.
     pub fn start(&mut self, at: usize, args: &[&str]) {
         let starting = self.setups[at].spawn_with(args);
@@ -68,8 +69,20 @@ impl LinkedCluster {
     }
 }
 
+/// A Unix socket, because the node may be in another network namespace.
+fn redis_socket(setup: &NodeSetup) -> String {
+    setup
+        .data()
+        .with_file_name("redis.sock")
+        .display()
+        .to_string()
+}
+
 fn configure(setup: NodeSetup, at: usize, settings: Settings) -> NodeSetup {
-    let named = setup.with("SOJOURN_CLUSTER_NAME", &format!("node-{at}"));
+    let socket = redis_socket(&setup);
+    let named = setup
+        .with("SOJOURN_REDIS_LISTEN", &socket)
+        .with("SOJOURN_CLUSTER_NAME", &format!("node-{at}"));
     settings
         .iter()
         .fold(named, |setup, &(name, value)| setup.with(name, value))

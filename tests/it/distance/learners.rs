@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use super::cluster::{LinkedCluster, change_leader};
 use super::network::Link;
+use crate::harness::eventually;
 use crate::process::SeededRng;
 use crate::process::cluster::until;
 use crate::program::NodeSetup;
@@ -22,6 +23,9 @@ const SATELLITE: Link = Link {
     round_trip_ms: 600,
     mbit_per_sec: 1,
 };
+
+/// Keeps a busy machine from causing an election, after which the data in transit is sent again.
+const STEADY_LEADER: (&str, &str) = ("SOJOURN_CLUSTER_ROUND_TRIP", "600ms");
 
 /// The learner's number, after three voters.
 const LEARNER: usize = 3;
@@ -41,6 +45,15 @@ struct Edge {
 }
 
 impl Edge {
+    fn new(cluster: LinkedCluster, link: Link) -> Self {
+        Self {
+            redis: cluster.connect_redis(0),
+            cluster,
+            link,
+            rng: SeededRng::seeded().0,
+        }
+    }
+
     async fn join(&mut self) {
         self.write(MEGABYTE).await;
         let link = Some(self.link);
@@ -177,16 +190,7 @@ fn snapshot(setup: &NodeSetup) -> Option<PathBuf> {
 }
 
 async fn run_all_steps(cluster: LinkedCluster, link: Link) {
-    let redis = redis::Client::open(format!("redis://{}", cluster.redis_address))
-        .and_then(|client| client.get_connection())
-        .expect("connect to the Redis port");
-    let (rng, _) = SeededRng::seeded();
-    let mut edge = Edge {
-        cluster,
-        link,
-        redis,
-        rng,
-    };
+    let mut edge = Edge::new(cluster, link);
     edge.join().await;
     edge.restart().await;
     edge.catch_up_by_log().await;
@@ -197,21 +201,41 @@ async fn run_all_steps(cluster: LinkedCluster, link: Link) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "is slow and needs Python (.ci/run)"]
+async fn thin_link_carries_the_log_once() {
+    let cluster = LinkedCluster::three_voters(None, &[STEADY_LEADER]).await;
+    let mut edge = Edge::new(cluster, THIN);
+    edge.join().await;
+    edge.catch_up_from_new_leader().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow and needs Python (tests/links)"]
 async fn thin_link_carries_each_transfer_once() {
-    run_all_steps(LinkedCluster::three_voters(None, &[]).await, THIN).await;
+    run_all_steps(
+        LinkedCluster::three_voters(None, &[STEADY_LEADER]).await,
+        THIN,
+    )
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "is slow and needs Python (tests/links)"]
 async fn overseas_link_carries_each_transfer_once() {
-    run_all_steps(LinkedCluster::three_voters(None, &[]).await, OVERSEAS).await;
+    run_all_steps(
+        LinkedCluster::three_voters(None, &[STEADY_LEADER]).await,
+        OVERSEAS,
+    )
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "is slow and needs Python (tests/links)"]
 async fn satellite_link_carries_each_transfer_once() {
-    let cluster =
-        LinkedCluster::three_voters(None, &[("SOJOURN_CLUSTER_MAX_STALENESS", "10s")]).await;
+    let cluster = LinkedCluster::three_voters(
+        None,
+        &[STEADY_LEADER, ("SOJOURN_CLUSTER_MAX_STALENESS", "10s")],
+    )
+    .await;
     run_all_steps(cluster, SATELLITE).await;
 }
 
@@ -233,4 +257,17 @@ async fn idle_learner_uses_little_traffic() {
         rate <= BYTES_PER_SEC_MAX
     });
     cluster.user.visit(&cluster.nodes).await;
+
+    // subscribers are rarely asked for now, so the learner has to announce them
+    let mut publisher = cluster.connect_redis(0);
+    let mut subscriber = cluster.connect_redis(LEARNER);
+    let mut subscriber = subscriber.as_pubsub();
+    subscriber.subscribe("news").expect("subscribe");
+    eventually("a voter counts the subscriber", async || {
+        let receivers = redis::cmd("PUBLISH")
+            .arg(&["news", "x"])
+            .query::<u64>(&mut publisher);
+        receivers.is_ok_and(|count| count == 1)
+    })
+    .await;
 }

@@ -47,7 +47,7 @@ lint_beside_tests() {
 lint_at_low_priority() (
     renice -n 19 -p $BASHPID > /dev/null
     lint_rust
-    step "shellcheck and ruff" lint_scripts
+    step "shellcheck, ruff and mypy" lint_scripts
 )
 
 lint_rust() {
@@ -60,5 +60,6 @@ lint_scripts() {
     mapfile -t shell < <(git grep --files-with-matches -E '^(#!.*[/ ](ba)?sh|# shellcheck shell=.*)$' -- \
         ':!*.rs' ':!*.md' ':!cluster/three')
     "$target/linters/bin/shellcheck" --external-sources "${shell[@]}" &&
-        "$target/linters/bin/ruff" check --config .config/ruff.toml --no-cache
+        "$target/linters/bin/ruff" check --config .config/ruff.toml --no-cache &&
+        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null tests/support/links
 }

@@ -87,7 +87,7 @@ plan_ci_tools() {
         plan install_clients "into $target/clients: the packages of npm and PyPI that tests/support/clients names"
     fi
     if ! cmp --silent tests/support/shell/requirements.txt "$target/linters/installed"; then
-        plan install_linters "into $target/linters: shellcheck and ruff, from PyPI"
+        plan install_linters "into $target/linters: shellcheck, ruff and mypy, from PyPI"
     fi
 }
 
