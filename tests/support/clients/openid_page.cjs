@@ -23,7 +23,9 @@ else await userManager.signinRedirect();
 
 const app = express();
 const serve = (path, name, file) => {
-  app.get(path, (req, res) => res.sendFile(join(dirname(require.resolve(name)), '../esm', file)));
+  // without `root`, Express refuses a path that leads through a folder such as .cache
+  const root = join(dirname(require.resolve(name)), '../esm');
+  app.get(path, (req, res) => res.sendFile(file, { root }));
 };
 serve('/oidc-client-ts.js', 'oidc-client-ts', 'oidc-client-ts.js');
 serve('/jwt-decode.js', 'jwt-decode', 'index.js');
