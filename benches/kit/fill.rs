@@ -14,7 +14,7 @@ use sojourn_base::clock::{Clock as _, Millis, SystemClock};
 use sojourn_identity::cookie::Signer;
 use sojourn_store::decide::{BeginSession, Op, Outcome, RefundAttempts};
 use sojourn_store::raft::types::{LogId, StoredMembership};
-use sojourn_store::raft::{self, RaftLog, RaftSettings};
+use sojourn_store::raft::{self, RaftLog, RaftSettings, Stable};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::snapshot::{self, SnapshotHead};
 use sojourn_store::state::{
@@ -132,7 +132,7 @@ fn restore_sessions(dir: &Path, sessions: usize) {
             )])
             .expect("apply the record");
     }
-    let label = codec::encode(&(None::<LogId>, StoredMembership::default()));
+    let label = codec::encode(&Stable((None::<LogId>, StoredMembership::default())));
     let head = SnapshotHead {
         index,
         stamp,

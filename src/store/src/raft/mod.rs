@@ -108,6 +108,7 @@ pub use secret::cluster_secret::{is_token_for_cluster, was_cluster_secret};
 pub use secret::rotation::RotationProgress;
 use snapshot::backup::SnapshotControl;
 pub use snapshot::restore::restore;
+pub use stable::Stable;
 pub use start::RaftSettings;
 use state_machine::StateMachine;
 use store::LogStore;
