@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 pub const OLDEST: u32 = 1;
 /// The newest format that this program reads and writes. Raise it for each new step, and give the
 /// step a name below.
-pub const NEWEST: u32 = LASTING_ERASURE;
+pub const NEWEST: u32 = LDAP_DIALECTS;
 
 /// Snapshots contain the users' database with rows of frames. Before, each field of a user had a
 /// column. The log can change the status of an account, and Ops can require a live session.
@@ -85,6 +85,9 @@ pub const MACHINES: u32 = 10;
 pub const CERTIFICATES: u32 = 10;
 /// The settings name an LDAP directory. The log contains what syncs with it change, and their events.
 pub const LDAP_SOURCE: u32 = 10;
+/// Syncs read the users, groups and marks of disabling of more kinds of LDAP servers, and remember what
+/// waits for an admin.
+pub const LDAP_DIALECTS: u32 = 11;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \
