@@ -165,7 +165,6 @@ pub use local::metrics::describe_sign_ins;
 pub use local::replica::Replica;
 pub use local::sealed::Sealer;
 pub use permission::{Permission, is_privileged};
-pub use sessions::edit::RawMembers;
 pub use sessions::events::{
     Delivery, EventId, EventStream, SessionEventBuffer, StoredSessionEvent,
 };

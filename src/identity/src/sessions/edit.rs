@@ -1,16 +1,13 @@
 //! Edits sessions: merges data of browsers and apps into the session's value, and returns what each
 //! may read.
 
-use std::collections::BTreeMap;
-
-use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::{limits, random};
 use sojourn_store::decide::redis::AppScope;
 use sojourn_store::decide::{EditSession, Op, Outcome, apply_merge_patch, foreign_session};
 
-use super::{NewSession, SessionGrant, Sessions};
+use super::{NewSession, SessionGrant, Sessions, raw_members};
 use crate::visitor::RESERVED_MEMBERS;
 use crate::{Browser, Client, DeviceCookie, Session, Visitor};
 
@@ -19,9 +16,6 @@ const CLIENT_MEMBER: &str = "client";
 
 /// Members that browsers may read: their own, and those of the demo.
 const BROWSER_READABLE_MEMBERS: [&str; 3] = [CLIENT_MEMBER, "beer", "beers"];
-
-/// The members of a session's value, as the JSON text that is stored.
-pub type RawMembers<'a> = BTreeMap<String, &'a RawValue>;
 
 impl Sessions {
     /// Merges `patch` (RFC 7396) into the member [`CLIENT_MEMBER`], the only one that a browser may
@@ -69,26 +63,21 @@ impl Sessions {
 
     /// The members of the session's value that the caller may read. Apps keep codes and tokens in
     /// sessions, which scripts on a page must not read. So a browser gets only
-    /// [`BROWSER_READABLE_MEMBERS`], and an app all but `cookie` and `passport`.
+    /// [`BROWSER_READABLE_MEMBERS`], and an app all but `cookie` and `passport`. The result is the
+    /// text of a JSON object.
     ///
     /// # Errors
     /// `Forbidden` for an app whose prefix does not cover all sessions.
-    pub fn readable_data<'a>(
-        &self,
-        session: &'a Session,
-        app: Option<&AppScope>,
-    ) -> Result<RawMembers<'a>> {
-        // empty if an app stored something other than an object
-        let mut data: RawMembers<'a> =
-            serde_json::from_slice(session.entry.value()).unwrap_or_default();
-        match app {
-            Some(app) => {
-                self.check_session_access(app)?;
-                data.retain(|name, _| !RESERVED_MEMBERS.contains(&name.as_str()));
-            }
-            None => data.retain(|name, _| BROWSER_READABLE_MEMBERS.contains(&name.as_str())),
+    pub fn readable_data(&self, session: &Session, app: Option<&AppScope>) -> Result<String> {
+        if let Some(app) = app {
+            self.check_session_access(app)?;
         }
-        Ok(data)
+        let members = raw_members::select(session.entry.value(), |name| match app {
+            Some(_) => !RESERVED_MEMBERS.contains(&name),
+            None => BROWSER_READABLE_MEMBERS.contains(&name),
+        });
+        // empty if an app stored something other than an object
+        Ok(format!("{{{}}}", members.unwrap_or_default().join(",")))
     }
 
     /// Refuses an app that could not access all sessions through Redis either.

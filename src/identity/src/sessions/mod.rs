@@ -16,6 +16,7 @@ pub(crate) mod events;
 pub(crate) mod list;
 mod lookup;
 mod passport;
+mod raw_members;
 pub(crate) mod tickets;
 pub(crate) mod touch_queue;
 pub(crate) mod user_agent;

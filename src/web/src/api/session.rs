@@ -11,7 +11,7 @@ use hyper::StatusCode;
 use serde::Serialize;
 use sojourn_base::clock::{Millis, format_rfc3339};
 use sojourn_base::error::{Error, Result};
-use sojourn_identity::{LiveSession, RawMembers, Scopes, Session, User, Visitor};
+use sojourn_identity::{LiveSession, Scopes, Session, User, Visitor};
 use utoipa::ToSchema;
 
 use super::profile::ProfileBody;
@@ -50,15 +50,8 @@ pub async fn show(context: &WebContext, request: &Request) -> Result<HttpRespons
         .identity
         .sessions
         .readable_data(session, app.as_ref())?;
-    response::json(
-        StatusCode::OK,
-        &SessionBody::of(
-            session,
-            describe_user(context, &visitor),
-            data,
-            context.identity.now(),
-        ),
-    )
+    let user = describe_user(context, &visitor);
+    SessionBody::of(session, user, context.identity.now()).respond_with(&data)
 }
 
 /// Merges an object into the session's member `client`, atomically (RFC 7396: `null` removes a
@@ -111,14 +104,9 @@ pub async fn patch(context: &WebContext, request: &Request) -> Result<HttpRespon
     let body = SessionBody::of(
         &granted.session,
         describe_user(context, &visitor),
-        data,
         context.identity.now(),
     );
-    response::set_session_cookies(
-        response::json(StatusCode::OK, &body)?,
-        &context.settings,
-        &granted,
-    )
+    response::set_session_cookies(body.respond_with(&data)?, &context.settings, &granted)
 }
 
 /// The user whose sessions the request may list and end, and the session of the request. A token
@@ -223,23 +211,30 @@ pub struct SessionBody<'a> {
     /// The data of the session. Browsers see `client`, which they wrote, and the demo's `beer` and
     /// `beers`. Apps that send their credentials see all members.
     #[schema(value_type = Object)]
-    pub data: RawMembers<'a>,
+    data: DataPlaceholder,
 }
 
+/// Is written as `null`, which [`SessionBody::respond_with`] replaces. It must be the last field.
+#[derive(Serialize)]
+struct DataPlaceholder;
+
 impl<'a> SessionBody<'a> {
-    pub fn of(
-        session: &Session,
-        user: Option<ProfileBody<'a>>,
-        data: RawMembers<'a>,
-        now: Millis,
-    ) -> Self {
+    pub fn of(session: &Session, user: Option<ProfileBody<'a>>, now: Millis) -> Self {
         Self {
             id: session.handle(),
             authenticated: user.is_some(),
             expires_in: session.expires_in_secs(now),
             user,
-            data,
+            data: DataPlaceholder,
         }
+    }
+
+    /// `data` is the text of a JSON object, which is passed on unchanged.
+    fn respond_with(&self, data: &str) -> Result<HttpResponse> {
+        let json = serde_json::to_string(self)
+            .map_err(|e| Error::internal("cannot encode a session", e))?;
+        let json = [json.trim_end_matches("null}"), data, "}"].concat();
+        Ok(response::encoded_json(StatusCode::OK, json.into()))
     }
 }
 
