@@ -26,6 +26,9 @@ pub const ASKED_WAIT_MAX: Duration = Duration::from_secs(7 * 86_400);
 /// How long the leader waits for a validation, and then for the certificate. Other hosts wait
 /// meanwhile.
 pub const ORDER_STEP_TIMEOUT: Duration = Duration::from_secs(90);
+/// Most bytes of a response body. The largest is a certificate chain of a few kilobytes, which every
+/// node stores, and sends in each TLS handshake.
+pub const RESPONSE_BYTES_MAX: usize = 64 << 10;
 /// Most characters of an error that are stored. They come from the certificate authority.
 pub const ERROR_CHARS_MAX: usize = 500;
 /// Most connections of the redirect port. Each needs only one short response.

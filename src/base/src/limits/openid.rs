@@ -18,6 +18,9 @@ pub const GRANTS_MAX: usize = 100_000;
 /// some kilobytes.
 pub const OUTGOING_REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 pub const OUTGOING_ANSWER_BYTES_MAX: usize = 1 << 20;
+/// Most values in the JSON of such an answer, or of an ID token: thousands of groups. A parsed value
+/// takes up to 700 bytes, however short its text is.
+pub const OUTGOING_JSON_VALUES_MAX: usize = 20_000;
 /// Most of these requests at once: one more waits. Their answers then take at most 64 MB.
 pub const OUTGOING_REQUESTS_MAX: usize = 64;
 /// Most bytes of a URL of a provider. Its issuer is stored with each linked account, and sealed
@@ -41,6 +44,8 @@ pub const PROVIDER_LINK_LIFETIME: Duration = Duration::from_secs(3_600);
 pub const PROVIDER_DOCUMENT_LIFETIME: Duration = Duration::from_secs(3_600);
 /// Age after which the keys are fetched again if none of them fits.
 pub const PROVIDER_KEYS_AGE_MIN: Duration = Duration::from_secs(60);
+/// Most keys that are tried for one ID token. Each try hashes the token; with key IDs, one is enough.
+pub const PROVIDER_KEYS_TRIED_MAX: usize = 32;
 /// Pause after a provider did not answer. Until then, sign-ins with it fail at once.
 pub const PROVIDER_RETRY_PAUSE: Duration = Duration::from_secs(10);
 /// Most bytes of the tokens that are kept for services with one session. Those of some providers

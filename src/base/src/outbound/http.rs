@@ -7,7 +7,7 @@ use std::fmt::Display;
 use std::io;
 
 use bytes::Bytes;
-use http_body_util::{BodyExt as _, Full, Limited};
+use http_body_util::{BodyExt as _, Full};
 use hyper::body::Incoming;
 use hyper::client::conn::http1::handshake;
 use hyper::header::{CONNECTION, HOST, HeaderValue};
@@ -120,11 +120,20 @@ pub struct UnreadBody {
 impl UnreadBody {
     /// # Errors
     /// If the body is incomplete, or longer than `bytes_max`.
-    pub async fn read(self, bytes_max: usize) -> Result<Bytes, HttpError> {
-        match Limited::new(self.body, bytes_max).collect().await {
-            Ok(body) => Ok(body.to_bytes()),
-            Err(e) => Err(HttpError::Other(format!("the answer cannot be read: {e}"))),
+    pub async fn read(mut self, bytes_max: usize) -> Result<Bytes, HttpError> {
+        // copies each chunk, because even one of a single byte keeps a whole read buffer alive
+        let mut bytes = Vec::new();
+        while let Some(frame) = self.body.frame().await {
+            let frame =
+                frame.map_err(|e| HttpError::Other(format!("the answer cannot be read: {e}")))?;
+            let chunk = frame.into_data().unwrap_or_default();
+            if bytes.len() + chunk.len() > bytes_max {
+                let why = format!("the response is larger than {} KiB", bytes_max >> 10);
+                return Err(HttpError::Other(why));
+            }
+            bytes.extend_from_slice(&chunk);
         }
+        Ok(bytes.into())
     }
 }
 

@@ -10,12 +10,13 @@ use futures_util::future::BoxFuture;
 use http_body_util::BodyExt as _;
 use hyper::body::Bytes;
 use hyper::header::{HeaderMap, RETRY_AFTER};
-use hyper::{Request, StatusCode, Uri};
+use hyper::{Method, Request, StatusCode, Uri};
 use instant_acme::{BodyWrapper, BytesResponse, Error as AcmeError, Problem};
 use jiff::fmt::rfc2822::DateTimeParser;
+use serde::Deserialize;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Error;
-use sojourn_base::limits::certificates::{ASKED_WAIT_MAX, ERROR_CHARS_MAX};
+use sojourn_base::limits::certificates::{ASKED_WAIT_MAX, ERROR_CHARS_MAX, RESPONSE_BYTES_MAX};
 
 use crate::local::http_client::HttpClient;
 
@@ -146,9 +147,14 @@ impl Authority {
     ) -> Result<BytesResponse, Failure> {
         let (head, body) = request.into_parts();
         check_url(&self.directory, &head.uri)?;
+        // all other resources are fetched by POST (RFC 8555, section 6.3), and nonces by HEAD
+        let is_directory = head.method == Method::GET;
         let Ok(body) = body.collect().await;
         let request = Request::from_parts(head, body.to_bytes());
-        let response = self.http_client.send_request(request).await;
+        let response = self
+            .http_client
+            .send_request(request, RESPONSE_BYTES_MAX)
+            .await;
         let response = response.map_err(|why| Failure {
             hint: Some("the leader must reach acme.directory; a private CA needs outbound.ca_file"),
             ..Failure::temporary(&format!("the CA cannot be reached: {why}"))
@@ -161,6 +167,9 @@ impl Authority {
                 asked_wait: asked_wait.unwrap_or_default(),
                 ..describe_refusal(parts.status, &body)
             });
+        }
+        if is_directory {
+            check_directory(&body)?;
         }
         // the library adds it to the current time, and would panic on a huge value
         if let Some(wait) = asked_wait {
@@ -180,6 +189,19 @@ fn check_url(directory: &Uri, url: &Uri) -> Result<(), Failure> {
     Err(Failure::lasting(&format!(
         "the CA names a URL that is not https on the host of acme.directory: {url}"
     )))
+}
+
+/// The library would panic if `newNonce` is not a URL.
+fn check_directory(body: &[u8]) -> Result<(), AcmeError> {
+    #[derive(Deserialize)]
+    #[serde(rename_all = "camelCase")]
+    struct Directory {
+        new_nonce: String,
+    }
+    let directory: Directory = serde_json::from_slice(body)?;
+    let url = directory.new_nonce.parse::<Uri>();
+    url.map(drop)
+        .map_err(|_| AcmeError::Str("a URL in newNonce"))
 }
 
 fn describe_refusal(status: StatusCode, body: &[u8]) -> Failure {

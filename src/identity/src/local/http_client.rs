@@ -74,8 +74,26 @@ impl HttpAnswer {
         if self.status != 200 {
             return Err(format!("the server answers with status {}", self.status));
         }
-        serde_json::from_slice(&self.body).map_err(|e| format!("the answer cannot be read: {e}"))
+        parse_json(&self.body)
     }
+}
+
+/// Parses JSON from another server with limited memory. `serde_json` limits the depth.
+///
+/// # Errors
+/// Why it cannot be read. This may quote a part of it.
+pub(crate) fn parse_json<T: DeserializeOwned>(json: &[u8]) -> Result<T, String> {
+    let values_max = limits::openid::OUTGOING_JSON_VALUES_MAX;
+    // every member and element follows one of these; counting those within strings errs on the safe side
+    let starts = json
+        .iter()
+        .filter(|byte| matches!(**byte, b'{' | b'[' | b','));
+    if starts.count() > values_max {
+        return Err(format!(
+            "the response has more than {values_max} JSON values"
+        ));
+    }
+    serde_json::from_slice(json).map_err(|e| format!("the answer cannot be read: {e}"))
 }
 
 impl HttpClient {
@@ -146,15 +164,21 @@ impl HttpClient {
         let uri = parse_url(url)?;
         let request =
             build_request(method, &uri, authorization, form).map_err(|e| e.to_string())?;
-        self.send_request(request).await.map(HttpAnswer::from)
+        let bytes_max = limits::openid::OUTGOING_ANSWER_BYTES_MAX;
+        self.send_request(request, bytes_max)
+            .await
+            .map(HttpAnswer::from)
     }
 
     /// Sends any request with an absolute URL, and returns the response with its headers.
     ///
     /// # Errors
-    /// Why there is no response. The server may have received the request.
-    pub async fn send_request(&self, request: Request<Bytes>) -> Result<Response<Bytes>, String> {
-        let bytes_max = limits::openid::OUTGOING_ANSWER_BYTES_MAX;
+    /// Why there is no response of at most `bytes_max`. The server may have received the request.
+    pub async fn send_request(
+        &self,
+        request: Request<Bytes>,
+        bytes_max: usize,
+    ) -> Result<Response<Bytes>, String> {
         in_time(
             &self.slots,
             self.exchange(request, Reach::Anywhere, bytes_max),
@@ -306,6 +330,15 @@ mod tests {
                 "{unreachable}"
             );
         }
+    }
+
+    #[test]
+    fn deep_and_wide_json_is_refused() {
+        let list = |count| format!("[{}]", vec!["0"; count].join(","));
+        let parse = |json: String| parse_json::<serde_json::Value>(json.as_bytes());
+        assert!(parse(list(20_000)).is_ok());
+        assert!(parse(list(20_001)).is_err_and(|why| why.contains("more than 20000 JSON values")));
+        assert!(parse("[".repeat(128)).is_err_and(|why| why.contains("recursion limit")));
     }
 
     #[tokio::test]

@@ -10,6 +10,7 @@ use serde_json::{Map, Value};
 use sojourn_base::clock::Millis;
 
 use super::metadata::Metadata;
+use crate::local::http_client::parse_json;
 
 /// How far the clocks of a provider and of this cluster may differ, in seconds.
 const SKEW_SECS: f64 = 60.0;
@@ -49,8 +50,8 @@ impl<'a> SignedToken<'a> {
         let (signed, signature) = token.rsplit_once('.')?;
         let (header, claims) = signed.split_once('.')?;
         let decode = |part: &str| URL_SAFE_NO_PAD.decode(part).ok();
-        let header: Header = serde_json::from_slice(&decode(header)?).ok()?;
-        let claims = serde_json::from_slice(&decode(claims)?).ok()?;
+        let header: Header = parse_json(&decode(header)?).ok()?;
+        let claims = parse_json(&decode(claims)?).ok()?;
         let signature = decode(signature)?;
         header.crit.is_none().then_some(Self {
             header,

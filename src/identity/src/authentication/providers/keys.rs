@@ -13,6 +13,7 @@ use ring::signature::{
 };
 use serde::Deserialize;
 use serde_json::Value;
+use sojourn_base::limits;
 
 use super::id_token::SignedToken;
 use super::metadata::matches_issuer;
@@ -115,7 +116,9 @@ impl KeySet {
     pub fn verify(&self, token: &SignedToken<'_>) -> bool {
         self.0
             .iter()
-            .any(|key| key.may_have_signed(token) && key.verify(token).is_some())
+            .filter(|key| key.may_have_signed(token))
+            .take(limits::openid::PROVIDER_KEYS_TRIED_MAX)
+            .any(|key| key.verify(token).is_some())
     }
 }
 
@@ -247,6 +250,18 @@ mod tests {
                 !verify(&keys, &token(json!({"alg": name}), signature)),
                 "{name}"
             );
+        }
+    }
+
+    #[test]
+    fn number_of_tried_keys_is_limited() {
+        let signed = token(json!({"alg": "RS256"}), RS256_SIGNATURE);
+        let most = limits::openid::PROVIDER_KEYS_TRIED_MAX;
+        for others in [most - 1, most] {
+            let mut keys = vec![ec_key(); others];
+            keys.push(rsa_key());
+            let keys = KeySet::from(KeySetDocument { keys });
+            assert_eq!(verify(&keys, &signed), others < most);
         }
     }
 

@@ -8,7 +8,7 @@ use super::metadata::Metadata;
 use super::provider::Provider;
 use super::token_answer::TokenAnswer;
 use super::{ProviderFailure, shorten_for_log};
-use crate::local::http_client::encode_text;
+use crate::local::http_client::{encode_text, parse_json};
 
 /// Errors that are about the code or the refresh token. All others are about the settings of this
 /// site or the provider.
@@ -45,7 +45,7 @@ impl Provider {
             .post_form(url, &form, authorization.as_deref())
             .await;
         let answer = answer.map_err(|why| ProviderFailure::Unavailable(format!("{url}: {why}")))?;
-        let tokens: TokenAnswer = serde_json::from_slice(&answer.body).map_err(|_| {
+        let tokens: TokenAnswer = parse_json(&answer.body).map_err(|_| {
             let why = format!(
                 "{url}: the server answers with status {}, but without tokens",
                 answer.status

@@ -7,6 +7,7 @@ use serde_json::Value;
 use sojourn_base::config::{Secret, SmtpOauth, hide_secrets};
 
 use super::Outbox;
+use crate::local::http_client::parse_json;
 
 /// Most characters of a refusal that are kept: the server chooses the text.
 const REFUSAL_CHARS_MAX: usize = 160;
@@ -38,7 +39,7 @@ impl Outbox {
             .http_client
             .post_form(&oauth.token_url, &form, None)
             .await?;
-        let document: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
+        let document: Value = parse_json(&answer.body).unwrap_or_default();
         let text = |name: &str| document[name].as_str().unwrap_or_default();
         if answer.status != 200 || text("access_token").is_empty() {
             // only the description tells an expired secret from a wrong one
