@@ -243,6 +243,10 @@ pub const REQUESTED_MAILS_MAX: usize = MAILS_QUEUED_MAX / 2;
 /// Most mails that are kept for admins after they were given up, so that they leave room for new
 /// ones.
 pub const FAILED_MAILS_MAX: usize = 100;
+/// Most bytes and lines of all replies of an SMTP server for one email, counted anew after
+/// `STARTTLS`. Servers send about 20 short lines.
+pub const SMTP_REPLIES_BYTES_MAX: usize = 64 << 10;
+pub const SMTP_REPLIES_LINES_MAX: usize = 200;
 
 // apps and tokens
 

@@ -7,7 +7,8 @@
 //!
 //! 1. `identity::outbox` decides what to write, and makes the link.
 //! 2. `message` renders the texts that `wording` names, as plain text and as HTML.
-//! 3. `smtp` delivers it, and `login` authenticates to the server. `refusal` interprets its errors.
+//! 3. `smtp` delivers it, and `login` authenticates to the server. `refusal` interprets its errors,
+//!    and `limited_stream` limits its replies.
 //! 4. `identity` records the result in the log: the email is removed, or retried later.
 //!
 //! # Decisions
@@ -19,6 +20,7 @@
 //! - **The outbox is polled.** This needs no channel from the log to this crate, and costs one
 //!   look at an empty list twice a second.
 
+mod limited_stream;
 mod login;
 mod message;
 mod refusal;

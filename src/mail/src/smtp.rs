@@ -3,25 +3,31 @@
 //! Each step has a time limit. The password or the token for the server never crosses a network
 //! without TLS, whatever the settings say.
 
+use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::panic::AssertUnwindSafe;
 use std::path::Path;
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
 use hyper::Uri;
 use lettre::Message;
-use lettre::transport::smtp::client::{
-    AsyncSmtpConnection, Certificate, TlsParameters, TlsParametersBuilder,
-};
-use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
+use lettre::transport::smtp::client::AsyncSmtpConnection;
+use lettre::transport::smtp::commands::{Data, Mail, Rcpt, Starttls};
 use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter, MailParameter};
 use lettre::transport::smtp::{Error as SmtpError, SMTP_PORT, SUBMISSION_PORT, SUBMISSIONS_PORT};
 use percent_encoding::percent_decode_str;
 use sojourn_base::config::{Secret, SmtpOptions, StartTls};
 use sojourn_base::error::{Error, Result};
-use sojourn_base::outbound::tls::private_authorities;
+use sojourn_base::outbound::tls;
 use sojourn_identity::{Identity, MailFailure, MailFailureCause};
+use tokio::net::TcpStream;
 use tokio::time::timeout;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
+use tokio_rustls::rustls::pki_types::ServerName;
 
+use super::limited_stream::LimitedStream;
 use super::login::{Authentication, Login};
 use super::refusal::{Step, find_cause};
 
@@ -35,6 +41,8 @@ const GREETING_TIMEOUT: Duration = Duration::from_secs(60);
 const SEND_TIMEOUT: Duration = Duration::from_secs(600);
 /// Time to end the connection.
 const QUIT_TIMEOUT: Duration = Duration::from_secs(2);
+
+type ConnectError = Box<dyn std::error::Error + Send + Sync>;
 
 /// When the connection is encrypted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -65,7 +73,7 @@ pub(super) struct SmtpServer {
     login: Option<Login>,
     /// The name with which this node greets.
     client_name: ClientId,
-    tls: TlsParameters,
+    tls: TlsConnector,
 }
 
 impl SmtpServer {
@@ -73,7 +81,7 @@ impl SmtpServer {
     /// contains further certificate authorities.
     ///
     /// # Errors
-    /// `Internal` if the URL is invalid, or TLS cannot be prepared.
+    /// `Internal` if the URL is invalid.
     pub fn new(url: &str, public_host: &str, ca_file: Option<&Path>) -> Result<Self> {
         let uri: Uri = url
             .parse()
@@ -99,22 +107,13 @@ impl SmtpServer {
             let decode = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
             Login::new(decode(user), Secret::new(decode(password)), options.oauth)
         });
-        let tls = TlsParameters::builder(host.clone());
-        // lettre builds its own configuration, with the same public authorities
-        let authorities = private_authorities(ca_file)
-            .into_iter()
-            .filter_map(|authority| Certificate::from_der(authority.to_vec()).ok());
-        let tls = authorities.fold(tls, TlsParametersBuilder::add_root_certificate);
-        let tls = tls
-            .build()
-            .map_err(|e| Error::internal("cannot prepare TLS for the mail server", e))?;
         Ok(Self {
             host,
             port,
             encryption,
             login,
             client_name: choose_client_name(&ClientId::default().to_string(), public_host),
-            tls,
+            tls: tls::client_config(ca_file).into(),
         })
     }
 
@@ -194,16 +193,20 @@ impl SmtpServer {
         &self,
         authentication: Option<&Authentication>,
         stage: &mut MailStage,
-    ) -> Result<AsyncSmtpConnection, Box<dyn std::error::Error + Send + Sync>> {
+    ) -> Result<AsyncSmtpConnection, ConnectError> {
         let addresses: Vec<SocketAddr> = tokio::net::lookup_host((self.host.as_str(), self.port))
             .await?
             .collect();
         let is_local = addresses.iter().all(|address| address.ip().is_loopback());
-        let name = &self.client_name;
-        let tls = (self.encryption == Encryption::Immediate).then(|| self.tls.clone());
-        let limit = Some(CONNECT_TIMEOUT);
-        let mut connection =
-            AsyncSmtpConnection::connect_tokio1(&addresses[..], limit, name, tls, None).await?;
+        let socket = connect_tcp(&addresses).await?.into_std()?;
+        // a duplicate, because lettre does not give its stream back for `STARTTLS`
+        let stream = TcpStream::from_std(socket.try_clone()?)?;
+        let stream = if self.encryption == Encryption::Immediate {
+            LimitedStream::new(self.encrypt(stream).await?)
+        } else {
+            LimitedStream::new(stream)
+        };
+        let mut connection = self.greet(stream).await?;
         let must_encrypt = match self.encryption {
             Encryption::Immediate => false,
             Encryption::Required => true,
@@ -211,8 +214,14 @@ impl SmtpServer {
             Encryption::Opportunistic | Encryption::Off => authentication.is_some() && !is_local,
         };
         if must_encrypt {
-            // fails if the server does not offer it
-            connection.starttls(self.tls.clone(), name).await?;
+            if !connection.can_starttls() {
+                return Err("STARTTLS is not supported on this server".into());
+            }
+            connection.command(Starttls).await?;
+            // with all that it has read unencrypted (RFC 3207, section 4.2)
+            drop(connection);
+            let stream = self.encrypt(TcpStream::from_std(socket)?).await?;
+            connection = self.greet(LimitedStream::after_starttls(stream)).await?;
         }
         if let Some(authentication) = authentication {
             *stage = MailStage::SignIn;
@@ -222,6 +231,35 @@ impl SmtpServer {
         }
         Ok(connection)
     }
+
+    async fn encrypt(&self, stream: TcpStream) -> io::Result<TlsStream<TcpStream>> {
+        let name = ServerName::try_from(self.host.clone()).map_err(io::Error::other)?;
+        self.tls.connect(name, stream).await
+    }
+
+    /// Reads the greeting, and sends `EHLO`.
+    async fn greet(&self, stream: LimitedStream) -> Result<AsyncSmtpConnection, ConnectError> {
+        let greeting =
+            AsyncSmtpConnection::connect_with_transport(Box::new(stream), &self.client_name);
+        // lettre panics if a line of the reply has only spaces
+        match AssertUnwindSafe(greeting).catch_unwind().await {
+            Ok(connected) => Ok(connected?),
+            Err(_) => Err("the server's reply to EHLO is malformed".into()),
+        }
+    }
+}
+
+/// Tries each IP address of the server.
+async fn connect_tcp(addresses: &[SocketAddr]) -> io::Result<TcpStream> {
+    let mut last_error = io::Error::other("the host has no IP address");
+    for address in addresses {
+        last_error = match timeout(CONNECT_TIMEOUT, TcpStream::connect(*address)).await {
+            Ok(Ok(stream)) => return Ok(stream),
+            Ok(Err(error)) => error,
+            Err(_) => io::Error::other("connection timed out"),
+        };
+    }
+    Err(last_error)
 }
 
 /// Sends a mail command by command. lettre's own `send` does not tell which one was refused.

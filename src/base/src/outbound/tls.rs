@@ -25,8 +25,8 @@ pub fn client_config(ca_file: Option<&Path>) -> Arc<ClientConfig> {
     Arc::new(config)
 }
 
-/// The certificates in `outbound.ca_file`, for a library that accepts no [`ClientConfig`].
-pub fn private_authorities(ca_file: Option<&Path>) -> Vec<CertificateDer<'static>> {
+/// The certificates in `outbound.ca_file`.
+fn private_authorities(ca_file: Option<&Path>) -> Vec<CertificateDer<'static>> {
     // `config` warns of a file that cannot be used
     ca_file
         .and_then(|path| read_certificates(path).ok())

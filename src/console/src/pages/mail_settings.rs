@@ -215,10 +215,7 @@ fn list_steps(server: &MailServer, to: &str, failure: Option<&TestFailure>) -> V
         };
         let detail = match (passed, failure) {
             (None, _) => "Not tried".to_owned(),
-            (Some(false), Some(failure)) => format!(
-                "“{}”. {advice}",
-                failure.answer.trim_start_matches("Connection error: ")
-            ),
+            (Some(false), Some(failure)) => format!("“{}”. {advice}", failure.answer),
             _ if stage == MailStage::Send => {
                 "The server accepted it. Look into your inbox.".to_owned()
             }
