@@ -16,6 +16,10 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 const LINE_BYTES_MAX: u64 = 64 << 10;
 /// Most arrays within each other. The reply to `SCAN` has two.
 const NESTING_MAX: usize = 8;
+/// Most bytes of the replies to one pipeline. Every value that can be imported fits.
+const REPLIES_BYTES_MAX: usize = 64 << 20;
+/// What each reply and each element of an array adds to these bytes, for its place in memory.
+const REPLY_OVERHEAD_BYTES: usize = 64;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum RedisReply {
@@ -35,6 +39,9 @@ pub(super) enum RedisError {
     /// The server's own text may repeat the arguments of the command.
     #[error("{0}")]
     Refused(String),
+    /// The rest is unread, so the connection cannot be used any more.
+    #[error("the response is larger than {} MiB", REPLIES_BYTES_MAX >> 20)]
+    TooLarge,
 }
 
 impl RedisError {
@@ -46,6 +53,16 @@ impl RedisError {
 
     pub(super) fn is_wrong_type(&self) -> bool {
         matches!(self, Self::Refused(text) if text.starts_with("WRONGTYPE"))
+    }
+}
+
+/// The bytes that further replies may take.
+struct Budget(usize);
+
+impl Budget {
+    fn spend(&mut self, bytes: usize) -> Result<(), RedisError> {
+        self.0 = self.0.checked_sub(bytes).ok_or(RedisError::TooLarge)?;
+        Ok(())
     }
 }
 
@@ -162,8 +179,9 @@ impl RedisClient {
         let socket = self.0.get_mut();
         socket.write_all(&pipeline.bytes).map_err(name_cause)?;
         let mut replies = Vec::new();
+        let mut budget = Budget(REPLIES_BYTES_MAX);
         for _ in 0..pipeline.commands {
-            replies.push(read_reply(&mut self.0, NESTING_MAX)?);
+            replies.push(read_reply(&mut self.0, NESTING_MAX, &mut budget)?);
         }
         let checked = replies.into_iter().map(|reply| match reply {
             RedisReply::Error(text) => Err(RedisError::Refused(text)),
@@ -186,8 +204,9 @@ impl Subscription {
     /// Waits for the next message, and returns the name of its channel.
     pub(super) fn next_channel(&mut self) -> Result<Vec<u8>, RedisError> {
         loop {
+            let mut budget = Budget(REPLIES_BYTES_MAX);
             // `pmessage`, the pattern, the channel and the message
-            if let RedisReply::Array(parts) = read_reply(&mut self.0, NESTING_MAX)?
+            if let RedisReply::Array(parts) = read_reply(&mut self.0, NESTING_MAX, &mut budget)?
                 && let Ok([_, _, RedisReply::Bulk(channel), _]) = <[_; 4]>::try_from(parts)
             {
                 return Ok(channel);
@@ -208,18 +227,25 @@ fn connect_tcp(host: &str, port: u16) -> io::Result<TcpStream> {
     Err(last_error)
 }
 
-fn read_reply(input: &mut impl BufRead, nesting_left: usize) -> Result<RedisReply, RedisError> {
+fn read_reply(
+    input: &mut impl BufRead,
+    nesting_left: usize,
+    budget: &mut Budget,
+) -> Result<RedisReply, RedisError> {
     let line = read_line(input)?;
+    budget.spend(line.len() + REPLY_OVERHEAD_BYTES)?;
     match line.split_at_checked(1) {
         Some(("+", text)) => Ok(RedisReply::Status(text.to_owned())),
         Some(("-", text)) => Ok(RedisReply::Error(text.to_owned())),
         Some((":", number)) => Ok(RedisReply::Int(parse_number(number)?)),
         Some(("$" | "*", "-1")) => Ok(RedisReply::Null),
-        Some(("$", length)) => read_bulk(input, parse_number(length)?).map(RedisReply::Bulk),
+        Some(("$", length)) => {
+            read_bulk(input, parse_number(length)?, budget).map(RedisReply::Bulk)
+        }
         Some(("*", count)) if nesting_left > 0 => {
             let mut items = Vec::new();
             for _ in 0..parse_number::<u64>(count)? {
-                items.push(read_reply(input, nesting_left - 1)?);
+                items.push(read_reply(input, nesting_left - 1, budget)?);
             }
             Ok(RedisReply::Array(items))
         }
@@ -239,10 +265,15 @@ fn read_line(input: &mut impl BufRead) -> Result<String, RedisError> {
     }
 }
 
-fn read_bulk(input: &mut impl BufRead, length: u64) -> Result<Vec<u8>, RedisError> {
+fn read_bulk(
+    input: &mut impl BufRead,
+    length: u64,
+    budget: &mut Budget,
+) -> Result<Vec<u8>, RedisError> {
     let mut bytes = Vec::new();
-    let mut limited = input.take(length);
+    let mut limited = input.take(length.min(budget.0 as u64 + 1));
     limited.read_to_end(&mut bytes).map_err(name_cause)?;
+    budget.spend(bytes.len())?;
     // this also fails if the connection has ended within the value
     if read_line(input)?.is_empty() {
         Ok(bytes)
@@ -298,7 +329,8 @@ mod tests {
     }
 
     fn read(input: &str) -> Result<RedisReply, String> {
-        read_reply(&mut input.as_bytes(), NESTING_MAX).map_err(|e| e.to_string())
+        read_reply(&mut input.as_bytes(), NESTING_MAX, &mut Budget(1_000))
+            .map_err(|e| e.to_string())
     }
 
     #[test]
@@ -333,6 +365,12 @@ mod tests {
         ] {
             assert!(read(input).unwrap_err().contains("not that of a Redis"));
         }
+    }
+
+    #[test]
+    fn empty_elements_use_up_the_budget() {
+        let input = format!("*20\r\n{}", "*0\r\n".repeat(20));
+        assert!(read(&input).unwrap_err().contains("is larger than"));
     }
 
     #[test]

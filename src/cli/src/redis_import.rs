@@ -226,7 +226,9 @@ impl RedisImporter<'_> {
 
     /// Copies those of these keys that changed since they were last copied.
     fn copy_changed(&mut self, keys: &[Vec<u8>]) -> Result<(), Failure> {
-        let source_keys = self.source.read_keys(keys)?;
+        let Some(source_keys) = self.source.read_keys(keys)? else {
+            return keys.chunks(1).try_for_each(|key| self.copy_changed(key));
+        };
         let mut chunk = Vec::new();
         let mut chunk_bytes = 0;
         for (key, source_key) in keys.iter().zip(source_keys) {
@@ -456,7 +458,7 @@ impl RedisImporter<'_> {
 fn collect_changed_keys(events: &Receiver<Vec<u8>>) -> HashSet<Vec<u8>> {
     let deadline = Instant::now() + EVENT_BATCH_WAIT;
     let mut changed = HashSet::new();
-    loop {
+    for _ in 0..redis_source::EVENTS_MAX {
         match events.recv_timeout(deadline.saturating_duration_since(Instant::now())) {
             Ok(key) => _ = changed.insert(key),
             Err(RecvTimeoutError::Timeout) => return changed,
@@ -467,6 +469,7 @@ fn collect_changed_keys(events: &Receiver<Vec<u8>>) -> HashSet<Vec<u8>> {
             }
         }
     }
+    changed
 }
 
 fn print_summary(

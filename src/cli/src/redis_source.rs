@@ -20,7 +20,9 @@ const SCAN_COUNT: usize = 500;
 const LIST_ELEMENTS_MAX: usize = limits::REDIS_ARGS_MAX;
 /// Length of the queue of changed keys. Further events are dropped; the next scan of all keys finds
 /// the changes.
-const EVENTS_MAX: usize = 100_000;
+pub(super) const EVENTS_MAX: usize = 100_000;
+/// Longest key in that queue. Changes of longer ones also wait for the next scan.
+const EVENT_KEY_BYTES_MAX: usize = 512;
 
 /// A connection to a Redis server.
 pub(super) struct RedisSource {
@@ -108,24 +110,26 @@ impl RedisSource {
         parse_scan(&reply).ok_or_else(RedisError::invalid_reply)
     }
 
-    /// Reads the values and expiry times of these keys.
-    pub(super) fn read_keys(&mut self, keys: &[Vec<u8>]) -> Result<Vec<SourceKey>, Failure> {
+    /// Reads the values and expiry times of these keys. `None` if there are several, and they must be
+    /// read one by one.
+    pub(super) fn read_keys(
+        &mut self,
+        keys: &[Vec<u8>],
+    ) -> Result<Option<Vec<SourceKey>>, Failure> {
         if keys.is_empty() {
-            return Ok(Vec::new());
+            return Ok(Some(Vec::new()));
         }
-        match self.read_pipelined(keys) {
-            Ok(read) => Ok(read),
-            // a key changed its type after `TYPE`, which fails the whole pipeline: read the keys
-            // one by one
-            Err(e) if e.is_wrong_type() && keys.len() > 1 => keys
-                .iter()
-                .map(|key| Ok(self.read_keys(std::slice::from_ref(key))?.remove(0)))
-                .collect(),
-            Err(e) if e.is_wrong_type() => {
-                Ok(vec![SourceKey::Unsupported("its type keeps changing")])
+        let why = match self.read_pipelined(keys) {
+            Ok(read) => return Ok(Some(read)),
+            Err(RedisError::TooLarge) => {
+                self.client = connect(&self.url)?;
+                "it is too large"
             }
-            Err(e) => Err(command_error(e)),
-        }
+            // a key changed its type after `TYPE`
+            Err(e) if e.is_wrong_type() => "its type keeps changing",
+            Err(e) => return Err(command_error(e)),
+        };
+        Ok((keys.len() == 1).then(|| vec![SourceKey::Unsupported(why)]))
     }
 
     fn read_types(&mut self, keys: &[Vec<u8>]) -> Result<Vec<String>, RedisError> {
@@ -282,7 +286,9 @@ fn forward_changes(
         let Some(key) = name.strip_prefix(channel.as_bytes()) else {
             continue;
         };
-        if let Err(TrySendError::Disconnected(_)) = sender.try_send(key.to_vec()) {
+        if key.len() <= EVENT_KEY_BYTES_MAX
+            && let Err(TrySendError::Disconnected(_)) = sender.try_send(key.to_vec())
+        {
             return Ok(());
         }
     }
@@ -308,6 +314,14 @@ fn command_error(error: RedisError) -> Failure {
         RedisError::Connection(cause) => {
             let hint = "run the command again; it skips the keys that were copied";
             Failure::because("lost the connection to the Redis server", cause, hint)
+        }
+        RedisError::TooLarge => {
+            let hint = "check that the URL is that of a Redis server";
+            Failure::because(
+                "cannot read from the Redis server",
+                RedisError::TooLarge,
+                hint,
+            )
         }
         RedisError::Refused(cause) => {
             let hint = "allow this user to run SCAN, TYPE, PTTL, GET, HGETALL and LRANGE";
