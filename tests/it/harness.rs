@@ -9,6 +9,7 @@
 mod browser;
 mod cluster;
 mod commands;
+pub mod flood;
 mod forks;
 mod front;
 mod mailbox;

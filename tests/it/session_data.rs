@@ -9,6 +9,7 @@ use reqwest::header::{CONTENT_TYPE, RETRY_AFTER, SET_COOKIE, WWW_AUTHENTICATE};
 use reqwest::{Method, Response, StatusCode};
 use serde_json::{Value, json};
 
+use crate::harness::flood::json_nested_in_strings;
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
 
 #[tokio::test]
@@ -141,6 +142,14 @@ async fn concurrent_patches_are_all_merged() {
             (&json!(n), &json!(true))
         );
     }
+}
+
+#[tokio::test]
+async fn json_within_a_string_stays_a_string() {
+    let node = TestNode::start().await;
+    let patch: Value = serde_json::from_str(&json_nested_in_strings()).expect("parse the patch");
+    let response = node.visitor().patch(&patch).await;
+    assert_eq!(body(response).await["data"]["client"], patch);
 }
 
 #[tokio::test]

@@ -14,6 +14,7 @@ use tokio_rustls::rustls::crypto::ring::default_provider;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 
 use super::*;
+use crate::harness::flood::{Flood, FloodServer};
 
 /// An https server on loopback that gives one answer to all requests.
 pub struct DocumentServer {
@@ -200,4 +201,20 @@ async fn public_site_fetches_nothing_from_loopback() {
         "{page}"
     );
     assert_eq!(server.fetches(), 0);
+}
+
+#[tokio::test]
+async fn flooding_document_server_fails_only_its_agent() {
+    for flood in Flood::http() {
+        let server = FloodServer::start("https", flood).await;
+        let (node, mut ada) = site_with(&[("outbound.ca_file", server.tls.ca_file())]).await;
+        let agent = TestAgent::with_id(&node, &format!("{}/client.json", server.url), LOOPBACK);
+        let (status, page) = ada.page(&agent.path(&[])).await;
+        assert!(
+            status == 400 && page.contains("cannot be fetched"),
+            "{page}"
+        );
+        server.expect_left_within(5 << 10).await;
+        assert!(ada.is_signed_in().await);
+    }
 }

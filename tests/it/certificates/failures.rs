@@ -3,12 +3,16 @@
 use std::io::ErrorKind;
 use std::net::TcpListener;
 
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
 use serde_json::json;
 use sojourn_control::protocol::CertificateHealth;
 
 use super::relay::{ANY, DIRECTORY, DOWNLOAD, FINALIZE, Fault, NEW_ACCOUNT, NEW_ORDER};
-use super::tls_client::{is_temporary, presented};
-use super::{DAY, HOUR, ID, MINUTE, Site, WIKI};
+use super::tls_client::{get, handshake, is_temporary, presented};
+use super::{DAY, HOUR, ID, MINUTE, Site, WIKI, settled, unopened_node};
+use crate::harness::flood::{Flood, FloodServer, HTTP_OK};
+use crate::harness::free_address;
 
 fn problem(status: u16, kind: &str, headers: &[(&str, &str)]) -> Fault {
     let kind = format!("urn:ietf:params:acme:error:{kind}");
@@ -19,6 +23,45 @@ fn problem(status: u16, kind: &str, headers: &[(&str, &str)]) -> Fault {
 fn self_signed(host: &str) -> Fault {
     let made = rcgen::generate_simple_self_signed([host.to_owned()]);
     Fault::reply(200, &[], made.expect("create a certificate").cert.pem())
+}
+
+/// 10,000 sequences of DER within each other.
+fn nested_certificate() -> Fault {
+    let lengths = (0..10_000_u16).rev().map(|inner| (4 * inner).to_be_bytes());
+    let der: Vec<u8> = lengths
+        .flat_map(|[high, low]| [0x30, 0x82, high, low])
+        .collect();
+    let encoded = BASE64_STANDARD.encode(der);
+    let pem = format!("-----BEGIN CERTIFICATE-----\n{encoded}\n-----END CERTIFICATE-----\n");
+    Fault::reply(200, &[], pem)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn flooding_ca_fails_only_the_order() {
+    let [nested, oversized, endless] = Flood::http();
+    let no_urls = json!({"newNonce": "a b", "newAccount": "", "newOrder": ""});
+    for (flood, cause) in [
+        (nested, "is not valid ACME"),
+        (oversized, "larger than 64 KiB"),
+        (endless, "larger than 64 KiB"),
+        (
+            Flood::once(HTTP_OK, &no_urls.to_string()),
+            "a URL in newNonce",
+        ),
+    ] {
+        let server = FloodServer::start("https", flood).await;
+        let https = free_address();
+        let mut node = unopened_node(https, &format!("{}/dir", server.url));
+        node.set("outbound.ca_file", server.tls.ca_file());
+        node.restart().await;
+        server.expect_left_within(64 << 10).await;
+        let error = settled(&node.data(), ID).await.last_error;
+        let error = error.expect("find the error");
+        assert!(error.contains(cause), "{cause}: {error}");
+        let stream = handshake(https, ID, &[]).await.expect("shake hands");
+        let check = get(stream, ID, "/api/v1/session").await;
+        assert!(check.starts_with("HTTP/1.1 401"), "{check}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -95,6 +138,12 @@ async fn wrong_responses_never_replace_the_certificate() {
         (DIRECTORY, directory_at("https://localhost"), "on the host"),
         (FINALIZE, problem(400, "badCSR", &[]), "tested (badCSR)"),
         (DOWNLOAD, page, "cannot be read"),
+        (DOWNLOAD, nested_certificate(), "cannot be read"),
+        (
+            DOWNLOAD,
+            Fault::reply(200, &[], "x".repeat(70_000)),
+            "larger than 64 KiB",
+        ),
         (DOWNLOAD, self_signed(WIKI), "is for another host"),
         (DOWNLOAD, self_signed(ID), "is for another key"),
     ] {

@@ -15,6 +15,7 @@ use super::client::{TestApp, follow, hidden_fields};
 use super::server::start_server;
 use super::{ADA, PUBLIC_URL, node};
 use crate::accounts::devices::AuthenticatorApp;
+use crate::harness::flood::{Flood, FloodServer};
 use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestNode};
 
 const LOGOUT_EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
@@ -179,6 +180,35 @@ async fn app_hears_of_logout_after_its_outage() {
     }
     endpoint.is_down.store(false, Ordering::SeqCst);
     endpoint.receive(&node, &app, &tokens).await;
+}
+
+#[tokio::test]
+async fn flooding_logout_url_stops_no_other_logout() {
+    let node = node().await;
+    let mut ada = node.visitor();
+    let mut servers = Vec::new();
+    for (id, flood) in ["nested", "oversized", "endless"]
+        .into_iter()
+        .zip(Flood::http())
+    {
+        let server = FloodServer::start("http", flood).await;
+        let details = OauthDetails {
+            logout_url: format!("{}/logout", server.url),
+            ..OauthDetails::default()
+        };
+        let app = TestApp::with(&node, id, details).await;
+        app.sign_in(&mut ada).await;
+        servers.push(server);
+    }
+    let endpoint = LogoutEndpoint::start().await;
+    let app = endpoint.add_app(&node, "wiki").await;
+    let tokens = app.sign_in(&mut ada).await;
+    sign_out(&mut ada).await;
+    endpoint.receive(&node, &app, &tokens).await;
+    for server in servers {
+        server.expect_left_within(1 << 20).await;
+    }
+    assert!(node.person_again(ADA).await.is_signed_in().await);
 }
 
 #[tokio::test]

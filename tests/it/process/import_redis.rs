@@ -319,3 +319,20 @@ fn import_reads_redis_password_from_standard_input() {
     );
     node.stop();
 }
+
+#[test]
+#[ignore = "needs redis-server (.ci/run)"]
+fn import_skips_a_key_beyond_the_response_limit() {
+    let redis = ImportSourceRedis::start(&[]);
+    let setup = NodeSetup::new();
+    let _node = setup.start();
+    redis.run(&["SET a one", "SETRANGE huge 70000000 x", "SET z two"]);
+    let done = setup.run(&["import", &redis.url(0)]);
+    assert_eq!(done.status, 0, "{}{}", done.out, done.err);
+    assert!(
+        done.err.contains("skipped huge: it is too large"),
+        "{}",
+        done.err
+    );
+    assert!(has_value(&setup, (0, "a"), "one") && has_value(&setup, (0, "z"), "two"));
+}

@@ -4,6 +4,7 @@ use futures_util::FutureExt as _;
 use sojourn_base::limits::proxy::{ANONYMOUS_REQUESTS_PER_ADDRESS_MAX, REQUESTS_PER_APP_MAX};
 
 use super::*;
+use crate::harness::flood::{Flood, FloodServer};
 use crate::harness::free_address;
 
 #[tokio::test]
@@ -130,4 +131,30 @@ async fn stranger_cannot_take_all_requests_of_an_app() {
     assert_eq!(status(get(&stranger, "/open")).await, 503);
     let _client = begin(&node, &ada, "GET /next", "").await;
     assert_eq!(service.request().await.1.subject(), "/next");
+}
+
+#[tokio::test]
+async fn endless_response_head_gives_502() {
+    for repeated in ["x", "x\r\nServer: "] {
+        let flood = Flood::endless("HTTP/1.1 200 OK\r\nServer: ", repeated);
+        let server = FloodServer::start("http", flood).await;
+        let (_node, mut ada) = site(&server.url).await;
+        assert_eq!(status(get(&ada, "/")).await, 502);
+        server.expect_left_within(64 << 10).await;
+        assert!(ada.is_signed_in().await);
+    }
+}
+
+#[tokio::test]
+async fn flooding_body_is_neither_parsed_nor_collected() {
+    for flood in Flood::http() {
+        let server = FloodServer::start("http", flood).await;
+        let (node, mut ada) = site(&server.url).await;
+        let mut client = begin(&node, &ada, "GET /", "").await;
+        assert_eq!(client.head().await.subject(), "200");
+        assert!(ada.is_signed_in().await);
+        drop(client);
+        // the sockets between the node and the client have buffers too
+        server.expect_left_within(16 << 20).await;
+    }
 }
