@@ -332,6 +332,7 @@ impl AppAddArgs {
             eprintln!("{}", session_access_warning(&added.app));
         }
         print_secret_hint(&added);
+        print_logout_hint(&added.app);
         Ok(())
     }
 
@@ -468,6 +469,16 @@ fn print_secret_hint(added: &AppWithSecret) {
     if !added.password.0.is_empty() {
         eprintln!(
             "  hint: this {secret} is shown only once; `sojourn app rotate {name}` creates a new one"
+        );
+    }
+}
+
+fn print_logout_hint(app: &AppDetails) {
+    let oauth = app.oauth.as_ref();
+    if oauth.is_some_and(|it| !it.callbacks.is_empty() && it.logout_url.is_empty()) {
+        let name = replace_control_chars(&app.name);
+        eprintln!(
+            "  hint: disabled users may stay signed in to this app; if it supports back-channel logout, run `sojourn app set {name} --logout-url URL`"
         );
     }
 }

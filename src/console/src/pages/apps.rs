@@ -98,6 +98,7 @@ fn new_fields(name: &str) -> ValueFields {
         Member::AppUrl,
         Member::AppUpstream,
         Member::AppCallbacks,
+        Member::AppLogoutUrl,
         Member::AppPrefixes,
     ];
     ValueFields::new(members.iter().map(|member| member.of(name)), |key| {
@@ -140,7 +141,7 @@ async fn add(
     // the page hides the fields of the other kinds, but the browser sends them
     let is_hidden = |member: Member| {
         let is_of_other_kind = match member {
-            Member::AppCallbacks => kind != AppKind::Openid,
+            Member::AppCallbacks | Member::AppLogoutUrl => kind != AppKind::Openid,
             Member::AppPrefixes => kind != AppKind::Redis,
             Member::AppUpstream => kind != AppKind::Proxy,
             _ => false,

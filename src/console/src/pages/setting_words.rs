@@ -106,7 +106,7 @@ fn describe_member(member: Member) -> (&'static str, &'static str) {
         Member::AppUpstream => ("Upstream", "The server to which Sojourn passes allowed requests, such as http://10.0.0.5:8080. Leave it empty if you have your own reverse proxy."),
         Member::AppLogo => ("Logo", ""),
         Member::AppCallbacks => ("Callbacks", "The app’s redirect URIs, one on each line. Grafana’s ends with /login/generic_oauth."),
-        Member::AppLogoutUrl => ("Back-channel logout URL", "Sojourn calls it when a session is over."),
+        Member::AppLogoutUrl => ("Back-channel logout URL", "Sojourn calls it when a session is over. Without it, people may stay signed in to the app after you disable them."),
         Member::AppPostLogoutUrls => ("Pages after a sign-out", "One on each line. If empty, the app’s start page."),
         Member::AppPublic => ("Runs in the browser", "A single-page app, which has no secret."),
         Member::AppNative => ("Runs on people’s devices", "A desktop or mobile app, which has no secret."),
