@@ -140,6 +140,9 @@ pub(super) fn print_account(user: &AccountView, out: &mut dyn Write) -> Result<(
         ("state", describe_state(user)),
     ]);
     output::print_pairs(out, &pairs)?;
+    if user.disabled {
+        warn_of_open_apps(user, out)?;
+    }
     if user
         .factors
         .iter()
@@ -151,6 +154,28 @@ pub(super) fn print_account(user: &AccountView, out: &mut dyn Write) -> Result<(
             "  hint: if no email arrives, `sojourn user link {email}` lets them add a factor without it"
         );
         writeln!(out, "{}", hints::complete(&hint))?;
+    }
+    Ok(())
+}
+
+/// The account with its factors and its open apps.
+pub(super) fn load_account(common: &CommonArgs, email: &str) -> Result<AccountView, Failure> {
+    let email = email.to_owned();
+    common.call_node(UserRequest::Show { email })
+}
+
+/// Names the apps in which revoking the user's sessions may not sign them out.
+pub(super) fn warn_of_open_apps(user: &AccountView, out: &mut dyn Write) -> Result<(), Failure> {
+    if !user.open_apps.is_empty() {
+        let apps = user.open_apps.join(", ");
+        let warning = format!("{} may still be signed in to {apps}", user.email);
+        let hint =
+            "Sojourn cannot notify an app that has no logout URL, so sign them out there too";
+        writeln!(
+            out,
+            "CAUTION: {}\n  hint: {hint}",
+            replace_control_chars(&warning)
+        )?;
     }
     Ok(())
 }

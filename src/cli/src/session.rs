@@ -9,6 +9,7 @@ use clap::{Args, Subcommand};
 use sojourn_control::SessionRequest;
 use sojourn_control::protocol::LiveSession;
 
+use super::account_output::{load_account, warn_of_open_apps};
 use super::output::{self, format_time};
 use super::{CommonArgs, Failure};
 
@@ -66,6 +67,8 @@ impl SessionCommand {
                 }
             }
             Self::Revoke(selector) => {
+                let email = selector.user.as_deref();
+                let user = email.map(|it| load_account(common, it)).transpose()?;
                 let request = match selector {
                     SessionSelector {
                         user: Some(email), ..
@@ -75,9 +78,10 @@ impl SessionCommand {
                     },
                 };
                 match common.call_node::<u64>(request)? {
-                    1 => Ok(writeln!(out, "ended 1 session")?),
-                    ended => Ok(writeln!(out, "ended {ended} sessions")?),
+                    1 => writeln!(out, "ended 1 session")?,
+                    ended => writeln!(out, "ended {ended} sessions")?,
                 }
+                user.map_or(Ok(()), |user| warn_of_open_apps(&user, out))
             }
         }
     }

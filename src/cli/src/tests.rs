@@ -57,6 +57,7 @@ fn account(email: &str) -> AccountView {
         lacks_factor: email.starts_with("new"),
         password_scheme: "argon2id".into(),
         factors: None,
+        open_apps: Vec::new(),
     }
 }
 

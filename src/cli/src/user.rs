@@ -16,8 +16,8 @@ use super::account_edit::{UserGroupsArgs, UserSetArgs};
 use super::account_import::{UserImportArgs, parse_pair, split_all_groups};
 use super::account_links::{UserInviteArgs, mail_link};
 use super::account_output::{
-    name_groups, print_account, print_accounts, print_invitations, print_link,
-    print_requested_link, warn_of_similar_groups,
+    load_account, name_groups, print_account, print_accounts, print_invitations, print_link,
+    print_requested_link, warn_of_open_apps, warn_of_similar_groups,
 };
 use super::confirmation::confirm;
 use super::output::{self, replace_control_chars};
@@ -205,7 +205,7 @@ Examples:
   sojourn user role sam@example.com none
 
 A user has at most one role. Giving one also approves the account and marks its email address as verified, so first \
-make sure that the account belongs to the right person. A user who loses a role is signed out everywhere.")]
+make sure that the account belongs to the right person. A user who loses a role is signed out of Sojourn.")]
     Role {
         /// Email address or username of the account
         #[arg(value_parser = NonEmptyStringValueParser::new())]
@@ -325,7 +325,7 @@ impl UserCommand {
                 print_accounts(common, filter, json, out)
             }
             Self::Show { email, json } => {
-                let user: AccountView = common.call_node(UserRequest::Show { email })?;
+                let user = load_account(common, &email)?;
                 if json {
                     return Ok(output::print_json(out, &user)?);
                 }
@@ -333,7 +333,9 @@ impl UserCommand {
                 warn_of_similar_groups(common, &user.groups, out)
             }
             Self::Disable(AccountEmailArg { email }) => {
+                let before = load_account(common, &email)?;
                 change_account(common, UserRequest::Disable { email }, "disabled", out)?;
+                warn_of_open_apps(&before, out)?;
                 warn_without_admin(common, out)
             }
             Self::Enable(AccountEmailArg { email }) => enable(common, email, out),
@@ -346,15 +348,17 @@ impl UserCommand {
             Self::Delete { email, yes } => delete(common, &email, yes, out),
             Self::SetPassword { email, .. } => {
                 let password = read_password("create a link instead: `sojourn user link EMAIL`")?;
+                let before = load_account(common, &email)?;
                 common.call_node::<()>(UserRequest::SetPassword {
                     email: email.clone(),
                     password,
                 })?;
-                Ok(writeln!(
+                writeln!(
                     out,
                     "set the password of {} and ended all sessions and tokens",
                     replace_control_chars(&email)
-                )?)
+                )?;
+                warn_of_open_apps(&before, out)
             }
             Self::ResetFactors(AccountEmailArg { email }) => reset_factors(common, email, out),
             Self::Link {
@@ -462,10 +466,12 @@ fn warn_after_role_change(
 
 fn delete(common: &CommonArgs, email: &str, yes: bool, out: &mut dyn Write) -> Result<(), Failure> {
     let shown = replace_control_chars(email);
-    if !yes
-        && io::stdin().is_terminal()
-        && !confirm(&format!("Delete {shown}? This cannot be undone."))?
-    {
+    let before = load_account(common, email)?;
+    let asks = !yes && io::stdin().is_terminal();
+    if asks {
+        warn_of_open_apps(&before, &mut io::stderr())?;
+    }
+    if asks && !confirm(&format!("Delete {shown}? This cannot be undone."))? {
         let hint =
             "nothing was changed; `sojourn user disable` closes an account, but keeps its data";
         return Err(Failure::Other(format!(
@@ -476,17 +482,16 @@ fn delete(common: &CommonArgs, email: &str, yes: bool, out: &mut dyn Write) -> R
         email: email.to_owned(),
     })?;
     writeln!(out, "deleted {shown}")?;
+    warn_of_open_apps(&before, out)?;
     warn_without_admin(common, out)
 }
 
 fn reset_factors(common: &CommonArgs, email: String, out: &mut dyn Write) -> Result<(), Failure> {
-    let before: AccountView = common.call_node(UserRequest::Show {
-        email: email.clone(),
-    })?;
+    let before = load_account(common, &email)?;
     let user: AccountView = common.call_node(UserRequest::ResetFactors { email })?;
     let email = replace_control_chars(&user.email);
     // accounts at providers stay
-    if before.factors.is_some_and(|factors| {
+    if before.factors.as_ref().is_some_and(|factors| {
         factors
             .iter()
             .all(|factor| factor.kind == FactorType::Provider)
@@ -507,7 +512,7 @@ fn reset_factors(common: &CommonArgs, email: String, out: &mut dyn Write) -> Res
         );
         writeln!(out, "{}", hints::complete(&hint))?;
     }
-    Ok(())
+    warn_of_open_apps(&before, out)
 }
 
 fn request_link(
@@ -573,9 +578,7 @@ fn change_account(
 }
 
 fn enable(common: &CommonArgs, email: String, out: &mut dyn Write) -> Result<(), Failure> {
-    let before: AccountView = common.call_node(UserRequest::Show {
-        email: email.clone(),
-    })?;
+    let before = load_account(common, &email)?;
     let after = change_account(common, UserRequest::Enable { email }, "enabled", out)?;
     if let (Some(date), None) = (before.expires_at, after.expires_at) {
         writeln!(out, "removed the expiry date {}", output::format_time(date))?;

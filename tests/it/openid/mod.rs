@@ -1,7 +1,7 @@
 //! OpenID: Sojourn as a provider for apps, and external providers as a way to sign in here.
 //!
 //! - `basic_plan` covers the tests that the OpenID Foundation demands of a provider, `logout` the
-//!   end of sessions.
+//!   end of sessions, and `open_apps` the apps that do not hear of it.
 //! - `known_apps` sends the requests of programs that nobody can change, and `app_settings` has what
 //!   operators set for them. `parameters` has the optional parts of a request.
 //! - `app_attacks` and `provider_attacks` contain what attackers try between browser, app and
@@ -21,6 +21,7 @@ mod known_apps;
 mod logout;
 mod old_sign_ins;
 mod one_sign_out;
+mod open_apps;
 mod pages;
 mod parameters;
 pub mod provider;

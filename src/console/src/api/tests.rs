@@ -31,6 +31,7 @@ fn account() -> AccountView {
         lacks_factor: false,
         password_scheme: "argon2id".to_owned(),
         factors: None,
+        open_apps: Vec::new(),
     }
 }
 

@@ -90,12 +90,19 @@ pub async fn show(context: &WebContext, request: &Request) -> Result<HttpRespons
         .administration
         .find_account_id(admin, request.param("id"))
         .await?;
-    let account = context
-        .identity
-        .administration
-        .show_account(admin, &id)
-        .await?;
+    let account = load_account(context, admin, id).await?;
     response::json(StatusCode::OK, &UserDetailsBody::of(&account, None))
+}
+
+async fn load_account(
+    context: &WebContext,
+    admin: Actor<'_>,
+    id: String,
+) -> Result<AccountOverview> {
+    let identity = &context.identity;
+    let mut overview = identity.administration.show_account(admin, &id).await?;
+    overview.account.open_apps = identity.oauth.find_open_apps(&[id]).await;
+    Ok(overview)
 }
 
 /// Changes an account.
@@ -105,9 +112,11 @@ pub async fn show(context: &WebContext, request: &Request) -> Result<HttpRespons
 /// the expiry date. `make-admin`, `make-support` and `make-auditor` replace the user's role.
 /// `remove-role` removes any role, and `remove-admin` only that of an admin. A user who loses a
 /// role is signed out, and the
-/// invitations and password links that they issued are revoked. `end-sessions` signs the user out
-/// everywhere, and `reset-factors` also removes passkeys, apps and codes. `recover` emails a link
+/// invitations and password links that they issued are revoked. `end-sessions` revokes all
+/// sessions, and `reset-factors` also removes passkeys, apps and codes. `recover` emails a link
 /// to set a new password; if no mail server is configured, the response contains the link.
+///
+/// `open_apps` in the response names the apps in which the user may still be signed in.
 ///
 /// Support can use `approve`, `disable`, `end-sessions`, `reset-factors` and `recover`, for accounts
 /// without a role, and never gets a link.
@@ -132,7 +141,7 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
         .await?;
     let action = Action::parse(request.param("action"))?;
     let link = run_action(identity, admin, &id, action).await?;
-    let account = identity.administration.show_account(admin, &id).await?;
+    let account = load_account(context, admin, id).await?;
     response::json(
         StatusCode::OK,
         &UserDetailsBody::of(&account, link.as_ref()),
@@ -163,7 +172,7 @@ pub async fn edit(context: &WebContext, request: &Request) -> Result<HttpRespons
         .accounts
         .edit_account_as_admin(admin, &id, body.try_into()?)
         .await?;
-    let account = identity.administration.show_account(admin, &id).await?;
+    let account = load_account(context, admin, id).await?;
     response::json(StatusCode::OK, &UserDetailsBody::of(&account, None))
 }
 
@@ -278,6 +287,10 @@ pub struct UserDetailsBody<'a> {
     pub has_password: bool,
     pub factors: Vec<FactorBody<'a>>,
     pub sessions: Vec<ListedBody<'a>>,
+    /// The OIDC apps in which the user may stay signed in after their sessions are revoked, because
+    /// these apps have no logout URL. Absent if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub open_apps: Option<&'a [String]>,
     /// A new link to set the password. It appears only in this response.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub link: Option<HandoverLinkBody<'a>>,
@@ -290,6 +303,7 @@ impl<'a> UserDetailsBody<'a> {
             has_password: !overview.account.password_scheme.is_empty(),
             factors: overview.factors.iter().map(FactorBody::of).collect(),
             sessions: overview.sessions.iter().map(ListedBody::of).collect(),
+            open_apps: Some(overview.account.open_apps.as_slice()).filter(|it| !it.is_empty()),
             link: link.map(HandoverLinkBody::of),
         }
     }

@@ -18,13 +18,13 @@ use sojourn_web::server::response;
 use sojourn_web::{AgentRow, HttpResponse, Page, ProviderRow, TokenRow, WebContext};
 
 use super::account_access::AccessRow;
-use super::action_names::{GONE, find_notice};
+use super::action_names::{GONE, find_notice, warns_of_open_apps};
 use super::activity::{find_first_change, find_sign_in, load_newest};
 use super::event_rows::EventRow;
 use super::group_choices::{GroupChoice, GroupChoices};
 use super::history::ChangeRow;
 use super::people_query::PeopleQuery;
-use super::{AccountRow, LinkBox, PEOPLE_PATH};
+use super::{AccountRow, LinkBox, PEOPLE_PATH, open_apps};
 use crate::admin::Admin;
 
 const NEW_GROUP_WARNING: &str =
@@ -61,6 +61,7 @@ pub(super) fn redirect_if_gone(shown: Result<HttpResponse>) -> Result<HttpRespon
 pub struct AccountPage {
     notice: Option<Text>,
     warning: Option<&'static str>,
+    open_apps: Vec<String>,
     form_error: Option<FormError>,
     /// A new link to set the password, shown only once.
     link: Option<LinkBox>,
@@ -159,7 +160,7 @@ impl AccountSessionRow {
 }
 
 impl AccountPage {
-    /// `fields` has the `id` of the account, and `list`.
+    /// `fields` has the `id` of the account, `list` and `did`.
     pub(super) async fn load(
         context: &WebContext,
         admin: &Admin<'_>,
@@ -194,8 +195,14 @@ impl AccountPage {
             .list_tokens(admin.into(), &account.id)
             .await?;
         let agents = identity.agents.list_as_admin(admin.into(), &account.id)?;
+        let open_apps = if account.disabled || warns_of_open_apps(fields.raw("did")) {
+            open_apps::load_titles(context, std::slice::from_ref(&account.id)).await
+        } else {
+            Vec::new()
+        };
         Ok(Self {
             notice: None,
+            open_apps,
             warning: None,
             form_error: None,
             link: None,

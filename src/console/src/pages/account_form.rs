@@ -11,9 +11,10 @@ use sojourn_web::layout::attribute_fields::{AttributeField, read_attributes};
 use sojourn_web::server::form::Form;
 use sojourn_web::{HttpResponse, Page, WebContext};
 
-use super::AccountRow;
 use super::account::redirect_if_gone;
+use super::action_names::warns_of_open_apps;
 use super::people_query::PeopleQuery;
+use super::{AccountRow, open_apps};
 use crate::admin::Admin;
 
 /// The actions that have such a page, and who may see it.
@@ -64,6 +65,7 @@ pub(super) async fn show_refused(
 struct AccountFormPage {
     action: &'static str,
     account: AccountRow,
+    open_apps: Vec<String>,
     list: String,
     entered: Entered,
     form_error: Option<FormError>,
@@ -107,8 +109,14 @@ impl AccountFormPage {
             .show_account(admin, fields.text("id")?)
             .await?
             .account;
+        let open_apps = if warns_of_open_apps(action) || action == "expiry" {
+            open_apps::load_titles(context, std::slice::from_ref(&account.id)).await
+        } else {
+            Vec::new()
+        };
         Ok(Self {
             action,
+            open_apps,
             entered: Entered::of(&account, context),
             account: AccountRow::new(account, &admin.user.id),
             list: PeopleQuery::of_origin(fields)?.encode(),

@@ -58,6 +58,18 @@ impl Action {
     }
 }
 
+/// Whether the question and the result of this action name the apps that it cannot sign out of.
+pub(super) fn warns_of_open_apps(name: &str) -> bool {
+    [
+        "disable",
+        "delete",
+        "end-sessions",
+        "reset-factors",
+        "email",
+    ]
+    .contains(&name)
+}
+
 /// The notice after an invitation was withdrawn.
 pub(super) const WITHDRAW: &str = "withdraw";
 
@@ -99,7 +111,7 @@ fn describe_change(action: AdminAction) -> &'static str {
         AdminAction::ApproveAndVerify => {
             "The account is approved, and its email address is verified."
         }
-        AdminAction::Disable => "The account is disabled, and all its sessions are revoked.",
+        AdminAction::Disable => "The account is disabled, and its Sojourn sessions are revoked.",
         AdminAction::Enable => "The account is enabled and can sign in again.",
         AdminAction::MakeAdmin => "The account belongs to an admin now.",
         AdminAction::RemoveAdmin => {
@@ -109,7 +121,7 @@ fn describe_change(action: AdminAction) -> &'static str {
         AdminAction::ResetFactors => {
             "Everything but the password is removed. All sessions are revoked."
         }
-        AdminAction::EndSessions => "All sessions of the account are revoked.",
+        AdminAction::EndSessions => "All Sojourn sessions of the account are revoked.",
         AdminAction::Delete => "The account is deleted.",
     }
 }

@@ -13,11 +13,11 @@ use sojourn_web::server::response;
 use sojourn_web::{HttpResponse, WebContext};
 
 use super::account::AccountPage;
-use super::action_names::{Action, FormAction, GONE};
+use super::action_names::{Action, FormAction, GONE, warns_of_open_apps};
 use super::group_choices::{check_groups_exist, find_unknown_group};
 use super::people_query::PeopleQuery;
 use super::settings_frame::with_query;
-use super::{ACCOUNT_PATH, PEOPLE_PATH, account_form};
+use super::{ACCOUNT_PATH, PEOPLE_PATH, account_form, open_apps};
 use crate::admin::Admin;
 
 /// Applies an action to the account with this id. Returns a link that the admin must hand over.
@@ -171,9 +171,9 @@ pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
     let form = admin.request.parse_form()?;
     let id = form.text("id")?;
     let list = PeopleQuery::of_origin(&form)?;
-    let redirect_to_list = |did: &str| {
+    let redirect_to_list = |did: &str, apps: &[String]| {
         let target = format!("{PEOPLE_PATH}?did={did}&{}", list.encode());
-        response::redirect(target.trim_end_matches('&'))
+        response::redirect(&open_apps::add_to_url(target.trim_end_matches('&'), apps))
     };
     let form_name = admin.request.param("action");
     let name = match form_name {
@@ -191,13 +191,23 @@ pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
             action,
             Action::FormOnly(FormAction::SetDetails | FormAction::SetEmail | FormAction::SetExpiry)
         );
+    let returns_to_account = form.text("from")? == "account" && !is_deletion;
+    let apps = if warns_of_open_apps(name) && !returns_to_account {
+        context
+            .identity
+            .oauth
+            .find_open_apps(&[id.to_owned()])
+            .await
+    } else {
+        Vec::new()
+    };
     match run_form(context, admin.into(), action, &form).await {
         Ok(Some(link)) => admin.show(
             &AccountPage::load(context, admin, &form)
                 .await?
                 .with_link(link),
         ),
-        Ok(None) if form.text("from")? == "account" && !is_deletion => {
+        Ok(None) if returns_to_account => {
             let mut target = format!("{}&did={name}", with_query(ACCOUNT_PATH, "id", id));
             if has_new_group {
                 target.push_str("&new-group");
@@ -207,8 +217,8 @@ pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
             }
             response::redirect(&target)
         }
-        Ok(None) => redirect_to_list(name),
-        Err(Error::NotFound(ObjectKind::User)) => redirect_to_list(GONE),
+        Ok(None) => redirect_to_list(name, &apps),
+        Err(Error::NotFound(ObjectKind::User)) => redirect_to_list(GONE, &[]),
         Err(error @ Error::Invalid { .. }) if sets_groups => {
             let mut refusal = RejectedForm::from_error(error, &[])?;
             refusal.error.message = refusal.error.message.into_sentence();

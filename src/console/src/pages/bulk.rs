@@ -13,10 +13,12 @@ use sojourn_web::server::form::Form;
 use sojourn_web::server::response;
 use sojourn_web::{HttpResponse, Page, WebContext};
 
+use super::action_names::warns_of_open_apps;
 use super::approve::APPROVE_PATH;
 use super::bulk_result::{Refusal, describe_result, find_action};
 use super::group_choices::{GroupChoice, GroupChoices, check_groups_exist};
 use super::groups::group_href;
+use super::open_apps;
 use super::people_query::PeopleQuery;
 use super::people_table::PersonRow;
 use super::settings_frame::with_query;
@@ -97,6 +99,11 @@ pub async fn change(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
     if form.ids.is_empty() {
         return admin.show(&BulkPage::load(context, admin, form).await?);
     }
+    let apps = if warns_of_open_apps(&form.name) {
+        context.identity.oauth.find_open_apps(&form.ids).await
+    } else {
+        Vec::new()
+    };
     let refused = match change_people(context, admin, &form).await {
         Ok(refused) => refused,
         Err(error) => {
@@ -112,12 +119,14 @@ pub async fn change(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
     let count = (form.ids.len() - refused.len()) as u64;
     if refused.is_empty() && form.after.is_empty() {
         let target = with_query(&form.back, "done", &form.name);
+        let target = open_apps::add_to_url(&target, &apps);
         return response::redirect(&format!("{target}&count={count}"));
     }
     form.ids.clear();
     form.wants_all_matches = !form.after.is_empty();
     admin.show(&BulkPage {
         notice: describe_result(form.action, count),
+        apps_left_open: open_apps::to_titles(context, apps),
         refusals: Refusal::list(context, admin, refused).await?,
         ..BulkPage::load(context, admin, form).await?
     })
@@ -151,9 +160,12 @@ async fn change_people(
 #[derive(Debug, Clone, Serialize)]
 struct BulkPage {
     notice: Option<Text>,
+    /// The open apps of the batch before.
+    apps_left_open: Vec<String>,
     refusals: Vec<Refusal>,
     form: BulkForm,
     people: Vec<PersonRow>,
+    open_apps: Vec<String>,
     /// The matches after these.
     more: u64,
     groups: Vec<GroupChoice>,
@@ -180,8 +192,16 @@ impl BulkPage {
         } else {
             administration.show_people(admin, form.ids.clone()).await?
         };
+        let open_apps = if warns_of_open_apps(&form.name) {
+            let ids: Vec<String> = people.iter().map(|it| it.account.id.clone()).collect();
+            open_apps::load_titles(context, &ids).await
+        } else {
+            Vec::new()
+        };
         Ok(Self {
             notice: None,
+            apps_left_open: Vec::new(),
+            open_apps,
             refusals: Vec::new(),
             form,
             people: people

@@ -47,6 +47,7 @@ pub(crate) mod logo;
 mod logo_form;
 mod mail_form;
 mod mail_settings;
+mod open_apps;
 mod options_form;
 mod overview;
 mod people;

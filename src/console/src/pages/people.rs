@@ -12,6 +12,7 @@ use sojourn_web::{HttpResponse, Page, WebContext};
 
 use super::action_names::find_notice;
 use super::bulk_result::find_bulk_notice;
+use super::open_apps;
 use super::people_query::PeopleQuery;
 use super::people_table::PeopleTable;
 use crate::admin::Admin;
@@ -44,6 +45,7 @@ pub async fn show_people(context: &WebContext, admin: &Admin<'_>) -> Result<Http
     let sorted = |order| query.href_with(|search| search.order = order);
     admin.show(&PeoplePage {
         notice: find_notice(parameters.text("did")?).or_else(|| find_bulk_notice(&parameters)),
+        open_apps: open_apps::read_titles(context, &parameters),
         views: list_views(&query, &counts),
         all: counts.all,
         waiting: counts.waiting,
@@ -69,6 +71,7 @@ pub async fn show_people(context: &WebContext, admin: &Admin<'_>) -> Result<Http
 #[derive(Debug, Clone, Serialize)]
 struct PeoplePage {
     notice: Option<Text>,
+    open_apps: Vec<String>,
     views: Vec<ViewTab>,
     all: u64,
     waiting: u64,

@@ -334,6 +334,7 @@ fn account() -> AccountView {
         lacks_factor: true,
         password_scheme: "argon2id".into(),
         factors: None,
+        open_apps: Vec::new(),
     }
 }
 

@@ -54,6 +54,10 @@ pub struct AccountView {
     /// command asked for this account.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub factors: Option<Vec<FactorView>>,
+    /// See [`crate::OAuth::find_open_apps`]; filled only if a command or the API asked for this
+    /// account.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub open_apps: Vec<String>,
 }
 
 /// An account with the ways to sign in and the live sessions.
@@ -98,6 +102,7 @@ impl AccountView {
             lacks_factor: false,
             password_scheme: password_scheme.to_owned(),
             factors: None,
+            open_apps: Vec::new(),
         }
     }
 }

@@ -57,7 +57,10 @@ pub async fn execute(
                 .administration
                 .find_account_overview(&email)
                 .await?;
-            Ok(ControlResponse::User(overview.into_view()))
+            let mut account = overview.into_view();
+            let ids = std::slice::from_ref(&account.id);
+            account.open_apps = identity.oauth.find_open_apps(ids).await;
+            Ok(ControlResponse::User(account))
         }
         UserRequest::Disable { email } => {
             change_account(identity, &email, AdminAction::Disable).await

@@ -55,7 +55,7 @@ pub struct Service {
 pub struct AppTile {
     pub name: String,
     /// Its title, or else its name.
-    title: String,
+    pub title: String,
     description: String,
     url: String,
     /// The origins of its callbacks.

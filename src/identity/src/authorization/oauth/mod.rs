@@ -15,7 +15,7 @@
 //! 4. Each use of a token checks the grant, the session, and that the user may still access the app
 //!    (`app_access`).
 //! 5. Apps sign people out through `logout`. When a session expires or is revoked, `back_channel`
-//!    tells its apps.
+//!    tells its apps. `open_apps` names those that cannot be told.
 //!
 //! `connected_apps` lists grants for their users, `continued_grants` keeps them when a session gets
 //! a new id, and `discovery` describes the endpoints. `introspection` tells an app whom a token of
@@ -59,6 +59,7 @@ mod id_token;
 pub(crate) mod introspection;
 mod logout;
 mod machines;
+mod open_apps;
 mod redirect_uri;
 mod refresh;
 mod request;

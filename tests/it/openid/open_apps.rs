@@ -1,0 +1,164 @@
+//! Open apps: pages, commands and the API name the apps that are not told of a sign-out.
+
+use reqwest::Method;
+use reqwest::header::LOCATION;
+use serde_json::json;
+use sojourn_control::protocol::OauthDetails;
+use sojourn_store::jobs::Job;
+
+use super::client::{CALLBACK, TestApp};
+use super::server::start_server;
+use super::{ADA, node};
+use crate::harness::{TestBrowser, TestNode, body};
+
+const ROOT: &str = "root@example.com";
+const WARNING: &str = "may still be signed in to";
+
+/// Ada has opened `ledger`, and `chat`, which has a logout URL. Only the admin has opened `shop`.
+/// Returns the node, the admin and Ada's id.
+async fn site() -> (TestNode, TestBrowser, String) {
+    let node = node().await;
+    node.add_account(ROOT).await;
+    node.done(&["user", "admin", ROOT]).await;
+    let mut root = node.person_again(ROOT).await;
+    let server = start_server(|_| (200, json!({}))).await;
+    let notified = OauthDetails {
+        logout_url: format!("{server}/logout"),
+        ..OauthDetails::default()
+    };
+    let mut ada = node.visitor();
+    TestApp::with(&node, "chat", notified)
+        .await
+        .sign_in(&mut ada)
+        .await;
+    TestApp::add(&node, "ledger").await.sign_in(&mut ada).await;
+    TestApp::add(&node, "shop").await.sign_in(&mut root).await;
+    node.run_job(Job::AuditWrites).await;
+    let account = node.account(ADA).await;
+    let id = account["id"].as_str().expect("read the id").to_owned();
+    (node, root, id)
+}
+
+/// The page at which the browser ends.
+async fn submit(root: &mut TestBrowser, path: &str, fields: &[(&str, &str)]) -> String {
+    let response = root.form(path, fields).await;
+    if let Some(target) = response.headers().get(LOCATION) {
+        return root.page(target.to_str().expect("read the header")).await.1;
+    }
+    assert!(response.status().is_success());
+    response.text().await.expect("read the page")
+}
+
+#[track_caller]
+fn assert_warns(page: &str) {
+    assert!(page.contains(&format!("{WARNING} ledger. ")), "{page}");
+    assert!(!page.contains("everywhere"), "{page}");
+}
+
+#[tokio::test]
+async fn questions_and_results_name_open_apps() {
+    let (node, mut root, id) = site().await;
+    for action in ["end-sessions", "disable", "delete"] {
+        let path = format!("/admin/users/{action}");
+        assert_warns(&root.page(&format!("{path}?id={id}")).await.1);
+        let fields = [("id", id.as_str()), ("from", "account")];
+        assert_warns(&submit(&mut root, &path, &fields).await);
+        // removes the grants, which the app's session outlives
+        node.run_job(Job::Logouts).await;
+    }
+    let (_, list) = root.page("/admin/people?open=unknown,chat").await;
+    assert!(!list.contains(WARNING));
+}
+
+#[tokio::test]
+async fn changes_of_several_people_name_open_apps() {
+    let (_node, mut root, id) = site().await;
+    for action in ["end-sessions", "disable"] {
+        let mut fields = vec![("do", action), ("id[]", id.as_str())];
+        assert_warns(&submit(&mut root, "/admin/people/ask", &fields).await);
+        assert_warns(&submit(&mut root, "/admin/people/change", &fields).await);
+        // after a refusal, the result has a page of its own
+        fields.push(("id[]", "gone"));
+        assert_warns(&submit(&mut root, "/admin/people/change", &fields).await);
+    }
+}
+
+#[tokio::test]
+async fn page_of_disabled_account_names_open_apps() {
+    let (node, mut root, id) = site().await;
+    let path = format!("/admin/users?id={id}");
+    assert!(!root.page(&path).await.1.contains(WARNING));
+    node.done(&["user", "disable", ADA]).await;
+    node.run_job(Job::Logouts).await;
+    assert_warns(&root.page(&path).await.1);
+}
+
+#[tokio::test]
+async fn commands_name_open_apps() {
+    let (node, ..) = site().await;
+    assert_eq!(node.account(ADA).await["open_apps"], json!(["ledger"]));
+    for command in [
+        &["session", "revoke", "--user", ADA][..],
+        &["user", "disable", ADA],
+        &["user", "show", ADA],
+        &["user", "delete", ADA, "--yes"],
+    ] {
+        let output = node.done(command).await;
+        assert!(output.contains(&format!("{WARNING} ledger\n")), "{output}");
+        node.run_job(Job::Logouts).await;
+    }
+}
+
+#[tokio::test]
+async fn api_names_open_apps() {
+    let (node, _, id) = site().await;
+    let token = node
+        .done(&["token", "add", ROOT, "--name", "hr", "--scope", "admin"])
+        .await;
+    let request = node
+        .visitor()
+        .request(Method::POST, &format!("/api/v1/users/{id}/disable"));
+    let response = request
+        .bearer_auth(token.trim())
+        .send()
+        .await
+        .expect("send the request");
+    assert_eq!(body(response).await["open_apps"], json!(["ledger"]));
+}
+
+#[tokio::test]
+async fn short_audit_log_rules_no_app_out() {
+    for keep in ["0s", "1d"] {
+        let node =
+            TestNode::with(&[("public_url", super::PUBLIC_URL), ("activity.keep", keep)]).await;
+        node.add_account(ADA).await;
+        TestApp::add(&node, "shop").await;
+        assert_eq!(node.account(ADA).await["open_apps"], json!(["shop"]));
+    }
+}
+
+#[tokio::test]
+async fn new_app_is_asked_for_its_logout_url() {
+    const URL: &str = "http://127.0.0.1:1/logout";
+    let (node, mut root, _) = site().await;
+    let (_, page) = root.page("/admin/apps/new?kind=openid").await;
+    assert!(page.contains("name=\"logout_url\""));
+    for (kind, is_saved) in [("openid", true), ("machine", false)] {
+        let fields = [
+            ("kind", kind),
+            ("title", kind),
+            ("callbacks", CALLBACK),
+            ("logout_url", URL),
+        ];
+        submit(&mut root, "/admin/apps/new", &fields).await;
+        assert_eq!(
+            node.done(&["app", "show", kind]).await.contains(URL),
+            is_saved
+        );
+    }
+    for (more, has_hint) in [(&["a"][..], true), (&["b", "--logout-url", URL], false)] {
+        let command = [&["app", "add", "--callback", CALLBACK], more].concat();
+        let output = node.run_with(&command, "").await;
+        assert_eq!(output.err.contains("--logout-url"), has_hint);
+    }
+}
