@@ -205,8 +205,8 @@ recover-first-title = Wählen Sie Ihr Passwort
 recover-welcome = Willkommen bei { $name }
 recover-first-for = Wählen Sie ein Passwort für <strong>{ $email }</strong>
 recover-effect = { $keeps_factor ->
-    [true] Dadurch werden alle anderen Sitzungen beendet und Zugriffstokens, Passkeys und Authenticator-Apps entfernt – außer dem Passkey oder der App, die Sie hier verwenden. Sie können sie danach wieder hinzufügen.
-   *[false] Dadurch werden alle anderen Sitzungen beendet und Zugriffstokens, Passkeys und Authenticator-Apps entfernt. Sie können sie danach wieder hinzufügen.
+    [true] Dadurch werden alle anderen Sitzungen beendet und Zugriffstokens, Passkeys und Authenticator-Apps entfernt – außer dem Passkey oder der App, die Sie hier verwenden. Sie können sie danach wieder hinzufügen. In manchen Apps bleiben Sie jedoch möglicherweise angemeldet.
+   *[false] Dadurch werden alle anderen Sitzungen beendet und Zugriffstokens, Passkeys und Authenticator-Apps entfernt. Sie können sie danach wieder hinzufügen. In manchen Apps bleiben Sie jedoch möglicherweise angemeldet.
 }
 recover-new-password = Neues Passwort
 recover-code = Code
@@ -504,7 +504,7 @@ account-delete-question = Dadurch wird Ihr Konto gelöscht, alle Ihre Sitzungen 
 account-delete-yes = Ja, mein Konto löschen
 
 account-deleted = Ihr Konto wurde gelöscht
-account-deleted-lead = Sie sind überall abgemeldet. Dienste, die Sie genutzt haben, speichern möglicherweise eigene Daten: Bitten Sie dort um die Löschung.
+account-deleted-lead = Sie sind überall abgemeldet. In manchen Apps bleiben Sie jedoch möglicherweise angemeldet. Dienste, die Sie genutzt haben, speichern möglicherweise eigene Daten: Bitten Sie dort um die Löschung.
 account-deleted-to-start = Zur Startseite
 
 account-connect-title = Konto verknüpfen
@@ -517,7 +517,7 @@ account-sessions = Wo Sie angemeldet sind
 account-sessions-hint = Beenden Sie jede Sitzung, die Sie nicht kennen, und <change>ändern Sie dann Ihr Passwort</change>.
 account-sessions-current = Diese Sitzung
 account-sessions-end-others = Alle anderen beenden
-account-sessions-end-question = Dadurch werden Sie überall außer hier abgemeldet.
+account-sessions-end-question = Dadurch werden Sie überall außer hier abgemeldet. In manchen Apps bleiben Sie jedoch möglicherweise angemeldet.
 account-sessions-end-yes = Ja, beenden
 
 account-apps-title = Verknüpfte Apps
@@ -1078,7 +1078,7 @@ mail-verify-email-note = Wenn Sie das nicht angefordert haben, öffnen Sie den L
 mail-recover-subject = Wählen Sie ein neues Passwort für { $name }
 mail-recover-lead = Öffnen Sie diesen Link, um ein neues Passwort für Ihr Konto bei { $name } zu wählen:
 mail-recover-button = Neues Passwort wählen
-mail-recover-effect = Mit einem neuen Passwort werden Sie überall abgemeldet. Außerdem werden Ihre Passkeys und Ihre Authenticator-App entfernt – außer dem Passkey oder der App, mit der Sie die Änderung bestätigen.
+mail-recover-effect = Mit einem neuen Passwort werden Sie überall abgemeldet. Außerdem werden Ihre Passkeys und Ihre Authenticator-App entfernt – außer dem Passkey oder der App, mit der Sie die Änderung bestätigen. In manchen Apps bleiben Sie jedoch möglicherweise angemeldet.
 mail-recover-note = Wenn Sie das nicht angefordert haben, ignorieren Sie diese Nachricht. Ihr Passwort bleibt unverändert.
 
 mail-no-account-subject = Kein Konto bei { $name }

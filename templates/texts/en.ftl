@@ -207,8 +207,8 @@ recover-first-title = Choose your password
 recover-welcome = Welcome to { $name }
 recover-first-for = Choose a password for <strong>{ $email }</strong>
 recover-effect = { $keeps_factor ->
-    [true] This signs you out everywhere else and removes access tokens, passkeys and authenticator apps, except the one that you use here. You can add them again afterwards.
-   *[false] This signs you out everywhere else and removes access tokens, passkeys and authenticator apps. You can add them again afterwards.
+    [true] This signs you out everywhere else and removes access tokens, passkeys and authenticator apps, except the one that you use here. You can add them again afterwards. However, some apps may keep you signed in.
+   *[false] This signs you out everywhere else and removes access tokens, passkeys and authenticator apps. You can add them again afterwards. However, some apps may keep you signed in.
 }
 recover-new-password = New password
 recover-code = Code
@@ -506,7 +506,7 @@ account-delete-question = This deletes your account, and revokes all your sessio
 account-delete-yes = Yes, delete my account
 
 account-deleted = Your account is deleted
-account-deleted-lead = You are signed out everywhere. Services that you have used may keep data of their own: ask them to delete it.
+account-deleted-lead = You are signed out everywhere. However, some apps may keep you signed in. Services that you have used may keep data of their own: ask them to delete it.
 account-deleted-to-start = Go to the start page
 
 account-connect-title = Connect an account
@@ -519,7 +519,7 @@ account-sessions = Where you are signed in
 account-sessions-hint = Revoke any session that you do not recognize, then <change>change your password</change>.
 account-sessions-current = This one
 account-sessions-end-others = Revoke all others
-account-sessions-end-question = This signs you out everywhere except here.
+account-sessions-end-question = This signs you out everywhere except here. However, some apps may keep you signed in.
 account-sessions-end-yes = Yes, revoke them
 
 account-apps-title = Connected apps
@@ -1151,7 +1151,7 @@ mail-verify-email-note = If you did not ask for this, do not open the link. If y
 mail-recover-subject = Choose a new password for { $name }
 mail-recover-lead = To choose a new password for your account at { $name }, open this link:
 mail-recover-button = Choose a new password
-mail-recover-effect = A new password signs you out everywhere. It also removes your passkeys and your authenticator app, except the one that you use to confirm it.
+mail-recover-effect = A new password signs you out everywhere. It also removes your passkeys and your authenticator app, except the one that you use to confirm it. However, some apps may keep you signed in.
 mail-recover-note = If you did not ask for it, ignore this message. Your password stays the same.
 
 mail-no-account-subject = No account at { $name }

@@ -205,8 +205,8 @@ recover-first-title = Elige tu contraseña
 recover-welcome = Te damos la bienvenida a { $name }
 recover-first-for = Elige una contraseña para <strong>{ $email }</strong>
 recover-effect = { $keeps_factor ->
-    [true] Se cerrarán todas las demás sesiones y se quitarán los tokens de acceso, las llaves de acceso y las apps de autenticación, excepto la que uses aquí. Podrás volver a agregarlos después.
-   *[false] Se cerrarán todas las demás sesiones y se quitarán los tokens de acceso, las llaves de acceso y las apps de autenticación. Podrás volver a agregarlos después.
+    [true] Se cerrarán todas las demás sesiones y se quitarán los tokens de acceso, las llaves de acceso y las apps de autenticación, excepto la que uses aquí. Podrás volver a agregarlos después. Sin embargo, algunas apps pueden mantener tu sesión abierta.
+   *[false] Se cerrarán todas las demás sesiones y se quitarán los tokens de acceso, las llaves de acceso y las apps de autenticación. Podrás volver a agregarlos después. Sin embargo, algunas apps pueden mantener tu sesión abierta.
 }
 recover-new-password = Contraseña nueva
 recover-code = Código
@@ -504,7 +504,7 @@ account-delete-question = Se eliminará tu cuenta y se revocarán todas tus sesi
 account-delete-yes = Sí, eliminar mi cuenta
 
 account-deleted = Se eliminó tu cuenta
-account-deleted-lead = Tu sesión se cerró en todas partes. Los servicios que usaste pueden conservar sus propios datos: pídeles que los eliminen.
+account-deleted-lead = Tu sesión se cerró en todas partes. Sin embargo, algunas apps pueden mantener tu sesión abierta. Los servicios que usaste pueden conservar sus propios datos: pídeles que los eliminen.
 account-deleted-to-start = Ir al inicio
 
 account-connect-title = Vincular una cuenta
@@ -517,7 +517,7 @@ account-sessions = Dónde tienes la sesión iniciada
 account-sessions-hint = Revoca cualquier sesión que no reconozcas y luego <change>cambia tu contraseña</change>.
 account-sessions-current = Esta sesión
 account-sessions-end-others = Revocar todas las demás
-account-sessions-end-question = Se cerrará tu sesión en todas partes menos aquí.
+account-sessions-end-question = Se cerrará tu sesión en todas partes menos aquí. Sin embargo, algunas apps pueden mantener tu sesión abierta.
 account-sessions-end-yes = Sí, revocar las demás
 
 account-apps-title = Apps vinculadas
@@ -1078,7 +1078,7 @@ mail-verify-email-note = Si no lo pediste, no abras el enlace. Si tienes una cue
 mail-recover-subject = Elige una contraseña nueva para { $name }
 mail-recover-lead = Para elegir una contraseña nueva para tu cuenta de { $name }, abre este enlace:
 mail-recover-button = Elegir una contraseña nueva
-mail-recover-effect = Al establecer una contraseña nueva, se cerrará tu sesión en todas partes. También se quitarán tus llaves de acceso y tu app de autenticación, excepto la que uses para confirmar el cambio.
+mail-recover-effect = Al establecer una contraseña nueva, se cerrará tu sesión en todas partes. También se quitarán tus llaves de acceso y tu app de autenticación, excepto la que uses para confirmar el cambio. Sin embargo, algunas apps pueden mantener tu sesión abierta.
 mail-recover-note = Si no lo pediste, ignora este mensaje. Tu contraseña seguirá siendo la misma.
 
 mail-no-account-subject = No hay ninguna cuenta en { $name }

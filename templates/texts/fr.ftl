@@ -205,8 +205,8 @@ recover-first-title = Choisissez votre mot de passe
 recover-welcome = Bienvenue sur { $name }
 recover-first-for = Choisissez un mot de passe pour <strong>{ $email }</strong>
 recover-effect = { $keeps_factor ->
-    [true] Cela met fin à toutes les autres sessions et supprime les jetons d’accès, les clés d’accès et les applications d’authentification, sauf celle que vous utilisez ici. Vous pourrez les ajouter à nouveau ensuite.
-   *[false] Cela met fin à toutes les autres sessions et supprime les jetons d’accès, les clés d’accès et les applications d’authentification. Vous pourrez les ajouter à nouveau ensuite.
+    [true] Cela met fin à toutes les autres sessions et supprime les jetons d’accès, les clés d’accès et les applications d’authentification, sauf celle que vous utilisez ici. Vous pourrez les ajouter à nouveau ensuite. Certaines applications peuvent toutefois garder votre session ouverte.
+   *[false] Cela met fin à toutes les autres sessions et supprime les jetons d’accès, les clés d’accès et les applications d’authentification. Vous pourrez les ajouter à nouveau ensuite. Certaines applications peuvent toutefois garder votre session ouverte.
 }
 recover-new-password = Nouveau mot de passe
 recover-code = Code
@@ -504,7 +504,7 @@ account-delete-question = Votre compte sera supprimé, et toutes vos sessions et
 account-delete-yes = Oui, supprimer mon compte
 
 account-deleted = Votre compte a été supprimé
-account-deleted-lead = Vos sessions ont pris fin partout. Les services que vous avez utilisés peuvent conserver leurs propres données : demandez-leur de les supprimer.
+account-deleted-lead = Vos sessions ont pris fin partout. Certaines applications peuvent toutefois garder votre session ouverte. Les services que vous avez utilisés peuvent conserver leurs propres données : demandez-leur de les supprimer.
 account-deleted-to-start = Aller à l’accueil
 
 account-connect-title = Associer un compte
@@ -517,7 +517,7 @@ account-sessions = Vos sessions ouvertes
 account-sessions-hint = Révoquez toute session que vous ne reconnaissez pas, puis <change>modifiez votre mot de passe</change>.
 account-sessions-current = Cette session
 account-sessions-end-others = Révoquer toutes les autres
-account-sessions-end-question = Cela vous déconnecte partout, sauf ici.
+account-sessions-end-question = Cela vous déconnecte partout, sauf ici. Certaines applications peuvent toutefois garder votre session ouverte.
 account-sessions-end-yes = Oui, les révoquer
 
 account-apps-title = Applications associées
@@ -1078,7 +1078,7 @@ mail-verify-email-note = Si vous n’avez pas fait cette demande, n’ouvrez pas
 mail-recover-subject = Choisissez un nouveau mot de passe pour { $name }
 mail-recover-lead = Pour choisir un nouveau mot de passe pour votre compte { $name }, ouvrez ce lien :
 mail-recover-button = Choisir un nouveau mot de passe
-mail-recover-effect = Un nouveau mot de passe vous déconnecte partout. Il supprime aussi vos clés d’accès et votre application d’authentification, sauf celle que vous utilisez pour le confirmer.
+mail-recover-effect = Un nouveau mot de passe vous déconnecte partout. Il supprime aussi vos clés d’accès et votre application d’authentification, sauf celle que vous utilisez pour le confirmer. Certaines applications peuvent toutefois garder votre session ouverte.
 mail-recover-note = Si vous n’avez pas fait cette demande, ignorez ce message. Votre mot de passe reste inchangé.
 
 mail-no-account-subject = Aucun compte sur { $name }

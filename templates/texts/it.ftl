@@ -205,8 +205,8 @@ recover-first-title = Scegli la tua password
 recover-welcome = Ti diamo il benvenuto su { $name }
 recover-first-for = Scegli una password per <strong>{ $email }</strong>
 recover-effect = { $keeps_factor ->
-    [true] Tutte le altre sessioni termineranno e verranno rimossi i token di accesso, le passkey e le app di autenticazione, tranne quella che usi qui. Potrai aggiungerli di nuovo in seguito.
-   *[false] Tutte le altre sessioni termineranno e verranno rimossi i token di accesso, le passkey e le app di autenticazione. Potrai aggiungerli di nuovo in seguito.
+    [true] Tutte le altre sessioni termineranno e verranno rimossi i token di accesso, le passkey e le app di autenticazione, tranne quella che usi qui. Potrai aggiungerli di nuovo in seguito. Tuttavia, alcune app potrebbero mantenere attiva la tua sessione.
+   *[false] Tutte le altre sessioni termineranno e verranno rimossi i token di accesso, le passkey e le app di autenticazione. Potrai aggiungerli di nuovo in seguito. Tuttavia, alcune app potrebbero mantenere attiva la tua sessione.
 }
 recover-new-password = Nuova password
 recover-code = Codice
@@ -504,7 +504,7 @@ account-delete-question = Il tuo account verrà eliminato e tutte le tue session
 account-delete-yes = Sì, elimina il mio account
 
 account-deleted = Il tuo account è stato eliminato
-account-deleted-lead = Le tue sessioni sono terminate ovunque. I servizi che hai usato potrebbero conservare dati propri: chiedi loro di eliminarli.
+account-deleted-lead = Le tue sessioni sono terminate ovunque. Tuttavia, alcune app potrebbero mantenere attiva la tua sessione. I servizi che hai usato potrebbero conservare dati propri: chiedi loro di eliminarli.
 account-deleted-to-start = Vai alla pagina iniziale
 
 account-connect-title = Collega un account
@@ -517,7 +517,7 @@ account-sessions = Dove hai effettuato l’accesso
 account-sessions-hint = Revoca ogni sessione che non riconosci, poi <change>cambia la password</change>.
 account-sessions-current = Questa sessione
 account-sessions-end-others = Revoca tutte le altre
-account-sessions-end-question = Uscirai dall’account ovunque tranne che qui.
+account-sessions-end-question = Uscirai dall’account ovunque tranne che qui. Tuttavia, alcune app potrebbero mantenere attiva la tua sessione.
 account-sessions-end-yes = Sì, revocale
 
 account-apps-title = App collegate
@@ -1078,7 +1078,7 @@ mail-verify-email-note = Se non hai fatto tu questa richiesta, non aprire il lin
 mail-recover-subject = Scegli una nuova password per { $name }
 mail-recover-lead = Per scegliere una nuova password per il tuo account { $name }, apri questo link:
 mail-recover-button = Scegli una nuova password
-mail-recover-effect = Con una nuova password esci dall’account ovunque. Vengono anche rimosse le tue passkey e la tua app di autenticazione, tranne quella che usi per confermarla.
+mail-recover-effect = Con una nuova password esci dall’account ovunque. Vengono anche rimosse le tue passkey e la tua app di autenticazione, tranne quella che usi per confermarla. Tuttavia, alcune app potrebbero mantenere attiva la tua sessione.
 mail-recover-note = Se non hai fatto tu questa richiesta, ignora questo messaggio. La tua password resta la stessa.
 
 mail-no-account-subject = Nessun account su { $name }

@@ -204,8 +204,8 @@ recover-first-title = パスワードの設定
 recover-welcome = { $name }へようこそ
 recover-first-for = <strong>{ $email }</strong>のパスワードを設定してください
 recover-effect = { $keeps_factor ->
-    [true] 他のセッションはすべて終了し、アクセストークン、パスキー、認証アプリは、ここで使用するものを除いて削除されます。これらは後で追加し直せます。
-   *[false] 他のセッションはすべて終了し、アクセストークン、パスキー、認証アプリは削除されます。これらは後で追加し直せます。
+    [true] 他のセッションはすべて終了し、アクセストークン、パスキー、認証アプリは、ここで使用するものを除いて削除されます。これらは後で追加し直せます。ただし、一部のアプリではログイン状態が続く場合があります。
+   *[false] 他のセッションはすべて終了し、アクセストークン、パスキー、認証アプリは削除されます。これらは後で追加し直せます。ただし、一部のアプリではログイン状態が続く場合があります。
 }
 recover-new-password = 新しいパスワード
 recover-code = コード
@@ -501,7 +501,7 @@ account-delete-question = アカウントを削除し、すべてのセッショ
 account-delete-yes = はい、アカウントを削除します
 
 account-deleted = アカウントを削除しました
-account-deleted-lead = すべての場所からログアウトしました。これまでに利用したサービスには、独自のデータが残っている場合があります。削除は各サービスに依頼してください。
+account-deleted-lead = すべての場所からログアウトしました。ただし、一部のアプリではログイン状態が続く場合があります。これまでに利用したサービスには、独自のデータが残っている場合があります。削除は各サービスに依頼してください。
 account-deleted-to-start = トップページへ
 
 account-connect-title = アカウントの連携
@@ -514,7 +514,7 @@ account-sessions = ログイン中の場所
 account-sessions-hint = 心当たりのないセッションがあれば終了し、その後<change>パスワードを変更</change>してください。
 account-sessions-current = このセッション
 account-sessions-end-others = 他をすべて終了
-account-sessions-end-question = ここ以外のすべての場所からログアウトします。
+account-sessions-end-question = ここ以外のすべての場所からログアウトします。ただし、一部のアプリではログイン状態が続く場合があります。
 account-sessions-end-yes = はい、終了します
 
 account-apps-title = 連携中のアプリ
@@ -1067,7 +1067,7 @@ mail-verify-email-note = リクエストした覚えがない場合は、リン�
 mail-recover-subject = { $name }の新しいパスワードを設定してください
 mail-recover-lead = { $name }のアカウントの新しいパスワードを設定するには、次のリンクを開いてください：
 mail-recover-button = 新しいパスワードを設定
-mail-recover-effect = 新しいパスワードを設定すると、すべての場所からログアウトされます。また、パスキーと認証アプリは、その際の確認に使うものを除いて削除されます。
+mail-recover-effect = 新しいパスワードを設定すると、すべての場所からログアウトされます。また、パスキーと認証アプリは、その際の確認に使うものを除いて削除されます。ただし、一部のアプリではログイン状態が続く場合があります。
 mail-recover-note = リクエストした覚えがない場合は、このメールを無視してください。パスワードは変更されません。
 
 mail-no-account-subject = { $name }にアカウントがありません

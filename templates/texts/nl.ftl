@@ -205,8 +205,8 @@ recover-first-title = Kies je wachtwoord
 recover-welcome = Welkom bij { $name }
 recover-first-for = Kies een wachtwoord voor <strong>{ $email }</strong>
 recover-effect = { $keeps_factor ->
-    [true] Hiermee beëindig je alle andere sessies en verwijder je toegangstokens, toegangssleutels en authenticator-apps, behalve de toegangssleutel of app die je hier gebruikt. Je kunt ze daarna opnieuw toevoegen.
-   *[false] Hiermee beëindig je alle andere sessies en verwijder je toegangstokens, toegangssleutels en authenticator-apps. Je kunt ze daarna opnieuw toevoegen.
+    [true] Hiermee beëindig je alle andere sessies en verwijder je toegangstokens, toegangssleutels en authenticator-apps, behalve de toegangssleutel of app die je hier gebruikt. Je kunt ze daarna opnieuw toevoegen. In sommige apps blijf je mogelijk wel ingelogd.
+   *[false] Hiermee beëindig je alle andere sessies en verwijder je toegangstokens, toegangssleutels en authenticator-apps. Je kunt ze daarna opnieuw toevoegen. In sommige apps blijf je mogelijk wel ingelogd.
 }
 recover-new-password = Nieuw wachtwoord
 recover-code = Code
@@ -504,7 +504,7 @@ account-delete-question = Hiermee verwijder je je account en beëindig je al je 
 account-delete-yes = Ja, mijn account verwijderen
 
 account-deleted = Je account is verwijderd
-account-deleted-lead = Je bent overal uitgelogd. Diensten die je hebt gebruikt, bewaren mogelijk zelf gegevens: vraag ze die te verwijderen.
+account-deleted-lead = Je bent overal uitgelogd. In sommige apps blijf je mogelijk wel ingelogd. Diensten die je hebt gebruikt, bewaren mogelijk zelf gegevens: vraag ze die te verwijderen.
 account-deleted-to-start = Naar de startpagina
 
 account-connect-title = Account koppelen
@@ -517,7 +517,7 @@ account-sessions = Waar je bent ingelogd
 account-sessions-hint = Beëindig elke sessie die je niet herkent en <change>wijzig daarna je wachtwoord</change>.
 account-sessions-current = Deze sessie
 account-sessions-end-others = Alle andere beëindigen
-account-sessions-end-question = Hiermee log je overal uit, behalve hier.
+account-sessions-end-question = Hiermee log je overal uit, behalve hier. In sommige apps blijf je mogelijk wel ingelogd.
 account-sessions-end-yes = Ja, beëindigen
 
 account-apps-title = Gekoppelde apps
@@ -1078,7 +1078,7 @@ mail-verify-email-note = Heb je dit niet aangevraagd, open de link dan niet. Als
 mail-recover-subject = Kies een nieuw wachtwoord voor { $name }
 mail-recover-lead = Open deze link om een nieuw wachtwoord voor je account bij { $name } te kiezen:
 mail-recover-button = Nieuw wachtwoord kiezen
-mail-recover-effect = Met een nieuw wachtwoord word je overal uitgelogd. Ook worden je toegangssleutels en je authenticator-app verwijderd, behalve de toegangssleutel of app waarmee je dit bevestigt.
+mail-recover-effect = Met een nieuw wachtwoord word je overal uitgelogd. Ook worden je toegangssleutels en je authenticator-app verwijderd, behalve de toegangssleutel of app waarmee je dit bevestigt. In sommige apps blijf je mogelijk wel ingelogd.
 mail-recover-note = Heb je dit niet aangevraagd, negeer dit bericht dan. Je wachtwoord blijft hetzelfde.
 
 mail-no-account-subject = Geen account bij { $name }

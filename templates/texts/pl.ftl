@@ -207,8 +207,8 @@ recover-first-title = Wybierz hasło
 recover-welcome = Witamy w { $name }
 recover-first-for = Wybierz hasło dla <strong>{ $email }</strong>
 recover-effect = { $keeps_factor ->
-    [true] To zakończy wszystkie pozostałe sesje i usunie tokeny dostępu, klucze dostępu oraz aplikacje uwierzytelniające, z wyjątkiem klucza lub aplikacji, których tu użyjesz. Potem możesz dodać je ponownie.
-   *[false] To zakończy wszystkie pozostałe sesje i usunie tokeny dostępu, klucze dostępu oraz aplikacje uwierzytelniające. Potem możesz dodać je ponownie.
+    [true] To zakończy wszystkie pozostałe sesje i usunie tokeny dostępu, klucze dostępu oraz aplikacje uwierzytelniające, z wyjątkiem klucza lub aplikacji, których tu użyjesz. Potem możesz dodać je ponownie. W niektórych aplikacjach Twoja sesja może jednak pozostać aktywna.
+   *[false] To zakończy wszystkie pozostałe sesje i usunie tokeny dostępu, klucze dostępu oraz aplikacje uwierzytelniające. Potem możesz dodać je ponownie. W niektórych aplikacjach Twoja sesja może jednak pozostać aktywna.
 }
 recover-new-password = Nowe hasło
 recover-code = Kod
@@ -510,7 +510,7 @@ account-delete-question = To usunie Twoje konto, zakończy wszystkie Twoje sesje
 account-delete-yes = Tak, usuń moje konto
 
 account-deleted = Twoje konto zostało usunięte
-account-deleted-lead = Wylogowano Cię wszędzie. Używane przez Ciebie usługi mogą przechowywać własne dane: poproś w nich o usunięcie tych danych.
+account-deleted-lead = Wylogowano Cię wszędzie. W niektórych aplikacjach Twoja sesja może jednak pozostać aktywna. Używane przez Ciebie usługi mogą przechowywać własne dane: poproś w nich o usunięcie tych danych.
 account-deleted-to-start = Przejdź do strony głównej
 
 account-connect-title = Połącz konto
@@ -523,7 +523,7 @@ account-sessions = Gdzie masz aktywne sesje
 account-sessions-hint = Zakończ każdą sesję, której nie rozpoznajesz, a potem <change>zmień hasło</change>.
 account-sessions-current = Ta sesja
 account-sessions-end-others = Zakończ wszystkie pozostałe
-account-sessions-end-question = To wyloguje Cię wszędzie poza tym miejscem.
+account-sessions-end-question = To wyloguje Cię wszędzie poza tym miejscem. W niektórych aplikacjach Twoja sesja może jednak pozostać aktywna.
 account-sessions-end-yes = Tak, zakończ je
 
 account-apps-title = Połączone aplikacje
@@ -1102,7 +1102,7 @@ mail-verify-email-note = Jeśli ta prośba nie pochodzi od Ciebie, nie otwieraj 
 mail-recover-subject = Wybierz nowe hasło do { $name }
 mail-recover-lead = Aby wybrać nowe hasło do swojego konta w { $name }, otwórz ten link:
 mail-recover-button = Wybierz nowe hasło
-mail-recover-effect = Ustawienie nowego hasła wyloguje Cię wszędzie. Usunie też Twoje klucze dostępu i aplikację uwierzytelniającą, z wyjątkiem klucza lub aplikacji, których użyjesz do potwierdzenia.
+mail-recover-effect = Ustawienie nowego hasła wyloguje Cię wszędzie. Usunie też Twoje klucze dostępu i aplikację uwierzytelniającą, z wyjątkiem klucza lub aplikacji, których użyjesz do potwierdzenia. W niektórych aplikacjach Twoja sesja może jednak pozostać aktywna.
 mail-recover-note = Jeśli ta prośba nie pochodzi od Ciebie, zignoruj tę wiadomość. Twoje hasło się nie zmieni.
 
 mail-no-account-subject = Brak konta w { $name }

@@ -205,8 +205,8 @@ recover-first-title = Escolha sua senha
 recover-welcome = Boas-vindas a { $name }
 recover-first-for = Escolha uma senha para <strong>{ $email }</strong>
 recover-effect = { $keeps_factor ->
-    [true] Isso encerra todas as outras sessões e remove tokens de acesso, chaves de acesso e apps autenticadores, exceto o método que você usar aqui. Você pode adicioná-los novamente depois.
-   *[false] Isso encerra todas as outras sessões e remove tokens de acesso, chaves de acesso e apps autenticadores. Você pode adicioná-los novamente depois.
+    [true] Isso encerra todas as outras sessões e remove tokens de acesso, chaves de acesso e apps autenticadores, exceto o método que você usar aqui. Você pode adicioná-los novamente depois. No entanto, alguns apps podem manter sua sessão ativa.
+   *[false] Isso encerra todas as outras sessões e remove tokens de acesso, chaves de acesso e apps autenticadores. Você pode adicioná-los novamente depois. No entanto, alguns apps podem manter sua sessão ativa.
 }
 recover-new-password = Nova senha
 recover-code = Código
@@ -504,7 +504,7 @@ account-delete-question = Isso exclui sua conta e encerra todas as suas sessões
 account-delete-yes = Sim, excluir minha conta
 
 account-deleted = Sua conta foi excluída
-account-deleted-lead = Todas as suas sessões foram encerradas. Os serviços que você usou podem manter dados próprios: peça a eles que os excluam.
+account-deleted-lead = Todas as suas sessões foram encerradas. No entanto, alguns apps podem manter sua sessão ativa. Os serviços que você usou podem manter dados próprios: peça a eles que os excluam.
 account-deleted-to-start = Ir para o início
 
 account-connect-title = Conectar uma conta
@@ -517,7 +517,7 @@ account-sessions = Onde você tem sessões ativas
 account-sessions-hint = Encerre qualquer sessão que você não reconheça e depois <change>altere sua senha</change>.
 account-sessions-current = Esta sessão
 account-sessions-end-others = Encerrar todas as outras
-account-sessions-end-question = Isso encerra todas as suas sessões, menos esta.
+account-sessions-end-question = Isso encerra todas as suas sessões, menos esta. No entanto, alguns apps podem manter sua sessão ativa.
 account-sessions-end-yes = Sim, encerrar
 
 account-apps-title = Apps conectados
@@ -1078,7 +1078,7 @@ mail-verify-email-note = Se você não pediu isso, não abra o link. Se você te
 mail-recover-subject = Escolha uma nova senha para { $name }
 mail-recover-lead = Para escolher uma nova senha para sua conta em { $name }, abra este link:
 mail-recover-button = Escolher nova senha
-mail-recover-effect = Uma nova senha encerra todas as suas sessões. Ela também remove suas chaves de acesso e seu app autenticador, exceto o método que você usar para confirmá-la.
+mail-recover-effect = Uma nova senha encerra todas as suas sessões. Ela também remove suas chaves de acesso e seu app autenticador, exceto o método que você usar para confirmá-la. No entanto, alguns apps podem manter sua sessão ativa.
 mail-recover-note = Se você não pediu isso, ignore esta mensagem. Sua senha continua a mesma.
 
 mail-no-account-subject = Nenhuma conta em { $name }

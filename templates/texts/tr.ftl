@@ -205,8 +205,8 @@ recover-first-title = Şifrenizi seçin
 recover-welcome = { $name } sitesine hoş geldiniz
 recover-first-for = <strong>{ $email }</strong> için bir şifre seçin
 recover-effect = { $keeps_factor ->
-    [true] Bu işlem diğer tüm oturumları sonlandırır; erişim belirteçlerini, geçiş anahtarlarını ve kimlik doğrulayıcı uygulamaları kaldırır. Yalnızca burada kullandığınız yöntem korunur. Kaldırılanları daha sonra tekrar ekleyebilirsiniz.
-   *[false] Bu işlem diğer tüm oturumları sonlandırır; erişim belirteçlerini, geçiş anahtarlarını ve kimlik doğrulayıcı uygulamaları kaldırır. Bunları daha sonra tekrar ekleyebilirsiniz.
+    [true] Bu işlem diğer tüm oturumları sonlandırır; erişim belirteçlerini, geçiş anahtarlarını ve kimlik doğrulayıcı uygulamaları kaldırır. Yalnızca burada kullandığınız yöntem korunur. Kaldırılanları daha sonra tekrar ekleyebilirsiniz. Ancak bazı uygulamalarda oturumunuz açık kalabilir.
+   *[false] Bu işlem diğer tüm oturumları sonlandırır; erişim belirteçlerini, geçiş anahtarlarını ve kimlik doğrulayıcı uygulamaları kaldırır. Bunları daha sonra tekrar ekleyebilirsiniz. Ancak bazı uygulamalarda oturumunuz açık kalabilir.
 }
 recover-new-password = Yeni şifre
 recover-code = Kod
@@ -504,7 +504,7 @@ account-delete-question = Bu işlem hesabınızı siler, tüm oturumlarınızı 
 account-delete-yes = Evet, hesabımı sil
 
 account-deleted = Hesabınız silindi
-account-deleted-lead = Oturumunuz her yerde kapatıldı. Kullandığınız hizmetler kendi verilerini saklıyor olabilir: bu verileri silmelerini isteyin.
+account-deleted-lead = Oturumunuz her yerde kapatıldı. Ancak bazı uygulamalarda oturumunuz açık kalabilir. Kullandığınız hizmetler kendi verilerini saklıyor olabilir: bu verileri silmelerini isteyin.
 account-deleted-to-start = Başlangıç sayfasına git
 
 account-connect-title = Hesap bağlayın
@@ -517,7 +517,7 @@ account-sessions = Oturumunuzun açık olduğu yerler
 account-sessions-hint = Tanımadığınız oturumları sonlandırın, ardından <change>şifrenizi değiştirin</change>.
 account-sessions-current = Bu oturum
 account-sessions-end-others = Diğer tümünü sonlandır
-account-sessions-end-question = Bu işlem, burası dışında her yerde oturumunuzu kapatır.
+account-sessions-end-question = Bu işlem, burası dışında her yerde oturumunuzu kapatır. Ancak bazı uygulamalarda oturumunuz açık kalabilir.
 account-sessions-end-yes = Evet, sonlandır
 
 account-apps-title = Bağlı uygulamalar
@@ -1078,7 +1078,7 @@ mail-verify-email-note = Bunu siz istemediyseniz bağlantıyı açmayın. { $nam
 mail-recover-subject = { $name } için yeni şifre seçin
 mail-recover-lead = { $name } hesabınız için yeni bir şifre seçmek üzere bu bağlantıyı açın:
 mail-recover-button = Yeni şifre seç
-mail-recover-effect = Yeni şifre, oturumunuzu her yerde kapatır. Ayrıca doğrulama için kullandığınız hariç, geçiş anahtarlarınızı ve kimlik doğrulayıcı uygulamanızı kaldırır.
+mail-recover-effect = Yeni şifre, oturumunuzu her yerde kapatır. Ayrıca doğrulama için kullandığınız hariç, geçiş anahtarlarınızı ve kimlik doğrulayıcı uygulamanızı kaldırır. Ancak bazı uygulamalarda oturumunuz açık kalabilir.
 mail-recover-note = Bunu siz istemediyseniz bu iletiyi dikkate almayın. Şifreniz aynı kalır.
 
 mail-no-account-subject = { $name } hesabı bulunamadı

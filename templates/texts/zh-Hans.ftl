@@ -204,8 +204,8 @@ recover-first-title = 设置您的密码
 recover-welcome = 欢迎使用 { $name }
 recover-first-for = 为 <strong>{ $email }</strong> 设置密码
 recover-effect = { $keeps_factor ->
-    [true] 这会终止所有其他会话，并移除访问令牌、通行密钥和身份验证器应用（您在此使用的那一个除外）。之后您可以重新添加。
-   *[false] 这会终止所有其他会话，并移除访问令牌、通行密钥和身份验证器应用。之后您可以重新添加。
+    [true] 这会终止所有其他会话，并移除访问令牌、通行密钥和身份验证器应用（您在此使用的那一个除外）。之后您可以重新添加。不过，某些应用可能仍会保持您的登录状态。
+   *[false] 这会终止所有其他会话，并移除访问令牌、通行密钥和身份验证器应用。之后您可以重新添加。不过，某些应用可能仍会保持您的登录状态。
 }
 recover-new-password = 新密码
 recover-code = 验证码
@@ -501,7 +501,7 @@ account-delete-question = 这会删除您的账号，并终止您的所有会话
 account-delete-yes = 确定删除我的账号
 
 account-deleted = 您的账号已删除
-account-deleted-lead = 您已在所有地方退出登录。您用过的服务可能保存有各自的数据：请联系它们删除。
+account-deleted-lead = 您已在所有地方退出登录。不过，某些应用可能仍会保持您的登录状态。您用过的服务可能保存有各自的数据：请联系它们删除。
 account-deleted-to-start = 前往首页
 
 account-connect-title = 关联账号
@@ -514,7 +514,7 @@ account-sessions = 您已登录的地方
 account-sessions-hint = 请终止所有您不认识的会话，然后<change>更改密码</change>。
 account-sessions-current = 当前会话
 account-sessions-end-others = 终止所有其他会话
-account-sessions-end-question = 除这里之外，您将在所有地方退出登录。
+account-sessions-end-question = 除这里之外，您将在所有地方退出登录。不过，某些应用可能仍会保持您的登录状态。
 account-sessions-end-yes = 确定终止
 
 account-apps-title = 已关联的应用
@@ -1067,7 +1067,7 @@ mail-verify-email-note = 如果您没有发起此请求，请勿打开链接。�
 mail-recover-subject = 为 { $name } 设置新密码
 mail-recover-lead = 如需为您的 { $name } 账号设置新密码，请打开此链接：
 mail-recover-button = 设置新密码
-mail-recover-effect = 设置新密码后，您将在所有地方退出登录。您的通行密钥和身份验证器应用也会被移除，用于确认此操作的那一个除外。
+mail-recover-effect = 设置新密码后，您将在所有地方退出登录。您的通行密钥和身份验证器应用也会被移除，用于确认此操作的那一个除外。不过，某些应用可能仍会保持您的登录状态。
 mail-recover-note = 如果您没有发起此请求，请忽略此邮件。您的密码不会改变。
 
 mail-no-account-subject = 未找到 { $name } 账号
