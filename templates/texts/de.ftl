@@ -302,6 +302,7 @@ confirm-factor-explained = { $step ->
    *[false] Danach zählt er als zwei Faktoren und bleibt erhalten, wenn Sie Ihr Passwort ändern. Wenn Sie keinen hinzugefügt haben, kennt jemand anderes Ihr Passwort: Verlassen Sie diese Seite und ändern Sie es.
 }
 confirm-factor-code = Code aus Ihrer neuen App oder neuer Wiederherstellungscode
+confirm-factor-code-hint = Jeder Code gilt nur einmal. Zeigt Ihre App noch den zuvor eingegebenen an, warten Sie auf den nächsten.
 confirm-factor-submit = Bestätigen
 confirm-factor-with-passkey = Mit neuem Passkey bestätigen
 
@@ -913,6 +914,8 @@ refusal-provider-ask-admin = Bitten Sie einen Administrator um einen Link zum Fe
 refusal-provider-no-time = { $label } teilt nicht mit, wann Sie sich dort angemeldet haben, und kann daher Ihre Identität nicht bestätigen. { $help }
 refusal-provider-other-user = Diese Verknüpfung wurde von einem anderen Benutzer begonnen. Bitte beginnen Sie von vorn.
 refusal-provider-only-way = Dieses Konto ist Ihre einzige Anmeldemethode. Legen Sie zuerst ein Passwort fest oder fügen Sie einen Passkey hinzu.
+refusal-invited-needs-link = Sie haben eine Einladung. Öffnen Sie den Link darin, um Ihr Konto zu erstellen.
+refusal-invited-other-address = Das Konto { $account } bei { $label } hat nicht die eingeladene E-Mail-Adresse. Wechseln Sie dort das Konto oder wählen Sie hier ein Passwort.
 refusal-provider-taken = Ein anderer Benutzer hat dieses Konto bereits verknüpft.
 refusal-providers-full = Sie haben zu viele Konten verknüpft. Entfernen Sie zuerst eines.
 refusal-directory-account = Dieses Konto wird im Verzeichnis Ihrer Organisation verwaltet. Passwort, Name und E-Mail-Adresse lassen sich nur dort ändern, und nur dort lässt es sich entfernen.

@@ -304,6 +304,7 @@ confirm-factor-explained = { $step ->
    *[false] It then works as two factors, and is kept when you change your password. If you did not add one, someone else knows your password: leave this page, and change it.
 }
 confirm-factor-code = Code from your new app, or a new recovery code
+confirm-factor-code-hint = Each code works once. If your app still shows the one that you entered before, wait for the next.
 confirm-factor-submit = Confirm it
 confirm-factor-with-passkey = Confirm with your new passkey
 
@@ -978,6 +979,8 @@ refusal-provider-ask-admin = Ask an administrator for a link that sets a passwor
 refusal-provider-no-time = { $label } does not say when you signed in there, so it cannot confirm that it is you. { $help }
 refusal-provider-other-user = This connection was started by another user. Please start again.
 refusal-provider-only-way = This account is your only way to sign in. Set a password or add a passkey first.
+refusal-invited-needs-link = You have an invitation. Open its link to create your account.
+refusal-invited-other-address = The { $label } account { $account } does not have the invited email address. Switch accounts there, or choose a password here.
 refusal-provider-taken = Another user has already connected this account.
 refusal-providers-full = You have connected too many accounts. Remove one first.
 refusal-directory-account = This account is managed in your organization's directory. Its password, name and email address can only be changed there, and only there can it be removed.

@@ -302,6 +302,7 @@ confirm-factor-explained = { $step ->
    *[false] Así contará como dos factores y se conservará cuando cambies tu contraseña. Si no agregaste ninguna, otra persona conoce tu contraseña: sal de esta página y cambia la contraseña.
 }
 confirm-factor-code = Código de tu nueva app o un nuevo código de recuperación
+confirm-factor-code-hint = Cada código funciona una sola vez. Si tu app aún muestra el que ya usaste, espera al siguiente.
 confirm-factor-submit = Confirmar
 confirm-factor-with-passkey = Confirmar con tu nueva llave de acceso
 
@@ -913,6 +914,8 @@ refusal-provider-ask-admin = Pide a un administrador un enlace para establecer u
 refusal-provider-no-time = { $label } no indica cuándo iniciaste sesión allí, así que no puede confirmar que eres tú. { $help }
 refusal-provider-other-user = Otra persona inició esta vinculación. Empieza de nuevo.
 refusal-provider-only-way = Esta cuenta es tu único método de inicio de sesión. Primero establece una contraseña o agrega una llave de acceso.
+refusal-invited-needs-link = Tienes una invitación. Abre su enlace para crear tu cuenta.
+refusal-invited-other-address = La cuenta { $account } de { $label } no tiene la dirección de correo de la invitación. Cambia de cuenta allí o elige una contraseña aquí.
 refusal-provider-taken = Otra persona ya vinculó esta cuenta.
 refusal-providers-full = Tienes demasiadas cuentas vinculadas. Primero quita una.
 refusal-directory-account = Esta cuenta se administra en el directorio de tu organización. Solo allí se pueden cambiar su contraseña, su nombre y su dirección de correo, y solo allí se puede quitar.

@@ -302,6 +302,7 @@ confirm-factor-explained = { $step ->
    *[false] Elle comptera alors pour deux facteurs et sera conservée si vous modifiez votre mot de passe. Si vous n’en avez pas ajouté, quelqu’un d’autre connaît votre mot de passe : quittez cette page et modifiez-le.
 }
 confirm-factor-code = Code de votre nouvelle application ou nouveau code de récupération
+confirm-factor-code-hint = Chaque code ne fonctionne qu’une fois. Si votre application affiche encore celui que vous avez saisi, attendez le suivant.
 confirm-factor-submit = Confirmer
 confirm-factor-with-passkey = Confirmer avec la nouvelle clé d’accès
 
@@ -913,6 +914,8 @@ refusal-provider-ask-admin = Demandez à un administrateur un lien pour définir
 refusal-provider-no-time = { $label } n’indique pas quand votre connexion chez ce fournisseur a eu lieu, et ne peut donc pas confirmer votre identité. { $help }
 refusal-provider-other-user = Cette association a été lancée par une autre personne. Veuillez recommencer.
 refusal-provider-only-way = Ce compte est votre seule méthode de connexion. Définissez d’abord un mot de passe ou ajoutez une clé d’accès.
+refusal-invited-needs-link = Vous avez une invitation. Ouvrez son lien pour créer votre compte.
+refusal-invited-other-address = Le compte { $label } { $account } n’a pas l’adresse e-mail de l’invitation. Changez de compte sur ce service, ou choisissez un mot de passe ici.
 refusal-provider-taken = Une autre personne a déjà associé ce compte.
 refusal-providers-full = Vous avez associé trop de comptes. Supprimez-en d’abord un.
 refusal-directory-account = Ce compte est géré dans l’annuaire de votre organisation. C’est uniquement là que son mot de passe, son nom et son adresse e-mail peuvent être modifiés, et qu’il peut être supprimé.

@@ -302,6 +302,7 @@ confirm-factor-explained = { $step ->
    *[false] Così varrà come due fattori e resterà anche quando cambi la password. Se non ne hai aggiunta nessuna, un’altra persona conosce la tua password: chiudi questa pagina e cambia la password.
 }
 confirm-factor-code = Codice della nuova app o un nuovo codice di recupero
+confirm-factor-code-hint = Ogni codice funziona una sola volta. Se l’app mostra ancora quello già inserito, attendi il successivo.
 confirm-factor-submit = Conferma
 confirm-factor-with-passkey = Conferma con la nuova passkey
 
@@ -913,6 +914,8 @@ refusal-provider-ask-admin = Chiedi a un amministratore un link per impostare un
 refusal-provider-no-time = { $label } non indica quando vi hai effettuato l’accesso, quindi non può confermare la tua identità. { $help }
 refusal-provider-other-user = Questo collegamento è stato avviato da un’altra persona. Ricomincia.
 refusal-provider-only-way = Questo account è il tuo unico metodo di accesso. Prima imposta una password o aggiungi una passkey.
+refusal-invited-needs-link = Hai un invito. Apri il suo link per creare il tuo account.
+refusal-invited-other-address = L’account { $label } { $account } non ha l’indirizzo email dell’invito. Cambia account su quel servizio oppure scegli qui una password.
 refusal-provider-taken = Un’altra persona ha già collegato questo account.
 refusal-providers-full = Hai collegato troppi account. Prima rimuovine uno.
 refusal-directory-account = Questo account è gestito nella directory della tua organizzazione. Solo lì si possono modificare password, nome e indirizzo email, e solo lì può essere rimosso.

@@ -301,6 +301,7 @@ confirm-factor-explained = { $step ->
    *[false] 確認すると、このパスキーは2つの認証要素として扱われ、パスワードを変更しても残ります。追加した覚えがない場合は、他の人にパスワードを知られています。このページを離れて、パスワードを変更してください。
 }
 confirm-factor-code = 新しいアプリのコードまたは新しい復旧コード
+confirm-factor-code-hint = 各コードは1回のみ使用できます。入力済みのコードがまだアプリに表示されている場合は、次のコードをお待ちください。
 confirm-factor-submit = 確認する
 confirm-factor-with-passkey = 新しいパスキーで確認
 
@@ -907,6 +908,8 @@ refusal-provider-ask-admin = パスワードを設定するためのリンクを
 refusal-provider-no-time = { $label }からはログインした日時が通知されないため、本人確認には使えません。{ $help }
 refusal-provider-other-user = この連携は別のユーザーが開始したものです。最初からやり直してください。
 refusal-provider-only-way = このアカウントが唯一のログイン方法です。先にパスワードを設定するか、パスキーを追加してください。
+refusal-invited-needs-link = 招待が届いています。招待のリンクを開いてアカウントを作成してください。
+refusal-invited-other-address = { $label }アカウント（{ $account }）のメールアドレスは、招待されたものと一致しません。アカウントを切り替えるか、ここでパスワードを設定してください。
 refusal-provider-taken = このアカウントは、すでに別のユーザーが連携しています。
 refusal-providers-full = 連携しているアカウントが多すぎます。先にどれかを削除してください。
 refusal-directory-account = このアカウントは組織のディレクトリで管理されています。パスワード、名前、メールアドレスの変更とアカウントの削除は、ディレクトリでのみ行えます。

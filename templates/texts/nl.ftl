@@ -302,6 +302,7 @@ confirm-factor-explained = { $step ->
    *[false] Daarna telt hij als twee factoren en blijft hij behouden als je je wachtwoord wijzigt. Heb je er geen toegevoegd, dan kent iemand anders je wachtwoord: verlaat deze pagina en wijzig het.
 }
 confirm-factor-code = Code uit je nieuwe app of een nieuwe herstelcode
+confirm-factor-code-hint = Elke code werkt één keer. Toont je app nog de code die je al hebt ingevoerd, wacht dan op de volgende.
 confirm-factor-submit = Bevestigen
 confirm-factor-with-passkey = Bevestig met nieuwe toegangssleutel
 
@@ -913,6 +914,8 @@ refusal-provider-ask-admin = Vraag een beheerder om een link om een wachtwoord i
 refusal-provider-no-time = { $label } geeft niet door wanneer je daar hebt ingelogd en kan dus niet bevestigen dat jij het bent. { $help }
 refusal-provider-other-user = Deze koppeling is door een andere gebruiker gestart. Begin opnieuw.
 refusal-provider-only-way = Dit account is je enige inlogmethode. Stel eerst een wachtwoord in of voeg een toegangssleutel toe.
+refusal-invited-needs-link = Je hebt een uitnodiging. Open de link daarin om je account aan te maken.
+refusal-invited-other-address = Het { $label }-account { $account } heeft niet het e-mailadres van de uitnodiging. Wissel daar van account of kies hier een wachtwoord.
 refusal-provider-taken = Een andere gebruiker heeft dit account al gekoppeld.
 refusal-providers-full = Je hebt te veel accounts gekoppeld. Verwijder er eerst een.
 refusal-directory-account = Dit account wordt beheerd in de directory van je organisatie. Alleen daar kun je het wachtwoord, de naam en het e-mailadres wijzigen of het account verwijderen.

@@ -304,6 +304,7 @@ confirm-factor-explained = { $step ->
    *[false] Będzie się wtedy liczyć jako dwa składniki i pozostanie po zmianie hasła. Jeśli nie został dodany przez Ciebie, ktoś inny zna Twoje hasło: opuść tę stronę i zmień je.
 }
 confirm-factor-code = Kod z nowej aplikacji lub nowy kod odzyskiwania
+confirm-factor-code-hint = Każdy kod działa tylko raz. Jeśli aplikacja nadal pokazuje kod wpisany wcześniej, poczekaj na następny.
 confirm-factor-submit = Potwierdź
 confirm-factor-with-passkey = Potwierdź nowym kluczem dostępu
 
@@ -927,6 +928,8 @@ refusal-provider-ask-admin = Poproś administratora o link do ustawienia hasła 
 refusal-provider-no-time = { $label } nie podaje czasu Twojego logowania, więc nie może potwierdzić, że to Ty. { $help }
 refusal-provider-other-user = To łączenie kont rozpoczął inny użytkownik. Zacznij od nowa.
 refusal-provider-only-way = To konto jest Twoją jedyną metodą logowania. Najpierw ustaw hasło lub dodaj klucz dostępu.
+refusal-invited-needs-link = Masz zaproszenie. Otwórz zawarty w nim link, aby utworzyć konto.
+refusal-invited-other-address = Konto { $label } { $account } nie ma adresu e-mail z zaproszenia. Zmień tam konto lub ustaw hasło tutaj.
 refusal-provider-taken = Inny użytkownik połączył już to konto.
 refusal-providers-full = Masz za dużo połączonych kont. Najpierw usuń jedno z nich.
 refusal-directory-account = Tym kontem zarządza katalog Twojej organizacji. Tylko tam można zmienić jego hasło, imię, nazwisko i adres e-mail lub je usunąć.

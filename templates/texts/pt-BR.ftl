@@ -302,6 +302,7 @@ confirm-factor-explained = { $step ->
    *[false] Depois disso, ela vale como dois fatores e é mantida quando você altera sua senha. Se você não adicionou uma chave de acesso, outra pessoa sabe sua senha: saia desta página e altere a senha.
 }
 confirm-factor-code = Código do seu novo app ou um novo código de recuperação
+confirm-factor-code-hint = Cada código funciona uma única vez. Se o app ainda mostrar o que você já digitou, aguarde o próximo.
 confirm-factor-submit = Confirmar
 confirm-factor-with-passkey = Confirmar com a nova chave de acesso
 
@@ -913,6 +914,8 @@ refusal-provider-ask-admin = Peça à administração um link para definir uma s
 refusal-provider-no-time = { $label } não informa quando você entrou lá, por isso não pode confirmar que é você. { $help }
 refusal-provider-other-user = Esta conexão foi iniciada por outra pessoa. Comece de novo.
 refusal-provider-only-way = Esta conta é seu único método de login. Primeiro defina uma senha ou adicione uma chave de acesso.
+refusal-invited-needs-link = Você tem um convite. Abra o link dele para criar sua conta.
+refusal-invited-other-address = A conta { $label } { $account } não tem o endereço de e-mail do convite. Troque de conta lá ou escolha uma senha aqui.
 refusal-provider-taken = Outra pessoa já conectou esta conta.
 refusal-providers-full = Você conectou contas demais. Primeiro remova uma.
 refusal-directory-account = Esta conta é gerenciada no diretório da sua organização. Só lá é possível alterar a senha, o nome e o endereço de e-mail, ou remover a conta.

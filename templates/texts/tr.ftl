@@ -302,6 +302,7 @@ confirm-factor-explained = { $step ->
    *[false] Doğrulandıktan sonra iki faktör sayılır ve şifrenizi değiştirdiğinizde korunur. Bunu siz eklemediyseniz başka biri şifrenizi biliyor: bu sayfadan ayrılın ve şifrenizi değiştirin.
 }
 confirm-factor-code = Yeni uygulamanızdaki kod veya yeni bir kurtarma kodu
+confirm-factor-code-hint = Her kod bir kez kullanılabilir. Uygulamanız hâlâ daha önce girdiğiniz kodu gösteriyorsa sonrakini bekleyin.
 confirm-factor-submit = Doğrula
 confirm-factor-with-passkey = Yeni geçiş anahtarıyla doğrula
 
@@ -913,6 +914,8 @@ refusal-provider-ask-admin = Bir yöneticiden şifre belirleme bağlantısı ist
 refusal-provider-no-time = { $label } orada ne zaman oturum açtığınızı bildirmediği için kimliğinizi doğrulayamıyor. { $help }
 refusal-provider-other-user = Bu bağlama işlemini başka bir kullanıcı başlatmış. Lütfen baştan başlayın.
 refusal-provider-only-way = Bu hesap, tek oturum açma yönteminiz. Önce bir şifre belirleyin veya geçiş anahtarı ekleyin.
+refusal-invited-needs-link = Bir davetiniz var. Hesabınızı oluşturmak için davetteki bağlantıyı açın.
+refusal-invited-other-address = { $account } adlı { $label } hesabı, davet edilen e-posta adresine sahip değil. Orada hesap değiştirin veya burada bir şifre belirleyin.
 refusal-provider-taken = Bu hesabı başka bir kullanıcı zaten bağlamış.
 refusal-providers-full = Çok fazla hesap bağladınız. Önce birini kaldırın.
 refusal-directory-account = Bu hesap kuruluşunuzun dizininde yönetilir. Şifresi, adı ve e-posta adresi yalnızca orada değiştirilebilir ve hesap yalnızca oradan kaldırılabilir.

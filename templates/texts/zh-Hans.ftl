@@ -301,6 +301,7 @@ confirm-factor-explained = { $step ->
    *[false] 确认后，它将算作两个验证因素，并在您更改密码后保留。如果您没有添加过，说明其他人知道您的密码：请离开此页面并更改密码。
 }
 confirm-factor-code = 新应用中的验证码，或新的恢复码
+confirm-factor-code-hint = 每个验证码只能使用一次。如果应用仍显示您之前输入的验证码，请等待下一个。
 confirm-factor-submit = 确认
 confirm-factor-with-passkey = 使用新通行密钥确认
 
@@ -907,6 +908,8 @@ refusal-provider-ask-admin = 请向管理员索取设置密码的链接，再用
 refusal-provider-no-time = { $label } 未提供您在那里登录的时间，因此无法确认是您本人。{ $help }
 refusal-provider-other-user = 此次关联是由其他用户发起的。请重新开始。
 refusal-provider-only-way = 此账号是您唯一的登录方式。请先设置密码或添加通行密钥。
+refusal-invited-needs-link = 您有一份邀请。请打开其中的链接来创建账号。
+refusal-invited-other-address = { $label } 账号 { $account } 未使用受邀的邮箱地址。请在该服务中切换账号，或在此设置密码。
 refusal-provider-taken = 其他用户已关联此账号。
 refusal-providers-full = 您关联的账号过多。请先移除一个。
 refusal-directory-account = 此账号由您所在组织的目录管理。只能在该目录中更改其密码、姓名和电子邮件地址，或移除此账号。
