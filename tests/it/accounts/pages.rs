@@ -264,6 +264,7 @@ async fn pages_for_users_are_accessible() {
     pages
         .open_all(&[("confirm-link", confirmation.path())])
         .await;
+    node.pass(30);
     pages
         .window
         .fill("#confirm-code", &app.code(node.wall_ms()))

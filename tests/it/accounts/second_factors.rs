@@ -209,6 +209,7 @@ async fn thief_with_password_adds_no_factor() {
         StatusCode::NOT_FOUND,
         "the first link is outdated"
     );
+    node.pass(STEP_MS / 1_000);
     let code = app.code(node.wall_ms());
     assert_eq!(
         ada.form(mail.path(), &[("code", &code)]).await.status(),
@@ -225,6 +226,38 @@ async fn thief_with_password_adds_no_factor() {
         StatusCode::UNAUTHORIZED,
         "the owner's link has confirmed the thief's passkey"
     );
+}
+
+#[tokio::test]
+async fn new_app_takes_two_codes_each_once() {
+    let (node, mailbox) = node_with_mail().await;
+    let mut ada = node.approved(ADA).await;
+    let (app, _) = AuthenticatorApp::add(&mut ada, node.wall_ms()).await;
+    let mail = mailbox
+        .receive(ADA, "Confirm your new authenticator app")
+        .await;
+    let first = app.code(node.wall_ms());
+    let refused = ada.form(mail.path(), &[("code", &first)]).await;
+    assert_eq!(refused.status(), StatusCode::UNPROCESSABLE_ENTITY);
+    let page = refused.text().await.expect("read the page");
+    assert!(page.contains("already used"), "{page}");
+
+    let mut copy = ada.clone();
+    let second = app.code(node.wall_ms() + STEP_MS);
+    let confirmed = ada.form(mail.path(), &[("code", &second)]).await;
+    assert_eq!(confirmed.status(), StatusCode::SEE_OTHER);
+    assert!(!copy.is_signed_in().await);
+    let mut other = verify_password(node.visitor()).await;
+    for code in [&first, &second] {
+        assert_eq!(
+            verify_code(&mut other, code).await,
+            StatusCode::UNAUTHORIZED
+        );
+    }
+    // this needs a recent second factor
+    let passwords = json!({"current_password": PASSWORD, "new_password": "another horse battery"});
+    let changed = ada.post("/api/v1/password", &passwords).await;
+    assert_eq!(changed.status(), StatusCode::NO_CONTENT);
 }
 
 #[tokio::test]

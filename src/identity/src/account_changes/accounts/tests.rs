@@ -342,17 +342,14 @@ async fn recovery_asks_for_second_factor() {
         .await
         .expect("confirm the passkey");
     let owner = identify(&identity, &grant.expect("get new cookies")).await;
-    let refused = identity
-        .accounts
-        .change_email(&owner, BOB, &client, None)
-        .await;
-    assert!(
-        matches!(refused, Err(Error::ProofRequired)),
-        "the session has not proved the passkey: {refused:?}"
-    );
+    let (_, session) = owner.require_signed_in().expect("be signed in");
+    assert!(session.meta().proof().has_two_factors());
     let proof = ReauthProof::Factor(FactorProof::Code(code));
-    let proved = identity.sign_in.prove_again(&owner, proof, &client).await;
-    let owner = identify(&identity, &proved.expect("prove a code")).await;
+    let refused = identity.sign_in.prove_again(&owner, proof, &client).await;
+    assert!(
+        matches!(refused, Err(Error::InvalidCredentials)),
+        "the link has used up the code"
+    );
     let browser = Browser {
         visitor: &owner,
         client: &client,

@@ -279,7 +279,8 @@ impl Accounts {
     /// confirm their addresses for the intruder's account.
     ///
     /// An intruder who knows the password may have added factors, too. So `proof` shows which ones
-    /// are the reader's; see [`crate::Factors::find_confirmation_ways`]. Other links ignore it.
+    /// are the reader's; see [`crate::Factors::find_confirmation_ways`]. It is used up, and also
+    /// authenticates the session. Other links ignore it.
     ///
     /// Returns new cookies for the session if the user's other sessions have ended.
     ///
@@ -311,6 +312,8 @@ impl Accounts {
             visitor: &visitor,
             ..browser
         };
+        let mut conditions = link.conditions();
+        let mut proved = AuthMethods::NONE;
         let (change, end) = match link.purpose {
             MailLinkPurpose::VerifyEmail => {
                 let status = AccountStatus {
@@ -328,18 +331,24 @@ impl Accounts {
                 (self.free_address(&email, change).await?, Some(end_others))
             }
             MailLinkPurpose::ConfirmFactor => {
-                let change = self
+                let (confirm, checked) = self
                     .factors
                     .check_new_factors(proof.into(), browser)
                     .await?;
-                (change, Some(end_others))
+                let mut changes = vec![confirm];
+                if let Some(checked) = checked {
+                    proved = checked.methods;
+                    conditions.extend(checked.conditions);
+                    changes.extend(checked.change);
+                }
+                (UserChange::Together(changes), Some(end_others))
             }
             _ => return Err(Error::NotFound(ObjectKind::Link)),
         };
         let ends_others = end.is_some();
         let event = Event::MailLinkUsed(&owner.id, link.purpose, browser.client.address);
         self.mail_links
-            .spend_mail_link(link.conditions(), change, end, event)
+            .spend_mail_link(conditions, change, end, event)
             .await?;
         if link.purpose == MailLinkPurpose::ChangeEmail {
             self.report_new_email(owner, &email).await?;
@@ -348,7 +357,7 @@ impl Accounts {
             return Ok(None);
         }
         self.renewal
-            .replace_cookies_if_possible(AuthMethods::NONE, browser)
+            .replace_cookies_if_possible(proved, browser)
             .await
             .map(Some)
     }

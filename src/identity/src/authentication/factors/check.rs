@@ -7,7 +7,7 @@ use std::net::IpAddr;
 
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
-use sojourn_base::clock::start_of_day;
+use sojourn_base::clock::{Millis, start_of_day};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_base::text::text;
@@ -40,11 +40,28 @@ impl<'a> From<&'a str> for FactorProof<'a> {
 pub(super) struct FactorUse {
     methods: AuthMethods,
     /// The first use of this code or challenge.
-    unused: Condition,
+    pub unused: Condition,
     /// The id of the factor.
     pub id: String,
     counter: u32,
     recovery_digest: Option<[u8; 32]>,
+}
+
+impl FactorUse {
+    /// What an `Op` must contain to use up the code or challenge.
+    pub fn into_proof(self, user: &User, now: Millis) -> CheckedProof {
+        CheckedProof {
+            methods: self.methods,
+            conditions: vec![self.unused],
+            change: Some(UserChange::UseFactor {
+                user: user.id.clone(),
+                id: self.id,
+                day: start_of_day(now),
+                counter: self.counter,
+                recovery_digest: self.recovery_digest,
+            }),
+        }
+    }
 }
 
 impl Factors {
@@ -124,35 +141,13 @@ impl Factors {
                     .ok()
             }
         };
-        let FactorUse {
-            methods,
-            unused,
-            id,
-            counter,
-            recovery_digest,
-        } = used.ok_or(Error::InvalidCredentials)?;
-        let user = user.id.clone();
-        let now = self.log.now();
-        let conditions = vec![
-            unused,
-            Condition::Epoch {
-                user: user.clone(),
-                epoch,
-            },
-        ];
-        let day = start_of_day(now);
-        let change = Some(UserChange::UseFactor {
-            user,
-            id,
-            day,
-            counter,
-            recovery_digest,
+        let used = used.ok_or(Error::InvalidCredentials)?;
+        let mut checked = used.into_proof(user, self.log.now());
+        checked.conditions.push(Condition::Epoch {
+            user: user.id.clone(),
+            epoch,
         });
-        Ok(CheckedProof {
-            methods,
-            conditions,
-            change,
-        })
+        Ok(checked)
     }
 
     pub(super) async fn check_code(

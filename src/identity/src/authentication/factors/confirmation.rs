@@ -11,12 +11,14 @@ use std::net::IpAddr;
 
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
+use sojourn_store::decide::Condition;
 use sojourn_store::state::{Factor, FactorKind, UserChange, format};
 
 use super::Factors;
-use super::check::{FactorProof, normalize_code};
+use super::check::{FactorProof, FactorUse, normalize_code};
 use super::second_step::share_demand;
 use crate::audit::security_log::event::Event;
+use crate::authentication::checked_proof::CheckedProof;
 use crate::{Browser, Session, User, Visitor};
 
 /// How the reader of a link can show that a new factor is theirs. The session may be enough.
@@ -55,7 +57,7 @@ impl Factors {
     /// The change that confirms those new factors that are the visitor's. The link ends with the
     /// user's epoch, so they stay the same until it is used.
     ///
-    /// `proof` is not used up. So people can enter the code with which they have just added the app.
+    /// It comes with the use of the code or passkey, unless the session alone was enough.
     ///
     /// # Errors
     /// `Invalid` for `code`; `RateLimited` if the client has to wait.
@@ -63,7 +65,7 @@ impl Factors {
         &self,
         proof: FactorProof<'_>,
         browser: Browser<'_>,
-    ) -> Result<UserChange> {
+    ) -> Result<(UserChange, Option<CheckedProof>)> {
         let (user, session) = browser.visitor.require_account_cookie()?;
         // counted for the client, like a passkey: others must not keep the owner out
         self.rate_limits
@@ -76,13 +78,16 @@ impl Factors {
             .into_iter()
             .partition(|factor| !factor.confirmed);
         let address = browser.client.address;
-        let shown = match proof {
+        let (shown, used) = match proof {
             FactorProof::Code(code) if code.trim().is_empty() => {
-                waiting.iter().find(|it| self.has_added(session, it))
+                (waiting.iter().find(|it| self.has_added(session, it)), None)
             }
-            proof => {
-                self.find_shown_factor(user, &waiting, proof, address)
-                    .await?
+            FactorProof::Code(_) | FactorProof::Passkey { .. } => {
+                let used = self
+                    .check_waiting_factor(user, &waiting, proof, address)
+                    .await?;
+                let id = used.as_ref().map(|used| &used.id);
+                (waiting.iter().find(|it| Some(&it.id) == id), used)
             }
         };
         let Some(shown) = shown else {
@@ -90,9 +95,10 @@ impl Factors {
             self.security_log.report(event);
             return Err(mismatch_error(proof));
         };
+        let checked = used.map(|used| used.into_proof(user, self.log.now()));
         if !self.allows_optional_passkeys() {
             let user = user.id.clone();
-            return Ok(UserChange::ConfirmFactors { user });
+            return Ok((UserChange::ConfirmFactors { user }, checked));
         }
         let own: Vec<Factor> = waiting
             .iter()
@@ -110,16 +116,16 @@ impl Factors {
         changes.extend(share_demand(
             &confirmed.iter().chain(&own).collect::<Vec<_>>(),
         ));
-        Ok(UserChange::Together(changes))
+        Ok((UserChange::Together(changes), checked))
     }
 
-    async fn find_shown_factor<'a>(
+    async fn check_waiting_factor(
         &self,
         user: &User,
-        waiting: &'a [Factor],
+        waiting: &[Factor],
         proof: FactorProof<'_>,
         address: IpAddr,
-    ) -> Result<Option<&'a Factor>> {
+    ) -> Result<Option<FactorUse>> {
         let used = match proof {
             FactorProof::Code(code) => self.check_code(waiting, &normalize_code(code)).await?,
             FactorProof::Passkey { state, response } => self
@@ -127,7 +133,18 @@ impl Factors {
                 .inspect_err(|reason| self.log_refused_passkey(user, reason, address))
                 .ok(),
         };
-        Ok(used.and_then(|used| waiting.iter().find(|factor| factor.id == used.id)))
+        // the app may still show the code that added it. The leader would refuse that code, too,
+        // but its answer would look like an invalid link.
+        if let Some(Condition::Unused { key, .. }) = used.as_ref().map(|used| &used.unused)
+            && matches!(proof, FactorProof::Code(_))
+            && self.state.live_entry(key, self.log.now()).is_some()
+        {
+            return Err(Error::Invalid {
+                field: "code",
+                message: text!("second-step-wrong-app-code"),
+            });
+        }
+        Ok(used)
     }
 
     /// Whether this is an optional passkey that the session has added.
