@@ -23,6 +23,7 @@
 //! | `account_changes` | [`Invitations`], [`Accounts`], [`Administration`], [`AccountImport`] |
 //! | `settings` | [`Settings`] |
 //!
+//! [`Invitations`] comes before [`Providers`], because a first sign-in can accept an invitation.
 //! [`Activity`] is in `audit`, but comes after `users`, because it looks up the people in events.
 //! [`ldap::LdapSync`] comes after `account_changes`.
 //!

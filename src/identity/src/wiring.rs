@@ -95,8 +95,8 @@ pub struct Identity {
     pub renewal: Arc<SessionRenewal>,
     pub factors: Arc<Factors>,
     pub sign_in: Arc<SignIn>,
-    pub providers: Arc<Providers>,
     pub invitations: Arc<Invitations>,
+    pub providers: Arc<Providers>,
     pub accounts: Arc<Accounts>,
     pub administration: Arc<Administration>,
     pub import: Arc<AccountImport>,
@@ -387,6 +387,16 @@ impl Identity {
             renewal: renewal.clone(),
             factors: factors.clone(),
         });
+        let invitations = Arc::new(Invitations {
+            state: state.clone(),
+            log: log.clone(),
+            sealer: sealer.clone(),
+            users: users.clone(),
+            rate_limits: rate_limits.clone(),
+            admins: admins.clone(),
+            mail_links: mail_links.clone(),
+            outbox: outbox.clone(),
+        });
         let providers = Arc::new(Providers {
             state: state.clone(),
             log: log.clone(),
@@ -402,16 +412,8 @@ impl Identity {
             renewal: renewal.clone(),
             factors: factors.clone(),
             sign_in: sign_in.clone(),
-        });
-        let invitations = Arc::new(Invitations {
-            state: state.clone(),
-            log: log.clone(),
-            sealer: sealer.clone(),
-            users: users.clone(),
-            rate_limits: rate_limits.clone(),
-            admins: admins.clone(),
             mail_links: mail_links.clone(),
-            outbox: outbox.clone(),
+            invitations: invitations.clone(),
         });
         let accounts = Arc::new(Accounts {
             state: state.clone(),
@@ -523,8 +525,8 @@ impl Identity {
             renewal,
             factors,
             sign_in,
-            providers,
             invitations,
+            providers,
             accounts,
             administration,
             import,

@@ -17,6 +17,7 @@ mod app_settings;
 mod basic_plan;
 pub mod client;
 mod conditions;
+mod invitations;
 mod known_apps;
 mod logout;
 mod old_sign_ins;

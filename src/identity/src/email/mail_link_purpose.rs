@@ -28,6 +28,11 @@ pub enum MailLinkPurpose {
 }
 
 impl MailLinkPurpose {
+    /// Whether it invites someone, to a new account or to an imported one.
+    pub fn is_invitation(self) -> bool {
+        matches!(self, Self::Invite | Self::Welcome)
+    }
+
     /// For the audit log.
     pub(crate) fn describe(self) -> &'static str {
         match self {

@@ -69,6 +69,7 @@ impl Site {
             code,
             error: "",
             iss: None,
+            invitation: None,
         };
         let client = client();
         self.identity
@@ -178,6 +179,7 @@ async fn answer_is_bound_to_browser_and_sign_in() {
             code: &answer.code,
             error: "",
             iss,
+            invitation: None,
         };
         site.identity
             .providers
@@ -246,6 +248,7 @@ async fn invalid_id_tokens_are_refused() {
         code: &answer.code,
         error: "",
         iss: None,
+        invitation: None,
     };
     let browser = Browser {
         visitor: &Visitor::default(),
@@ -422,6 +425,7 @@ async fn anonymous_requests_cost_one_discovery() {
             code: "invented",
             error: "",
             iss: None,
+            invitation: None,
         };
         let browser = Browser {
             visitor: &Visitor::default(),
@@ -638,6 +642,7 @@ async fn github_users_are_known_by_number() {
         code: "c",
         error: "",
         iss: Some(issuer.as_str()),
+        invitation: None,
     };
     let browser = Browser {
         visitor: &Visitor::default(),

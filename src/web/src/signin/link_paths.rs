@@ -1,6 +1,6 @@
 //! The URLs around a link in an email: where its form posts, and where the user continues.
 
-use sojourn_identity::{AskedMail, MailLink};
+use sojourn_identity::{AskedMail, MailLink, ProviderButton};
 
 use super::redirect::validate_redirect;
 use super::step_cookies::StepCookies;
@@ -13,6 +13,21 @@ pub(super) fn form_path(request: &Request) -> String {
 
 pub(super) fn link_path(token: &str) -> String {
     format!("/verify/{token}")
+}
+
+/// The token in this path, if it is that of an invitation. The invitation may no longer be open.
+pub(super) fn find_invitation<'a>(context: &WebContext, path: &'a str) -> Option<&'a str> {
+    let token = path.strip_prefix("/verify/")?;
+    let link = context.identity.mail_links.read_old_mail_link(token)?;
+    link.purpose.is_invitation().then_some(token)
+}
+
+/// The identity providers that the page of this link offers.
+pub(super) fn offered_providers(context: &WebContext, link: &MailLink) -> Vec<ProviderButton> {
+    if !link.purpose.is_invitation() {
+        return Vec::new();
+    }
+    context.identity.providers.provider_buttons()
 }
 
 /// The validated page after a link. The browser that asked for it knows more than the link.

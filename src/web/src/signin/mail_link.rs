@@ -9,9 +9,11 @@ use sojourn_base::error::{Error, Result};
 use sojourn_identity::{MailLink, MailLinkPurpose};
 
 use super::link_paths::{find_next, link_path};
+use super::new_account::NewAccountPage;
+use super::new_password::NewPasswordPage;
 use super::redirect::{next_query, redirect_to_sign_in, target_or_home, validate_redirect};
 use super::{confirm_factor, new_account, new_password};
-use crate::layout::FormError;
+use crate::layout::{FormError, RejectedForm};
 use crate::server::response;
 use crate::{HttpResponse, Page, Viewer, WebContext};
 
@@ -85,6 +87,34 @@ pub(super) async fn follow_code(
         Err(error) => Err(error),
     };
     explain_failure(context, viewer, token, result)
+}
+
+/// Shows an invitation again, with the reason why an identity provider did not accept it.
+pub(super) async fn show_refused_invitation(
+    context: &WebContext,
+    viewer: &Viewer<'_>,
+    token: &str,
+    refusal: RejectedForm,
+) -> Result<HttpResponse> {
+    let link = match context.identity.accounts.read_mail_link(token).await {
+        Err(Error::NotFound(_)) => return show_invalid_link(context, viewer, token),
+        link => link?,
+    };
+    let viewer = &viewer.with_default_language(&link.language);
+    if link.purpose == MailLinkPurpose::Welcome {
+        let page = NewPasswordPage::load(context, &link, link_path(token));
+        return viewer
+            .refuse_with(refusal, async |form_error| {
+                Ok(NewPasswordPage { form_error, ..page })
+            })
+            .await;
+    }
+    let page = NewAccountPage::load(context, &link, link_path(token));
+    viewer
+        .refuse_with(refusal, async |form_error| {
+            Ok(NewAccountPage { form_error, ..page })
+        })
+        .await
 }
 
 fn explain_failure(

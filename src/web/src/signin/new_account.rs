@@ -1,20 +1,21 @@
 //! New account: the form behind a mailed link to sign up, and behind an invitation.
 //!
-//! The address is that of the link. People choose a password or add a passkey next.
+//! The address is that of the link. People choose a password or add a passkey next. An
+//! invitation also offers the identity providers.
 
 use serde::Serialize;
 use sojourn_base::config::UsernamePolicy;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::{Text, text};
-use sojourn_identity::{MailLink, MailLinkPurpose, Profile, SessionGrant, SignUp};
+use sojourn_identity::{MailLink, MailLinkPurpose, Profile, ProviderButton, SessionGrant, SignUp};
 
-use super::link_paths::{find_next, form_path};
+use super::link_paths::{find_next, form_path, offered_providers};
 use super::provider_cookies::{LINK_PATH, read_provider_cookie};
 use super::redirect::{next_for_mail, next_query, sign_in_with_notice};
 use super::signed_in::signed_in_response;
 use crate::layout::{FormError, password_hint};
 use crate::server::response;
-use crate::{HttpResponse, Page, Viewer, WebContext, WebSettings};
+use crate::{HttpResponse, Page, Viewer, WebContext};
 
 /// Shows the form.
 pub(super) fn show_form(
@@ -22,7 +23,11 @@ pub(super) fn show_form(
     viewer: &Viewer<'_>,
     link: &MailLink,
 ) -> Result<HttpResponse> {
-    viewer.show(&NewAccountPage::load(context, viewer, link))
+    viewer.show(&NewAccountPage::load(
+        context,
+        link,
+        form_path(viewer.request),
+    ))
 }
 
 /// Creates the account and signs in.
@@ -42,7 +47,7 @@ pub(super) async fn submit_form(
     let page = NewAccountPage {
         profile: sign_up.profile.clone(),
         username: sign_up.username.clone(),
-        ..NewAccountPage::load(context, viewer, link)
+        ..NewAccountPage::load(context, link, form_path(viewer.request))
     };
     let next = find_next(context, viewer, link);
     match create_account(context, viewer, sign_up, has_passkey).await {
@@ -113,27 +118,22 @@ pub struct NewAccountPage {
     pub username: String,
     pub username_policy: UsernamePolicy,
     pub password_hint: Text,
+    pub providers: Vec<ProviderButton>,
     pub form_error: Option<FormError>,
 }
 
 impl NewAccountPage {
-    pub fn new(link: &MailLink, path: String, settings: &WebSettings) -> Self {
+    pub(super) fn load(context: &WebContext, link: &MailLink, path: String) -> Self {
         Self {
             path,
             email: link.email.clone(),
             is_invitation: link.purpose == MailLinkPurpose::Invite,
             profile: Profile::default(),
             username: String::new(),
-            username_policy: UsernamePolicy::Off,
-            password_hint: password_hint(settings),
-            form_error: None,
-        }
-    }
-
-    fn load(context: &WebContext, viewer: &Viewer<'_>, link: &MailLink) -> Self {
-        Self {
             username_policy: context.identity.accounts.username_policy(),
-            ..Self::new(link, form_path(viewer.request), &context.settings)
+            password_hint: password_hint(&context.settings),
+            providers: offered_providers(context, link),
+            form_error: None,
         }
     }
 }

@@ -5,16 +5,16 @@
 use serde::Serialize;
 use sojourn_base::error::Result;
 use sojourn_base::text::Text;
-use sojourn_identity::{FactorProof, MailLink, MailLinkPurpose, PasskeyChallenge};
+use sojourn_identity::{FactorProof, MailLink, MailLinkPurpose, PasskeyChallenge, ProviderButton};
 
-use super::link_paths::{find_next, form_path};
+use super::link_paths::{find_next, form_path, offered_providers};
 use super::passkey_answer::parse_passkey_answer;
 use super::redirect::{next_query, sign_in_with_notice};
 use super::second_factor::{PresentedFactor, reject_factor};
 use super::signed_in::signed_in_response;
 use crate::layout::{FormError, password_hint};
 use crate::server::response;
-use crate::{HttpResponse, Page, Request, Viewer, WebContext, WebSettings};
+use crate::{HttpResponse, Page, Request, Viewer, WebContext};
 
 /// Shows the form. Query: `with=passkey` (the second factor is a passkey).
 pub(super) fn show_form(
@@ -96,18 +96,20 @@ pub struct NewPasswordPage {
     pub needs_second_factor: bool,
     /// The challenge, if the person uses a passkey instead of a code.
     pub passkey: Option<PasskeyChallenge>,
+    pub providers: Vec<ProviderButton>,
     pub form_error: Option<FormError>,
 }
 
 impl NewPasswordPage {
-    pub fn new(link: &MailLink, path: String, settings: &WebSettings) -> Self {
+    pub(super) fn load(context: &WebContext, link: &MailLink, path: String) -> Self {
         Self {
             path,
             email: link.email.clone(),
-            password_hint: password_hint(settings),
+            password_hint: password_hint(&context.settings),
             is_first: link.purpose == MailLinkPurpose::Welcome,
             needs_second_factor: link.needs_second_factor,
             passkey: None,
+            providers: offered_providers(context, link),
             form_error: None,
         }
     }
@@ -117,7 +119,7 @@ impl NewPasswordPage {
         let passkey = uses_passkey.then(|| context.identity.factors.passkey_request());
         Self {
             passkey,
-            ..Self::new(link, form_path(request), &context.settings)
+            ..Self::load(context, link, form_path(request))
         }
     }
 }

@@ -9,12 +9,16 @@
 //!
 //! If the provider's account is new here, and may belong to an account that exists, people sign in
 //! to that account once more and then connect both (`account::providers`).
+//!
+//! If the page to continue at is an invitation, the sign-in accepts it.
 
 use hyper::StatusCode;
 use sojourn_base::error::Result;
 use sojourn_identity::{ProviderCallback, ProviderOutcome, SignInStep};
 
 use super::SignInPage;
+use super::link_paths::find_invitation;
+use super::mail_link::show_refused_invitation;
 use super::provider_cookies::{LINK_PATH, begin_trip};
 use super::redirect::{
     next_for_mail, next_query, redirect_to_sign_in, requested_redirect, target_or_home,
@@ -59,12 +63,14 @@ pub async fn finish_sign_in(context: &WebContext, request: &Request) -> Result<H
         // the address was opened again after the sign-in
         return response::redirect(target_or_home(&next, &context.settings));
     }
+    let invitation = find_invitation(context, &next);
     let callback = ProviderCallback {
         state_cookie,
         state: queries.raw("state"),
         code: queries.raw("code"),
         error: queries.raw("error"),
         iss: queries.has_field("iss").then(|| queries.raw("iss")),
+        invitation,
     };
     match context
         .identity
@@ -73,19 +79,28 @@ pub async fn finish_sign_in(context: &WebContext, request: &Request) -> Result<H
         .await
     {
         Ok(outcome) => {
+            // an accepted invitation has no page any more
+            let next = if invitation.is_some() {
+                ""
+            } else {
+                next.as_str()
+            };
             if let ProviderOutcome::SignedIn(SignInStep::SignedIn(_, granted), _) = &outcome {
-                let kept = next_for_mail(&next);
+                let kept = next_for_mail(next);
                 context
                     .identity
                     .outbox
                     .keep_next_for_approval(&granted.session, &kept)
                     .await;
             }
-            let response = take_outcome(context, &viewer, &trip, outcome)?;
+            let response = take_outcome(context, &viewer, &trip, outcome, next)?;
             Ok(remember_write(context, request, response))
         }
         Err(error) => {
             let refusal = RejectedForm::from_refusal(error)?;
+            if let Some(token) = invitation {
+                return show_refused_invitation(context, &viewer, token, refusal).await;
+            }
             if viewer.is_owner() {
                 return show_refusal(context, &viewer, refusal).await;
             }
@@ -108,19 +123,19 @@ fn take_outcome(
     viewer: &Viewer<'_>,
     trip: &StepCookies<'_>,
     outcome: ProviderOutcome,
+    next: &str,
 ) -> Result<HttpResponse> {
     let settings = &context.settings;
-    let next = trip.next(viewer.request);
     let keep_link = |response: HttpResponse, token: &str| {
         // in this order, because both may be the same pair
-        StepCookies::of_link(settings).set(trip.clear(response)?, token, &next)
+        StepCookies::of_link(settings).set(trip.clear(response)?, token, next)
     };
     let response = match outcome {
         ProviderOutcome::SignedIn(SignInStep::SignedIn(_, granted), _) => {
-            signed_in_response(context, viewer, &next, &granted)?
+            signed_in_response(context, viewer, next, &granted)?
         }
         ProviderOutcome::SignedIn(SignInStep::SecondFactor(pending), _) => {
-            let response = response::redirect(&format!("/login/verify{}", next_query(&next)))?;
+            let response = response::redirect(&format!("/login/verify{}", next_query(next)))?;
             response::set_pending_cookie(response, settings, &pending.token)?
         }
         ProviderOutcome::ConfirmLink { token, .. } => {
@@ -130,7 +145,7 @@ fn take_outcome(
             return keep_link(redirect_to_sign_in(LINK_PATH)?, &token);
         }
         ProviderOutcome::SignUpClosed => {
-            viewer.show_as(StatusCode::FORBIDDEN, &SignUpClosedPage::new(&next))?
+            viewer.show_as(StatusCode::FORBIDDEN, &SignUpClosedPage::new(next))?
         }
     };
     trip.clear(response)

@@ -267,7 +267,7 @@ pub(crate) fn edit_change(user: &str, edit: UserEdit) -> UserChange {
 
 /// The change that adds a user with the fields of a normalised edit. If there are none, every
 /// format can express it.
-pub(super) fn add_change(new: NewUser, edit: &UserEdit) -> UserChange {
+pub(crate) fn add_change(new: NewUser, edit: &UserEdit) -> UserChange {
     if edit.is_empty() {
         return UserChange::Add(new);
     }

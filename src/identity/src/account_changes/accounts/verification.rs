@@ -14,11 +14,8 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::random;
 use sojourn_base::text::text;
 use sojourn_store::decide::EndUserSessions;
-use sojourn_store::state::{
-    AccountStatus, AuthMethods, Expiry, LanguageEdit, NewUser, UserChange, UserEdit,
-};
+use sojourn_store::state::{AccountStatus, AuthMethods, NewUser, UserChange, UserEdit};
 
-use super::edit::add_change;
 use super::{Accounts, SignUp};
 use crate::audit::security_log::event::Event;
 use crate::authentication::factors::FactorProof;
@@ -26,7 +23,6 @@ use crate::email::mail_link_purpose::MailLinkPurpose;
 use crate::email::mail_links::{LinkContent, OpenedLink};
 use crate::email::outbox::{MailAsker, MailKind, MailTicket};
 use crate::users::passwords::Requester;
-use crate::users::user_store::changes::all_sessions_of;
 use crate::users::user_store::replaceable::replace_user;
 use crate::{AuthMethod, Browser, Client, SessionGrant, User, Visitor};
 
@@ -201,39 +197,13 @@ impl Accounts {
         edit: &UserEdit,
         browser: Browser<'_>,
     ) -> Result<Option<SessionGrant>> {
-        let language = &link.content.language;
-        let edit = &UserEdit {
-            expiry: link.content.account_expires_at.map(Expiry::At),
-            add_groups: link.content.groups.clone(),
-            language: (!language.is_empty()).then(|| LanguageEdit::Set(language.clone())),
-            ..edit.clone()
-        };
-        let is_invited = link.purpose == MailLinkPurpose::Invite;
-        let approved = user.approved || is_invited;
-        let user = NewUser {
-            admin: link.content.makes_admin,
-            approved,
-            verified: true,
-            ..user
-        };
         let id = user.id.clone();
-        let email = user.email.clone();
-        let holder = self.users.find_replaceable_holder(&email).await?;
-        // SQLite would refuse it only after the link is used
+        // SQLite would refuse a taken username only after the link is used
+        self.log.refresh().await?;
         self.check_username_is_free(&id, edit).await?;
-        let add = add_change(user, edit);
-        let (change, end) = match holder {
-            Some(old) => (replace_user(&old, add), all_sessions_of(old.id.clone())),
-            None => (add, None),
-        };
-        let event = Event::SignedUp(&id, browser.client.address);
-        self.mail_links
-            .spend_mail_link(link.conditions(), change, end, event)
+        self.invitations
+            .create_account_by_link(link, user, edit, None, browser.client.address)
             .await?;
-        if is_invited && let Err(error) = self.invitations.end_invitations(&email).await {
-            // while the account has the address, they cannot be used
-            tracing::warn!(%error, "could not end the other invitations for an address");
-        }
         self.sign_in
             .without_password(&*self.users.load(id).await?, AuthMethod::Link, browser)
             .await

@@ -8,8 +8,9 @@
 //! a colleague who has left cannot return by an old link. An admin's invitations are revoked when
 //! they lose the role (`admins/role`).
 //!
-//! `open` lists those that can still be used.
+//! `open` lists those that can still be used, and `accept` uses one.
 
+mod accept;
 pub(crate) mod open;
 pub(crate) mod welcome;
 

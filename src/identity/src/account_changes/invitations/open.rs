@@ -1,8 +1,9 @@
 //! Open invitations: the list of those that can still be used.
 //!
 //! An invitation is a sealed link, so the list is kept beside it: one entry for each address, among
-//! the grants, which end by themselves. An entry is shown only while its link works. So nothing
-//! here decides who may sign up. An entry also keeps the groups that it names from being removed.
+//! the grants, which end by themselves. An entry is shown only while its link works. It replaces
+//! the link for a user whose email address a trusted identity provider has verified. An entry also
+//! keeps the groups that it names from being removed.
 //!
 //! The list also has the invitations of imports (`welcome`). Invitations from before it existed are
 //! not in it, but work.
@@ -27,7 +28,8 @@ use super::{Invitations, invitation_lifetime_ms};
 use crate::account_changes::account_view::AccountView;
 use crate::actor::Actor;
 use crate::email::invitation_epoch::epoch_owner;
-use crate::email::mail_links::LinkContent;
+use crate::email::mail_link_purpose::MailLinkPurpose;
+use crate::email::mail_links::{LinkContent, OpenedLink};
 use crate::local::sealed::SecretId;
 use crate::local::uuid_v7::new_uuid;
 use crate::permission::Permission;
@@ -83,6 +85,7 @@ struct StoredInvitation {
     /// As in its [`LinkContent`].
     groups: Vec<String>,
     account_expires_at: Option<Millis>,
+    language: String,
 }
 
 /// An entry, and the address to which it belongs.
@@ -195,6 +198,9 @@ impl Invitations {
             // an older leader would not store it
             return Ok(());
         }
+        // older nodes cannot read an entry with a language
+        let language =
+            (self.log.format() >= format::INVITATION_LANGUAGE).then(|| content.language.clone());
         let stored = StoredInvitation {
             id: id.to_owned(),
             epoch: content.epoch,
@@ -204,6 +210,7 @@ impl Invitations {
             account: None,
             groups: content.groups.clone(),
             account_expires_at: content.account_expires_at,
+            language: language.unwrap_or_default(),
         };
         self.store_invitation(&content.email, stored).await
     }
@@ -225,6 +232,7 @@ impl Invitations {
                 account: Some(account.id.clone()),
                 groups: Vec::new(),
                 account_expires_at: None,
+                language: String::new(),
             };
             self.store_invitation(&account.email, stored)
         });
@@ -259,6 +267,37 @@ impl Invitations {
                 Ok(is_waiting.then_some(account))
             })
             .await
+    }
+
+    /// Opens the invitation to create an account with this address, without its link.
+    ///
+    /// The caller has verified that the address is the user's.
+    pub(crate) async fn open_invitation_for(&self, email: &str) -> Result<Option<OpenedLink>> {
+        // another node may have made it just now
+        self.log.refresh().await?;
+        let listed = self.find_listed(email).filter(|it| self.is_usable(it));
+        let Some(ListedInvitation { stored, .. }) = listed else {
+            return Ok(None);
+        };
+        // without the id of its secret, a rotation may have revoked it
+        if stored.account.is_some() || stored.secret.is_none() {
+            return Ok(None);
+        }
+        let content = LinkContent {
+            account_expires_at: stored.account_expires_at,
+            groups: stored.groups,
+            language: stored.language,
+            ..LinkContent::of_invitation(email, stored.epoch, stored.makes_admin, stored.inviter.0)
+        };
+        // as a link, it passes the same checks as the one that the user got
+        let purpose = MailLinkPurpose::Invite;
+        let token = self
+            .mail_links
+            .seal_link_token(purpose, purpose.lifetime(), &content);
+        match self.mail_links.open_mail_link(&token).await {
+            Err(Error::NotFound(_)) => Ok(None),
+            opened => opened.map(Some),
+        }
     }
 
     fn find_listed(&self, email: &str) -> Option<ListedInvitation> {

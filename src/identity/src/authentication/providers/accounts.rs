@@ -115,10 +115,15 @@ impl Providers {
                 self.link_by_address(answer, &user).await?;
                 Ok(Ok(user.id.clone()))
             }
-            _ if self.config.load().users.signup != SignupPolicy::Open => {
-                Ok(Err(ProviderOutcome::SignUpClosed))
+            Some(_) | None => {
+                if let Some(user) = self.accept_invitation_by_address(answer).await? {
+                    return Ok(Ok(user));
+                }
+                if self.config.load().users.signup != SignupPolicy::Open {
+                    return Ok(Err(ProviderOutcome::SignUpClosed));
+                }
+                self.create_linked_user(answer).await.map(Ok)
             }
-            _ => self.create_linked_user(answer).await.map(Ok),
         }
     }
 
@@ -135,15 +140,7 @@ impl Providers {
 
     /// Links an account at the company's own issuer to the user with its address.
     async fn link_by_address(&self, answer: &VerifiedAnswer<'_>, user: &User) -> Result<()> {
-        let account = Framed(new_provider_account(
-            answer,
-            user.id.clone(),
-            self.log.now(),
-        ));
-        let change = UserChange::LinkProvider {
-            account,
-            max: limits::openid::PROVIDER_ACCOUNTS_PER_USER_MAX,
-        };
+        let change = link_change(answer, &user.id, self.log.now());
         let event = Event::ProviderLinked {
             user: &user.id,
             provider: &answer.provider.config.name,
@@ -162,16 +159,7 @@ impl Providers {
         let client = answer.browser.client;
         self.rate_limits.consume_sign_up_attempt(client).await?;
         let is_proved = profile.address_proof == AddressProof::Proved;
-        let user = NewUser {
-            id: new_uuid(self.log.now()),
-            email: profile.email.clone(),
-            profile: profile.person.clone(),
-            password_hash: String::new(),
-            created_at: self.log.now(),
-            admin: false,
-            approved: self.config.load().users.auto_approve,
-            verified: is_proved,
-        };
+        let user = self.new_user(profile);
         let id = user.id.clone();
         let account = Framed(new_provider_account(answer, id.clone(), self.log.now()));
         let mut change = UserChange::AddLinkedUser {
@@ -190,6 +178,20 @@ impl Providers {
         let event = Event::SignedUp(&id, client.address);
         self.users.apply_user_change(change, end, event).await?;
         Ok(id)
+    }
+
+    /// The user that a sign-up with this account at a provider creates.
+    pub(super) fn new_user(&self, profile: &ProviderProfile) -> NewUser {
+        NewUser {
+            id: new_uuid(self.log.now()),
+            email: profile.email.clone(),
+            profile: profile.person.clone(),
+            password_hash: String::new(),
+            created_at: self.log.now(),
+            admin: false,
+            approved: self.config.load().users.auto_approve,
+            verified: profile.address_proof == AddressProof::Proved,
+        }
     }
 
     /// Records the day of the sign-in, and takes over the groups and a late proof of the address.
@@ -266,6 +268,14 @@ fn rename_provider(account: &ProviderAccount, name: &str) -> [UserChange; 2] {
             max: 0,
         },
     ]
+}
+
+/// The change that connects the account of an answer with this user.
+pub(super) fn link_change(answer: &VerifiedAnswer<'_>, user: &str, now: Millis) -> UserChange {
+    UserChange::LinkProvider {
+        account: Framed(new_provider_account(answer, user.to_owned(), now)),
+        max: limits::openid::PROVIDER_ACCOUNTS_PER_USER_MAX,
+    }
 }
 
 /// The link between a user and the account that a provider has just identified.

@@ -354,7 +354,7 @@ impl Providers {
     }
 }
 
-fn taken_account() -> Error {
+pub(super) fn taken_account() -> Error {
     Error::Conflict(text!("refusal-provider-taken"))
 }
 

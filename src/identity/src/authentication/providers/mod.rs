@@ -12,6 +12,7 @@
 //!
 //! `links` connects further accounts and removes them. `kept_tokens` keeps the provider's access
 //! token for services. `lapsed_groups` removes the groups of people who no longer sign in there.
+//! `invited` accepts invitations.
 //!
 //! # Decisions
 //!
@@ -33,6 +34,7 @@ mod failure_report;
 mod github;
 mod groups;
 mod id_token;
+mod invited;
 pub(crate) mod kept_tokens;
 mod keys;
 mod lapsed_groups;
@@ -59,11 +61,13 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::State;
 
+use crate::account_changes::invitations::Invitations;
 use crate::audit::security_log::SecurityLog;
 use crate::authentication::factors::Factors;
 use crate::authentication::providers::kept_tokens::ProviderTokens;
 use crate::authentication::session_renewal::SessionRenewal;
 use crate::authentication::signin::SignIn;
+use crate::email::mail_links::MailLinks;
 use crate::email::outbox::Outbox;
 use crate::ldap::Ldap;
 use crate::local::live_config::LiveConfig;
@@ -115,6 +119,8 @@ pub struct Providers {
     pub(crate) renewal: Arc<SessionRenewal>,
     pub(crate) factors: Arc<Factors>,
     pub(crate) sign_in: Arc<SignIn>,
+    pub(crate) mail_links: Arc<MailLinks>,
+    pub(crate) invitations: Arc<Invitations>,
 }
 
 impl Providers {

@@ -17,7 +17,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::limits;
 use sojourn_base::text::{Text, text};
 use sojourn_store::decide::{Condition, RefundAttempts};
@@ -70,6 +70,8 @@ pub struct ProviderCallback<'a> {
     pub code: &'a str,
     pub error: &'a str,
     pub iss: Option<&'a str>,
+    /// The token of the invitation on whose page the sign-in began.
+    pub invitation: Option<&'a str>,
 }
 
 /// What follows the answer of a provider.
@@ -337,11 +339,18 @@ impl Providers {
                 refund,
                 browser,
             };
+            if pending.content.intent == Intent::SignIn
+                && let Some(token) = callback.invitation
+            {
+                self.accept_invitation_by_link(&answer, token).await?;
+            }
             self.apply_answer(answer, pending.content).await
         };
         let finished = match finish.await {
-            // the cookie was used before, or the account has changed just now
-            Err(Error::InvalidCredentials) => Err(expired_sign_in()),
+            // the cookie was used before, or the account or its invitation has changed
+            Err(Error::InvalidCredentials | Error::NotFound(ObjectKind::Link)) => {
+                Err(expired_sign_in())
+            }
             finished => finished,
         };
         self.rate_limits

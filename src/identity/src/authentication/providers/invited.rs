@@ -1,0 +1,95 @@
+//! Invited users: accepts an invitation with an account at an identity provider.
+//!
+//! That account must have the invited email address. A provider asks nothing if the browser is
+//! signed in there. So otherwise, whoever used the browser before could get the invitation, and an
+//! attacker could pass on their own to have a victim work in an account that they can recover.
+
+use sojourn_base::error::{Error, ObjectKind, Result};
+use sojourn_base::text::text;
+use sojourn_store::state::UserEdit;
+
+use super::Providers;
+use super::accounts::link_change;
+use super::links::taken_account;
+use super::profile::AddressProof;
+use super::sign_in::VerifiedAnswer;
+use crate::email::mail_link_purpose::MailLinkPurpose;
+use crate::email::mail_links::OpenedLink;
+
+impl Providers {
+    /// Accepts the invitation with this token. The link verifies the address, so the provider need not.
+    ///
+    /// # Errors
+    /// `NotFound` if the token is no open invitation; `Forbidden` if the provider names another
+    /// address; `Conflict` if another user has the address or the account at the provider.
+    pub(super) async fn accept_invitation_by_link(
+        &self,
+        answer: &VerifiedAnswer<'_>,
+        token: &str,
+    ) -> Result<()> {
+        let link = self.mail_links.open_mail_link(token).await?;
+        if !link.purpose.is_invitation() {
+            return Err(Error::NotFound(ObjectKind::Link));
+        }
+        let profile = &answer.profile;
+        if profile.email != link.content.email {
+            return Err(Error::Forbidden(text!(
+                "refusal-invited-other-address",
+                label = &answer.provider.config.label,
+                account = &profile.account
+            )));
+        }
+        // SQLite would refuse it only after the link is used. A user with the invited address is
+        // replaced or refused below.
+        if let Some(linked) = self.find_linked_account(profile).await?
+            && self.users.load(linked.user).await?.email != profile.email
+        {
+            return Err(taken_account());
+        }
+        if link.purpose == MailLinkPurpose::Invite {
+            return self.create_invited_user(answer, &link).await.map(|_| ());
+        }
+        let credential = link_change(answer, &link.content.user, self.log.now());
+        let address = answer.browser.client.address;
+        self.invitations
+            .accept_welcome(&link, credential, address)
+            .await
+    }
+
+    /// Accepts the open invitation for a verified address, if any. Returns the id of the new user.
+    ///
+    /// # Errors
+    /// `Forbidden` if only its link can accept it. A sign-up would make the invitation unusable.
+    pub(super) async fn accept_invitation_by_address(
+        &self,
+        answer: &VerifiedAnswer<'_>,
+    ) -> Result<Option<String>> {
+        let profile = &answer.profile;
+        if profile.address_proof != AddressProof::Proved {
+            return Ok(None);
+        }
+        let Some(link) = self.invitations.open_invitation_for(&profile.email).await? else {
+            return Ok(None);
+        };
+        // as for existing accounts, a provider alone never gives access to a role
+        if !answer.provider.config.trust_email || link.content.makes_admin {
+            return Err(Error::Forbidden(text!("refusal-invited-needs-link")));
+        }
+        self.create_invited_user(answer, &link).await.map(Some)
+    }
+
+    async fn create_invited_user(
+        &self,
+        answer: &VerifiedAnswer<'_>,
+        link: &OpenedLink,
+    ) -> Result<String> {
+        let user = self.new_user(&answer.profile);
+        let id = user.id.clone();
+        let credential = link_change(answer, &id, self.log.now());
+        let address = answer.browser.client.address;
+        self.invitations
+            .create_account_by_link(link, user, &UserEdit::default(), Some(credential), address)
+            .await?;
+        Ok(id)
+    }
+}
