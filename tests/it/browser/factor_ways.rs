@@ -164,6 +164,8 @@ async fn demand_second_step(site: &Site, ada: &BrowserWindow) -> String {
     ada.press(PASSKEY).await;
     ada.press(PASSKEY).await;
     assert!(ada.text("#next-time").await.contains("Either one"));
+    // the passkey has also authenticated the session, for ten minutes
+    site.cluster.pass(601_000);
     ada.press("#demand-step").await;
     assert!(
         ada.text("h1")
