@@ -263,7 +263,7 @@ mod tests {
 
     use super::*;
 
-    const KINDS: [MailKind; 19] = [
+    const KINDS: [MailKind; 20] = [
         MailKind::SignUp,
         MailKind::AddressTaken,
         MailKind::VerifyEmail,
@@ -283,6 +283,7 @@ mod tests {
         MailKind::Welcome,
         MailKind::Moved,
         MailKind::PeopleWait,
+        MailKind::PasswordInDirectory,
     ];
 
     fn sender(name: &str) -> Sender {

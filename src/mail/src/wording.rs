@@ -59,6 +59,12 @@ impl Wording {
                 button: text!("mail-recover-button"),
                 after_link: vec![text!("mail-recover-effect"), text!("mail-recover-note")],
             },
+            MailKind::PasswordInDirectory => Self {
+                subject: text!("mail-recover-subject", name = name),
+                before_link: vec![text!("mail-recover-in-directory")],
+                button: text!("mail-moved-button"),
+                after_link: vec![text!("mail-recover-note")],
+            },
             MailKind::NoAccount => Self {
                 subject: text!("mail-no-account-subject", name = name),
                 before_link: vec![

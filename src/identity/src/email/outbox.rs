@@ -39,7 +39,7 @@ use sojourn_base::text::text;
 use sojourn_store::decide::{AttemptBudget, Op, Outcome, QueuedMail};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::codec::{self, Framed};
-use sojourn_store::state::{Key, State, format};
+use sojourn_store::state::{Key, ProviderAccount, State, format};
 
 use crate::actor::Actor;
 use crate::audit::recorder::Recorder;
@@ -118,6 +118,8 @@ pub enum MailKind {
     Moved,
     /// To an admin: people wait for approval.
     PeopleWait,
+    /// The password can only be changed in the LDAP directory. The log contains `Recover` instead.
+    PasswordInDirectory,
 }
 
 /// A mail in the outbox. It is stored as a frame: add new fields at the end.
@@ -342,6 +344,7 @@ impl MailKind {
             | Self::RecoveryCodeUsed
             | Self::TokenAdded
             | Self::VerifyEmail
+            | Self::PasswordInDirectory
             | Self::Recover => true,
             Self::SignUp
             | Self::AddressTaken
@@ -372,7 +375,7 @@ impl MailKind {
     /// The page to which a notice refers.
     fn page(self) -> &'static str {
         match self {
-            Self::AddressTaken | Self::Moved => "/login",
+            Self::AddressTaken | Self::Moved | Self::PasswordInDirectory => "/login",
             Self::NoAccount | Self::PasswordChanged => "/recover",
             Self::NewDevice => "/account/sessions",
             Self::EmailChanged => "/account",
@@ -773,7 +776,8 @@ impl Outbox {
         };
         let account =
             |found: &Option<(Arc<User>, u64)>| found.as_ref().map(|(user, _)| user.clone());
-        let Some(kind) = resolve_kind(mail, account(&user).as_deref(), account(&holder).as_deref())
+        let Some(mut kind) =
+            resolve_kind(mail, account(&user).as_deref(), account(&holder).as_deref())
         else {
             return Ok(None);
         };
@@ -782,8 +786,16 @@ impl Outbox {
         {
             return Ok(None);
         }
+        let language = choose_language(mail, kind, account(&user), account(&holder));
+        let has_directory = self.config.load().ldap.is_some();
+        if has_directory && let (MailKind::Recover, Some((holder, _))) = (kind, &holder) {
+            let links = self.users.provider_accounts_of(&holder.id).await?;
+            if links.iter().any(ProviderAccount::is_in_directory) {
+                kind = MailKind::PasswordInDirectory;
+            }
+        }
         Ok(Some(ResolvedMail {
-            language: choose_language(mail, kind, account(&user), account(&holder)),
+            language,
             kind,
             to,
             next: mail.next.clone(),
