@@ -1,21 +1,31 @@
 //! Connection: binds and searches at one server, and explains its errors.
 //!
-//! Referrals are never followed, so a password reaches only the servers in the settings. `ldap3` panics
-//! on malformed responses and waits without limit, so callers wrap each exchange in [`within`].
+//! Referrals are never followed, so a password reaches only the servers in the settings. Nothing here
+//! limits the time, so callers wrap each exchange in [`within`].
 //!
-//! The servers are trusted not to send malformed responses. The parser limits neither the depth nor the
-//! length of a message, and [`within`] catches neither a stack overflow nor a lack of memory.
+//! `ldap3` only provides BER and filters. Its client is not used, because it accepts no stream that the
+//! `guard` could check, queues entries without limit, and panics on malformed responses.
 
-use std::panic::AssertUnwindSafe;
+mod guard;
+mod request;
+mod response;
+
+use std::io;
 use std::time::Duration;
 
-use futures_util::FutureExt as _;
-use ldap3::asn1::StructureTag;
-use ldap3::controls::{Control, ControlType, PagedResults};
-use ldap3::{LdapConnAsync, LdapConnSettings, LdapError, LdapResult, Scope};
+pub use guard::BadResponse;
+use guard::Guard;
+use hyper::Uri;
+use request::Request;
+pub(super) use request::Search;
+pub use response::check_response;
+use response::{LdapResult, Response};
 use sojourn_base::config::{LdapConfig, hide_secrets};
-use sojourn_base::limits::ldap::{ENTRIES_MAX, PAGE_ENTRIES};
-use tokio::task::JoinHandle;
+use sojourn_base::limits::ldap::ENTRIES_MAX;
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, BufReader};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::pki_types::ServerName;
 use tokio_rustls::rustls::{self, CertificateError};
 
 use super::entry::Entry;
@@ -33,102 +43,154 @@ const ADMIN_LIMIT_EXCEEDED: u32 = 11;
 const CONFIDENTIALITY_REQUIRED: u32 = 13;
 const NO_SUCH_OBJECT: u32 = 32;
 const INVALID_DN_SYNTAX: u32 = 34;
+const INVALID_CREDENTIALS: u32 = 49;
 const BUSY: u32 = 51;
 const UNAVAILABLE: u32 = 52;
 
+// errors of the password policy control
+const PASSWORD_EXPIRED: u32 = 0;
+const CHANGE_AFTER_RESET: u32 = 2;
+
+const PROTOCOL_HINT: &str = "see the log of the server; a port with TLS needs ldaps://";
 const REACH_HINT: &str = "check `urls`, and that every node can reach the server";
 
+trait Stream: AsyncRead + AsyncWrite + Send + Sync + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Sync + Unpin> Stream for T {}
+
+/// Has one request open at a time. Drop it after an error.
 pub(super) struct Connection {
     url: String,
-    handle: ldap3::Ldap,
-    driver: JoinHandle<()>,
+    stream: BufReader<Box<dyn Stream>>,
+    guard: Guard,
+    request_id: u32,
 }
 
-pub(super) struct Search<'a> {
-    pub base: &'a str,
-    /// Whether it finds the entries below `base`, and not only `base` itself.
-    pub is_subtree: bool,
-    pub filter: &'a str,
-    pub attributes: &'a [&'a str],
+/// What a server says about the password of `bind_dn`.
+pub(super) enum ReaderBind {
+    Accepted,
+    /// Unlike other refusals, this one counts towards a lockout.
+    WrongPassword(LdapProblem),
 }
 
-impl Drop for Connection {
-    fn drop(&mut self) {
-        self.driver.abort();
-    }
+/// What a server says about the password of a user.
+pub(super) enum UserBind {
+    Accepted,
+    Refused,
+    /// The password is correct, but too old.
+    Expired,
+    /// The password is correct, but an admin has set it and its owner must replace it.
+    Temporary,
 }
 
-/// Runs an exchange with the server at `url`. It fails if it takes longer, or panics.
+/// Runs an exchange with the server at `url`. It fails if it takes longer.
 pub(super) async fn within<T>(
     time: Duration,
     url: &str,
     exchange: impl Future<Output = Result<T, LdapProblem>>,
 ) -> Result<T, LdapProblem> {
-    let message = match tokio::time::timeout(time, AssertUnwindSafe(exchange).catch_unwind()).await
-    {
-        Ok(Ok(result)) => return result,
-        Ok(Err(_)) => format!("{url} sends responses that are not LDAP"),
-        Err(_) => format!("{url} does not answer within {} seconds", time.as_secs()),
-    };
-    Err(LdapProblem::unreachable(message, REACH_HINT))
+    let result = tokio::time::timeout(time, exchange).await;
+    result.unwrap_or_else(|_| {
+        let message = format!("{url} does not answer within {} seconds", time.as_secs());
+        Err(LdapProblem::unreachable(message, REACH_HINT))
+    })
+}
+
+async fn connect(url: &str, http: &HttpClient) -> io::Result<Box<dyn Stream>> {
+    let parsed: Uri = url.parse().map_err(io::Error::other)?;
+    let is_plain = parsed.scheme_str() == Some("ldap");
+    let host = parsed.host().unwrap_or_default().trim_matches(['[', ']']);
+    let port = parsed
+        .port_u16()
+        .unwrap_or(if is_plain { 389 } else { 636 });
+    let stream = TcpStream::connect((host, port)).await?;
+    // other binds wait for this one, so it must not wait for an acknowledgement of the handshake
+    stream.set_nodelay(true)?;
+    if is_plain {
+        return Ok(Box::new(stream));
+    }
+    let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
+    let tls = TlsConnector::from(http.tls_config());
+    let stream = tls.connect(name, stream).await?;
+    Ok(Box::new(stream))
 }
 
 impl Connection {
-    pub async fn open(url: &str, http: &HttpClient) -> Result<Self, LdapProblem> {
-        let settings = LdapConnSettings::new().set_config(http.tls_config());
-        let opened = LdapConnAsync::with_settings(settings, url).await;
-        let (connection, handle) = opened.map_err(|e| explain_error(url, &e))?;
+    /// Connects to a server, which may then send `budget_bytes` in all.
+    pub async fn open(
+        url: &str,
+        http: &HttpClient,
+        budget_bytes: usize,
+    ) -> Result<Self, LdapProblem> {
+        let stream = Box::pin(connect(url, http)).await;
         Ok(Self {
             url: url.to_owned(),
-            handle,
-            // if it fails, so does the request that waits
-            driver: tokio::spawn(connection.drive().map(drop)),
+            stream: BufReader::new(stream.map_err(|e| explain_connect_error(url, &e))?),
+            guard: Guard::new(budget_bytes),
+            request_id: 0,
         })
     }
 
-    /// Connects, and binds as `bind_dn`.
-    pub async fn open_as_reader(
-        url: &str,
+    pub async fn bind_as_reader(
+        &mut self,
         directory: &LdapConfig,
-        http: &HttpClient,
-    ) -> Result<Self, LdapProblem> {
-        let mut connection = Self::open(url, http).await?;
+    ) -> Result<ReaderBind, LdapProblem> {
         let password = directory.bind_password.expose();
-        let result = connection.bind(&directory.bind_dn, password).await?;
-        let hint = match result.rc {
-            SUCCESS => return Ok(connection),
+        let result = self.bind(&directory.bind_dn, password).await?;
+        let hint = match result.code {
+            SUCCESS => return Ok(ReaderBind::Accepted),
             STRONGER_AUTH_REQUIRED | CONFIDENTIALITY_REQUIRED => "use ldaps://",
             INVALID_DN_SYNTAX => "write the whole DN: \"cn=sojourn,dc=example,dc=com\"",
             _ => {
                 "check bind_dn and bind_password, and that this account is neither locked nor expired"
             }
         };
-        let result = hide_secrets(&describe(&result), &[password]);
-        let message = format!("{url} refuses bind_dn or its password: {result}");
-        Err(LdapProblem::new(
-            LdapProblemKind::BindRefused,
-            message,
-            hint,
-        ))
+        let cause = hide_secrets(&describe(&result), &[password]);
+        let message = format!("{} refuses bind_dn or its password: {cause}", self.url);
+        let problem = LdapProblem::new(LdapProblemKind::BindRefused, message, hint);
+        if result.code == INVALID_CREDENTIALS {
+            return Ok(ReaderBind::WrongPassword(problem));
+        }
+        Err(problem)
     }
 
-    /// Whether the server accepts the password of this entry.
-    pub async fn accepts(&mut self, dn: &str, password: &str) -> Result<bool, LdapProblem> {
-        Ok(self.bind(dn, password).await?.rc == SUCCESS)
+    pub async fn bind_as_user(
+        &mut self,
+        dn: &str,
+        password: &str,
+    ) -> Result<UserBind, LdapProblem> {
+        let result = self.bind(dn, password).await?;
+        // Active Directory sends no control, but names a Windows error in the text
+        let LdapResult {
+            code,
+            text,
+            policy_error,
+            has_expired_control,
+            ..
+        } = result;
+        if policy_error == Some(CHANGE_AFTER_RESET) || text.contains(", data 773,") {
+            Ok(UserBind::Temporary)
+        } else if policy_error == Some(PASSWORD_EXPIRED)
+            || has_expired_control
+            || text.contains(", data 532,")
+        {
+            Ok(UserBind::Expired)
+        } else if code == SUCCESS && policy_error.is_none() {
+            Ok(UserBind::Accepted)
+        } else {
+            // includes a lockout, which servers also report to those who do not know the password
+            Ok(UserBind::Refused)
+        }
     }
 
     async fn bind(&mut self, dn: &str, password: &str) -> Result<LdapResult, LdapProblem> {
-        let url = &self.url;
-        let result = self.handle.simple_bind(dn, password).await;
-        match result.map_err(|e| explain_error(url, &e))? {
-            LdapResult {
-                rc: BUSY | UNAVAILABLE,
-                ..
-            } => Err(LdapProblem::unreachable(
-                format!("{url} is busy or shutting down"),
-                "see the log of the server",
-            )),
-            result => Ok(result),
+        self.send(Request::bind(dn, password)).await?;
+        match self.receive().await? {
+            Response::Bound(result) if !matches!(result.code, BUSY | UNAVAILABLE) => Ok(result),
+            Response::Bound(_) | Response::Disconnection => Err(self.busy()),
+            Response::Entry(_) | Response::Ignored | Response::PageDone(_) => {
+                Err(self.explain(BadResponse::Malformed))
+            }
         }
     }
 
@@ -138,70 +200,104 @@ impl Connection {
         search: Search<'_>,
         take: &mut (dyn FnMut(Entry) -> Result<(), LdapProblem> + Send),
     ) -> Result<(), LdapProblem> {
-        let url = &self.url;
-        let scope = if search.is_subtree {
-            Scope::Subtree
-        } else {
-            Scope::Base
-        };
-        let mut cookie = Vec::new();
         let mut count = 0;
+        self.request_page(&search, &[]).await?;
         loop {
-            let size = PAGE_ENTRIES;
-            let page = self
-                .handle
-                .with_controls(PagedResults { size, cookie })
-                .streaming_search(search.base, scope, search.filter, search.attributes);
-            let mut page = page.await.map_err(|e| explain_error(url, &e))?;
-            while let Some(found) = page.next().await.map_err(|e| explain_error(url, &e))? {
-                if found.is_ref() || found.is_intermediate() {
-                    continue;
-                }
-                count += 1;
-                if count > ENTRIES_MAX {
+            match self.receive().await? {
+                Response::Entry(_) if count == ENTRIES_MAX => {
                     return Err(LdapProblem::failed(
                         format!("more than {ENTRIES_MAX} entries match {}", search.filter),
                         "narrow base_dn or user_filter",
                     ));
                 }
-                let malformed = || format!("{url} sends a malformed entry");
-                let entry = parse_entry(found.0);
-                take(entry.ok_or_else(|| LdapProblem::failed(malformed(), REACH_HINT))?)?;
+                Response::Entry(entry) => {
+                    count += 1;
+                    take(entry)?;
+                }
+                Response::Ignored => {}
+                Response::PageDone(result) => {
+                    check_search_result(&self.url, &result, count)?;
+                    if result.cookie.is_empty() {
+                        return Ok(());
+                    }
+                    self.request_page(&search, &result.cookie).await?;
+                }
+                Response::Disconnection => return Err(self.busy()),
+                Response::Bound(_) => return Err(self.explain(BadResponse::Malformed)),
             }
-            let result = page.finish().await;
-            check_search_result(url, &result, count)?;
-            cookie = find_cookie(&result.ctrls);
-            if cookie.is_empty() {
-                return Ok(());
+        }
+    }
+
+    async fn request_page(
+        &mut self,
+        search: &Search<'_>,
+        cookie: &[u8],
+    ) -> Result<(), LdapProblem> {
+        let request = Request::search(search, cookie).ok_or_else(|| {
+            let hint = "check it against RFC 4515; in values, write \\28 for ( and \\29 for )";
+            LdapProblem::failed("user_filter or group_filter is malformed".into(), hint)
+        })?;
+        self.send(request).await
+    }
+
+    async fn send(&mut self, request: Request) -> Result<(), LdapProblem> {
+        self.request_id += 1;
+        let message = request.into_message(self.request_id);
+        let written = self.stream.write_all(&message).await;
+        written.map_err(|e| self.closed(&e))?;
+        let flushed = self.stream.flush().await;
+        flushed.map_err(|e| self.closed(&e))
+    }
+
+    async fn receive(&mut self) -> Result<Response, LdapProblem> {
+        let mut header: Vec<u8> = Vec::new();
+        let length = loop {
+            let byte = self.stream.read_u8().await;
+            header.push(byte.map_err(|e| self.closed(&e))?);
+            if let Some(length) = self.guard.admit(&header).map_err(|e| self.explain(e))? {
+                break length;
             }
+        };
+        let mut message = vec![0_u8; length];
+        let (start, rest) = message.split_at_mut(header.len());
+        start.copy_from_slice(&header);
+        let read = self.stream.read_exact(rest).await;
+        read.map_err(|e| self.closed(&e))?;
+        response::decode(&message, self.request_id, &mut self.guard).map_err(|e| self.explain(e))
+    }
+
+    fn busy(&self) -> LdapProblem {
+        let message = format!("{} is busy or shutting down", self.url);
+        LdapProblem::unreachable(message, "see the log of the server")
+    }
+
+    fn closed(&self, error: &io::Error) -> LdapProblem {
+        let mut message = format!("{} has closed the connection", self.url);
+        if error.kind() != io::ErrorKind::UnexpectedEof {
+            message = format!("{message}: {error}");
+        }
+        LdapProblem::unreachable(message, PROTOCOL_HINT)
+    }
+
+    fn explain(&self, response: BadResponse) -> LdapProblem {
+        let message = format!("{} sends {response}", self.url);
+        match response {
+            BadResponse::Malformed | BadResponse::TooDeep => {
+                LdapProblem::unreachable(message, PROTOCOL_HINT)
+            }
+            BadResponse::TooLong
+            | BadResponse::TooManyElements
+            | BadResponse::ValueTooLong
+            | BadResponse::OverBudget { .. } => LdapProblem::failed(
+                message,
+                "narrow base_dn, or hide very large entries from bind_dn",
+            ),
         }
     }
 }
 
-/// Empty after the last page, and if the server has sent everything at once.
-fn find_cookie(controls: &[Control]) -> Vec<u8> {
-    let mut controls = controls.iter();
-    let paging = controls.find(|it| matches!(it.0, Some(ControlType::PagedResults)));
-    paging.map_or_else(Vec::new, |it| it.1.parse::<PagedResults>().cookie)
-}
-
-/// Reads a `SearchResultEntry` (RFC 4511, section 4.5.2).
-fn parse_entry(tag: StructureTag) -> Option<Entry> {
-    let text = |tag: StructureTag| String::from_utf8(tag.expect_primitive()?).ok();
-    let [dn, list] = <[_; 2]>::try_from(tag.expect_constructed()?).ok()?;
-    let mut attributes = Vec::new();
-    for attribute in list.expect_constructed()? {
-        let [name, values] = <[_; 2]>::try_from(attribute.expect_constructed()?).ok()?;
-        let values = values.expect_constructed()?.into_iter();
-        let values = values.map(StructureTag::expect_primitive);
-        attributes.push((text(name)?, values.collect::<Option<_>>()?));
-    }
-    let dn = text(dn)?;
-    Some(Entry { dn, attributes })
-}
-
 fn check_search_result(url: &str, result: &LdapResult, count: usize) -> Result<(), LdapProblem> {
-    let (cause, hint) = match result.rc {
+    let (cause, hint) = match result.code {
         SUCCESS => return Ok(()),
         SIZE_LIMIT_EXCEEDED | ADMIN_LIMIT_EXCEEDED | TIME_LIMIT_EXCEEDED => (
             format!("{url} stops at its size or time limit, after {count} entries"),
@@ -225,27 +321,12 @@ fn describe(result: &LdapResult) -> String {
         .text
         .trim_matches(|c: char| c.is_control() || c == ' ')
     {
-        "" => format!("result {}", result.rc),
-        text => format!("result {} ({})", result.rc, shorten(text)),
+        "" => format!("result {}", result.code),
+        text => format!("result {} ({})", result.code, shorten(text)),
     }
 }
 
-fn explain_error(url: &str, error: &LdapError) -> LdapProblem {
-    let source = match error {
-        LdapError::Io { source } => source,
-        LdapError::FilterParsing => {
-            let hint = "check it against RFC 4515; in values, write \\28 for ( and \\29 for )";
-            return LdapProblem::failed("user_filter or group_filter is malformed".into(), hint);
-        }
-        LdapError::DNSName { .. } | LdapError::UrlParsing { .. } => {
-            let hint = "write the host name that is in the server's certificate";
-            return LdapProblem::unreachable(format!("{url} has no valid host name"), hint);
-        }
-        _ => {
-            let hint = "see the log of the server; a port with TLS needs ldaps://";
-            return LdapProblem::unreachable(format!("{url} has closed the connection"), hint);
-        }
-    };
+fn explain_connect_error(url: &str, source: &io::Error) -> LdapProblem {
     let hint = match source.get_ref().and_then(|it| it.downcast_ref()) {
         Some(rustls::Error::InvalidCertificate(
             CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },
@@ -255,6 +336,10 @@ fn explain_error(url: &str, error: &LdapError) -> LdapProblem {
         }
         Some(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer)) => {
             "put the certificate of your CA into outbound.ca_file, on every node"
+        }
+        Some(rustls::Error::InvalidCertificate(CertificateError::Other(_))) => {
+            "the server needs an X.509 v3 certificate that is not a CA's; for a self-signed one, give `openssl req \
+             -x509` the option `-addext basicConstraints=CA:FALSE`, and put the result into outbound.ca_file"
         }
         Some(rustls::Error::InvalidCertificate(_)) => {
             "give the server a current certificate with a subject alternative name, from a CA in outbound.ca_file"

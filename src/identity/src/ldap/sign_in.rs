@@ -1,26 +1,32 @@
 //! Sign-in: asks the directory whether a linked user may still sign in, and verifies their password.
 //!
-//! The entry is searched by its stable ID, so nothing that a visitor types enters a filter, and unknown
-//! names never reach the directory. A password is sent to one server, once: each failure counts towards
-//! the directory's lockout.
+//! The entry is searched by its stable ID. What a visitor types reaches the directory only as a Windows
+//! logon name that no account has here. A password is sent to one server, once: each failure counts
+//! towards the directory's lockout.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use sojourn_base::clock::Millis;
-use sojourn_base::config::LdapConfig;
+use sojourn_base::config::{LdapConfig, LdapKind};
 use sojourn_base::error::Result;
-use sojourn_base::limits::ldap::{OUTAGE_GRACE, REFUSAL_TIME_MIN, SERVER_TIMEOUT};
+use sojourn_base::limits::EMAIL_BYTES_MAX;
+use sojourn_base::limits::ldap::{
+    OUTAGE_GRACE, REFUSAL_TIME_MIN, SERVER_TIMEOUT, SIGN_IN_BYTES_MAX,
+};
 use sojourn_base::logging::LogLimit;
-use sojourn_store::state::{ProviderAccount, UserRow};
+use sojourn_store::state::{ProviderAccount, UserRow, format};
+use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep_until, timeout};
 
 use super::Ldap;
 use super::accounts::Account;
-use super::connection::{Connection, within};
-use super::entry::{Entry, Person, filter_for_id, user_attributes};
+use super::connection::{Connection, UserBind, within};
+use super::entry::{Entry, Person, Since, filter_for_id, filter_for_login, user_attributes};
 use super::read::below_base;
-use super::status::{LdapProblem, LdapProblemKind, LdapStatus};
+use super::servers::Occasion;
+use super::status::{LdapProblem, LdapStatus};
 use super::step::Step;
 
 static OUTAGE_LOG_LIMIT: LogLimit = LogLimit::new(Duration::from_secs(60));
@@ -29,7 +35,9 @@ static OUTAGE_LOG_LIMIT: LogLimit = LogLimit::new(Duration::from_secs(60));
 #[derive(Default)]
 pub(crate) struct Contact {
     /// The server that answered last. It is tried first, so that one that is down delays only one sign-in.
-    url: String,
+    pub(super) url: String,
+    /// By URL. Each admits one bind as `bind_dn` at a time.
+    pub(super) bind_queues: HashMap<String, Arc<Semaphore>>,
     /// When a sign-in last asked, in cluster time.
     at: Millis,
     /// How long it took that sign-in to fail; `None` if it got an answer.
@@ -41,8 +49,23 @@ pub(crate) enum PasswordVerdict {
     /// The account is not linked.
     Local,
     Refused,
+    /// The directory is down, and the password was not sent.
+    Unchecked,
+    /// The password is correct, but must be changed first. The reason is for the audit log.
+    MustChange {
+        user: String,
+        reason: &'static str,
+    },
     /// With the current row, and the epoch from before the password was verified.
     Accepted(Arc<UserRow>, u64),
+}
+
+/// What the directory says about a name such as `CORP\ada`.
+pub(crate) enum LogonName {
+    Of(Arc<UserRow>),
+    Unknown,
+    /// The directory is down.
+    Unchecked,
 }
 
 /// A user's entry, and the server that has it.
@@ -52,6 +75,35 @@ struct Found {
 }
 
 impl Ldap {
+    /// Finds the linked account that Active Directory knows by this principal name or `DOMAIN\name`.
+    pub(crate) async fn resolve_logon_name(&self, login: &str) -> Result<LogonName> {
+        let may_ask = login.contains(['@', '\\'])
+            && login.len() <= EMAIL_BYTES_MAX
+            && !login.contains(char::is_control)
+            && self.log.format() >= format::LDAP_DIALECTS;
+        let directory = self.directory();
+        let Some(directory) =
+            directory.filter(|it| may_ask && it.kind == LdapKind::ActiveDirectory)
+        else {
+            return Ok(LogonName::Unknown);
+        };
+        let filter = filter_for_login(&directory, login);
+        let person = match self.ask(self.find_one(&directory, &filter)).await {
+            Ok(Some(found)) => found.person,
+            Ok(None) => return Ok(LogonName::Unknown),
+            Err(_) => return Ok(LogonName::Unchecked),
+        };
+        let row = self.users.query(move |users| {
+            for id in person.ids() {
+                if let Some(link) = users.provider_account(ProviderAccount::LDAP_ISSUER, id)? {
+                    return users.peek(&link.user);
+                }
+            }
+            Ok(None)
+        });
+        Ok(row.await?.map_or(LogonName::Unknown, LogonName::Of))
+    }
+
     /// Verifies the password of a user, if the directory has it.
     pub(crate) async fn verify_password(
         &self,
@@ -65,8 +117,10 @@ impl Ldap {
         if row.user.disabled || password.is_empty() || password.contains('\0') {
             return Ok(PasswordVerdict::Refused);
         }
-        let Ok(Some(found)) = self.ask(self.look_up(&directory, &link)).await else {
-            return Ok(PasswordVerdict::Refused);
+        let found = match self.ask(self.look_up(&directory, &link)).await {
+            Ok(Some(found)) => found,
+            Ok(None) => return Ok(PasswordVerdict::Refused),
+            Err(_) => return Ok(PasswordVerdict::Unchecked),
         };
         self.apply_stamp(&directory, link, &found.person).await?;
         let epoch = self.state.epoch(&row.user.id, self.log.now());
@@ -75,13 +129,19 @@ impl Ldap {
             return Ok(PasswordVerdict::Refused);
         };
         let bind = within(2 * SERVER_TIMEOUT, &found.url, async {
-            let mut connection = Connection::open(&found.url, &self.http_client).await?;
-            connection.accepts(&found.person.dn, password).await
+            let mut connection =
+                Connection::open(&found.url, &self.http_client, SIGN_IN_BYTES_MAX).await?;
+            connection.bind_as_user(&found.person.dn, password).await
         });
-        Ok(match self.ask(bind).await {
-            Ok(true) => PasswordVerdict::Accepted(row, epoch),
-            Ok(false) | Err(_) => PasswordVerdict::Refused,
-        })
+        let reason = match self.ask(bind).await {
+            Ok(UserBind::Accepted) => return Ok(PasswordVerdict::Accepted(row, epoch)),
+            // after an error, the server may still have seen the guess
+            Ok(UserBind::Refused) | Err(_) => return Ok(PasswordVerdict::Refused),
+            Ok(UserBind::Expired) => "the directory password has expired",
+            Ok(UserBind::Temporary) => "the directory password is temporary",
+        };
+        let user = row.user.id.clone();
+        Ok(PasswordVerdict::MustChange { user, reason })
     }
 
     /// Whether a user may authenticate without the directory's password. Call it before reading their
@@ -130,45 +190,6 @@ impl Ldap {
         sleep_until(started + REFUSAL_TIME_MIN.max(failed_after)).await;
     }
 
-    /// Binds as `bind_dn` and searches, at one server after the other until one succeeds within `time`.
-    /// Also returns the URL of that server.
-    pub(super) async fn search_any_server<T, F>(
-        &self,
-        directory: &LdapConfig,
-        time: Duration,
-        search: impl Fn(Connection) -> F,
-    ) -> Result<(T, String), LdapProblem>
-    where
-        F: Future<Output = Result<T, LdapProblem>>,
-    {
-        let mut urls: Vec<&String> = directory.urls.iter().collect();
-        let preferred = self.last_contact.lock().url.clone();
-        urls.sort_by_key(|url| **url != preferred);
-        let mut problems: Vec<LdapProblem> = Vec::new();
-        for url in urls {
-            let open = Connection::open_as_reader(url, directory, &self.http_client);
-            let result = match within(SERVER_TIMEOUT, url, open).await {
-                Ok(connection) => within(time, url, search(connection)).await,
-                Err(problem) => Err(problem),
-            };
-            match result {
-                Ok(found) => {
-                    self.last_contact.lock().url.clone_from(url);
-                    return Ok((found, url.clone()));
-                }
-                Err(problem) if problem.kind == LdapProblemKind::BindRefused => {
-                    return Err(problem);
-                }
-                Err(problem) => problems.push(problem),
-            }
-        }
-        let messages: Vec<&str> = problems.iter().map(|it| &*it.message).collect();
-        let first = problems.first();
-        let kind = first.map_or(LdapProblemKind::Unreachable, |it| it.kind);
-        let hint = first.map_or("", |it| &it.hint);
-        Err(LdapProblem::new(kind, messages.join("; "), hint))
-    }
-
     /// Runs an exchange for a sign-in when it is its turn, and remembers whether it got an answer.
     async fn ask<T>(
         &self,
@@ -199,15 +220,31 @@ impl Ldap {
         directory: &LdapConfig,
         link: &ProviderAccount,
     ) -> Result<Option<Found>, LdapProblem> {
-        let search = |connection: Connection| find_entries(connection, directory, &link.subject);
-        let searched = self.search_any_server(directory, SERVER_TIMEOUT, search);
+        let filter = filter_for_id(directory, &link.subject);
+        let found = self.find_one(directory, &filter).await?;
+        // the server may ignore case
+        Ok(found.filter(|it| it.person.ids().any(|id| id == link.subject)))
+    }
+
+    /// `None` unless exactly one entry matches, and its user may sign in.
+    async fn find_one(
+        &self,
+        directory: &LdapConfig,
+        filter: &str,
+    ) -> Result<Option<Found>, LdapProblem> {
+        let search = |connection: Connection| find_entries(connection, directory, filter);
+        let searched = self.search_any_server(directory, Occasion::SignIn, search);
         let (entries, url) = searched.await?;
-        let [entry] = entries.as_slice() else {
+        let now = self.log.wall_clock();
+        let people = entries.iter().map(|it| it.to_person(directory, now).ok());
+        // a user whom Active Directory has disabled does not make an active one ambiguous
+        let mut people =
+            people.filter(|it| it.as_ref().and_then(|it| it.disabled) != Some(Since::Format10));
+        let (Some(Some(person)), None) = (people.next(), people.next()) else {
             return Ok(None);
         };
-        let person = entry.to_person(directory, self.log.wall_clock()).ok();
-        // the server may ignore case, and a bind without a DN is anonymous
-        let person = person.filter(|it| it.id == link.subject && !it.dn.is_empty());
+        // a bind without a DN is anonymous
+        let person = self.in_effect(person).filter(|it| !it.dn.is_empty());
         Ok(person.map(|person| Found { url, person }))
     }
 
@@ -235,20 +272,18 @@ impl Ldap {
     }
 }
 
-/// The entries that match the filter for users, and have this stable ID.
 async fn find_entries(
     mut connection: Connection,
     directory: &LdapConfig,
-    id: &str,
+    filter: &str,
 ) -> Result<Vec<Entry>, LdapProblem> {
-    let filter = filter_for_id(directory, id);
     let attributes = user_attributes(directory);
     let mut entries = Vec::new();
     let mut take = |entry: Entry| {
         entries.push(entry);
         Ok(())
     };
-    let search = below_base(directory, &filter, &attributes);
+    let search = below_base(directory, filter, &attributes);
     connection.search(search, &mut take).await?;
     Ok(entries)
 }

@@ -131,9 +131,27 @@ impl RateLimits {
         }
         self.consume_attempts("password", client, budgets).await?;
         Ok(ConsumedAttempt {
-            account_key: Some(account_key),
+            account_keys: vec![account_key],
             address_keys,
         })
+    }
+
+    /// Also counts an attempt with a Windows logon name for its user, whatever the spelling.
+    ///
+    /// # Errors
+    /// `RateLimited` if the account has to wait.
+    pub(crate) async fn extend_password_attempt(
+        &self,
+        consumed: &mut ConsumedAttempt,
+        user: &str,
+        client: &Client,
+        device_key: Option<Key>,
+    ) -> Result<()> {
+        let key = device_key.unwrap_or_else(|| Key::attempts("logon-name", user));
+        let budgets = vec![budget(limits::ACCOUNT_PASSWORD_ATTEMPTS, key.clone())];
+        self.consume_attempts("password", client, budgets).await?;
+        consumed.account_keys.push(key);
+        Ok(())
     }
 
     /// Counts an attempt at a code of the account's second factor.
@@ -154,7 +172,7 @@ impl RateLimits {
         self.consume_attempts("second factor", client, budgets)
             .await?;
         Ok(ConsumedAttempt {
-            account_key: Some(key),
+            account_keys: vec![key],
             address_keys: Vec::new(),
         })
     }
@@ -168,7 +186,7 @@ impl RateLimits {
         let budgets = address_budgets(limits::ADDRESS_PASSWORD_ATTEMPTS, "passkey", client);
         self.consume_attempts("passkey", client, budgets).await?;
         Ok(ConsumedAttempt {
-            account_key: None,
+            account_keys: Vec::new(),
             address_keys: address_keys("passkey", client),
         })
     }
@@ -185,7 +203,7 @@ impl RateLimits {
         let budgets = address_budgets(limits::ADDRESS_PASSWORD_ATTEMPTS, "provider", client);
         self.consume_attempts("provider", client, budgets).await?;
         Ok(ConsumedAttempt {
-            account_key: None,
+            account_keys: Vec::new(),
             address_keys: address_keys("provider", client),
         })
     }
@@ -427,7 +445,7 @@ impl<'a> DeviceAccount<'a> {
 /// Where an attempt at a password or a second factor was counted.
 pub struct ConsumedAttempt {
     /// Attempts at the account: from all clients, or from one known browser.
-    account_key: Option<Key>,
+    account_keys: Vec<Key>,
     /// Attempts from the client's networks; empty for a known browser.
     address_keys: Vec<Key>,
 }
@@ -435,17 +453,25 @@ pub struct ConsumedAttempt {
 impl ConsumedAttempt {
     /// The keys to refund if nothing was done.
     pub fn keys(&self) -> Vec<Key> {
-        self.account_key
+        self.account_keys
             .iter()
             .chain(&self.address_keys)
             .cloned()
             .collect()
     }
 
+    /// What is refunded if the directory is down. The client's networks still pay for the work.
+    pub(crate) fn refund_in_outage(&self) -> RefundAttempts {
+        RefundAttempts {
+            reset: Vec::new(),
+            decrement: self.account_keys.clone(),
+        }
+    }
+
     /// What a completed sign-in refunds.
     pub fn refund_on_success(&self) -> RefundAttempts {
         RefundAttempts {
-            reset: self.account_key.iter().cloned().collect(),
+            reset: self.account_keys.clone(),
             decrement: self.address_keys.clone(),
         }
     }

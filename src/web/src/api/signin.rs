@@ -82,13 +82,16 @@ pub async fn signup(context: &WebContext, request: &Request) -> Result<HttpRespo
         (status = 400, description = "a field is missing or cannot be read"),
         (status = 401, description = "wrong email address or password"),
         (status = 403, description = "a second factor must follow; the code is `second_factor_required`"),
+        (status = 422, description = "the password is correct, but the LDAP directory demands a new one"),
         (status = 429, description = "too many attempts"),
         (status = 503, description = "the session store is full, or no leader is available; nothing was changed"),
     ))]
 pub async fn signin(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let is_form = request.media_type() == MediaType::Form;
     match sign_in_with_password(context, request).await {
-        Err(Error::InvalidCredentials | Error::BadRequest(_)) if is_form => {
+        Err(Error::InvalidCredentials | Error::BadRequest(_) | Error::Invalid { .. })
+            if is_form =>
+        {
             response::redirect("/login?failed")
         }
         result => result,

@@ -257,6 +257,12 @@ pub enum Event<'a> {
     FactorRefused(UserId<'a>, IpAddr),
     ReauthenticationRefused(UserId<'a>, IpAddr),
     PasswordChangeRefused(UserId<'a>, IpAddr),
+    /// The password is correct, but the directory demands a new one.
+    PasswordMustChange {
+        user: UserId<'a>,
+        reason: &'a str,
+        address: IpAddr,
+    },
     PasskeyRefused {
         user: UserId<'a>,
         reason: &'a str,

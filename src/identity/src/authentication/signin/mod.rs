@@ -15,6 +15,7 @@
 //!
 //! An account is identified by its email address or its user name, both normalized. Attempts
 //! are counted for each of the two: a common count would tell strangers that they belong together.
+//! Windows logon names have any number of spellings, which share a third count.
 
 mod passkey;
 pub(crate) mod provider;
@@ -41,7 +42,7 @@ use crate::authentication::providers::kept_tokens::ProviderTokens;
 use crate::authentication::session_renewal::SessionRenewal;
 use crate::email::outbox::MailKind;
 use crate::email::outbox::Outbox;
-use crate::ldap::{Ldap, PasswordVerdict};
+use crate::ldap::{Ldap, LogonName, PasswordVerdict};
 use crate::local::metrics::{Refusal, count_sign_in, count_unknown_account};
 use crate::local::sealed::Sealer;
 use crate::sessions::{NewSession, ProvedUser, SessionGrant};
@@ -115,7 +116,7 @@ impl SignIn {
     ///
     /// # Errors
     /// `InvalidCredentials` if the address or the password is wrong; `RateLimited`; `BadRequest` if
-    /// a field is empty.
+    /// a field is empty; `Invalid` if the directory demands a new password.
     pub async fn with_password(
         &self,
         form: PasswordSignIn,
@@ -144,13 +145,13 @@ impl SignIn {
             is_known: device_key.is_some(),
         };
         self.hash_pool.check_capacity(requester)?;
-        let consumed = self
+        let mut consumed = self
             .rate_limits
             .consume_password_attempt(&email, client, device_key)
             .await?;
         let browser = Browser { visitor, client };
         let result = self
-            .run_password_step(&form, requester, &consumed, browser)
+            .run_password_step(&form, requester, &mut consumed, browser)
             .await;
         self.rate_limits
             .refund_if_overloaded(result, consumed.keys())
@@ -162,13 +163,20 @@ impl SignIn {
     async fn run_password_step(
         &self,
         form: &PasswordSignIn,
-        requester: Requester<'_>,
-        consumed: &ConsumedAttempt,
+        mut requester: Requester<'_>,
+        consumed: &mut ConsumedAttempt,
         browser: Browser<'_>,
     ) -> Result<SignInStep> {
         // needs no freshness check: this node has already applied the counted attempt, so its state
         // is current
-        let (row, epoch) = self.find_user_and_epoch_by_login(requester.email).await?;
+        let (mut row, mut epoch) = self.find_user_and_epoch_by_login(requester.email).await?;
+        let started = Instant::now();
+        if row.is_none() {
+            let found = self.find_by_logon_name(&mut requester, consumed, browser.client);
+            if let Some(id) = Box::pin(found).await? {
+                (row, epoch) = self.find_user_and_epoch_by_id(id).await?;
+            }
+        }
         let user_id = row.as_ref().map(|row| row.user.id.clone());
         let address = browser.client.address;
         let VerifiedUser {
@@ -176,7 +184,7 @@ impl SignIn {
             needs_rehash,
             later_epoch,
         } = self
-            .verify_password(row, &form.password, requester)
+            .verify_attempt(row, &form.password, requester, Some(&*consumed), started)
             .await
             .inspect_err(|error| {
                 if matches!(error, Error::InvalidCredentials) {
@@ -341,6 +349,40 @@ impl SignIn {
             .await
     }
 
+    /// The ID of the user with this Windows logon name. Counts the attempt for their account, and
+    /// notes in `requester` whether the browser has signed in to it before.
+    async fn find_by_logon_name(
+        &self,
+        requester: &mut Requester<'_>,
+        consumed: &mut ConsumedAttempt,
+        client: &Client,
+    ) -> Result<Option<String>> {
+        let row = match self.ldap.resolve_logon_name(requester.email).await? {
+            LogonName::Of(row) => row,
+            LogonName::Unknown => return Ok(None),
+            LogonName::Unchecked => {
+                let refund = consumed.refund_in_outage();
+                self.rate_limits.refund_attempts(refund).await;
+                return Ok(None);
+            }
+        };
+        let email = &row.user.email;
+        let device_key = self
+            .rate_limits
+            .find_device_attempts_key(email, client)
+            .await?;
+        requester.is_known = device_key.is_some();
+        let counted =
+            self.rate_limits
+                .extend_password_attempt(consumed, &row.user.id, client, device_key);
+        match counted.await {
+            Ok(()) => Ok(Some(row.user.id.clone())),
+            // a wait for a new spelling would tell that the name exists
+            Err(Error::RateLimited { .. }) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
     /// The row of a user, and their epoch. Reads the epoch first, because it must be older than the
     /// row whose password or factors are verified: if these are replaced or the account is disabled
     /// after the epoch was read, the epoch changes, and the leader begins no session under the old
@@ -366,15 +408,48 @@ impl SignIn {
         password: &str,
         requester: Requester<'_>,
     ) -> Result<VerifiedUser> {
-        let started = Instant::now();
+        self.verify_attempt(row, password, requester, None, Instant::now())
+            .await
+    }
+
+    /// Like [`Self::verify_password`], but refunds `consumed` if the directory is down. The time of
+    /// a refusal is measured from `started`.
+    async fn verify_attempt(
+        &self,
+        row: Option<Arc<UserRow>>,
+        password: &str,
+        requester: Requester<'_>,
+        consumed: Option<&ConsumedAttempt>,
+        started: Instant,
+    ) -> Result<VerifiedUser> {
         let verdict = match &row {
             Some(row) => self.ldap.verify_password(row, password).await?,
             None => PasswordVerdict::Local,
         };
+        if let (PasswordVerdict::Unchecked, Some(consumed)) = (&verdict, consumed) {
+            let refund = consumed.refund_in_outage();
+            self.rate_limits.refund_attempts(refund).await;
+        }
         let row = match verdict {
             PasswordVerdict::Local => row,
-            PasswordVerdict::Refused => {
-                // costs as much as an unknown name. The directory has seen the guess, so an
+            PasswordVerdict::MustChange { user, reason } => {
+                Refusal::Password.count();
+                if let Some(address) = requester.address {
+                    let user = user.as_str();
+                    let event = Event::PasswordMustChange {
+                        user,
+                        reason,
+                        address,
+                    };
+                    self.security_log.report(event);
+                }
+                return Err(Error::Invalid {
+                    field: "password",
+                    message: text!("signin-directory-password-expired"),
+                });
+            }
+            PasswordVerdict::Refused | PasswordVerdict::Unchecked => {
+                // costs as much as an unknown name. The directory may have seen the guess, so an
                 // overloaded pool must not refund the attempt.
                 if let Ok((_, wait)) = self.hash_pool.verify(password, None, requester).await {
                     tokio::time::sleep(wait).await;

@@ -11,6 +11,7 @@ use sojourn_base::limits;
 use sojourn_base::text::text;
 use sojourn_store::decide::RefundAttempts;
 use sojourn_store::state::{AuthMethods, UserRow};
+use tokio::time::Instant;
 
 use super::SignIn;
 use crate::audit::security_log::event::Event;
@@ -127,7 +128,9 @@ impl SignIn {
             .await?;
         // this node has applied the counted attempt, so the row is current now
         let row = self.users.find_by_id(user.id.clone()).await?;
-        let result = self.verify_password(row, password, requester).await;
+        let result = self
+            .verify_attempt(row, password, requester, Some(&consumed), Instant::now())
+            .await;
         if matches!(result, Err(Error::InvalidCredentials)) {
             let event = Event::ReauthenticationRefused(&user.id, address);
             self.security_log.report(event);

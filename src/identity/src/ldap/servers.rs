@@ -1,0 +1,181 @@
+//! Servers: finds one that accepts `bind_dn`, without locking that account with a stale password.
+//!
+//! After a refusal, an attempt counter in the log pauses that password on all nodes. Only the caller
+//! that starts a pause, or the first one after it, goes on. A node sends a server one such bind at a
+//! time, so simultaneous sign-ins cause at most one refusal for each node, and one at a second server.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use hmac::{Hmac, KeyInit as _, Mac as _};
+use sha2::Sha256;
+use sojourn_base::config::LdapConfig;
+use sojourn_base::hex;
+use sojourn_base::limits::ldap::{
+    BIND_PASSWORD_ATTEMPTS, READ_BYTES_MAX, READ_TIMEOUT, REFUSING_SERVERS_MAX, SERVER_TIMEOUT,
+    SIGN_IN_BYTES_MAX,
+};
+use sojourn_store::decide::{Op, Outcome, RefundAttempts};
+use sojourn_store::state::{Key, codec};
+use tokio::sync::Semaphore;
+
+use super::Ldap;
+use super::connection::{Connection, ReaderBind, within};
+use super::status::{LdapProblem, LdapProblemKind};
+use crate::users::rate_limit::budget;
+
+/// Purpose from which the log derives the key.
+const KEY_PURPOSE: &str = "sojourn ldap bind";
+
+/// Why the directory is searched.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Occasion {
+    SignIn,
+    ScheduledSync,
+    /// An admin or operator reads the whole directory, and does not wait for the end of a pause.
+    Command,
+}
+
+impl Occasion {
+    /// The time for the searches at one server, and the bytes that it may send.
+    fn limits(self) -> (Duration, usize) {
+        match self {
+            Self::SignIn => (SERVER_TIMEOUT, SIGN_IN_BYTES_MAX),
+            Self::ScheduledSync | Self::Command => (READ_TIMEOUT, READ_BYTES_MAX),
+        }
+    }
+}
+
+/// One pass over the servers.
+struct Round<'a> {
+    directory: &'a LdapConfig,
+    /// Its entry exists from a refusal of the password until a server accepts it.
+    pause_key: Key,
+    ignores_pause: bool,
+    refusals_left: usize,
+}
+
+impl Ldap {
+    /// Binds as `bind_dn` and searches, at one server after the other until one succeeds. Also returns
+    /// the URL of that server.
+    pub(super) async fn search_any_server<T, F>(
+        &self,
+        directory: &LdapConfig,
+        occasion: Occasion,
+        search: impl Fn(Connection) -> F,
+    ) -> Result<(T, String), LdapProblem>
+    where
+        F: Future<Output = Result<T, LdapProblem>>,
+    {
+        let mut urls: Vec<&String> = directory.urls.iter().collect();
+        let preferred = self.last_contact.lock().url.clone();
+        urls.sort_by_key(|url| **url != preferred);
+        let (time, budget_bytes) = occasion.limits();
+        let mut round = Round {
+            directory,
+            pause_key: self.pause_key(directory),
+            ignores_pause: occasion == Occasion::Command,
+            refusals_left: REFUSING_SERVERS_MAX,
+        };
+        let mut problems: Vec<LdapProblem> = Vec::new();
+        for url in urls {
+            let result = match self.open_as_reader(url, budget_bytes, &mut round).await {
+                Ok(connection) => within(time, url, search(connection)).await,
+                Err(problem) => Err(problem),
+            };
+            match result {
+                Ok(found) => {
+                    self.last_contact.lock().url.clone_from(url);
+                    return Ok((found, url.clone()));
+                }
+                Err(problem) => problems.push(problem),
+            }
+            if round.refusals_left == 0 {
+                break;
+            }
+        }
+        problems.sort_by_key(|it| it.kind != LdapProblemKind::BindRefused);
+        let messages: Vec<&str> = problems.iter().map(|it| &*it.message).collect();
+        let first = problems.first();
+        let kind = first.map_or(LdapProblemKind::Unreachable, |it| it.kind);
+        let hint = first.map_or("", |it| &it.hint);
+        Err(LdapProblem::new(kind, messages.join("; "), hint))
+    }
+
+    async fn open_as_reader(
+        &self,
+        url: &str,
+        budget_bytes: usize,
+        round: &mut Round<'_>,
+    ) -> Result<Connection, LdapProblem> {
+        let queue = self.bind_queue(url);
+        let open = within(SERVER_TIMEOUT, url, async {
+            let connection = Connection::open(url, &self.http_client, budget_bytes).await?;
+            Ok((connection, queue.acquire_owned().await))
+        });
+        let (mut connection, _turn) = open.await?;
+        let was_refused = self
+            .state
+            .live_entry(&round.pause_key, self.log.now())
+            .is_some();
+        if was_refused && !round.ignores_pause {
+            self.start_pause(round).await;
+            if !round.ignores_pause {
+                return Err(paused_problem());
+            }
+        }
+        let bind = connection.bind_as_reader(round.directory);
+        if let ReaderBind::WrongPassword(problem) = within(SERVER_TIMEOUT, url, bind).await? {
+            round.refusals_left -= 1;
+            self.start_pause(round).await;
+            // the next bind in the queue must also see a pause that another node has started
+            self.log.refresh().await.ok();
+            return Err(problem);
+        }
+        if was_refused {
+            let refund = RefundAttempts {
+                reset: vec![round.pause_key.clone()],
+                decrement: Vec::new(),
+            };
+            if let Err(error) = self.log.submit(Op::RefundAttempts(refund)).await {
+                tracing::warn!(%error, "could not end the pause of bind_password; hint: run `sojourn ldap sync`");
+            }
+        }
+        Ok(connection)
+    }
+
+    /// Starts a pause that this round may ignore. Ends the round if it has to obey an earlier one.
+    async fn start_pause(&self, round: &mut Round<'_>) {
+        let attempt = budget(BIND_PASSWORD_ATTEMPTS, round.pause_key.clone());
+        let outcome = self.log.submit(Op::ConsumeAttempts(vec![attempt])).await;
+        round.ignores_pause |= matches!(outcome, Ok(Outcome::Done));
+        if !round.ignores_pause {
+            round.refusals_left = 0;
+        }
+    }
+
+    fn bind_queue(&self, url: &str) -> Arc<Semaphore> {
+        let mut contact = self.last_contact.lock();
+        let queues = &mut contact.bind_queues;
+        queues.retain(|_, queue| Arc::strong_count(queue) > 1);
+        let queue = queues.entry(url.to_owned());
+        queue.or_insert_with(|| Arc::new(Semaphore::new(1))).clone()
+    }
+
+    /// Other servers or credentials have another key, so new settings are tried at once.
+    fn pause_key(&self, directory: &LdapConfig) -> Key {
+        let password = directory.bind_password.expose();
+        let settings = codec::encode(&(&directory.urls, &directory.bind_dn, password));
+        let key = self.log.derived_key(KEY_PURPOSE);
+        let mac = Hmac::<Sha256>::new_from_slice(&key).expect("HMAC takes keys of any length");
+        let digest = mac.chain_update(settings).finalize().into_bytes();
+        Key::attempts("ldap-bind", &hex::encode(&digest[..16]))
+    }
+}
+
+fn paused_problem() -> LdapProblem {
+    let message = "the directory refuses bind_dn or its password; further tries are paused, so that they do not \
+                   lock that account";
+    let hint = "check bind_dn and bind_password; `sojourn ldap sync` tries again at once";
+    LdapProblem::new(LdapProblemKind::BindRefused, message.into(), hint)
+}
