@@ -1,8 +1,8 @@
-//! Fuzz targets: the invariants of every parser that reads input from clients.
+//! Fuzz targets: the invariants of every parser that reads input from clients or a directory.
 //!
 //! They cover Redis commands, patterns and scripts, the session cookie, the headers of proxies, the
-//! access rules and new passkeys. `cargo fuzz` runs them for as long as you like (`fuzz_targets`),
-//! and `tests/it/fuzz.rs` for some seconds.
+//! access rules, new passkeys and LDAP responses. `cargo fuzz` runs them for as long as you like
+//! (`fuzz_targets`), and `tests/it/fuzz.rs` for some seconds.
 
 #[path = "scripts.rs"]
 mod scripts;
@@ -16,9 +16,11 @@ use ipnet::IpNet;
 use percent_encoding::percent_decode_str;
 use sojourn_base::config::{AccessRule, Policy, Target};
 use sojourn_base::limits::REDIS_CHANNEL_BYTES_MAX;
+use sojourn_base::limits::ldap::{MESSAGE_DEPTH_MAX, SIGN_IN_BYTES_MAX};
 use sojourn_identity::access::{AccessDecision, AccessRules, AccessTarget, Subject};
 use sojourn_identity::cookie::Signer;
 use sojourn_identity::factors::cbor::{Item, find_member};
+use sojourn_identity::ldap::{BadResponse, check_response};
 use sojourn_redis::keyspace::Glob;
 use sojourn_redis::resp::decode::{Decoder, RequestLimits};
 use sojourn_web::authz::ProxyDialect;
@@ -29,13 +31,14 @@ use sojourn_web::server::request;
 pub type FuzzTarget = (&'static str, fn(&[u8]));
 
 /// Every target.
-pub const ALL: [FuzzTarget; 7] = [
+pub const ALL: [FuzzTarget; 8] = [
     ("frames", frames),
     ("cookie", cookie),
     ("forwarded", forwarded),
     ("access", access),
     ("glob", glob),
     ("cbor", cbor),
+    ("ldap", ldap),
     ("script", scripts::script),
 ];
 
@@ -445,4 +448,28 @@ pub fn cbor(data: &[u8]) {
     .concat();
     assert_eq!(find_member(&map, Item::Integer(1)), Some(Item::Bytes(data)));
     assert_eq!(find_member(&map, Item::Integer(-2)), Some(Item::Integer(7)));
+}
+
+/// Invariant: no LDAP response panics. One is accepted only if it is complete and within the budget,
+/// and nothing below the deepest level is parsed.
+pub fn ldap(data: &[u8]) {
+    let data = &data[..data.len().min(4_096)];
+    let Some((_, shorter)) = data.split_last() else {
+        return;
+    };
+    if check_response(data, SIGN_IN_BYTES_MAX).is_ok() {
+        assert!(check_response(shorter, SIGN_IN_BYTES_MAX).is_err());
+        assert!(check_response(&data.repeat(2), SIGN_IN_BYTES_MAX).is_err());
+        assert!(check_response(data, data.len()).is_err());
+    }
+    let mut nested = data.to_vec();
+    for _ in 0..MESSAGE_DEPTH_MAX {
+        let length = u16::try_from(nested.len()).expect("fit the length");
+        let [high, low] = length.to_be_bytes();
+        nested = [vec![0x30, 0x82, high, low], nested].concat();
+    }
+    assert_eq!(
+        check_response(&nested, SIGN_IN_BYTES_MAX),
+        Err(BadResponse::TooDeep)
+    );
 }

@@ -178,3 +178,8 @@ fn scripts_end_and_change_no_later_script() {
 fn passkey_members_need_a_complete_map() {
     fuzz("cbor", 70_000);
 }
+
+#[test]
+fn ldap_responses_stay_within_their_limits() {
+    fuzz("ldap", 20_000);
+}

@@ -9,14 +9,16 @@ use std::sync::Arc;
 use bytes::{Buf as _, BytesMut};
 use ldap3::asn1::{PL, StructureTag, TagClass, parse_tag, write};
 use parking_lot::{Mutex, MutexGuard};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
+use tokio::net::TcpListener;
+use tokio_rustls::TlsAcceptor;
 
 pub const BASE: &str = "dc=example,dc=com";
 pub const READER: &str = "cn=reader,dc=example,dc=com";
 pub const READER_PASSWORD: &str = "the reader's passphrase";
 const PAGE_ENTRIES: usize = 3;
 const RANGE_VALUES: usize = 2;
+pub const PASSWORD_POLICY: &str = "1.3.6.1.4.1.42.2.27.8.5.1";
 
 /// Values by the attribute's name in lower case.
 pub type Entry = BTreeMap<&'static str, Vec<String>>;
@@ -31,6 +33,22 @@ pub enum Fault {
     Silence,
 }
 
+/// The response to the correct password of a user.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct BindAnswer {
+    pub code: u8,
+    pub text: &'static str,
+    /// Its OID and its value.
+    pub control: Option<(&'static str, &'static [u8])>,
+}
+
+/// Bytes in place of a response.
+pub struct RawResponse {
+    pub start: Vec<u8>,
+    /// Follows again and again, until the client disconnects.
+    pub repeated: Vec<u8>,
+}
+
 #[derive(Default)]
 pub struct Data {
     /// By DN.
@@ -41,6 +59,11 @@ pub struct Data {
     pub fault: Option<(usize, Fault)>,
     /// Applies to the binds of users.
     pub bind_fault: Option<Fault>,
+    pub bind_answer: BindAnswer,
+    /// Replaces [`READER_PASSWORD`].
+    pub reader_password: Option<&'static str>,
+    /// Answers every search.
+    pub raw_response: Option<Arc<RawResponse>>,
     /// The URL to which it refers.
     pub referral: String,
     /// The DN of each bind that it has received.
@@ -106,22 +129,31 @@ impl Data {
     fn answer(&mut self, request: &[StructureTag]) -> Result<Vec<Vec<StructureTag>>, Fault> {
         let operation = &request[1];
         match operation.id {
-            0 if !self.is_down => self.bind(children(operation)),
+            0 if !self.is_down => self.bind(children(operation), request.get(2)),
             3 if !self.is_down => self.search(children(operation), request.get(2)),
             _ => Err(Fault::Disconnect),
         }
     }
 
-    fn bind(&mut self, fields: &[StructureTag]) -> Result<Vec<Vec<StructureTag>>, Fault> {
+    fn bind(
+        &mut self,
+        fields: &[StructureTag],
+        controls: Option<&StructureTag>,
+    ) -> Result<Vec<Vec<StructureTag>>, Fault> {
         let (dn, password) = (text(&fields[1]), text(&fields[2]));
         self.binds.push(dn.clone());
         let stored = self.entries.get(&dn).and_then(|it| it.get("userpassword"));
         let code = match self.bind_fault {
-            _ if dn == READER => 49 * u8::from(password != READER_PASSWORD),
+            _ if dn == READER => {
+                49 * u8::from(password != self.reader_password.unwrap_or(READER_PASSWORD))
+            }
             Some(Fault::Code(code)) => code,
             Some(fault) => return Err(fault),
             None if password.is_empty() || password.starts_with('\0') => 0,
-            None => 49 * u8::from(stored != Some(&vec![password])),
+            None if stored.is_some_and(|it| it.contains(&password)) => {
+                return Ok(vec![self.bind_answer.to_parts(controls)]);
+            }
+            None => 49,
         };
         Ok(vec![vec![self.result(1, code)]])
     }
@@ -174,6 +206,22 @@ impl Data {
     }
 }
 
+impl BindAnswer {
+    /// Like OpenLDAP, it sends the password policy control only on request.
+    fn to_parts(self, requested: Option<&StructureTag>) -> Vec<StructureTag> {
+        let fields = vec![primitive(10, &[self.code]), string(""), string(self.text)];
+        let mut parts = vec![application(1, fields)];
+        let mut requested = requested.into_iter().flat_map(children);
+        if let Some((name, value)) = self.control
+            && (name != PASSWORD_POLICY || requested.any(|it| text(&children(it)[0]) == name))
+        {
+            let control = sequence(vec![string(name), primitive(4, value)]);
+            parts.push(constructed(TagClass::Context, 0, vec![control]));
+        }
+        parts
+    }
+}
+
 fn matches(filter: &StructureTag, entry: &Entry) -> bool {
     let values = |name: &StructureTag| entry.get(&*text(name).to_lowercase());
     match filter.id {
@@ -181,7 +229,9 @@ fn matches(filter: &StructureTag, entry: &Entry) -> bool {
         1 => children(filter).iter().any(|it| matches(it, entry)),
         2 => !matches(&children(filter)[0], entry),
         3 => {
-            values(&children(filter)[0]).is_some_and(|it| it.contains(&text(&children(filter)[1])))
+            let wanted = text(&children(filter)[1]);
+            let mut stored = values(&children(filter)[0]).into_iter().flatten();
+            stored.any(|it| it.eq_ignore_ascii_case(&wanted))
         }
         7 => values(filter).is_some(),
         _ => false,
@@ -197,7 +247,7 @@ fn encode_entry(dn: &str, entry: &Entry, wanted: &[String]) -> StructureTag {
             .expect("read the range");
         let values = entry.get(&*name.to_lowercase())?.get(first..)?;
         let (name, values) = match values.get(..RANGE_VALUES) {
-            Some(part) if values.len() > RANGE_VALUES => (
+            Some(part) if name == "member" && values.len() > RANGE_VALUES => (
                 format!("{name};range={first}-{}", first + RANGE_VALUES - 1),
                 part,
             ),
@@ -259,7 +309,10 @@ fn encode(tag: StructureTag) -> BytesMut {
     encoded
 }
 
-async fn serve(mut client: TcpStream, data: Arc<Mutex<Data>>) -> std::io::Result<()> {
+async fn serve(
+    mut client: impl AsyncRead + AsyncWrite + Unpin,
+    data: Arc<Mutex<Data>>,
+) -> std::io::Result<()> {
     let mut received = BytesMut::new();
     loop {
         let Ok((rest, request)) = parse_tag(&received) else {
@@ -271,6 +324,17 @@ async fn serve(mut client: TcpStream, data: Arc<Mutex<Data>>) -> std::io::Result
         let length = received.len() - rest.len();
         received.advance(length);
         let request = children(&request);
+        let raw = data.lock().raw_response.clone();
+        if let Some(raw) = raw.filter(|_| request[1].id == 3) {
+            client.write_all(&raw.start).await?;
+            client.flush().await?;
+            if raw.repeated.is_empty() {
+                continue;
+            }
+            loop {
+                client.write_all(&raw.repeated).await?;
+            }
+        }
         let answer = data.lock().answer(request);
         let responses = match answer {
             Ok(responses) => responses,
@@ -283,14 +347,24 @@ async fn serve(mut client: TcpStream, data: Arc<Mutex<Data>>) -> std::io::Result
             .map(|parts| [&request[..1], &parts].concat());
         let sent: Vec<u8> = messages.flat_map(|it| encode(sequence(it))).collect();
         client.write_all(&sent).await?;
+        client.flush().await?;
     }
 }
 
 impl TestDirectory {
     /// A directory with these people.
     pub async fn with(names: &[&str]) -> Self {
+        Self::start(names, None).await
+    }
+
+    /// Like [`Self::with`], and with `ldaps://` if there is an acceptor.
+    pub async fn start(names: &[&str], tls: Option<TlsAcceptor>) -> Self {
+        let scheme = if tls.is_some() { "ldaps" } else { "ldap" };
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("bind a port");
-        let url = format!("ldap://{}", listener.local_addr().expect("read the port"));
+        let url = format!(
+            "{scheme}://{}",
+            listener.local_addr().expect("read the port")
+        );
         let data = Arc::<Mutex<Data>>::default();
         for name in names {
             data.lock().add(name);
@@ -298,7 +372,13 @@ impl TestDirectory {
         let shared = data.clone();
         tokio::spawn(async move {
             while let Ok((client, _)) = listener.accept().await {
-                tokio::spawn(serve(client, shared.clone()));
+                let (tls, data) = (tls.clone(), shared.clone());
+                tokio::spawn(async move {
+                    match tls {
+                        Some(tls) => serve(tls.accept(client).await?, data).await,
+                        None => serve(client, data).await,
+                    }
+                });
             }
         });
         Self { url, data }

@@ -1,12 +1,13 @@
 //! Sign-in: passwords and passkeys of linked accounts, also while the directory is down.
 
+use futures_util::future::join_all;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
-use super::server::{Fault, dn_of};
+use super::server::{BindAnswer, Fault, PASSWORD_POLICY, dn_of};
 use super::*;
 use crate::accounts::devices::{AuthenticatorApp, Passkey};
-use crate::harness::{PASSWORD, TestMailbox};
+use crate::harness::{PASSWORD, TestCluster, TestMailbox};
 use crate::program::NodeSetup;
 
 const DOWN: &str = "directory cannot be reached";
@@ -245,7 +246,15 @@ async fn linked_account_gets_no_local_password() {
         .await;
     assert!(used.status().is_client_error(), "{used:?}");
     node.visitor().form("/recover", &[("email", ADA)]).await;
+    let notice = mailbox.receive(ADA, "Choose a new password").await;
+    assert_has(&notice.text, &["directory"]);
+    assert_eq!((notice.path(), notice.code()), ("/login", None));
+    // only a local account gets a recovery link
+    node.done(&["settings", "unset", "providers.corp", "--yes"])
+        .await;
+    node.visitor().form("/recover", &[("email", ADA)]).await;
     let mail = mailbox.receive(ADA, "Choose a new password").await;
+    connect(&node, &table(&[&directory.url])).await;
     assert_has(&node.visitor().page(mail.path()).await.1, &[MANAGED]);
     let recovered = node.visitor().form(mail.path(), &fields).await;
     assert_eq!(recovered.status(), StatusCode::CONFLICT);
@@ -289,4 +298,166 @@ async fn linked_account_gets_no_local_password() {
     assert_has(&ada.page("/account/security").await.1, &["Change it there"]);
     let refusals = tokio::join!(accepts(&node, ADA, PASSWORD), accepts(&node, ADA, new));
     assert_eq!(refusals, (false, false));
+}
+
+#[tokio::test]
+async fn expired_and_temporary_passwords_are_explained() {
+    let (node, directory) = site(&["ada"]).await;
+    let policy = |value: &'static [u8]| Some((PASSWORD_POLICY, value));
+    let password = password_of("ada");
+    for (code, text, control, status) in [
+        // OpenLDAP: expired, temporary, locked, and about to expire
+        (49, "", policy(b"\x30\x03\x81\x01\x00"), 422),
+        (0, "", policy(b"\x30\x03\x81\x01\x02"), 422),
+        (49, "", policy(b"\x30\x03\x81\x01\x01"), 401),
+        (0, "", policy(b"\x30\x05\xa0\x03\x80\x01\x02"), 303),
+        (0, "", Some(("2.16.840.1.113730.3.4.4", &b"0"[..])), 422),
+        (
+            49,
+            "AcceptSecurityContext error, data 532, v1db1",
+            None,
+            422,
+        ),
+        (
+            49,
+            "AcceptSecurityContext error, data 773, v1db1",
+            None,
+            422,
+        ),
+    ] {
+        let answer = BindAnswer {
+            code,
+            text,
+            control,
+        };
+        directory.data().bind_answer = answer;
+        let mut browser = node.visitor();
+        let fields = [("email", "ada"), ("password", &password)];
+        let response = browser.form("/login", &fields).await;
+        assert_eq!(response.status().as_u16(), status, "{answer:?}");
+        let page = response.text().await.expect("read the page");
+        assert_eq!(page.contains("has expired or is temporary"), status == 422);
+        assert_eq!(browser.is_signed_in().await, status == 303, "{answer:?}");
+    }
+    assert!(!accepts(&node, "ada", "a wrong password").await);
+}
+
+#[tokio::test]
+async fn stale_bind_password_is_paused_on_all_nodes() {
+    let cluster = TestCluster::with(3, &SETTINGS).await;
+    let leader = &cluster.nodes[cluster.leader().await];
+    let directory = TestDirectory::with(&["ada"]).await;
+    let toml = table(&[&directory.url]);
+    connect(leader, &toml).await;
+    let password = password_of("ada");
+    for node in &cluster.nodes {
+        eventually("the node uses the directory", async || {
+            accepts(node, "ada", &password).await
+        })
+        .await;
+    }
+    directory.data().reader_password = Some("rotated");
+    directory.data().binds.clear();
+    let nodes = cluster.nodes.iter().cycle().take(9);
+    let results = join_all(nodes.map(|node| accepts(node, "ada", &password))).await;
+    assert_eq!(results, [false; 9]);
+    leader.run_job(Job::LdapSync).await;
+    let refusals = directory.data().binds.len();
+    assert!((1..=3).contains(&refusals), "{refusals}");
+    connect(leader, &toml.replace(READER_PASSWORD, "rotated")).await;
+    signed_in(leader, "ada").await;
+}
+
+#[tokio::test]
+async fn pause_ends_with_time_or_by_command() {
+    let (node, directory) = site(&["ada"]).await;
+    directory.data().reader_password = Some("rotated");
+    directory.data().binds.clear();
+    for (minutes, binds) in [(0, 1), (30, 1), (6, 2), (60, 2), (11, 3)] {
+        node.pass(minutes * 60);
+        node.run_job(Job::LdapSync).await;
+        assert_eq!(directory.data().binds.len(), binds, "{minutes}");
+    }
+    directory.data().reader_password = None;
+    sync(&node).await;
+    signed_in(&node, "ada").await;
+}
+
+#[tokio::test]
+async fn refused_bind_dn_tries_one_more_server() {
+    let servers = join_all((0..3).map(|_| TestDirectory::with(&["ada"]))).await;
+    let urls: Vec<&str> = servers.iter().map(|it| it.url.as_str()).collect();
+    let node = TestNode::with(&SETTINGS).await;
+    connect(&node, &table(&urls)).await;
+    servers[0].data().reader_password = Some("rotated");
+    signed_in(&node, "ada").await;
+    signed_in(&node, "ada").await;
+    assert_eq!(servers[1].user_binds().len(), 2);
+    servers[1].data().reader_password = Some("rotated");
+    try_sync(&node, false).await.expect_err("fail");
+    assert!(servers[2].data().binds.is_empty());
+}
+
+#[tokio::test]
+async fn outage_uses_up_only_local_attempts() {
+    let (node, directory) = site(&["ada"]).await;
+    let local = "local@example.com";
+    node.add_account(local).await;
+    directory.data().is_down = true;
+    let password = password_of("ada");
+    for login in ["ada", local] {
+        join_all((0..10).map(|_| accepts(&node, login, &password))).await;
+    }
+    directory.data().is_down = false;
+    signed_in(&node, "ada").await;
+    let limited = node.visitor().sign_in(local, PASSWORD).await;
+    assert_eq!(limited.status(), StatusCode::TOO_MANY_REQUESTS);
+}
+
+async fn windows_site() -> (TestNode, TestDirectory) {
+    let directory = TestDirectory::with(&["ada"]).await;
+    for (attribute, value) in [
+        ("objectclass", "user"),
+        ("objectcategory", "person"),
+        ("objectguid", "0123456789abcdef"),
+        ("useraccountcontrol", "512"),
+        ("accountexpires", "0"),
+        ("samaccountname", "ada"),
+        ("userprincipalname", "a.stout@corp.example"),
+    ] {
+        directory.data().set("ada", attribute, value);
+    }
+    let node = TestNode::with(&SETTINGS).await;
+    let toml = table(&[&directory.url]).replace("'ldap'", "'active-directory'");
+    connect(&node, &toml).await;
+    (node, directory)
+}
+
+#[tokio::test]
+async fn windows_logon_names_sign_in() {
+    let (node, directory) = windows_site().await;
+    let password = password_of("ada");
+    for login in [r"CORP\ada", r"corp\ADA", "A.Stout@corp.example"] {
+        assert!(accepts(&node, login, &password).await, "{login}");
+    }
+    let others = [r"CORP\*", r"CORP\x)(uid=ada", r"CORP\", "*@corp.example"];
+    let results = join_all(others.map(|login| accepts(&node, login, &password))).await;
+    assert_eq!(results, [false; 4]);
+    directory.data().set("ada", "useraccountcontrol", "514");
+    assert!(!accepts(&node, r"CORP\ada", &password).await);
+    assert_eq!(directory.user_binds().len(), 3);
+}
+
+#[tokio::test]
+async fn logon_names_share_one_rate_limit() {
+    let (node, directory) = windows_site().await;
+    let mut known = signed_in(&node, "ada").await;
+    directory.data().binds.clear();
+    let logins: Vec<String> = (0..10).map(|at| format!(r"CORP{at}\ada")).collect();
+    join_all(logins.iter().map(|it| accepts(&node, it, "a guess"))).await;
+    let password = password_of("ada");
+    assert!(!accepts(&node, "a.stout@corp.example", &password).await);
+    assert_eq!(directory.user_binds().len(), 10);
+    let response = known.sign_in(r"CORP\ada", &password).await;
+    assert_eq!(response.status(), StatusCode::OK);
 }
