@@ -71,6 +71,7 @@ signin-no-match = { $has_usernames ->
 }
 signin-passkey-refused = Dieser Passkey wurde nicht akzeptiert. Möglicherweise wurde er aus Ihrem Konto entfernt. Versuchen Sie es erneut oder melden Sie sich mit Ihrem Passwort an.
 signin-directory-down = Das Verzeichnis Ihrer Organisation ist gerade nicht erreichbar. Wenn Ihr Konto von dort stammt, versuchen Sie es später erneut.
+signin-directory-password-expired = Dieses Passwort ist abgelaufen oder nur vorläufig. Ändern Sie es im Verzeichnis Ihrer Organisation oder wenden Sie sich an Ihren Helpdesk. Melden Sie sich dann mit dem neuen an.
 signin-passkey-unconfirmed = Dieser Passkey ist noch nicht bestätigt. Melden Sie sich auf andere Weise an und öffnen Sie dann den Link in der E-Mail zu diesem Passkey.
 signin-provider-unproved = { $provider } bestätigt Ihre E-Mail-Adresse nicht.
 signin-connect-provider = { $can_sign_up ->
@@ -1083,6 +1084,7 @@ mail-recover-lead = Öffnen Sie diesen Link, um ein neues Passwort für Ihr Kont
 mail-recover-button = Neues Passwort wählen
 mail-recover-effect = Mit einem neuen Passwort werden Sie überall abgemeldet. Außerdem werden Ihre Passkeys und Ihre Authenticator-App entfernt – außer dem Passkey oder der App, mit der Sie die Änderung bestätigen. In manchen Apps bleiben Sie jedoch möglicherweise angemeldet.
 mail-recover-note = Wenn Sie das nicht angefordert haben, ignorieren Sie diese Nachricht. Ihr Passwort bleibt unverändert.
+mail-recover-in-directory = Ihr Passwort lässt sich nur im Verzeichnis Ihrer Organisation ändern. Ändern Sie es dort oder wenden Sie sich an Ihren Helpdesk. Melden Sie sich dann hier an:
 
 mail-no-account-subject = Kein Konto bei { $name }
 mail-no-account-event = Jemand hat bei { $name } ein neues Passwort angefordert, aber es gibt kein aktives Konto mit dieser E-Mail-Adresse.

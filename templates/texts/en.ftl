@@ -73,6 +73,7 @@ signin-no-match = { $has_usernames ->
 }
 signin-passkey-refused = This passkey was not accepted. It may have been removed from your account. Try again, or sign in with your password.
 signin-directory-down = Your organization's directory cannot be reached right now. If your account comes from there, try again later.
+signin-directory-password-expired = This password has expired or is temporary. Change it in your organization's directory, or ask your help desk. Then sign in with the new one.
 signin-passkey-unconfirmed = This passkey is not confirmed yet. Sign in another way, and then open the link in the email about it.
 signin-provider-unproved = { $provider } does not confirm your email address.
 signin-connect-provider = { $can_sign_up ->
@@ -1156,6 +1157,7 @@ mail-recover-lead = To choose a new password for your account at { $name }, open
 mail-recover-button = Choose a new password
 mail-recover-effect = A new password signs you out everywhere. It also removes your passkeys and your authenticator app, except the one that you use to confirm it. However, some apps may keep you signed in.
 mail-recover-note = If you did not ask for it, ignore this message. Your password stays the same.
+mail-recover-in-directory = Your password can only be changed in your organization's directory. Change it there, or ask your help desk. Then sign in here:
 
 mail-no-account-subject = No account at { $name }
 mail-no-account-event = Someone asked for a new password at { $name }, but no active account has this email address.

@@ -71,6 +71,7 @@ signin-no-match = { $has_usernames ->
 }
 signin-passkey-refused = No se aceptó esta llave de acceso. Puede que se haya quitado de tu cuenta. Vuelve a intentarlo o inicia sesión con tu contraseña.
 signin-directory-down = No se puede acceder al directorio de tu organización en este momento. Si tu cuenta proviene de allí, inténtalo más tarde.
+signin-directory-password-expired = Esta contraseña ha caducado o es temporal. Cámbiala en el directorio de tu organización o pide ayuda al soporte técnico. Luego inicia sesión con la nueva.
 signin-passkey-unconfirmed = Esta llave de acceso aún no está confirmada. Inicia sesión de otra forma y luego abre el enlace del correo que recibiste sobre ella.
 signin-provider-unproved = { $provider } no confirma tu dirección de correo.
 signin-connect-provider = { $can_sign_up ->
@@ -1083,6 +1084,7 @@ mail-recover-lead = Para elegir una contraseña nueva para tu cuenta de { $name 
 mail-recover-button = Elegir una contraseña nueva
 mail-recover-effect = Al establecer una contraseña nueva, se cerrará tu sesión en todas partes. También se quitarán tus llaves de acceso y tu app de autenticación, excepto la que uses para confirmar el cambio. Sin embargo, algunas apps pueden mantener tu sesión abierta.
 mail-recover-note = Si no lo pediste, ignora este mensaje. Tu contraseña seguirá siendo la misma.
+mail-recover-in-directory = Tu contraseña solo se puede cambiar en el directorio de tu organización. Cámbiala allí o pide ayuda al soporte técnico. Luego inicia sesión aquí:
 
 mail-no-account-subject = No hay ninguna cuenta en { $name }
 mail-no-account-event = Alguien pidió una contraseña nueva en { $name }, pero ninguna cuenta activa tiene esta dirección de correo.

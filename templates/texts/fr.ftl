@@ -71,6 +71,7 @@ signin-no-match = { $has_usernames ->
 }
 signin-passkey-refused = Cette clé d’accès n’a pas été acceptée. Elle a peut-être été supprimée de votre compte. Réessayez ou connectez-vous avec votre mot de passe.
 signin-directory-down = L’annuaire de votre organisation est injoignable pour le moment. Si votre compte en provient, réessayez plus tard.
+signin-directory-password-expired = Ce mot de passe a expiré ou est temporaire. Modifiez-le dans l’annuaire de votre organisation ou contactez votre assistance. Connectez-vous ensuite avec le nouveau.
 signin-passkey-unconfirmed = Cette clé d’accès n’est pas encore confirmée. Connectez-vous d’une autre façon, puis ouvrez le lien de l’e-mail reçu à son sujet.
 signin-provider-unproved = { $provider } ne confirme pas votre adresse e-mail.
 signin-connect-provider = { $can_sign_up ->
@@ -1083,6 +1084,7 @@ mail-recover-lead = Pour choisir un nouveau mot de passe pour votre compte { $na
 mail-recover-button = Choisir un nouveau mot de passe
 mail-recover-effect = Un nouveau mot de passe vous déconnecte partout. Il supprime aussi vos clés d’accès et votre application d’authentification, sauf celle que vous utilisez pour le confirmer. Certaines applications peuvent toutefois garder votre session ouverte.
 mail-recover-note = Si vous n’avez pas fait cette demande, ignorez ce message. Votre mot de passe reste inchangé.
+mail-recover-in-directory = Votre mot de passe ne peut être modifié que dans l’annuaire de votre organisation. Modifiez-le dans cet annuaire ou contactez votre assistance. Connectez-vous ensuite ici :
 
 mail-no-account-subject = Aucun compte sur { $name }
 mail-no-account-event = Quelqu’un a demandé un nouveau mot de passe sur { $name }, mais aucun compte actif n’utilise cette adresse e-mail.

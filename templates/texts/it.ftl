@@ -71,6 +71,7 @@ signin-no-match = { $has_usernames ->
 }
 signin-passkey-refused = Questa passkey non è stata accettata. Potrebbe essere stata rimossa dal tuo account. Riprova o accedi con la password.
 signin-directory-down = La directory della tua organizzazione al momento non è raggiungibile. Se il tuo account proviene da lì, riprova più tardi.
+signin-directory-password-expired = Questa password è scaduta o è temporanea. Modificala nella directory della tua organizzazione o contatta l’assistenza. Poi accedi con quella nuova.
 signin-passkey-unconfirmed = Questa passkey non è ancora confermata. Accedi in un altro modo, poi apri il link nell’email che la riguarda.
 signin-provider-unproved = { $provider } non conferma il tuo indirizzo email.
 signin-connect-provider = { $can_sign_up ->
@@ -1083,6 +1084,7 @@ mail-recover-lead = Per scegliere una nuova password per il tuo account { $name 
 mail-recover-button = Scegli una nuova password
 mail-recover-effect = Con una nuova password esci dall’account ovunque. Vengono anche rimosse le tue passkey e la tua app di autenticazione, tranne quella che usi per confermarla. Tuttavia, alcune app potrebbero mantenere attiva la tua sessione.
 mail-recover-note = Se non hai fatto tu questa richiesta, ignora questo messaggio. La tua password resta la stessa.
+mail-recover-in-directory = La tua password può essere modificata solo nella directory della tua organizzazione. Modificala lì o contatta l’assistenza. Poi accedi qui:
 
 mail-no-account-subject = Nessun account su { $name }
 mail-no-account-event = Qualcuno ha richiesto una nuova password su { $name }, ma nessun account attivo ha questo indirizzo email.

@@ -70,6 +70,7 @@ signin-no-match = { $has_usernames ->
 }
 signin-passkey-refused = このパスキーは受け付けられませんでした。アカウントから削除された可能性があります。もう一度試すか、パスワードでログインしてください。
 signin-directory-down = 現在、組織のディレクトリに接続できません。ディレクトリのアカウントをお使いの場合は、しばらくしてからもう一度お試しください。
+signin-directory-password-expired = このパスワードは有効期限が切れているか、仮のものです。組織のディレクトリで変更するか、ヘルプデスクにお問い合わせください。その後、新しいパスワードでログインしてください。
 signin-passkey-unconfirmed = このパスキーはまだ確認されていません。別の方法でログインしてから、このパスキーについてのメールにあるリンクを開いてください。
 signin-provider-unproved = { $provider }では、メールアドレスが確認済みになっていません。
 signin-connect-provider = { $can_sign_up ->
@@ -1072,6 +1073,7 @@ mail-recover-lead = { $name }のアカウントの新しいパスワードを設
 mail-recover-button = 新しいパスワードを設定
 mail-recover-effect = 新しいパスワードを設定すると、すべての場所からログアウトされます。また、パスキーと認証アプリは、その際の確認に使うものを除いて削除されます。ただし、一部のアプリではログイン状態が続く場合があります。
 mail-recover-note = リクエストした覚えがない場合は、このメールを無視してください。パスワードは変更されません。
+mail-recover-in-directory = パスワードは組織のディレクトリでのみ変更できます。ディレクトリで変更するか、ヘルプデスクにお問い合わせください。その後、こちらからログインしてください。
 
 mail-no-account-subject = { $name }にアカウントがありません
 mail-no-account-event = 誰かが{ $name }で新しいパスワードをリクエストしましたが、このメールアドレスの有効なアカウントはありません。

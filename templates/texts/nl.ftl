@@ -71,6 +71,7 @@ signin-no-match = { $has_usernames ->
 }
 signin-passkey-refused = Deze toegangssleutel is niet geaccepteerd. Misschien is hij uit je account verwijderd. Probeer het opnieuw of log in met je wachtwoord.
 signin-directory-down = De directory van je organisatie is nu niet bereikbaar. Komt je account daarvandaan, probeer het dan later opnieuw.
+signin-directory-password-expired = Dit wachtwoord is verlopen of tijdelijk. Wijzig het in de directory van je organisatie of vraag je helpdesk om hulp. Log daarna in met het nieuwe.
 signin-passkey-unconfirmed = Deze toegangssleutel is nog niet bevestigd. Log op een andere manier in en open daarna de link in de e-mail over deze toegangssleutel.
 signin-provider-unproved = { $provider } bevestigt je e-mailadres niet.
 signin-connect-provider = { $can_sign_up ->
@@ -1083,6 +1084,7 @@ mail-recover-lead = Open deze link om een nieuw wachtwoord voor je account bij {
 mail-recover-button = Nieuw wachtwoord kiezen
 mail-recover-effect = Met een nieuw wachtwoord word je overal uitgelogd. Ook worden je toegangssleutels en je authenticator-app verwijderd, behalve de toegangssleutel of app waarmee je dit bevestigt. In sommige apps blijf je mogelijk wel ingelogd.
 mail-recover-note = Heb je dit niet aangevraagd, negeer dit bericht dan. Je wachtwoord blijft hetzelfde.
+mail-recover-in-directory = Je wachtwoord kan alleen in de directory van je organisatie worden gewijzigd. Wijzig het daar of vraag je helpdesk om hulp. Log daarna hier in:
 
 mail-no-account-subject = Geen account bij { $name }
 mail-no-account-event = Iemand heeft bij { $name } een nieuw wachtwoord aangevraagd, maar er is geen actief account met dit e-mailadres.

@@ -73,6 +73,7 @@ signin-no-match = { $has_usernames ->
 }
 signin-passkey-refused = Ten klucz dostępu nie został przyjęty. Być może usunięto go z Twojego konta. Spróbuj ponownie lub zaloguj się hasłem.
 signin-directory-down = Katalog Twojej organizacji jest teraz niedostępny. Jeśli Twoje konto pochodzi z niego, spróbuj ponownie później.
+signin-directory-password-expired = To hasło wygasło lub jest tymczasowe. Zmień je w katalogu swojej organizacji lub skontaktuj się z pomocą techniczną. Następnie zaloguj się nowym hasłem.
 signin-passkey-unconfirmed = Ten klucz dostępu nie jest jeszcze potwierdzony. Zaloguj się w inny sposób, a potem otwórz link z e-maila o tym kluczu.
 signin-provider-unproved = { $provider } nie potwierdza Twojego adresu e-mail.
 signin-connect-provider = { $can_sign_up ->
@@ -1107,6 +1108,7 @@ mail-recover-lead = Aby wybrać nowe hasło do swojego konta w { $name }, otwór
 mail-recover-button = Wybierz nowe hasło
 mail-recover-effect = Ustawienie nowego hasła wyloguje Cię wszędzie. Usunie też Twoje klucze dostępu i aplikację uwierzytelniającą, z wyjątkiem klucza lub aplikacji, których użyjesz do potwierdzenia. W niektórych aplikacjach Twoja sesja może jednak pozostać aktywna.
 mail-recover-note = Jeśli ta prośba nie pochodzi od Ciebie, zignoruj tę wiadomość. Twoje hasło się nie zmieni.
+mail-recover-in-directory = Hasło można zmienić tylko w katalogu Twojej organizacji. Zmień je tam lub skontaktuj się z pomocą techniczną. Następnie zaloguj się tutaj:
 
 mail-no-account-subject = Brak konta w { $name }
 mail-no-account-event = Ktoś poprosił o nowe hasło w { $name }, ale żadne aktywne konto nie ma tego adresu e-mail.

@@ -71,6 +71,7 @@ signin-no-match = { $has_usernames ->
 }
 signin-passkey-refused = Esta chave de acesso não foi aceita. Ela pode ter sido removida da sua conta. Tente novamente ou entre com sua senha.
 signin-directory-down = Não é possível acessar o diretório da sua organização no momento. Se a sua conta vem de lá, tente novamente mais tarde.
+signin-directory-password-expired = Esta senha expirou ou é temporária. Altere-a no diretório da sua organização ou fale com o suporte. Depois, entre com a nova.
 signin-passkey-unconfirmed = Esta chave de acesso ainda não foi confirmada. Entre de outra forma e depois abra o link do e-mail sobre ela.
 signin-provider-unproved = { $provider } não confirma seu endereço de e-mail.
 signin-connect-provider = { $can_sign_up ->
@@ -1083,6 +1084,7 @@ mail-recover-lead = Para escolher uma nova senha para sua conta em { $name }, ab
 mail-recover-button = Escolher nova senha
 mail-recover-effect = Uma nova senha encerra todas as suas sessões. Ela também remove suas chaves de acesso e seu app autenticador, exceto o método que você usar para confirmá-la. No entanto, alguns apps podem manter sua sessão ativa.
 mail-recover-note = Se você não pediu isso, ignore esta mensagem. Sua senha continua a mesma.
+mail-recover-in-directory = Sua senha só pode ser alterada no diretório da sua organização. Altere-a lá ou fale com o suporte. Depois, entre aqui:
 
 mail-no-account-subject = Nenhuma conta em { $name }
 mail-no-account-event = Alguém pediu uma nova senha em { $name }, mas nenhuma conta ativa tem este endereço de e-mail.

@@ -71,6 +71,7 @@ signin-no-match = { $has_usernames ->
 }
 signin-passkey-refused = Bu geçiş anahtarı kabul edilmedi. Hesabınızdan kaldırılmış olabilir. Tekrar deneyin veya şifrenizle oturum açın.
 signin-directory-down = Kuruluşunuzun dizinine şu anda ulaşılamıyor. Hesabınız oradan geliyorsa daha sonra tekrar deneyin.
+signin-directory-password-expired = Bu şifre geçici veya süresi dolmuş. Şifrenizi kuruluşunuzun dizininde değiştirin veya yardım masasına başvurun. Ardından yeni şifreyle oturum açın.
 signin-passkey-unconfirmed = Bu geçiş anahtarı henüz doğrulanmadı. Başka bir yöntemle oturum açın, ardından ilgili e-postadaki bağlantıyı açın.
 signin-provider-unproved = { $provider }, e-posta adresinizi doğrulamıyor.
 signin-connect-provider = { $can_sign_up ->
@@ -1083,6 +1084,7 @@ mail-recover-lead = { $name } hesabınız için yeni bir şifre seçmek üzere b
 mail-recover-button = Yeni şifre seç
 mail-recover-effect = Yeni şifre, oturumunuzu her yerde kapatır. Ayrıca doğrulama için kullandığınız hariç, geçiş anahtarlarınızı ve kimlik doğrulayıcı uygulamanızı kaldırır. Ancak bazı uygulamalarda oturumunuz açık kalabilir.
 mail-recover-note = Bunu siz istemediyseniz bu iletiyi dikkate almayın. Şifreniz aynı kalır.
+mail-recover-in-directory = Şifreniz yalnızca kuruluşunuzun dizininde değiştirilebilir. Şifrenizi orada değiştirin veya yardım masasına başvurun. Ardından buradan oturum açın:
 
 mail-no-account-subject = { $name } hesabı bulunamadı
 mail-no-account-event = Birisi { $name } için yeni şifre istedi, ancak bu e-posta adresine sahip etkin bir hesap yok.

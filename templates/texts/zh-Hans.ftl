@@ -70,6 +70,7 @@ signin-no-match = { $has_usernames ->
 }
 signin-passkey-refused = 此通行密钥未通过验证，可能已从您的账号中移除。请重试或使用密码登录。
 signin-directory-down = 目前无法连接到您所在组织的目录。如果您的账号来自该目录，请稍后重试。
+signin-directory-password-expired = 此密码已过期或为临时密码。请在您所在组织的目录中更改，或联系技术支持，然后使用新密码登录。
 signin-passkey-unconfirmed = 此通行密钥尚未确认。请先用其他方式登录，再打开相关邮件中的链接。
 signin-provider-unproved = { $provider } 未确认您的邮箱地址。
 signin-connect-provider = { $can_sign_up ->
@@ -1072,6 +1073,7 @@ mail-recover-lead = 如需为您的 { $name } 账号设置新密码，请打开�
 mail-recover-button = 设置新密码
 mail-recover-effect = 设置新密码后，您将在所有地方退出登录。您的通行密钥和身份验证器应用也会被移除，用于确认此操作的那一个除外。不过，某些应用可能仍会保持您的登录状态。
 mail-recover-note = 如果您没有发起此请求，请忽略此邮件。您的密码不会改变。
+mail-recover-in-directory = 您的密码只能在您所在组织的目录中更改。请在该目录中更改，或联系技术支持，然后在此登录：
 
 mail-no-account-subject = 未找到 { $name } 账号
 mail-no-account-event = 有人在 { $name } 请求设置新密码，但没有使用此邮箱地址的有效账号。

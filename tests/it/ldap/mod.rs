@@ -7,6 +7,7 @@ mod linking;
 mod programs;
 mod random;
 mod real;
+mod responses;
 pub mod server;
 mod sign_in;
 mod sync;

@@ -9,7 +9,7 @@
 //!    `memberships` resolves nested groups.
 //! 4. `sync` writes each `step`, and the result (`status`). Operators see a `report`.
 //!
-//! `sign_in` asks the directory whenever a linked account authenticates.
+//! `sign_in` asks the directory whenever a linked account authenticates. `servers` chooses the server.
 //!
 //! # Decisions
 //!
@@ -33,6 +33,7 @@ mod read;
 mod report;
 mod rules;
 mod server_text;
+mod servers;
 mod sign_in;
 mod skip;
 mod status;
@@ -43,9 +44,10 @@ mod tests;
 
 use std::sync::Arc;
 
+pub use connection::{BadResponse, check_response};
 use parking_lot::Mutex;
 pub use report::{LdapChange, LdapReport};
-pub(crate) use sign_in::PasswordVerdict;
+pub(crate) use sign_in::{LogonName, PasswordVerdict};
 pub use skip::SkippedEntry;
 use sojourn_base::config::LdapConfig;
 use sojourn_base::error::{Error, Result};
