@@ -29,21 +29,42 @@ pub(super) struct Entry {
     pub attributes: Vec<(String, Vec<Vec<u8>>)>,
 }
 
-/// A user whom the directory lets sign in.
+/// The first data format whose nodes find a fact in the directory.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Since {
+    #[default]
+    Format10,
+    Format11,
+}
+
+/// A user in the directory.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Person {
     pub dn: String,
-    /// The stable ID, after its [`id_prefix`].
+    /// The stable ID for a new link, after its [`id_prefix`].
     pub id: String,
+    /// The entry's other stable IDs. A link may have any of them.
+    pub other_ids: Vec<String>,
+    /// From when the entry can get an account. One without `mail` may have an older link.
+    pub since: Since,
+    /// Whether the entry is disabled or has expired. A lockout after wrong passwords is neither.
+    pub disabled: Option<Since>,
     /// Those that are valid, normalised.
     pub emails: Vec<String>,
     /// As the directory writes it; may be empty.
     pub username: String,
     pub profile: Profile,
     pub password_stamp: String,
+    pub stamp_since: Since,
 }
 
 impl Person {
+    /// All stable IDs, the one for a new link first.
+    pub fn ids(&self) -> impl Iterator<Item = &str> {
+        let ids = std::iter::once(&self.id).chain(&self.other_ids);
+        ids.map(String::as_str)
+    }
+
     /// A missing or older stamp is no change: a server may hide it, or lag behind the others.
     ///
     /// Stamps of equal length sort by time. Active Directory writes `0` after a reset, which is a change.
@@ -142,6 +163,7 @@ impl Entry {
             username: shorten(self.text(&directory.username_attribute)),
             profile: Profile::with_names(name("givenName"), name("sn")),
             password_stamp: shorten(self.text(stamp_attribute(directory.kind))),
+            ..Person::default()
         })
     }
 

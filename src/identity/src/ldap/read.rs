@@ -9,7 +9,7 @@ use sojourn_base::config::{LdapConfig, LdapKind};
 use sojourn_base::limits::ldap::MEMBERSHIPS_MAX;
 
 use super::connection::{Connection, Search};
-use super::entry::{Entry, Person, user_attributes, user_filter};
+use super::entry::{Entry, Person, Since, user_attributes, user_filter};
 use super::server_text::shorten;
 use super::skip::Skip;
 use super::status::LdapProblem;
@@ -36,6 +36,10 @@ pub(super) struct Group {
     pub is_selected: bool,
     /// The DNs of users and groups.
     pub members: Vec<String>,
+    /// From when its members get it. Nested membership passes through it in any format.
+    pub since: Since,
+    /// The DNs of the members that only [`Since::Format11`] finds.
+    pub newer_members: Vec<String>,
 }
 
 /// A search for entries below `base_dn`.
@@ -92,7 +96,7 @@ async fn read_groups(
             dn: entry.dn.clone(),
             name: shorten(entry.text("cn")),
             is_selected: true,
-            members: Vec::new(),
+            ..Group::default()
         };
         let next = group.add_members(entry, &mut room)?;
         parts.push((group, next));
