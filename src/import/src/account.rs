@@ -6,12 +6,12 @@
 use std::collections::BTreeSet;
 
 use sojourn_base::locale::Locale;
-use sojourn_identity::ImportRow;
 use sojourn_identity::passwords::ExportedHash;
+use sojourn_identity::{ImportRow, split_full_name};
 use unicode_normalization::UnicodeNormalization;
 
 use super::column_names::{Field, Meaning, quote};
-use super::person_names::{self, is_address, split_mailbox};
+use super::person_names::{is_address, split_mailbox};
 use super::plan::Plan;
 use super::record::{Value, Values, trim};
 use super::status::{self, Status, is_no_password};
@@ -320,7 +320,7 @@ fn remove_repeated_half(row: &mut ImportRow) {
 
 /// Takes from the whole name what the columns for the halves do not give.
 fn complete_name(row: &mut ImportRow, whole_name: &str) {
-    let (first, last) = person_names::split(whole_name);
+    let (first, last) = split_full_name(whole_name);
     match (row.first_name.is_empty(), row.last_name.is_empty()) {
         (true, true) => {
             row.first_name = first;

@@ -3,6 +3,7 @@
 //! Names are compared as keys: without case, accents, spaces and punctuation. So `E-Mail Address`,
 //! `email_address` and `emailAddress` are one name.
 
+use sojourn_identity::ldap::dialects::{MARKS, Mark};
 use unicode_normalization::UnicodeNormalization;
 
 use super::ReadOptions;
@@ -126,7 +127,7 @@ const SPELLINGS: &[(Field, &str)] = &[
          issuspended inactive deactivated deleted isdeleted gesperrt deaktiviert inaktiv \
          geloscht desactive bloque inactif suspendu desactivado deshabilitado bloqueado inactivo \
          suspendido expired isexpired accountexpired accountdisabled archived terminated spam \
-         lockedout blockcredential signinblocked nsaccountlock logindisabled dspwpaccountdisabled",
+         lockedout blockcredential signinblocked",
     ),
     (
         Field::Enabled,
@@ -135,14 +136,14 @@ const SPELLINGS: &[(Field, &str)] = &[
     ),
     (
         Field::Status,
-        "status state accountstatus userstatus inetuserstatus zimbraaccountstatus kontostatus \
+        "status state accountstatus userstatus kontostatus \
          statut etat estado",
     ),
     (
         Field::DisabledAt,
         "deletedat disabledat blockedat lockedat bannedat suspendedat deactivatedat discardedat \
          geloschtam gesperrtam supprimele eliminadoel fechadebaja archivedat \
-         softdeletiontimestamp deleteddatetime pwdaccountlockedtime",
+         softdeletiontimestamp deleteddatetime",
     ),
     (
         Field::DisabledUntil,
@@ -152,12 +153,10 @@ const SPELLINGS: &[(Field, &str)] = &[
     (
         Field::ExpiresAt,
         "expires expireson expiry expirydate expiration expirationdate validuntil enddate \
-         terminationdate accountexpires accountexpirationdate shadowexpire pwdendtime \
-         krbprincipalexpiration sambakickofftime loginexpirationtime dspwpaccountexpirationtime \
+         terminationdate accountexpirationdate \
          ablaufdatum gultigbis austritt austrittsdatum datedexpiration fechadecaducidad \
          employeeleavedatetime",
     ),
-    (Field::AccountFlags, "useraccountcontrol sambaacctflags"),
     (
         Field::Verified,
         "isverified emailverified isemailverified confirmed isconfirmed emailconfirmed verifiziert \
@@ -231,7 +230,7 @@ impl Meaning {
         let chosen = options.columns.iter().find(|(column, _)| is_named(column));
         if let Some(field) = chosen.and_then(|(_, field)| Field::named(field, options)) {
             // `--column banned_until=disabled` does not make the times a yes or no
-            let own = find_spelling(SPELLINGS, &key).filter(|own| {
+            let own = find_usual(&key).filter(|own| {
                 field == Field::Disabled
                     && matches!(own, Field::DisabledUntil | Field::AccountFlags)
             });
@@ -276,7 +275,7 @@ impl Meaning {
         let own = own.and_then(|(name, _)| Field::named(name, options));
         ranked(own, RANK_USUAL)
             .or(attribute)
-            .or_else(|| ranked(find_spelling(SPELLINGS, &key), RANK_USUAL))
+            .or_else(|| ranked(find_usual(&key), RANK_USUAL))
             .or_else(|| ranked(find_spelling(WEAK_SPELLINGS, &key), RANK_WEAK))
             .or((name == "#" || has_word(UNUSED, &key)).then_some(Self::Unused))
     }
@@ -353,6 +352,26 @@ pub fn key(name: &str) -> String {
 /// Whether `word` is one of the words that `list` separates by spaces.
 pub fn has_word(list: &str, word: &str) -> bool {
     list.split(' ').any(|listed| listed == word)
+}
+
+/// How the LDAP attribute with this key disables an entry, if it does.
+pub fn find_mark(key: &str) -> Option<Mark> {
+    let found = MARKS.iter().find(|(name, _)| {
+        let letters = name.bytes().filter(u8::is_ascii_alphanumeric);
+        letters.map(|it| it.to_ascii_lowercase()).eq(key.bytes())
+    });
+    found.map(|(_, mark)| *mark)
+}
+
+fn find_usual(key: &str) -> Option<Field> {
+    match find_mark(key) {
+        Some(Mark::Disabled) => Some(Field::Disabled),
+        Some(Mark::Status) => Some(Field::Status),
+        Some(Mark::AccountFlags) => Some(Field::AccountFlags),
+        Some(Mark::LockedAt) => Some(Field::DisabledAt),
+        Some(Mark::Expiry(_)) => Some(Field::ExpiresAt),
+        None => find_spelling(SPELLINGS, key),
+    }
 }
 
 fn find_spelling(spellings: &[(Field, &str)], key: &str) -> Option<Field> {

@@ -9,6 +9,7 @@ use std::borrow::Cow;
 use jiff::Timestamp;
 use jiff::civil::{Date, Time};
 use jiff::tz::Offset;
+use sojourn_identity::ldap::dialects::{from_windows_ticks, parse_generalized};
 
 use super::DateOrder;
 use super::column_names::{has_word, key};
@@ -16,8 +17,6 @@ use super::column_names::{has_word, key};
 const DAY_MS: f64 = 86_400_000.0;
 /// The number that spreadsheets have for 1970-01-01.
 const SERIAL_OF_1970: f64 = 25_569.0;
-/// Windows counts from 1601.
-const MS_FROM_1601_TO_1970: f64 = 11_644_473_600_000.0;
 /// Years of two digits from 70 on are read as times before this one, 2000-01-02.
 const END_OF_1900S_MS: i64 = 946_771_200_000;
 
@@ -64,7 +63,7 @@ pub fn parse_limit(text: &str, is_in_days: bool, order: DateOrder) -> Option<i64
         Ok(days) if is_in_days => Some((days * DAY_MS) as i64),
         // Windows' last day, the largest integer, and PostgreSQL's `infinity`
         Ok(2.65046e18..2.65047e18 | 9.2e18..) => Some(i64::MAX),
-        Ok(steps @ 1e16..2e17) => Some((steps / 1e4 - MS_FROM_1601_TO_1970) as i64),
+        Ok(steps @ 1e16..2e17) => Some(from_windows_ticks(text.parse().unwrap_or(steps as i64))),
         // .NET's ticks and Unix nanoseconds would be far-future times of Windows
         Ok(2e17..) => None,
         // as milliseconds, these would be before 1979, which is plausible only for a whole day
@@ -120,17 +119,6 @@ fn parse_number(text: &str) -> Option<i64> {
         1e11..1e13 => Some(number as i64),
         _ => None,
     }
-}
-
-/// LDAP's generalized time: 20240131120000.0Z.
-fn parse_generalized(text: &str) -> Option<i64> {
-    let (date, time) = text.split_at_checked(8)?;
-    if time.len() < 4 || !date.bytes().all(|byte| byte.is_ascii_digit()) {
-        return None;
-    }
-    let with_zone = format!("{date}T{time}").parse::<Timestamp>();
-    let time = with_zone.or_else(|_| format!("{date}T{time}Z").parse());
-    time.ok().map(Timestamp::as_millisecond)
 }
 
 /// Three parts of a date, and maybe a time.

@@ -3,12 +3,14 @@
 //! A ban is judged at the time of the import, and a future expiry becomes the account's expiry
 //! date. A value that is not understood rejects its row; it never means "active".
 
-use super::column_names::{Field, Meaning, flag, has_word, key, quotable_name, quote, shown};
+use sojourn_identity::ldap::dialects::{Mark, Standing, Unit};
+
+use super::column_names::{
+    Field, Meaning, find_mark, flag, has_word, key, quotable_name, quote, shown,
+};
 use super::survey::Column;
 use super::{DateOrder, ReadOptions, dates, yes_no};
 
-/// The bit ACCOUNTDISABLE of `userAccountControl`.
-const ACCOUNT_DISABLED: i64 = 2;
 /// Programs write "never" as a day far ahead, such as 99999 in `shadowExpire`.
 const NEVER_MS: i64 = 50 * 365 * 86_400_000;
 
@@ -54,14 +56,9 @@ pub fn read(
             );
         }
         Field::Enabled => !parse_yes_no(text)?,
-        // Samba writes letters, such as [UD]
-        Field::AccountFlags if text.starts_with('[') => text.contains(['D', 'L']),
         Field::AccountFlags => {
-            let flags: i64 = text
-                .trim_end_matches(".0")
-                .parse()
-                .map_err(|_| "is no number")?;
-            flags & ACCOUNT_DISABLED != 0
+            let standing = Mark::AccountFlags.read(text.trim_end_matches(".0"), now);
+            standing.ok_or("is no number")? != Standing::Active
         }
         _ => {
             return Err(format!(
@@ -87,7 +84,7 @@ fn read_time_limit(
     text: &str,
 ) -> Result<Status, String> {
     let is_expiry = field == Field::ExpiresAt;
-    let is_in_days = key(&column.name) == "shadowexpire";
+    let is_in_days = find_mark(&key(&column.name)) == Some(Mark::Expiry(Unit::Days));
     let is_never = text == "-1" || key(text) == "never" || text.starts_with("0001-01-01");
     // some systems take day 0 for "never", but others refuse the user
     let is_day_zero = is_in_days && text == "0";

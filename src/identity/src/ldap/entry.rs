@@ -5,20 +5,19 @@ use sojourn_base::config::{LdapConfig, LdapKind};
 use sojourn_base::hex;
 use uuid::Uuid;
 
+use super::dialects::{
+    ACCOUNT_CONTROL, ACCOUNT_EXPIRES, ENTRY_UUID, GUID, IPA_UNIQUE_ID, MARKS, NS_UNIQUE_ID, ROLES,
+    Standing, format_guid, has_computed_lock,
+};
+use super::distinguished_name::first_value;
 use super::server_text::shorten;
 use super::skip::Reason;
 use crate::users::email_address::normalize_email;
+use crate::users::full_name::split_full_name;
 use crate::users::person_name;
 use crate::{Profile, User};
 
-const GUID: &str = "objectGUID";
-const ENTRY_UUID: &str = "entryUUID";
-const ACCOUNT_CONTROL: &str = "userAccountControl";
-const ACCOUNT_EXPIRES: &str = "accountExpires";
-/// `ACCOUNTDISABLE` in `userAccountControl`.
-const DISABLED_FLAG: i64 = 2;
-/// From 1601, where Windows begins to count, to 1970.
-const WINDOWS_EPOCH_MS: Millis = 11_644_473_600_000;
+const PRINCIPAL_NAME: &str = "userPrincipalName";
 /// Begins an ID that is written in hexadecimal.
 const HEX_MARK: char = '#';
 const ID_BYTES_MAX: usize = 256;
@@ -51,8 +50,12 @@ pub(super) struct Person {
     pub disabled: Option<Since>,
     /// Those that are valid, normalised.
     pub emails: Vec<String>,
+    /// Whether `emails` has the principal name in place of `mail`. A linked account then keeps its address.
+    pub has_substitute_email: bool,
     /// As the directory writes it; may be empty.
     pub username: String,
+    /// Replaces `username` from format 11; see [`Entry::newer_name`].
+    pub newer_username: Option<String>,
     pub profile: Profile,
     pub password_stamp: String,
     pub stamp_since: Since,
@@ -75,14 +78,13 @@ impl Person {
     }
 }
 
-/// The filter that finds all users.
+/// The filter that finds all users, also disabled ones.
 pub(super) fn user_filter(directory: &LdapConfig) -> String {
     let of_kind = match directory.kind {
-        // the matching rule is a bitwise AND
-        LdapKind::ActiveDirectory => {
-            "(objectCategory=person)(objectClass=user)(!(userAccountControl:1.2.840.113556.1.4.803:=2))"
+        LdapKind::ActiveDirectory => "(objectCategory=person)(objectClass=user)",
+        LdapKind::Standard => {
+            "(|(objectClass=inetOrgPerson)(objectClass=person)(objectClass=nsPerson))"
         }
-        LdapKind::Standard => "(|(objectClass=inetOrgPerson)(objectClass=person))",
     };
     format!("(&{of_kind}{})", directory.user_filter)
 }
@@ -96,9 +98,22 @@ fn id_prefix(attribute: &str) -> String {
     format!("{}=", attribute.to_ascii_lowercase())
 }
 
+/// The attributes with a stable ID, the best first.
+///
+/// FreeIPA hides `entryUUID`, and 389 Directory Server gives none to entries that it imports from a file.
+fn id_attributes(directory: &LdapConfig) -> Vec<&str> {
+    let mut names = vec![directory.id_attribute.as_str()];
+    if directory.id_attribute.eq_ignore_ascii_case(ENTRY_UUID) {
+        names.extend([IPA_UNIQUE_ID, NS_UNIQUE_ID]);
+    }
+    names
+}
+
 /// The filter that finds the user with this stable ID.
 pub(super) fn filter_for_id(directory: &LdapConfig, id: &str) -> String {
-    let attribute = &directory.id_attribute;
+    let mut attributes = id_attributes(directory).into_iter();
+    let attribute = attributes.rfind(|name| id.starts_with(id_prefix(name).as_str()));
+    let attribute = attribute.unwrap_or(&directory.id_attribute);
     let id = id.strip_prefix(id_prefix(attribute).as_str()).unwrap_or(id);
     let digits = match (id.strip_prefix(HEX_MARK), Uuid::try_parse(id)) {
         (Some(digits), _) => digits.to_owned(),
@@ -107,31 +122,67 @@ pub(super) fn filter_for_id(directory: &LdapConfig, id: &str) -> String {
         }
         (None, _) => hex::encode(id.as_bytes()),
     };
-    let pairs = digits.as_bytes().chunks(2).map(String::from_utf8_lossy);
-    let escaped: String = pairs.map(|pair| format!("\\{pair}")).collect();
-    format!("(&({attribute}={escaped}){})", user_filter(directory))
+    format!(
+        "(&({attribute}={}){})",
+        escape(&digits),
+        user_filter(directory)
+    )
 }
 
-/// The attributes that [`Entry::to_person`] reads.
+/// The filter that finds a user by email address, user name, principal name or `CORP\ada`.
+///
+/// The domain before a backslash is ignored, because a directory has only one.
+pub(super) fn filter_for_login(directory: &LdapConfig, typed: &str) -> String {
+    let typed = typed.trim();
+    let username = directory.username_attribute.as_str();
+    let (attributes, name) = match (directory.kind, typed.split_once('\\')) {
+        (LdapKind::ActiveDirectory, Some((_, name))) => (vec!["sAMAccountName"], name),
+        (LdapKind::ActiveDirectory, None) => (vec![PRINCIPAL_NAME, "mail", username], typed),
+        (LdapKind::Standard, _) => (vec!["mail", username], typed),
+    };
+    let value = escape(&hex::encode(name.as_bytes()));
+    let terms: String = attributes
+        .iter()
+        .map(|it| format!("({it}={value})"))
+        .collect();
+    format!("(&(|{terms}){})", user_filter(directory))
+}
+
+/// A filter's value for the bytes with these hexadecimal digits (RFC 4515, section 3).
+fn escape(digits: &str) -> String {
+    let pairs = digits.as_bytes().chunks(2).map(String::from_utf8_lossy);
+    pairs.map(|pair| format!("\\{pair}")).collect()
+}
+
+/// The attributes that are read of a user.
 pub(super) fn user_attributes(directory: &LdapConfig) -> Vec<&str> {
-    let mut names = vec![
-        directory.id_attribute.as_str(),
-        directory.username_attribute.as_str(),
-        stamp_attribute(directory.kind),
-        "mail",
-        "givenName",
-        "sn",
-    ];
-    if directory.kind == LdapKind::ActiveDirectory {
-        names.extend([ACCOUNT_CONTROL, ACCOUNT_EXPIRES]);
+    let mut names = id_attributes(directory);
+    names.push(&directory.username_attribute);
+    names.extend(["mail", "givenName", "sn", "displayName", "cn"]);
+    for (name, _) in MARKS {
+        names.push(name);
     }
+    for &(name, _) in stamp_attributes(directory.kind) {
+        names.push(name);
+    }
+    match directory.kind {
+        LdapKind::ActiveDirectory => names.push(PRINCIPAL_NAME),
+        LdapKind::Standard => names.extend(["objectClass", "uid", "gidNumber", ROLES]),
+    }
+    names.sort_unstable();
+    names.dedup();
     names
 }
 
-fn stamp_attribute(kind: LdapKind) -> &'static str {
+/// The attributes with the time of the last password change. The first one that an entry has applies.
+fn stamp_attributes(kind: LdapKind) -> &'static [(&'static str, Since)] {
     match kind {
-        LdapKind::ActiveDirectory => "pwdLastSet",
-        LdapKind::Standard => "pwdChangedTime",
+        LdapKind::ActiveDirectory => &[("pwdLastSet", Since::Format10)],
+        LdapKind::Standard => &[
+            ("pwdChangedTime", Since::Format10),
+            ("krbLastPwdChange", Since::Format11),
+            ("pwdUpdateTime", Since::Format11),
+        ],
     }
 }
 
@@ -148,45 +199,108 @@ impl Entry {
         first.and_then(|it| str::from_utf8(it).ok()).unwrap_or("")
     }
 
+    pub fn texts(&self, name: &str) -> impl Iterator<Item = &str> {
+        self.values(name)
+            .iter()
+            .filter_map(|it| str::from_utf8(it).ok())
+    }
+
+    pub fn has_class(&self, class: &str) -> bool {
+        self.texts("objectClass")
+            .any(|it| it.eq_ignore_ascii_case(class))
+    }
+
+    /// The value that the DN has, unless it is the first. A rename may keep the old value before it.
+    pub fn newer_name(&self, attribute: &str) -> Option<String> {
+        let own = first_value(&self.dn).to_lowercase();
+        let mut later = self.texts(attribute).skip(1);
+        later.find(|it| it.to_lowercase() == own).map(shorten)
+    }
+
     /// The user of this entry at the date `now`.
     pub fn to_person(&self, directory: &LdapConfig, now: Millis) -> Result<Person, Reason> {
-        if directory.kind == LdapKind::ActiveDirectory {
-            self.check_is_active(now)?;
+        let is_windows = directory.kind == LdapKind::ActiveDirectory;
+        if is_windows && self.text(ACCOUNT_CONTROL).parse::<i64>().is_err() {
+            return Err(Reason::UnknownState);
         }
-        let name = |attribute| person_name::normalize("", self.text(attribute)).unwrap_or_default();
-        let emails = self.values("mail").iter();
-        let emails = emails.filter_map(|it| normalize_email(str::from_utf8(it).ok()?).ok());
-        Ok(Person {
+        let disabled = self.find_mark(is_windows, now);
+        let mut ids = id_attributes(directory)
+            .into_iter()
+            .filter_map(|name| self.read_id(name));
+        let id = ids.next().ok_or(match disabled {
+            Some(Since::Format10) => Reason::Inactive,
+            Some(Since::Format11) | None => Reason::NoId,
+        })?;
+        let emails = self.texts("mail").filter_map(|it| normalize_email(it).ok());
+        let mut person = Person {
             dn: self.dn.clone(),
-            id: self.read_id(&directory.id_attribute).ok_or(Reason::NoId)?,
+            id,
+            other_ids: ids.collect(),
+            disabled,
             emails: emails.collect(),
             username: shorten(self.text(&directory.username_attribute)),
-            profile: Profile::with_names(name("givenName"), name("sn")),
-            password_stamp: shorten(self.text(stamp_attribute(directory.kind))),
+            newer_username: self.newer_name(&directory.username_attribute),
+            profile: self.read_profile(),
             ..Person::default()
-        })
-    }
-
-    /// The filter leaves out disabled users only if `bind_dn` may read the flag.
-    fn check_is_active(&self, now: Millis) -> Result<(), Reason> {
-        let number = |attribute| self.text(attribute).parse::<i64>().ok();
-        let flags = number(ACCOUNT_CONTROL).ok_or(Reason::UnknownState)?;
-        // in units of 100 ns; 0 means never
-        let expiry = number(ACCOUNT_EXPIRES).filter(|ticks| *ticks > 0);
-        let has_expired = expiry.is_some_and(|ticks| ticks / 10_000 - WINDOWS_EPOCH_MS <= now);
-        if flags & DISABLED_FLAG != 0 || has_expired {
-            return Err(Reason::Inactive);
+        };
+        let mut stamps = stamp_attributes(directory.kind).iter();
+        if let Some(&(name, since)) = stamps.find(|(name, _)| !self.text(name).is_empty()) {
+            person.password_stamp = shorten(self.text(name));
+            person.stamp_since = since;
         }
-        Ok(())
+        let is_person = self.has_class("person") || self.has_class("inetOrgPerson");
+        if self.has_class("nsPerson") && !is_person
+            || self.read_id(&directory.id_attribute).is_none()
+        {
+            person.since = Since::Format11;
+        }
+        if person.emails.is_empty()
+            && let Ok(principal) = normalize_email(self.text(PRINCIPAL_NAME))
+        {
+            person.emails.push(principal);
+            person.has_substitute_email = true;
+            person.since = Since::Format11;
+        }
+        Ok(person)
     }
 
-    /// A GUID is written as Windows shows it, and as an import of an LDAP export stores it.
+    /// Whether anything disables the entry.
+    fn find_mark(&self, is_windows: bool, now: Millis) -> Option<Since> {
+        let mut found = has_computed_lock(&self.dn, self.texts(ROLES)).then_some(Since::Format11);
+        for (name, mark) in MARKS {
+            for text in self.texts(name).map(str::trim).filter(|it| !it.is_empty()) {
+                match mark.read(text, now) {
+                    Some(Standing::Active | Standing::LockedOut) => {}
+                    Some(Standing::Disabled)
+                        if is_windows && matches!(name, ACCOUNT_CONTROL | ACCOUNT_EXPIRES) =>
+                    {
+                        return Some(Since::Format10);
+                    }
+                    Some(Standing::Disabled) | None => found = Some(Since::Format11),
+                }
+            }
+        }
+        found
+    }
+
+    /// An `nsPerson` has only a full name.
+    fn read_profile(&self) -> Profile {
+        let name = |attribute| person_name::normalize("", self.text(attribute)).unwrap_or_default();
+        let (first, last) = (name("givenName"), name("sn"));
+        let mut full_names = ["displayName", "cn"].into_iter().map(name);
+        let (first, last) = match full_names.find(|it| !it.is_empty() && !it.contains('@')) {
+            Some(full_name) if first.is_empty() && last.is_empty() => split_full_name(&full_name),
+            Some(_) | None => (first, last),
+        };
+        Profile::with_names(first, last)
+    }
+
     fn read_id(&self, attribute: &str) -> Option<String> {
         let [bytes] = self.values(attribute) else {
             return None;
         };
         if attribute.eq_ignore_ascii_case(GUID) {
-            return Some(Uuid::from_slice_le(bytes).ok()?.to_string());
+            return format_guid(bytes);
         }
         let is_plain = |text: &&str| !text.starts_with(HEX_MARK) && person_name::is_one_line(text);
         let id = match str::from_utf8(bytes).ok().filter(is_plain) {

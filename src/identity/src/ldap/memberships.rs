@@ -4,21 +4,28 @@ use std::collections::{HashMap, HashSet};
 
 use sojourn_base::config::group_name_error;
 
+use super::dialects::{is_freeipa_group, is_freeipa_user};
 use super::distinguished_name::normalize;
-use super::read::Group;
+use super::read::{Group, PUNYCODE_PREFIX};
 use super::skip::{Reason, Skip};
 
 pub(super) struct Memberships {
     /// The groups that name each normalised DN as a member, by their positions.
     parents: HashMap<String, Vec<usize>>,
-    /// For each group: its normalised DN, and the name that its members get, if any.
-    groups: Vec<(String, Option<String>)>,
+    groups: Vec<KnownGroup>,
+}
+
+struct KnownGroup {
+    /// Normalised.
+    dn: String,
+    /// The name that its members get, if any.
+    name: Option<String>,
+    has_namesake: bool,
+    is_freeipa_group: bool,
 }
 
 impl Memberships {
-    /// Adds the selected groups that cannot be used to `skipped`.
-    ///
-    /// Namesakes are not merged: whoever may create a group in some unit could otherwise join any group.
+    /// Adds the selected groups that cannot be used as they are to `skipped`.
     pub fn new(provider: &str, listed: &[Group], skipped: &mut Vec<Skip>) -> Self {
         let mut counts: HashMap<&str, usize> = HashMap::new();
         for group in listed.iter().filter(|group| group.is_selected) {
@@ -27,25 +34,37 @@ impl Memberships {
         let mut parents: HashMap<String, Vec<usize>> = HashMap::new();
         let mut groups = Vec::new();
         for (at, group) in listed.iter().enumerate() {
-            for member in &group.members {
+            for member in group.members.iter().chain(&group.newer_members) {
                 parents.entry(normalize(member)).or_default().push(at);
             }
             let name = format!("{provider}:{}", group.name);
-            let problem = if group.name.is_empty() || group_name_error(&name).is_some() {
-                Some(Reason::GroupName)
+            let is_valid = !group.name.is_empty() && group_name_error(&name).is_none();
+            let has_namesake = counts.get(&*group.name) > Some(&1);
+            let skip = if !is_valid {
+                Some(Skip::new(&group.dn, "", Reason::GroupName))
+            } else if has_namesake {
+                Some(Skip::new(&group.dn, "", Reason::GroupNamesake))
             } else {
-                (counts.get(&*group.name) > Some(&1)).then_some(Reason::GroupNamesake)
+                let is_encoded = group.name.starts_with(PUNYCODE_PREFIX);
+                is_encoded.then(|| Skip::encoded_group(&group.dn, &name))
             };
-            let problem = problem.filter(|_| group.is_selected);
-            skipped.extend(problem.map(|reason| Skip::new(&group.dn, "", reason)));
-            let is_used = group.is_selected && problem.is_none();
-            groups.push((normalize(&group.dn), is_used.then_some(name)));
+            skipped.extend(skip.filter(|_| group.is_selected));
+            groups.push(KnownGroup {
+                dn: normalize(&group.dn),
+                name: (group.is_selected && is_valid).then_some(name),
+                has_namesake,
+                is_freeipa_group: is_freeipa_group(&group.dn),
+            });
         }
         Self { parents, groups }
     }
 
     /// The groups of the entry with this DN, with the provider's prefix.
-    pub fn groups_of(&self, dn: &str) -> Vec<&str> {
+    ///
+    /// Nobody joins a group with a namesake: whoever may create a group in some unit could otherwise join
+    /// any group. Nor does anybody join a role of FreeIPA. Members keep both if they are in `current`.
+    pub fn groups_of(&self, dn: &str, current: &[String]) -> Vec<&str> {
+        let is_in_freeipa = is_freeipa_user(dn);
         let dn = normalize(dn);
         let mut names = Vec::new();
         let mut seen = HashSet::new();
@@ -53,12 +72,19 @@ impl Memberships {
         while let Some(member) = members.pop() {
             for &at in self.parents.get(member).into_iter().flatten() {
                 if seen.insert(at) {
-                    let (dn, name) = &self.groups[at];
-                    names.extend(name.as_deref());
-                    members.push(dn);
+                    let group = &self.groups[at];
+                    let is_open = !group.has_namesake && (group.is_freeipa_group || !is_in_freeipa);
+                    let name = group
+                        .name
+                        .as_ref()
+                        .filter(|it| is_open || current.contains(it));
+                    names.extend(name.map(String::as_str));
+                    members.push(&group.dn);
                 }
             }
         }
+        names.sort_unstable();
+        names.dedup();
         names
     }
 }

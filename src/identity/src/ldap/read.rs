@@ -7,30 +7,39 @@ use std::collections::HashSet;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{LdapConfig, LdapKind};
 use sojourn_base::limits::ldap::MEMBERSHIPS_MAX;
+use unicode_normalization::UnicodeNormalization as _;
 
 use super::connection::{Connection, Search};
+use super::dialects::ACCOUNT_EXPIRES;
+use super::distinguished_name::is_below;
 use super::entry::{Entry, Person, Since, user_attributes, user_filter};
+use super::posix::PosixUsers;
 use super::server_text::shorten;
-use super::skip::Skip;
+use super::skip::{Reason, Skip};
 use super::status::LdapProblem;
 
+/// Begins the name of a group whose own name is not ASCII.
+pub(super) const PUNYCODE_PREFIX: &str = "xn--";
 /// Requests no attribute (RFC 4511, section 4.5.1.8).
 const NO_ATTRIBUTES: &str = "1.1";
 /// Active Directory sends the members of a large group in parts, such as `member;range=0-1499`.
 const RANGE_PREFIX: &str = "member;range=";
+/// A POSIX group gets a copy of each member's DN. To bound the memory, a longer DN counts as several members.
+const MEMBER_BYTES: usize = 100;
 
 /// A whole directory.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Listing {
     pub people: Vec<Person>,
     pub groups: Vec<Group>,
-    /// Entries that match the filter for users, but cannot sign in.
+    /// Entries that match the filter for users, but cannot be read in full.
     pub skipped: Vec<Skip>,
 }
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Group {
     pub dn: String,
+    /// In ASCII; see [`Group::set_name`].
     pub name: String,
     /// Whether `group_filter` selects it.
     pub is_selected: bool,
@@ -65,40 +74,81 @@ pub(super) async fn read_all(
     let mut listing = Listing::default();
     let filter = user_filter(directory);
     let attributes = user_attributes(directory);
+    let mut posix_users = PosixUsers::default();
+    let mut without_expiry = None;
     let mut take = |entry: Entry| {
         match entry.to_person(directory, now) {
             Ok(person) => listing.people.push(person),
             Err(reason) => listing.skipped.push(Skip::new(&entry.dn, "", reason)),
         }
+        match directory.kind {
+            LdapKind::Standard => posix_users.add(&entry),
+            // every user has it, but not in the global catalog
+            LdapKind::ActiveDirectory if entry.text(ACCOUNT_EXPIRES).is_empty() => {
+                without_expiry = Some(Skip::new(&entry.dn, "", Reason::UnknownExpiry));
+            }
+            LdapKind::ActiveDirectory => {}
+        }
         Ok(())
     };
     let search = below_base(directory, &filter, &attributes);
     connection.search(search, &mut take).await?;
-    listing.groups = read_groups(&mut connection, directory).await?;
+    listing.skipped.extend(without_expiry);
+    listing.groups = read_groups(&mut connection, directory, &posix_users).await?;
     Ok(listing)
 }
 
 async fn read_groups(
     connection: &mut Connection,
     directory: &LdapConfig,
+    posix_users: &PosixUsers,
 ) -> Result<Vec<Group>, LdapProblem> {
     let (filter, attributes): (&str, &[&str]) = match directory.kind {
         LdapKind::ActiveDirectory => ("(objectClass=group)", &["cn", "member"]),
         LdapKind::Standard => (
-            "(|(objectClass=groupOfNames)(objectClass=groupOfUniqueNames))",
-            &["cn", "member", "uniqueMember"],
+            "(|(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)(objectClass=posixGroup))",
+            &[
+                "cn",
+                "member",
+                "uniqueMember",
+                "objectClass",
+                "memberUid",
+                "gidNumber",
+            ],
         ),
     };
     let mut room = MEMBERSHIPS_MAX;
     let mut parts = Vec::new();
     let mut take = |entry: Entry| {
+        let lists_dns = entry.has_class("groupOfNames") || entry.has_class("groupOfUniqueNames");
+        let is_only_posix = entry.has_class("posixGroup") && !lists_dns;
+        // FreeIPA repeats its groups there for old clients
+        if is_only_posix && is_below(&entry.dn, "cn=groups,cn=compat") {
+            return Ok(());
+        }
         let mut group = Group {
             dn: entry.dn.clone(),
-            name: shorten(entry.text("cn")),
             is_selected: true,
             ..Group::default()
         };
+        if let Some(name) = entry.newer_name("cn") {
+            // rules may have either name, so the group becomes a member of one with the newer name
+            let mut renamed = group.clone();
+            renamed.set_name(&name);
+            renamed.since = Since::Format11;
+            renamed.newer_members.push(entry.dn.clone());
+            parts.push((renamed, None));
+        }
+        group.set_name(&shorten(entry.text("cn")));
+        for member in posix_users.members_of(&entry) {
+            take_room(&mut room, member.len().div_ceil(MEMBER_BYTES))?;
+            group.newer_members.push(member.to_owned());
+        }
         let next = group.add_members(entry, &mut room)?;
+        if is_only_posix {
+            group.since = Since::Format11;
+            group.newer_members.append(&mut group.members);
+        }
         parts.push((group, next));
         Ok(())
     };
@@ -158,7 +208,30 @@ async fn read_more_members(
     Ok(next)
 }
 
+fn take_room(room: &mut usize, members: usize) -> Result<(), LdapProblem> {
+    *room = room.checked_sub(members).ok_or_else(|| {
+        let message = format!("the groups have more than {MEMBERSHIPS_MAX} members in all");
+        LdapProblem::failed(message, "narrow base_dn")
+    })?;
+    Ok(())
+}
+
 impl Group {
+    /// Headers carry only ASCII, so `Büro` becomes `xn--Bro-hoa` (Punycode, RFC 3492).
+    ///
+    /// That is reversible, so different names stay different.
+    fn set_name(&mut self, name: &str) {
+        if name.is_ascii() {
+            name.clone_into(&mut self.name);
+        } else {
+            let encoded = idna::punycode::encode_str(&name.nfc().collect::<String>());
+            self.name = encoded
+                .map(|it| format!("{PUNYCODE_PREFIX}{it}"))
+                .unwrap_or_default();
+            self.since = Since::Format11;
+        }
+    }
+
     /// Returns where the next part of the members begins, if the entry has only some.
     fn add_members(
         &mut self,
@@ -178,10 +251,7 @@ impl Group {
                 None if name == "member" || name == "uniquemember" => {}
                 None => continue,
             }
-            *room = room.checked_sub(values.len()).ok_or_else(|| {
-                let message = format!("the groups have more than {MEMBERSHIPS_MAX} members in all");
-                LdapProblem::failed(message, "narrow base_dn")
-            })?;
+            take_room(room, values.len())?;
             let members = values.into_iter().map(String::from_utf8);
             self.members.extend(members.filter_map(Result::ok));
         }

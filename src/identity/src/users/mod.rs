@@ -4,6 +4,7 @@
 
 pub(crate) mod admins;
 pub(crate) mod email_address;
+pub(crate) mod full_name;
 pub(crate) mod group_names;
 pub(crate) mod index;
 pub mod passwords;

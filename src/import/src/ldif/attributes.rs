@@ -1,12 +1,14 @@
 //! The LDAP attributes that are imported, and the field that each one fills.
 
+use sojourn_identity::ldap::dialects::{ENTRY_UUID, GUID, IPA_UNIQUE_ID, NS_UNIQUE_ID};
+
 use crate::column_names::Field;
 
 pub const NAMES: &[(&str, Field)] = &[
-    ("entryUUID", Field::Id),
-    ("objectGUID", Field::Id),
-    ("ipaUniqueID", Field::Id),
-    ("nsUniqueId", Field::Id),
+    (ENTRY_UUID, Field::Id),
+    (GUID, Field::Id),
+    (IPA_UNIQUE_ID, Field::Id),
+    (NS_UNIQUE_ID, Field::Id),
     ("mail", Field::Email),
     ("sAMAccountName", Field::Username),
     ("uid", Field::Username),

@@ -5,6 +5,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use sojourn_identity::ldap::dialects::{GUID, format_guid};
 use sojourn_identity::ldap::distinguished_name::normalize;
 
 use crate::record::{self, Value, Values};
@@ -176,26 +177,10 @@ fn parse_line(line: &Line) -> Result<(&str, Value), FileError> {
 
 /// The value of an attribute that the file has encoded.
 pub fn from_bytes(name: &str, bytes: &[u8]) -> Value {
-    if name.eq_ignore_ascii_case("objectGUID") && bytes.len() == 16 {
-        return Value::Text(format_guid(bytes));
+    if name.eq_ignore_ascii_case(GUID)
+        && let Some(guid) = format_guid(bytes)
+    {
+        return Value::Text(guid);
     }
     str::from_utf8(bytes).map_or(Value::Unusable("is binary, not text"), Value::from_text)
-}
-
-/// As Windows shows it: the first three groups have their bytes reversed.
-fn format_guid(bytes: &[u8]) -> String {
-    let groups: [&[usize]; 5] = [
-        &[3, 2, 1, 0],
-        &[5, 4],
-        &[7, 6],
-        &[8, 9],
-        &[10, 11, 12, 13, 14, 15],
-    ];
-    let hex = |group: &[usize]| {
-        group
-            .iter()
-            .map(|at| format!("{:02x}", bytes[*at]))
-            .collect::<String>()
-    };
-    groups.map(hex).join("-")
 }

@@ -6,7 +6,8 @@
 
 use std::hash::{BuildHasher, RandomState};
 
-use sojourn_identity::ldap::distinguished_name::{first_value, normalize};
+use sojourn_identity::ldap::dialects::is_private_group;
+use sojourn_identity::ldap::distinguished_name::normalize;
 
 use super::entries::{self, Entry, Member};
 use crate::FileError;
@@ -59,11 +60,10 @@ impl Memberships {
         let members =
             std::iter::once(Member::Name(&person.name)).chain(person.texts("uid").map(Member::Uid));
         let listing = members.flat_map(|member| self.groups_of_member(self.hash(member)));
-        // many systems give each user a private group with the user's name
         let primary = person
             .texts("gidNumber")
             .flat_map(|gid| self.groups_of_member(self.hash(Member::Gid(gid))))
-            .filter(|group| !person.texts("uid").any(|uid| uid == first_value(group)));
+            .filter(|group| !is_private_group(group, person.texts("uid")));
         person
             .texts("memberOf")
             .map(str::to_owned)

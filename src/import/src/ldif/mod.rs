@@ -1,7 +1,7 @@
 //! LDIF: reads the people of OpenLDAP, 389 Directory Server and Active Directory.
 //!
 //! Entries that are no people are skipped and counted. Of an attribute with several values, such as
-//! `mail`, the first one is imported. `column_names` knows the attributes that disable an account.
+//! `mail`, the first one is imported. The sync shares the rules in `ldap::dialects`.
 
 pub mod attributes;
 pub mod csvde;
@@ -16,7 +16,9 @@ use super::text::TextFile;
 use attributes::NAMES;
 use entries::Entry;
 use memberships::Memberships;
-use sojourn_identity::ldap::distinguished_name::is_below;
+use sojourn_identity::ldap::dialects::{
+    ROLES, has_computed_lock, is_freeipa_group, is_freeipa_user,
+};
 
 /// Classes of people, beside those whose names end in `person`.
 const PERSON_CLASSES: &str = "user posixaccount account";
@@ -83,20 +85,15 @@ fn find_other_class(values: &Values) -> Option<String> {
 
 fn values(entry: Entry, memberships: &Memberships, tally: &mut Tally) -> Values {
     let mut groups = memberships.groups_of(&entry);
-    // FreeIPA also lists roles, permissions and rules in `memberOf`
-    if is_below(&entry.name, "cn=users,cn=accounts") {
+    if is_freeipa_user(&entry.name) {
         let count = groups.len();
-        groups.retain(|group| is_below(group, "cn=groups,cn=accounts"));
+        groups.retain(|group| is_freeipa_group(group));
         if groups.len() < count {
             let remark = "with roles or rules of FreeIPA, which do not become groups";
             tally.add(remark.to_owned(), entry.line);
         }
     }
-    // the server computes `nsAccountLock` for FreeIPA's staged and preserved users, and for a role
-    let is_locked = is_below(&entry.name, "cn=accounts,cn=provisioning")
-        || entry
-            .texts("nsRoleDN")
-            .any(|role| role.to_lowercase().contains("disabledrole"));
+    let is_locked = has_computed_lock(&entry.name, entry.texts(ROLES));
     let mut values = entry.attributes;
     values.retain(|(name, _)| !has_word("memberof objectclass", &name.to_ascii_lowercase()));
     if memberships.has_groups {

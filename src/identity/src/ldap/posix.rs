@@ -1,0 +1,51 @@
+//! POSIX groups: their members are named by `uid`, or have the group's `gidNumber` (RFC 2307).
+
+use std::collections::HashMap;
+
+use super::dialects::is_private_group;
+use super::entry::Entry;
+
+/// The users whom a POSIX group can name.
+#[derive(Default)]
+pub(super) struct PosixUsers {
+    /// Each has a DN and the values of `uid`.
+    users: Vec<(String, Vec<String>)>,
+    /// Positions in `users`. `None` for a name that several have: a namesake must not join the other's groups.
+    by_uid: HashMap<String, Option<usize>>,
+    by_gid: HashMap<String, Vec<usize>>,
+}
+
+impl PosixUsers {
+    pub fn add(&mut self, user: &Entry) {
+        let at = self.users.len();
+        let uids: Vec<String> = user.texts("uid").map(str::to_owned).collect();
+        for uid in &uids {
+            let known = self.by_uid.entry(uid.clone());
+            known.and_modify(|it| *it = None).or_insert(Some(at));
+        }
+        if let Some(gid) = user.texts("gidNumber").next() {
+            self.by_gid.entry(gid.to_owned()).or_default().push(at);
+        }
+        self.users.push((user.dn.clone(), uids));
+    }
+
+    /// The DNs of a group's members. Unlike most attributes, `memberUid` is case-sensitive.
+    pub fn members_of(&self, group: &Entry) -> Vec<&str> {
+        let listed = group
+            .texts("memberUid")
+            .filter_map(|uid| *self.by_uid.get(uid)?);
+        let mut members: Vec<&str> = listed.map(|at| self.users[at].0.as_str()).collect();
+        for &at in self
+            .by_gid
+            .get(group.text("gidNumber"))
+            .into_iter()
+            .flatten()
+        {
+            let (dn, uids) = &self.users[at];
+            if !is_private_group(&group.dn, uids.iter().map(String::as_str)) {
+                members.push(dn);
+            }
+        }
+        members
+    }
+}
