@@ -1,17 +1,22 @@
-//! Programs: Debian's OpenLDAP and Samba on loopback. `tests/all` unpacks both without installing a service.
+//! Programs: Debian's OpenLDAP, Samba and 389 Directory Server on loopback, unpacked without their services.
 
 use std::fs;
 use std::io::Write as _;
 use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
 
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
 use tempfile::TempDir;
 
 use super::server::{BASE, READER, READER_PASSWORD, dn_of, password_of};
-use crate::harness::{eventually, free_address};
+use crate::harness::free_address;
 
 const ROOT_PASSWORD: &str = "R00t of the test";
+/// 389 Directory Server first imports its entries, which is slow on a busy machine.
+const START_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The server ends when this is dropped.
 pub struct RealDirectory {
@@ -91,6 +96,23 @@ pub fn person_ldif(name: &str) -> String {
     )
 }
 
+/// As `unicodePwd` takes it.
+pub fn encode_password(password: &str) -> String {
+    let quoted = format!("\"{password}\"");
+    let bytes: Vec<u8> = quoted.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    BASE64_STANDARD.encode(bytes)
+}
+
+/// The base with these further lines, its two units and the reader.
+fn tree_ldif(more: &str) -> String {
+    format!(
+        "dn: {BASE}\nobjectClass: domain\n{more}\ndn: ou=people,{BASE}\nobjectClass: organizationalUnit\n\n\
+         dn: ou=groups,{BASE}\nobjectClass: organizationalUnit\n\n\
+         dn: {READER}\nobjectClass: organizationalRole\nobjectClass: simpleSecurityObject\n\
+         userPassword: {READER_PASSWORD}\n\n"
+    )
+}
+
 impl RealDirectory {
     /// OpenLDAP with these entries below `ou=people` and `ou=groups`. It sends at most `size_limit` entries.
     pub async fn openldap(entries: &str, size_limit: &str, has_name: bool) -> Self {
@@ -101,6 +123,7 @@ impl RealDirectory {
         let root = format!("cn=root,{BASE}");
         let config = format!(
             "include {package}/etc/ldap/schema/core.schema\ninclude {package}/etc/ldap/schema/cosine.schema\n\
+             include {package}/etc/ldap/schema/nis.schema\n\
              include {package}/etc/ldap/schema/inetorgperson.schema\nmodulepath {package}/usr/lib/ldap\n\
              moduleload back_mdb\nmoduleload ppolicy\nallow bind_anon_dn\nsizelimit {size_limit}\n\
              TLSCertificateFile {own}/cert.pem\nTLSCertificateKeyFile {own}/key.pem\n\
@@ -109,12 +132,7 @@ impl RealDirectory {
         );
         let file = dir.path().join("slapd.conf");
         fs::write(&file, config).expect("write the configuration");
-        let all = format!(
-            "dn: {BASE}\nobjectClass: domain\n\ndn: ou=people,{BASE}\nobjectClass: organizationalUnit\n\n\
-             dn: ou=groups,{BASE}\nobjectClass: organizationalUnit\n\n\
-             dn: {READER}\nobjectClass: organizationalRole\nobjectClass: simpleSecurityObject\n\
-             userPassword: {READER_PASSWORD}\n\n{entries}"
-        );
+        let all = tree_ldif("") + entries;
         run(slapd().args(["-T", "add", "-q", "-f"]).arg(&file), &all);
         let address = free_address();
         let mut server = slapd();
@@ -122,6 +140,31 @@ impl RealDirectory {
             .args(["-d", "0", "-h", &format!("ldaps://{address}"), "-f"])
             .arg(&file);
         Self::start(server, address, root, dir).await
+    }
+
+    /// 389 Directory Server without TLS, which has imported these entries from a file. It needs root.
+    pub async fn ds389(entries: &str) -> Self {
+        let dir = tempfile::tempdir().expect("create a directory");
+        // for `ca_file`
+        write_certificate(dir.path(), None);
+        let right = format!(
+            "aci: (targetattr != \"userPassword\")(version 3.0; acl \"reader\"; \
+             allow (read, search) userdn = \"ldap:///{READER}\";)\n"
+        );
+        let all = tree_ldif(&right) + entries;
+        fs::write(dir.path().join("entries.ldif"), all).expect("write the entries");
+        let address = free_address();
+        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/support/shell/start_389");
+        let mut server = Command::new("unshare");
+        server
+            .args(["--mount", "sh", script])
+            .arg(find_package("ns-slapd"))
+            .arg(dir.path())
+            .arg(address.port().to_string())
+            .arg(ROOT_PASSWORD);
+        let mut started = Self::start(server, address, "cn=root".to_owned(), dir).await;
+        started.url = format!("ldap://{address}");
+        started
     }
 
     /// A domain controller of `example.com`. Its ports are fixed, so it needs root, and an IP address of its own.
@@ -184,36 +227,56 @@ impl RealDirectory {
     async fn start(mut server: Command, address: SocketAddr, root: String, dir: TempDir) -> Self {
         // Samba ends with its input
         let program = server.stdin(Stdio::piped()).stdout(Stdio::null()).spawn();
-        let started = Self {
+        let mut started = Self {
             url: format!("ldaps://{address}"),
             ca_file: dir.path().join("cert.pem").display().to_string(),
             root,
             program: program.expect("start the server"),
             dir,
         };
-        eventually("the server listens", async || {
-            TcpStream::connect(address).is_ok()
-        })
-        .await;
+        let deadline = Instant::now() + START_TIMEOUT;
+        while TcpStream::connect(address).is_err() {
+            let status = started.program.try_wait().expect("check the server");
+            assert!(
+                status.is_none() && Instant::now() < deadline,
+                "the server does not listen: {status:?}"
+            );
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
         started
+    }
+
+    /// A program of `ldap-utils` that binds as the root.
+    fn client(&self, program: &str) -> Command {
+        let mut command = Command::new(program);
+        command
+            .args(["-x", "-H", &self.url, "-D", &self.root, "-w", ROOT_PASSWORD])
+            .env("LDAPTLS_CACERT", self.dir.path().join("cert.pem"));
+        command
     }
 
     /// Applies LDIF. A record without `changetype` adds an entry.
     pub fn change(&self, ldif: &str) {
-        let mut command = Command::new("ldapmodify");
-        command
-            .args([
-                "-a",
-                "-x",
-                "-H",
-                &self.url,
-                "-D",
-                &self.root,
-                "-w",
-                ROOT_PASSWORD,
-            ])
-            .env("LDAPTLS_CACERT", self.dir.path().join("cert.pem"));
-        run(&mut command, ldif);
+        run(self.client("ldapmodify").arg("-a"), ldif);
+    }
+
+    /// The people and groups as LDIF, with operational attributes.
+    ///
+    /// It has no passwords, and no times of creation, which are in the future of a test node.
+    pub fn export(&self) -> String {
+        let left_out = ["userPassword:", "createTimestamp:", "whenCreated:"];
+        let mut ldif = String::new();
+        for unit in ["people", "groups"] {
+            let base = format!("ou={unit},{BASE}");
+            let mut search = self.client("ldapsearch");
+            search.args(["-LLL", "-o", "ldif-wrap=no", "-b", &base, "*", "+"]);
+            let output = search.output().expect("run ldapsearch");
+            assert!(output.status.success(), "{output:?}");
+            let text = String::from_utf8_lossy(&output.stdout);
+            let lines = text.split_inclusive('\n');
+            ldif.extend(lines.filter(|line| !left_out.iter().any(|it| line.starts_with(it))));
+        }
+        ldif
     }
 
     pub fn replace(&self, dn: &str, attribute: &str, value: &str) {

@@ -2,11 +2,9 @@
 
 use std::time::Instant;
 
-use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD;
 use serde_json::json;
 
-use super::programs::{RealDirectory, person_ldif};
+use super::programs::{RealDirectory, encode_password, person_ldif};
 use super::server::{dn_of, group_dn};
 use super::*;
 use crate::browser::SUBMIT;
@@ -42,7 +40,7 @@ fn crowd(size: usize) -> String {
     ldif
 }
 
-async fn node_for(server: &RealDirectory) -> TestNode {
+pub async fn node_for(server: &RealDirectory) -> TestNode {
     TestNode::with(&[
         SETTINGS[0],
         SETTINGS[1],
@@ -237,13 +235,6 @@ fn domain_user(name: &str, password: &str) -> String {
          userAccountControl: 512\nunicodePwd:: {}\n\n",
         encode_password(password)
     )
-}
-
-/// As `unicodePwd` takes it.
-fn encode_password(password: &str) -> String {
-    let quoted = format!("\"{password}\"");
-    let bytes: Vec<u8> = quoted.encode_utf16().flat_map(u16::to_le_bytes).collect();
-    BASE64_STANDARD.encode(bytes)
 }
 
 #[tokio::test]

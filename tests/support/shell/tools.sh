@@ -118,6 +118,8 @@ plan_directories() {
     need /usr/share/samba/setup/provision.ldif samba-ad-provision
     need_library samba-dsdb-modules compgen -G '/usr/lib/*/samba/ldb/samba_dsdb.so'
     need_library samba-vfs-modules compgen -G '/usr/lib/*/samba/vfs/acl_xattr.so'
+    need_server ns-slapd 389-ds-base
+    need_library 389-ds-base-libs compgen -G '/usr/lib/*/dirsrv/libslapd.so.0'
 }
 
 # Debian has no package of Traefik.
