@@ -481,10 +481,8 @@ fn is_selected_by_a_script(attribute: &str) -> bool {
     if attribute.ends_with("(tests/all)\"]") {
         let steps = [
             "needs root ",
-            "needs Pebble (",
             "needs Prometheus (",
             "needs Traefik (",
-            "OpenLDAP (",
             "real clients (",
         ];
         return steps.iter().any(|step| attribute.contains(step));

@@ -149,7 +149,7 @@ async fn three_nodes_answer_and_serve_without_quorum() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Pebble (tests/all)"]
+#[ignore = "needs Pebble (.ci/run)"]
 async fn order_survives_kill_after_each_step() {
     let mut cluster = Cluster::start().await;
     // with the orders that the host needs in all
@@ -198,7 +198,7 @@ async fn order_survives_kill_after_each_step() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Pebble (tests/all)"]
+#[ignore = "needs Pebble (.ci/run)"]
 async fn lagging_follower_catches_up_before_it_answers() {
     let cluster = Cluster::start().await;
     for round in 0..3 {
@@ -217,7 +217,7 @@ async fn lagging_follower_catches_up_before_it_answers() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Pebble (tests/all)"]
+#[ignore = "needs Pebble (.ci/run)"]
 async fn former_leader_cannot_overwrite_a_newer_certificate() {
     let cluster = Cluster::start().await;
     let [leader, one, other] = cluster.roles();
@@ -241,7 +241,7 @@ async fn former_leader_cannot_overwrite_a_newer_certificate() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Pebble (tests/all)"]
+#[ignore = "needs Pebble (.ci/run)"]
 async fn leader_hands_over_its_order_with_leadership() {
     let cluster = Cluster::start().await;
     let [former, successor, _] = cluster.roles();

@@ -56,7 +56,7 @@ async fn refusal(node: &TestNode, toml: &str) -> String {
 }
 
 #[tokio::test]
-#[ignore = "needs OpenLDAP (tests/all)"]
+#[ignore = "needs OpenLDAP (.ci/run)"]
 async fn openldap_signs_in_and_locks_out() {
     let server = RealDirectory::openldap(&company(), "unlimited", true).await;
     let node = node_for(&server).await;
@@ -85,7 +85,7 @@ async fn openldap_signs_in_and_locks_out() {
 }
 
 #[tokio::test]
-#[ignore = "needs OpenLDAP (tests/all)"]
+#[ignore = "needs OpenLDAP (.ci/run)"]
 async fn errors_of_openldap_name_their_remedy() {
     let server = RealDirectory::openldap(&crowd(600), "500", true).await;
     let node = node_for(&server).await;
@@ -125,7 +125,7 @@ async fn errors_of_openldap_name_their_remedy() {
 
 /// Prints the times, the memory, and how long session checks take meanwhile.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs OpenLDAP (tests/all)"]
+#[ignore = "needs OpenLDAP (.ci/run)"]
 async fn large_directory_is_synced_in_batches() {
     for size in [2_000, 20_000] {
         let server = RealDirectory::openldap(&crowd(size), "unlimited", true).await;
@@ -170,7 +170,7 @@ async fn large_directory_is_synced_in_batches() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Chromium and OpenLDAP (tests/all)"]
+#[ignore = "needs Chromium and OpenLDAP (.ci/run)"]
 async fn leaver_cannot_return_by_passkey_on_any_node() {
     let server = RealDirectory::openldap(&company(), "unlimited", true).await;
     let front = TestFront::start().await;

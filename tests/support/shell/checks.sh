@@ -4,6 +4,7 @@
 # Tests that need the machine to themselves, as in .config/nextest.toml.
 timed_tests='process::(flood|growing|proxies::balancers|rolling|slow_disks)::|history::|hostile::'
 timed_tests+='|process::rotation::(?!secret_rotation_waits_for_stopped_node )'
+timed_tests+='|certificates::cluster::(order_survives|lagging_follower|former_leader|leader_hands_over)|ldap::real::large_directory'
 
 # Installs the planned tools and compiles the tests, at the same time unless the plan changes the compilers.
 prepare_tests() {

@@ -57,6 +57,8 @@ plan_ci_tools() {
     need_server caddy caddy
     need_server haproxy haproxy
     need_server pebble pebble
+    need_server slapd slapd
+    need ldapmodify ldap-utils
     need redis-cli redis-tools
     command -v redis-server > /dev/null || plan link_redis_server "into $target/servers: a link named redis-server"
     need curl curl
@@ -111,8 +113,6 @@ plan_prometheus() {
 }
 
 plan_directories() {
-    need_server slapd slapd
-    need ldapmodify ldap-utils
     need_server samba samba
     need samba-tool samba-common-bin
     need /usr/share/samba/setup/provision.ldif samba-ad-provision
