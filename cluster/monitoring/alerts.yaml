@@ -183,8 +183,17 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A sync with the LDAP directory found no users, or would take access from many, so nothing is synced."
+          summary: "Some changes from the LDAP directory wait for a confirmation, so people who left may still have access."
           action: "Check the changes with `sojourn ldap sync --dry-run`. Correct the filters, or run `sojourn ldap sync --confirm`."
+
+      - alert: SojournLdapUnlinkedLeavers
+        expr: max by (job) (sojourn_problem{kind="ldap_unlinked_leavers"}) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Local accounts are still enabled, although their entries in the LDAP directory are disabled or gone."
+          action: "`sojourn status` names them. Disable them, or keep them with `sojourn ldap sync --confirm`."
 
       # the background job `status` sets sojourn_problem, so it cannot report its own failure there
       - alert: SojournJobFails

@@ -20,8 +20,8 @@ Examples:
   sojourn ldap sync --dry-run --file sojourn.toml
   sojourn ldap sync
 
-The leader syncs every five minutes. A sync is held if it finds no users, or if it would disable or remove groups from \
-more than five accounts and more than a fifth of them. Then the exit status is 1.")]
+The leader syncs every five minutes. Doubtful changes are held, for example if most users are missing or a large group \
+is gone. The other changes are made, and the exit status is 1.")]
     Sync {
         /// List the changes, but do not make them
         #[arg(long)]
@@ -29,7 +29,7 @@ more than five accounts and more than a fifth of them. Then the exit status is 1
         /// Use the directory of this configuration file, before its settings are applied
         #[arg(long, requires = "dry_run")]
         file: Option<PathBuf>,
-        /// Make the changes even if the sync would be held
+        /// Also make the held changes, and keep the local accounts that `status` names as leavers
         #[arg(long, conflicts_with = "dry_run")]
         confirm: bool,
         /// Print JSON
@@ -75,11 +75,12 @@ impl LdapCommand {
             Self::Link { emails, json } => (LdapRequest::Link { emails }, json),
         };
         let is_link = matches!(request, LdapRequest::Link { .. });
+        let is_dry_run = matches!(request, LdapRequest::Preview { .. });
         let report: LdapReport = common.call_node(request)?;
         if json {
             output::print_json(out, &report)?;
         } else {
-            print_report(&report, out)?;
+            print_report(&report, is_dry_run, out)?;
         }
         if let Some(hold) = report.hold {
             let hint = format!(
@@ -95,9 +96,16 @@ impl LdapCommand {
     }
 }
 
-fn print_report(report: &LdapReport, out: &mut dyn Write) -> Result<(), Failure> {
-    if !report.changes.is_empty() {
-        let rows = report.changes.iter();
+fn print_report(report: &LdapReport, is_dry_run: bool, out: &mut dyn Write) -> Result<(), Failure> {
+    let (held, changes): (Vec<_>, Vec<_>) = report.changes.iter().partition(|it| it.is_held);
+    for (heads, list) in [
+        (&["CHANGE", "ACCOUNT", "DETAILS"], &changes),
+        (&["HELD CHANGE", "ACCOUNT", "DETAILS"], &held),
+    ] {
+        if list.is_empty() {
+            continue;
+        }
+        let rows = list.iter();
         let rows = rows.map(|it| {
             vec![
                 it.action.name().to_owned(),
@@ -105,7 +113,7 @@ fn print_report(report: &LdapReport, out: &mut dyn Write) -> Result<(), Failure>
                 it.details.clone(),
             ]
         });
-        Table::new(&["CHANGE", "ACCOUNT", "DETAILS"]).print_rows(out, rows.collect())?;
+        Table::new(heads).print_rows(out, rows.collect())?;
         writeln!(out)?;
     }
     if !report.skipped.is_empty() {
@@ -114,15 +122,22 @@ fn print_report(report: &LdapReport, out: &mut dyn Write) -> Result<(), Failure>
         Table::new(&["SKIPPED ENTRY", "EMAIL", "REASON"]).print_rows(out, rows.collect())?;
         writeln!(out)?;
     }
+    if !report.local_accounts.is_empty() {
+        let rows = report.local_accounts.iter();
+        let rows = rows.map(|it| vec![it.email.clone(), it.details.clone()]);
+        Table::new(&["LOCAL ACCOUNT", "DETAILS"]).print_rows(out, rows.collect())?;
+        writeln!(out)?;
+    }
     let LdapReport {
         server,
         users,
         groups,
         ..
     } = report;
-    let changes = report.changes.len();
+    let changes = changes.len();
     let skipped = report.skipped.len();
-    let changed = if report.is_applied {
+    // an older node holds all changes, and marks none
+    let changed = if report.is_applied || !is_dry_run && !held.is_empty() {
         "changed"
     } else {
         "would change"

@@ -61,7 +61,10 @@ pub async fn sync(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespons
     let mut page = DirectoryPage::load(context, admin).await?;
     match synced {
         Ok(report) => {
-            page.report = Some(ReportBox::of(report));
+            page.report = Some(ReportBox {
+                is_written: true,
+                ..ReportBox::of(report)
+            });
             admin.show(&page)
         }
         Err(error) => page.refuse(admin, error).await,
@@ -102,7 +105,11 @@ struct SyncBox {
 struct ReportBox {
     /// With the first rows of its lists.
     shown: LdapReport,
+    /// Whether the changes that are not held were made.
+    is_written: bool,
     changes: usize,
+    held: usize,
+    local_accounts: usize,
     skipped: usize,
 }
 
@@ -224,11 +231,17 @@ impl ReportBox {
     fn of(mut report: LdapReport) -> Self {
         let changes = report.changes.len();
         let skipped = report.skipped.len();
+        let held = report.changes.iter().filter(|it| it.is_held).count();
+        let local_accounts = report.local_accounts.len();
+        report.local_accounts.truncate(ROWS_MAX);
         report.changes.truncate(ROWS_MAX);
         report.skipped.truncate(ROWS_MAX);
         Self {
             shown: report,
+            is_written: false,
             changes,
+            held,
+            local_accounts,
             skipped,
         }
     }

@@ -1,6 +1,6 @@
 //! Accounts: the stored accounts that a sync compares with the directory.
 //!
-//! These are the linked ones, and those that an entry names. A cluster may have many more.
+//! These are the linked ones, the remembered ones, and those that an entry names. A cluster may have many more.
 
 use std::collections::{HashMap, HashSet};
 use std::io;
@@ -11,6 +11,7 @@ use sojourn_store::state::{ProviderAccount, UserRow, Users};
 
 use super::SCHEME;
 use super::entry::Person;
+use super::remembered::Remembered;
 use crate::users::username::normalize_username;
 
 #[derive(Debug, Clone)]
@@ -33,6 +34,7 @@ pub(super) struct KnownAccounts {
     pub list: Vec<Account>,
     /// The user names of entries that are reserved, each with the id of the only user who can have it.
     pub username_owners: HashMap<String, String>,
+    pub remembered: Remembered,
 }
 
 impl KnownAccounts {
@@ -49,7 +51,7 @@ impl KnownAccounts {
         Ok(known)
     }
 
-    /// Adds the accounts that have the ID, an email address or the user name of one of these people.
+    /// Adds the remembered accounts, and those with an ID, an email address or the user name of one of these people.
     pub fn load_named(&mut self, users: &Users, people: &[Person]) -> io::Result<()> {
         let rows = self.list.iter().map(|account| &account.row);
         let emails: HashSet<&str> = rows.clone().map(|row| &*row.user.email).collect();
@@ -57,9 +59,12 @@ impl KnownAccounts {
         let links = self.list.iter().filter_map(|account| account.link.as_ref());
         let subjects: HashSet<&str> = links.map(|link| &*link.subject).collect();
         let mut rows = Vec::new();
+        for id in self.remembered.unlinked.keys() {
+            rows.extend(users.peek(id)?);
+        }
         for person in people {
-            if !subjects.contains(&*person.id) {
-                rows.extend(users.peek(&person.id)?);
+            for id in person.ids().filter(|id| !subjects.contains(id)) {
+                rows.extend(users.peek(id)?);
             }
             for email in person
                 .emails
@@ -68,14 +73,16 @@ impl KnownAccounts {
             {
                 rows.extend(users.by_email(email)?);
             }
-            let name = normalize_username(&person.username).unwrap_or_default();
-            if !self.username_owners.contains_key(&name)
-                && !users.is_username_free_for(&name, "")?
-            {
-                // without a row, the name is the id of a user
-                let owner = users.username_owner(&name)?;
-                let owner = owner.unwrap_or_else(|| name.clone());
-                self.username_owners.insert(name, owner);
+            for name in person.newer_username.iter().chain([&person.username]) {
+                let name = normalize_username(name).unwrap_or_default();
+                if !self.username_owners.contains_key(&name)
+                    && !users.is_username_free_for(&name, "")?
+                {
+                    // without a row, the name is the id of a user
+                    let owner = users.username_owner(&name)?;
+                    let owner = owner.unwrap_or_else(|| name.clone());
+                    self.username_owners.insert(name, owner);
+                }
             }
         }
         for row in rows {

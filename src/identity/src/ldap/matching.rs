@@ -1,16 +1,19 @@
 //! Matching: decides which account belongs to each entry.
 //!
 //! A link decides first. An account without one is linked if it was imported from that very entry, or if
-//! the directory is trusted with its email address. Everything else needs an operator.
+//! the directory is trusted with its email address, which may be any of the entry's.
+//! Everything else needs an operator.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use uuid::Uuid;
 
-use super::accounts::Account;
-use super::entry::Person;
+use super::accounts::{Account, KnownAccounts};
+use super::entry::{Person, Since};
+use super::read::Listing;
+use super::record::Fingerprint;
 use super::rules::Rules;
-use super::skip::Reason;
+use super::skip::{Reason, Skip};
 use crate::User;
 use crate::permission::is_privileged;
 
@@ -42,19 +45,64 @@ fn find_repeated<'a>(texts: impl Iterator<Item = &'a str>) -> HashSet<&'a str> {
     texts.filter(|text| !seen.insert(*text)).collect()
 }
 
-impl<'a> Matching<'a> {
-    pub fn new(people: &'a [Person], accounts: &'a [Account], rules: &Rules) -> Self {
-        let mut by_id = HashMap::new();
-        let mut holders = HashMap::new();
-        for (at, account) in accounts.iter().enumerate() {
-            holders.insert(&*account.row.user.email, at);
-            // a link wins against an imported id; other ids than UUIDs may be equal by chance
-            if let Some(link) = &account.link {
-                by_id.insert(&*link.subject, at);
-            } else if Uuid::try_parse(&account.row.user.id).is_ok() {
-                by_id.entry(&*account.row.user.id).or_insert(at);
+/// The position of the account for each stable ID.
+fn index_by_id(accounts: &[Account]) -> HashMap<&str, usize> {
+    let mut by_id = HashMap::new();
+    for (at, account) in accounts.iter().enumerate() {
+        // a link wins against an imported id; other ids than UUIDs may be equal by chance
+        if let Some(link) = &account.link {
+            by_id.insert(&*link.subject, at);
+        } else if Uuid::try_parse(&account.row.user.id).is_ok() {
+            by_id.entry(&*account.row.user.id).or_insert(at);
+        }
+    }
+    by_id
+}
+
+/// If `kim` and `adm-kim` both have `kim@example.com` and no account, skips all but the one that it names.
+pub(super) fn assign_shared_addresses(listing: &mut Listing, accounts: &[Account]) {
+    let by_id = index_by_id(accounts);
+    let mut by_email: BTreeMap<String, Vec<&mut Person>> = BTreeMap::new();
+    for person in listing.people.iter_mut().filter(|it| it.disabled.is_none()) {
+        if let Some(email) = person.emails.first().cloned() {
+            by_email.entry(email).or_default().push(person);
+        }
+    }
+    let mut skipped = HashSet::new();
+    for (email, people) in by_email {
+        if people.len() < 2
+            || people
+                .iter()
+                .any(|it| it.ids().any(|id| by_id.contains_key(id)))
+        {
+            continue;
+        }
+        let name = email.split('@').next().unwrap_or_default();
+        let (mut named, others): (Vec<&mut Person>, Vec<&mut Person>) = people
+            .into_iter()
+            .partition(|it| it.username.eq_ignore_ascii_case(name));
+        if let [owner] = named.as_mut_slice() {
+            owner.since = Since::Format11;
+            for other in others {
+                listing
+                    .skipped
+                    .push(Skip::new(&other.dn, &email, Reason::RepeatedEmail));
+                skipped.insert(other.dn.clone());
             }
         }
+    }
+    listing.people.retain(|it| !skipped.contains(&it.dn));
+}
+
+impl<'a> Matching<'a> {
+    pub fn new(people: &[&'a Person], known: &'a KnownAccounts, rules: &Rules) -> Self {
+        let accounts = &known.list;
+        let by_id = index_by_id(accounts);
+        let holders = accounts
+            .iter()
+            .map(|it| &*it.row.user.email)
+            .zip(0..)
+            .collect();
         let mut matching = Self {
             matches: Vec::new(),
             emails: Vec::new(),
@@ -62,9 +110,13 @@ impl<'a> Matching<'a> {
             holders,
             has_entry: vec![false; accounts.len()],
         };
-        let repeated_ids = find_repeated(people.iter().map(|person| &*person.id));
-        for person in people {
-            let at = by_id.get(&*person.id).copied();
+        let repeated_ids = find_repeated(people.iter().flat_map(|person| person.ids()));
+        let shared = find_repeated(people.iter().flat_map(|it| &it.emails).map(String::as_str));
+        for &person in people {
+            let candidates = person.ids().filter_map(|id| Some((id, *by_id.get(id)?)));
+            let best = candidates.min_by_key(|(_, at)| accounts[*at].link.is_none());
+            let id = best.map_or(&*person.id, |(id, _)| id);
+            let at = best.map(|(_, at)| at);
             let found = at.map_or(Match::New, |at| {
                 matching.has_entry[at] = true;
                 match &accounts[at].link {
@@ -73,26 +125,47 @@ impl<'a> Matching<'a> {
                         .map_or_else(Match::Refused, |()| Match::Found(at)),
                 }
             });
-            matching
-                .matches
-                .push(if repeated_ids.contains(&*person.id) {
-                    Match::Refused(Reason::RepeatedId)
-                } else {
-                    found
-                });
+            matching.matches.push(if repeated_ids.contains(id) {
+                Match::Refused(Reason::RepeatedId)
+            } else {
+                found
+            });
             // the values of an attribute have no order, so an account keeps the one that it has
+            let unshared = person
+                .emails
+                .iter()
+                .filter(|it| !shared.contains(it.as_str()));
+            let at = at.or_else(|| matching.find_holder(unshared, accounts, rules));
             let own = at.map(|at| &accounts[at].row.user.email);
-            let email = own.filter(|own| person.emails.contains(own));
+            let email =
+                own.filter(|own| person.has_substitute_email || person.emails.contains(own));
             let email = email.or(person.emails.first());
             matching.emails.push(email.map_or("", String::as_str));
         }
         matching.contested = find_repeated(matching.emails.iter().copied());
-        matching.match_by_email(accounts, rules);
+        matching.match_by_email(people, known, rules);
         matching
     }
 
-    fn match_by_email(&mut self, accounts: &[Account], rules: &Rules) {
-        for (found, email) in self.matches.iter_mut().zip(&self.emails) {
+    /// The account with one of these addresses that an operator has chosen, or else a local one.
+    fn find_holder<'e>(
+        &self,
+        emails: impl Iterator<Item = &'e String>,
+        accounts: &[Account],
+        rules: &Rules,
+    ) -> Option<usize> {
+        let holders: Vec<usize> = emails
+            .filter_map(|it| self.holders.get(it.as_str()).copied())
+            .collect();
+        let chosen = holders
+            .iter()
+            .find(|at| rules.chosen_users.contains(&accounts[**at].row.user.id));
+        let local = holders.iter().find(|at| accounts[**at].link.is_none());
+        chosen.or(local).copied()
+    }
+
+    fn match_by_email(&mut self, people: &[&Person], known: &KnownAccounts, rules: &Rules) {
+        for ((found, email), person) in self.matches.iter_mut().zip(&self.emails).zip(people) {
             if *found != Match::New {
                 continue;
             }
@@ -103,8 +176,11 @@ impl<'a> Matching<'a> {
                 _ if self.contested.contains(email) => Match::Refused(Reason::RepeatedEmail),
                 None => Match::New,
                 Some(at) => {
-                    let Account { row, link } = &accounts[at];
-                    let doubt = find_doubt(&row.user, link.is_some(), rules);
+                    let Account { row, link } = &known.list[at];
+                    let earlier = known.remembered.unlinked.get(&row.user.id);
+                    let was_others = earlier
+                        .is_some_and(|it| person.ids().all(|id| Fingerprint::of(id) != it.id));
+                    let doubt = find_doubt(&row.user, link.is_some() || was_others, rules);
                     let checked = check_link(&row.user, doubt, rules);
                     self.has_entry[at] = checked.is_ok();
                     checked.map_or_else(Match::Refused, |()| Match::Found(at))
@@ -115,8 +191,8 @@ impl<'a> Matching<'a> {
 }
 
 /// Why an equal email address does not show that the account and the entry are the same person.
-fn find_doubt(user: &User, has_link: bool, rules: &Rules) -> Option<Reason> {
-    if has_link {
+fn find_doubt(user: &User, had_other_entry: bool, rules: &Rules) -> Option<Reason> {
+    if had_other_entry {
         Some(Reason::AccountOfFormerEntry)
     } else if !rules.directory.trust_email {
         Some(Reason::EmailNotTrusted)

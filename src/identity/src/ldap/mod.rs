@@ -7,7 +7,9 @@
 //! 2. `read` gets all users and groups from one server (`connection`). `entry` interprets them.
 //! 3. `plan` compares both, as a pure function. `matching` finds the account of each entry, and
 //!    `memberships` resolves nested groups.
-//! 4. `sync` writes each `step`, and the result (`status`). Operators see a `report`.
+//! 4. `decision` takes out what waits for an admin: what is in `doubt`, and what only the `upgrade` has
+//!    found. It also follows the `unlinked` accounts.
+//! 5. `sync` writes each `record`, each `step`, and the result (`status`). Operators see a `report`.
 //!
 //! `sign_in` asks the directory whenever a linked account authenticates. `servers` chooses the server.
 //!
@@ -17,19 +19,24 @@
 //!   [`ProviderAccount`] with one constant issuer, so renaming the directory frees nobody from it.
 //! - **A link takes effect only while the settings name a directory.** Removing the directory writes
 //!   nothing, so an undo restores everything.
-//! - **Any error discards the whole read,** and a plan that takes access from many people is held.
+//! - **After a complete read, the account of a disabled or removed entry is disabled, or `status` names it.**
+//! - **Any error discards the whole read,** and changes that a partial read could cause are held.
 //!   Disabling revokes keys for good, so an outage or a wrong filter must not do it.
 //! - **Each write requires the account to be unchanged since planning.** So any node can sync, also
 //!   while another one does. The next sync repeats what was refused.
 
 mod accounts;
 mod connection;
+mod decision;
 pub mod distinguished_name;
+mod doubt;
 mod entry;
 mod matching;
 mod memberships;
 mod plan;
 mod read;
+mod record;
+mod remembered;
 mod report;
 mod rules;
 mod server_text;
@@ -41,13 +48,15 @@ mod step;
 mod sync;
 #[cfg(test)]
 mod tests;
+mod unlinked;
+mod upgrade;
 
 use std::sync::Arc;
 
 pub use connection::{BadResponse, check_response};
 use parking_lot::Mutex;
-pub use report::{LdapChange, LdapReport};
 pub(crate) use sign_in::{LogonName, PasswordVerdict};
+pub use report::{LdapChange, LdapReport, LocalAccount};
 pub use skip::SkippedEntry;
 use sojourn_base::config::LdapConfig;
 use sojourn_base::error::{Error, Result};
@@ -58,8 +67,9 @@ pub use status::{LdapProblem, LdapProblemKind, LdapStatus};
 pub(crate) use sync::no_directory_error;
 pub use sync::{DoubtfulPlan, LdapSync};
 use tokio::sync::Semaphore;
+pub use unlinked::UnlinkedNames;
 
-use crate::User;
+use crate::UserEdit;
 pub use crate::audit::security_log::ldap_action::LdapAction;
 use crate::local::http_client::HttpClient;
 use crate::local::live_config::LiveConfig;
@@ -93,6 +103,11 @@ impl Ldap {
         Ok(self.find_link(user).await?.is_some())
     }
 
+    /// The name that the directory has in this user's link, if it manages them.
+    pub(crate) async fn find_provider(&self, user: &str) -> Result<Option<String>> {
+        Ok(self.find_link(user).await?.map(|(_, link)| link.provider))
+    }
+
     /// Refuses to change what the directory has, if it manages this user.
     pub(crate) async fn check_is_local(&self, user: &str) -> Result<()> {
         if self.config.load().ldap.is_none() {
@@ -106,24 +121,41 @@ impl Ldap {
         Ok(())
     }
 
-    /// Refuses to delete a linked account unless a sync has disabled it: its entry would get a new one.
-    pub(crate) async fn check_may_delete(&self, user: &str) -> Result<()> {
+    /// Refuses an edit that the next sync would take back. A form also sends the values that stay.
+    pub(crate) async fn check_may_edit(&self, id: &str, edit: &UserEdit) -> Result<()> {
+        if !self.manages(id).await? {
+            return Ok(());
+        }
+        let before = self.users.load(id.to_owned()).await?;
+        let after = edit.apply((*before).clone());
+        // an account has no user name if that of its entry is invalid or taken
+        let is_renamed = !before.username.is_empty() && before.username != after.username;
+        if is_renamed || before.profile != after.profile {
+            return Err(Error::Conflict(text!("refusal-directory-account")));
+        }
+        Ok(())
+    }
+
+    /// Refuses to delete a linked account unless it is disabled and its entry has left: that would get a new one.
+    pub(crate) async fn check_may_delete(&self, id: &str) -> Result<()> {
         if self.config.load().ldap.is_none() {
             return Ok(());
         }
         self.log.refresh().await?;
-        let row = self.users.find_by_id(user.to_owned()).await?;
+        let Some((directory, link)) = self.find_link(id).await? else {
+            return Ok(());
+        };
+        let user = self.users.load(id.to_owned()).await?;
         // an expired account stays disabled after its entry has returned
         let date = self.log.to_date(self.log.now());
-        let may_return =
-            |user: &User| !user.disabled_by_sync || user.expires_at.is_some_and(|it| it <= date);
-        if row.is_some_and(|row| may_return(&row.user)) && self.manages(user).await? {
-            let why = "this account is linked to the directory, and the next sync would add it again, enabled \
-                       and without its second factors\nhint: disable it instead; to delete it, remove or disable \
-                       its entry, enable the account if it is disabled, and sync first";
-            return Err(Error::Conflict(why.into()));
+        let is_known_leaver = user.disabled_by_sync && user.expires_at.is_none_or(|it| it > date);
+        if is_known_leaver || user.disabled && self.has_left(&directory, &link).await? {
+            return Ok(());
         }
-        Ok(())
+        let why = "this account is linked to the directory, and the next sync would add it again, enabled \
+                   and without its second factors\nhint: disable it instead; to delete it, remove or disable \
+                   its entry, and sync first";
+        Err(Error::Conflict(why.into()))
     }
 
     async fn find_link(&self, user: &str) -> Result<Option<(LdapConfig, ProviderAccount)>> {

@@ -1,38 +1,63 @@
 //! Plan: the steps that make the accounts agree with the directory, as a pure function.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use sojourn_base::limits::GROUPS_MAX;
-use sojourn_base::limits::ldap::{UNCONFIRMED_LOSSES_MAX, UNCONFIRMED_LOSSES_PERCENT};
 
 use super::accounts::{Account, KnownAccounts};
 use super::entry::Person;
 use super::matching::{Match, Matching};
 use super::memberships::Memberships;
 use super::read::Listing;
+use super::record::Fingerprint;
 use super::rules::Rules;
 use super::skip::{Reason, Skip};
 use super::status::{LdapProblem, LdapProblemKind};
 use super::step::Step;
 use crate::User;
-use crate::audit::security_log::ldap_action::LdapAction;
 use crate::users::username::normalize_username;
 
 #[derive(Debug, Default)]
 pub(super) struct Plan {
-    /// An account gives up an email address before another one takes it.
+    /// Those that disable come first. An account gives up an email address before another one takes it.
     pub steps: Vec<Step>,
     pub skipped: Vec<Skip>,
-    /// The entries that are users, and the selected groups.
+    /// The entries that are active users, and the selected groups.
     pub users: usize,
     pub groups: usize,
-    /// Why an operator must confirm it.
+    pub finds_no_users: bool,
+    /// How many linked accounts are enabled, and the ids of those whose entries were not found.
+    pub enabled: usize,
+    pub missing: BTreeSet<Fingerprint>,
+    /// Why an operator must confirm a part of it.
     pub hold: Option<LdapProblem>,
 }
 
+impl Plan {
+    /// A single missing entry is an ordinary leaver, as long as the search finds anybody.
+    pub fn lacks_most_users(&self) -> bool {
+        let missing = self.missing.len();
+        self.finds_no_users || missing > 1 && missing * 2 > self.enabled
+    }
+
+    pub fn add_hold(&mut self, message: &str, hint: &str) {
+        let (message, hint) = match self.hold.take() {
+            Some(first) => (
+                format!("{}; {message}", first.message),
+                format!("{}; {hint}", first.hint),
+            ),
+            None => (message.to_owned(), hint.to_owned()),
+        };
+        self.hold = Some(LdapProblem::new(LdapProblemKind::Held, message, &hint));
+    }
+}
+
+/// The positions of a person and of their account, by the new email address that another account still has.
+type Waiting<'a> = BTreeMap<&'a str, (usize, usize)>;
+
 struct Planner<'a> {
     rules: &'a Rules,
-    people: &'a [Person],
+    people: &'a [&'a Person],
     accounts: &'a [Account],
     matching: Matching<'a>,
     memberships: Memberships,
@@ -40,84 +65,61 @@ struct Planner<'a> {
     plan: Plan,
 }
 
-pub(super) fn make_plan(listing: Listing, known: KnownAccounts, rules: &Rules) -> Plan {
+pub(super) fn make_plan(listing: &Listing, known: &KnownAccounts, rules: &Rules) -> Plan {
+    let (people, disabled): (Vec<&Person>, Vec<&Person>) =
+        listing.people.iter().partition(|it| it.disabled.is_none());
     let mut plan = Plan {
-        skipped: listing.skipped,
-        users: listing.people.len(),
+        skipped: listing.skipped.clone(),
+        users: people.len(),
         groups: listing.groups.iter().filter(|it| it.is_selected).count(),
         ..Plan::default()
     };
     let mut planner = Planner {
         rules,
-        people: &listing.people,
+        people: &people,
         accounts: &known.list,
-        matching: Matching::new(&listing.people, &known.list, rules),
+        matching: Matching::new(&people, known, rules),
         memberships: Memberships::new(&rules.directory.name, &listing.groups, &mut plan.skipped),
-        username_owners: known.username_owners,
+        username_owners: known.username_owners.clone(),
         plan,
     };
-    let enabled = planner.disable_missing();
+    planner.disable_leavers(&disabled);
     planner.update_accounts();
     planner.add_accounts();
     let mut plan = planner.plan;
-    plan.hold = find_hold(&plan, enabled);
+    plan.finds_no_users = people.is_empty() && (disabled.is_empty() || !plan.missing.is_empty());
+    plan.skipped.extend(
+        disabled
+            .iter()
+            .map(|it| Skip::new(&it.dn, "", Reason::Inactive)),
+    );
     plan
 }
 
-/// `enabled` counts the linked accounts that could lose access.
-fn find_hold(plan: &Plan, enabled: usize) -> Option<LdapProblem> {
-    let is_loss = |step: &&Step| step.takes_access() || step.gets_first_stamp();
-    let losses = plan.steps.iter().filter(is_loss).count();
-    let is_many =
-        losses > UNCONFIRMED_LOSSES_MAX && losses * 100 > enabled * UNCONFIRMED_LOSSES_PERCENT;
-    // such an entry may belong to an account that seems to have none
-    let is_unreadable = |skip: &Skip| matches!(skip.reason, Reason::UnknownState | Reason::NoId);
-    let disables = |step: &Step| step.action() == LdapAction::Disable;
-    let (message, hint) = if plan.users == 0 {
-        (
-            "the search finds no users".to_owned(),
-            "check kind, base_dn and user_filter, and that bind_dn may read users and their id_attribute",
-        )
-    } else if plan.skipped.iter().any(is_unreadable) && plan.steps.iter().any(disables) {
-        (
-            "accounts would be disabled while some entries have no readable ID or state".to_owned(),
-            "let bind_dn read id_attribute and userAccountControl, or leave these entries out with user_filter",
-        )
-    } else if is_many {
-        (
-            format!(
-                "{losses} of {enabled} accounts would be disabled, be signed out or lose groups"
-            ),
-            "check base_dn, user_filter and group_filter, and what bind_dn may read",
-        )
-    } else {
-        return None;
-    };
-    Some(LdapProblem::new(LdapProblemKind::Held, message, hint))
-}
-
 impl Planner<'_> {
-    /// Returns how many linked accounts are enabled now.
-    fn disable_missing(&mut self) -> usize {
-        let mut enabled = 0;
+    fn disable_leavers(&mut self, disabled: &[&Person]) {
+        let marked: HashSet<&str> = disabled.iter().flat_map(|it| it.ids()).collect();
         for (account, has_entry) in self.accounts.iter().zip(&self.matching.has_entry) {
-            if account.link.is_none() || account.row.user.disabled {
+            let user = &account.row.user;
+            let Some(link) = account.link.as_ref().filter(|_| !user.disabled) else {
+                continue;
+            };
+            self.plan.enabled += 1;
+            if *has_entry {
                 continue;
             }
-            enabled += 1;
-            if !has_entry {
-                let mut step = Step::keeping(account.clone());
-                step.after.disabled = true;
-                step.after.disabled_by_sync = true;
-                self.plan.steps.push(step);
+            if !marked.contains(&*link.subject) {
+                self.plan.missing.insert(Fingerprint::of(&user.id));
             }
+            let mut step = Step::keeping(account.clone());
+            step.after.disabled = true;
+            step.after.disabled_by_sync = true;
+            self.plan.steps.push(step);
         }
-        enabled
     }
 
     fn update_accounts(&mut self) {
-        // the people whose new email address another account still has
-        let mut waiting: HashMap<&str, (usize, usize)> = HashMap::new();
+        let mut waiting = Waiting::new();
         let accounts = self.accounts;
         for person in 0..self.people.len() {
             let (Match::Linked(account) | Match::Found(account)) = self.matching.matches[person]
@@ -126,36 +128,71 @@ impl Planner<'_> {
             };
             let email = self.matching.emails[person];
             if email == accounts[account].row.user.email {
-                self.update(person, account, None);
+                self.update(person, &accounts[account], None);
             } else if email.is_empty() {
-                self.update(person, account, Some(Reason::NoEmail));
+                self.update(person, &accounts[account], Some(Reason::NoEmail));
             } else if self.matching.contested.contains(email) {
-                self.update(person, account, Some(Reason::RepeatedEmail));
+                self.update(person, &accounts[account], Some(Reason::RepeatedEmail));
             } else if self.matching.holders.contains_key(email) {
                 waiting.insert(email, (person, account));
             } else {
-                let mut next = Some((person, account));
-                while let Some((person, account)) = next {
-                    let freed = &*accounts[account].row.user.email;
-                    self.matching.holders.remove(freed);
-                    self.update(person, account, None);
-                    next = waiting.remove(freed);
+                for (person, account) in self.take_chain((person, account), &mut waiting) {
+                    self.matching
+                        .holders
+                        .remove(&*accounts[account].row.user.email);
+                    self.update(person, &accounts[account], None);
                 }
             }
         }
-        let stuck: BTreeSet<(usize, usize)> = waiting.into_values().collect();
-        for (person, account) in stuck {
-            self.update(person, account, Some(Reason::EmailTaken));
+        while let Some((email, first)) = waiting.pop_first() {
+            let chain = self.take_chain(first, &mut waiting);
+            let is_cycle = chain
+                .last()
+                .is_some_and(|it| accounts[it.1].row.user.email == email);
+            if is_cycle && let Some(parked) = self.park(&accounts[first.1]) {
+                for &(person, account) in &chain[1..] {
+                    self.update(person, &accounts[account], None);
+                }
+                self.update(first.0, &parked, None);
+            } else {
+                for (person, account) in chain {
+                    self.update(person, &accounts[account], Some(Reason::EmailTaken));
+                }
+            }
         }
     }
 
+    /// `first`, whoever waits for the address of its account, whoever waits for theirs, and so on.
+    fn take_chain(&self, first: (usize, usize), waiting: &mut Waiting<'_>) -> Vec<(usize, usize)> {
+        let chain = std::iter::successors(Some(first), |&(_, account)| {
+            waiting.remove(&*self.accounts[account].row.user.email)
+        });
+        chain.collect()
+    }
+
+    /// Gives an account a temporary email address, so that users can swap theirs.
+    ///
+    /// `None` if its link has to be written first: the next sync then swaps them.
+    fn park(&mut self, account: &Account) -> Option<Account> {
+        if account.link.as_ref()?.provider != self.rules.directory.name {
+            return None;
+        }
+        let mut step = Step::keeping(account.clone());
+        // no email is ever delivered there (RFC 2606)
+        step.after.email.push_str(".invalid");
+        step.after.verified = false;
+        let parked = step.account_after();
+        self.plan.steps.push(step);
+        Some(parked)
+    }
+
     /// With an `obstacle`, the account keeps its email address.
-    fn update(&mut self, at: usize, account: usize, obstacle: Option<Reason>) {
-        let before = &self.accounts[account];
+    fn update(&mut self, at: usize, before: &Account, obstacle: Option<Reason>) {
         let mut step = Step::keeping(before.clone());
         let user = &mut step.after;
         let email = self.matching.emails[at];
-        let is_trusted = self.rules.directory.trust_email;
+        let is_listed = self.people[at].emails.iter().any(|it| it == email);
+        let is_trusted = self.rules.directory.trust_email && is_listed;
         if let Some(reason) = obstacle {
             self.skip(at, reason);
         } else {
@@ -166,13 +203,12 @@ impl Planner<'_> {
             user.disabled = false;
             user.disabled_by_sync = false;
         }
-        if self.matching.matches[at] == Match::Found(account) {
+        if matches!(self.matching.matches[at], Match::Found(_)) {
             step.new_subject = Some(self.people[at].id.clone());
             user.approved = true;
         }
         self.copy_entry(at, &mut step);
-        let is_renamed = before.former_provider(&self.rules.directory).is_some();
-        if step.changes_anything() || is_renamed && !step.after.disabled {
+        if step.is_needed(&self.rules.directory) {
             self.plan.steps.push(step);
         }
     }
@@ -197,6 +233,7 @@ impl Planner<'_> {
                         },
                         new_subject: Some(self.people[at].id.clone()),
                     };
+                    self.copy_invitation(at, &mut step.after);
                     self.copy_entry(at, &mut step);
                     self.plan.steps.push(step);
                 }
@@ -204,15 +241,30 @@ impl Planner<'_> {
         }
     }
 
+    /// Gives a new account the end date of its invitation, and the groups if the address is verified.
+    fn copy_invitation(&mut self, at: usize, user: &mut User) {
+        let mut emails = self.people[at].emails.iter();
+        let Some(invitation) = emails.find_map(|it| self.rules.invitations.get(it)) else {
+            return;
+        };
+        user.expires_at = invitation.account_expires_at;
+        if user.verified {
+            user.groups.clone_from(&invitation.groups);
+        }
+        if invitation.admin || user.groups != invitation.groups {
+            self.skip(at, Reason::InvitationInPart);
+        }
+    }
+
     /// Gives the account the names, the password stamp and the groups of the entry.
     fn copy_entry(&mut self, at: usize, step: &mut Step) {
-        let person = &self.people[at];
+        let person = self.people[at];
         let user = &mut step.after;
         user.profile.clone_from(&person.profile);
         if person.has_new_password(user) {
             user.password_stamp.clone_from(&person.password_stamp);
         }
-        match normalize_username(&person.username) {
+        match normalize_username(person.newer_username.as_ref().unwrap_or(&person.username)) {
             Ok(name) if name.is_empty() || name == user.username => {}
             Ok(name) => match self.username_owners.get(&name) {
                 Some(owner) if user.id.is_empty() || !owner.eq_ignore_ascii_case(&user.id) => {

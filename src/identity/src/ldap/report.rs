@@ -1,7 +1,11 @@
 //! Report: what a sync has changed or would change, and what it has skipped, for operators and admins.
 
-use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
+use serde::{Deserialize, Serialize};
+use sojourn_base::limits::ldap::NAMES_IN_STATUS_MAX;
+
+use super::remembered::Presence;
 use super::skip::SkippedEntry;
 use super::status::LdapProblem;
 use super::step::Step;
@@ -18,14 +22,43 @@ pub struct LdapReport {
     /// The entries that are users, and the selected groups.
     pub users: usize,
     pub groups: usize,
-    /// Whether the changes were written.
+    /// Whether all changes were written. With a `hold`, a sync writes those that are not held.
     pub is_applied: bool,
     pub changes: Vec<LdapChange>,
     pub skipped: Vec<SkippedEntry>,
     /// Changes that are left to the next sync, because their accounts changed meanwhile.
     pub postponed: usize,
-    /// Why the changes need a confirmation.
+    /// Why some changes need a confirmation.
     pub hold: Option<LdapProblem>,
+    /// Those that match an entry or once did. A dry run also lists others.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub local_accounts: Vec<LocalAccount>,
+}
+
+/// An enabled account that is not linked, so that no sync disables it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LocalAccount {
+    pub email: String,
+    pub details: String,
+}
+
+impl LocalAccount {
+    pub(super) fn of(user: &User, presence: Option<Presence>) -> Self {
+        let details = match presence {
+            Some(Presence::Left) => {
+                "its entry is disabled or gone; disable the account if its user has left"
+            }
+            Some(Presence::Acknowledged) => {
+                "its entry is disabled or gone, and an operator has kept the account"
+            }
+            Some(Presence::Active) => "matches an entry, but is not linked to it",
+            None => "has no entry",
+        };
+        Self {
+            email: user.email.clone(),
+            details: details.to_owned(),
+        }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,10 +68,13 @@ pub struct LdapChange {
     pub email: String,
     /// The new values in words; may be empty.
     pub details: String,
+    /// Whether it waits for a confirmation.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_held: bool,
 }
 
 impl LdapChange {
-    pub(super) fn of(step: &Step) -> Self {
+    pub(super) fn of(step: &Step, is_held: bool) -> Self {
         let nobody = User::default();
         let before = step.user_before().unwrap_or(&nobody);
         let after = &step.after;
@@ -53,12 +89,16 @@ impl LdapChange {
         if before.username != after.username {
             details.push(format!("user name {}", after.username));
         }
+        if before.expires_at != after.expires_at {
+            details.push("end date of its invitation".to_owned());
+        }
         details.extend(list_groups("joins", after, before));
         details.extend(list_groups("leaves", before, after));
         Self {
             action: step.action(),
             email: email.clone(),
             details: details.join("; "),
+            is_held,
         }
     }
 }
@@ -73,4 +113,35 @@ fn list_groups(verb: &str, user: &User, other: &User) -> Option<String> {
         0 => Some(format!("{verb} {named}")),
         more => Some(format!("{verb} {named} and {more} more")),
     }
+}
+
+/// Names the accounts and groups of held steps, for `status`; empty if there are none.
+pub(super) fn name_held(held: &[Step]) -> String {
+    let mut accounts = Vec::new();
+    let mut groups: BTreeSet<&String> = BTreeSet::new();
+    for step in held {
+        let email = &step.user_before().unwrap_or(&step.after).email;
+        accounts.push(format!("{} {email}", step.action().name()));
+        let before: BTreeSet<&String> = step
+            .user_before()
+            .into_iter()
+            .flat_map(|it| &it.groups)
+            .collect();
+        let after: BTreeSet<&String> = step.after.groups.iter().collect();
+        groups.extend(&before ^ &after);
+    }
+    let groups = join_names(groups.into_iter().cloned().collect());
+    match join_names(accounts) {
+        accounts if accounts.is_empty() => accounts,
+        accounts if groups.is_empty() => format!(" (waiting: {accounts})"),
+        accounts => format!(" (waiting: {accounts}; groups: {groups})"),
+    }
+}
+
+pub(super) fn join_names(mut names: Vec<String>) -> String {
+    if names.len() > NAMES_IN_STATUS_MAX {
+        names.truncate(NAMES_IN_STATUS_MAX);
+        names.push("and more".to_owned());
+    }
+    names.join(", ")
 }

@@ -1,11 +1,12 @@
 //! Rules: the settings and choices by which a sync matches and changes accounts.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use sojourn_base::clock::Millis;
 use sojourn_base::config::LdapConfig;
 
 use crate::User;
+use crate::account_changes::invitations::open::OpenInvitation;
 
 /// What a plan depends on, besides entries and accounts.
 pub(super) struct Rules {
@@ -14,6 +15,10 @@ pub(super) struct Rules {
     pub needed_groups: HashSet<String>,
     /// The ids of the users whom an operator links.
     pub chosen_users: BTreeSet<String>,
+    /// Whether an operator has confirmed all that would wait.
+    pub is_confirmed: bool,
+    /// By email address.
+    pub invitations: HashMap<String, OpenInvitation>,
     /// A date.
     pub now: Millis,
 }

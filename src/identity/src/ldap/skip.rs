@@ -39,6 +39,8 @@ pub(super) enum Reason {
     TooManyGroups,
     GroupName,
     GroupNamesake,
+    InvitationInPart,
+    WaitsForUpgrade,
     /// For an account that an operator wants to link.
     NoEntry,
 }
@@ -57,7 +59,7 @@ impl Reason {
             Self::NoId => (false, "has no single stable ID; check id_attribute, and that bind_dn may read it"),
             Self::NoEmail => (false, "has no valid email address in `mail`"),
             Self::RepeatedId => (true, "has the stable ID of another entry; check id_attribute"),
-            Self::RepeatedEmail => (true, "has the email address of another entry; change one of them"),
+            Self::RepeatedEmail => (true, "has the email address of another entry; change one of them, or leave one out with user_filter"),
             Self::EmailTaken => (true, "another account has its email address; change the address of that account"),
             Self::EmailNotTrusted => (true, "an account has its email address; set trust_email, or run `sojourn ldap link`"),
             Self::AccountUnverified => (true, "an unverified account has its email address; delete it, or run `sojourn ldap link`"),
@@ -70,7 +72,9 @@ impl Reason {
             Self::TooManyGroups => (false, "gets only some of its groups, because it has too many; set group_filter"),
             Self::GroupName => (false, "is a group whose name is too long, is not ASCII, or has a comma"),
             Self::GroupNamesake => (true, "is a group with the name of another one; rename one, or set group_filter"),
-            Self::NoEntry => (false, "is linked already, or no entry has this email address"),
+            Self::InvitationInPart => (false, "gets no role from its invitation, and its groups only with trust_email; set them yourself"),
+            Self::WaitsForUpgrade => (false, "waits for `sojourn cluster upgrade`, and then for `sojourn ldap sync --confirm`"),
+            Self::NoEntry => (false, "is linked already, or no active entry without an account has this email address"),
         }
     }
 }

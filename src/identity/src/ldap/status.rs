@@ -21,7 +21,7 @@ pub struct LdapStatus {
     pub provider: String,
     /// In cluster time.
     pub attempted_at: Millis,
-    /// When the last sync began that was read and written completely, in cluster time.
+    /// When the last sync began that was read and written, and doubted no missing entry, in cluster time.
     pub completed_at: Option<Millis>,
     /// Why the last sync was not complete.
     pub problem: Option<Framed<LdapProblem>>,
@@ -48,7 +48,7 @@ pub enum LdapProblemKind {
     BindRefused,
     /// A search or a write has failed.
     Failed,
-    /// The plan waits for a confirmation.
+    /// A part of the plan waits for a confirmation.
     Held,
 }
 

@@ -1,11 +1,13 @@
 //! Step: one account before and after a sync, and the change that the log carries for it.
 
+use std::sync::Arc;
+
 use sojourn_base::clock::Millis;
 use sojourn_base::config::LdapConfig;
 use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{AccountStatus, ProviderAccount, UserChange, UserOutcome};
+use sojourn_store::state::{AccountStatus, ProviderAccount, UserChange, UserOutcome, UserRow};
 
 use super::Ldap;
 use super::accounts::Account;
@@ -44,8 +46,25 @@ impl Step {
         before.is_some_and(|account| !account.row.password_hash.is_empty())
     }
 
-    pub fn changes_anything(&self) -> bool {
-        self.action() != LdapAction::Update || self.user_before() != Some(&self.after)
+    /// The account on which a further step builds.
+    pub fn account_after(&self) -> Account {
+        let row = Arc::new(UserRow {
+            user: Arc::new(self.after.clone()),
+            password_hash: String::new(),
+        });
+        let link = self.before.as_ref().and_then(|it| it.link.clone());
+        Account { row, link }
+    }
+
+    /// Whether it changes the account, or the name of the directory in its link.
+    pub fn is_needed(&self, directory: &LdapConfig) -> bool {
+        let former = self
+            .before
+            .as_ref()
+            .and_then(|it| it.former_provider(directory));
+        self.action() != LdapAction::Update
+            || self.user_before() != Some(&self.after)
+            || former.is_some() && !self.after.disabled
     }
 
     /// What matters most about it.
@@ -66,19 +85,43 @@ impl Step {
         stamp != Some(&self.after.password_stamp) || self.has_local_password()
     }
 
-    /// Whether it disables a linked account, or removes it from a group.
-    pub fn takes_access(&self) -> bool {
-        let before = self.user_before();
-        let before = before.filter(|user| !user.disabled && self.new_subject.is_none());
-        before.is_some_and(|user| {
-            self.after.disabled || user.groups.iter().any(|it| !self.after.groups.contains(it))
-        })
+    /// The groups that an enabled, linked account leaves, with the directory's present prefix.
+    pub fn lost_groups(&self, directory: &LdapConfig) -> Vec<String> {
+        let stays = !self.after.disabled && self.new_subject.is_none();
+        let Some(before) = self
+            .before
+            .as_ref()
+            .filter(|it| stays && !it.row.user.disabled)
+        else {
+            return Vec::new();
+        };
+        let provider = before.former_provider(directory).unwrap_or(&directory.name);
+        let groups = before.row.user.groups.iter();
+        let names = groups.filter_map(|it| it.strip_prefix(provider)?.strip_prefix(':'));
+        let groups = names.map(|name| format!("{}:{name}", directory.name));
+        groups
+            .filter(|it| !self.after.groups.contains(it))
+            .collect()
+    }
+
+    /// Lets the account stay in these groups. If that makes too many, it joins fewer new ones.
+    pub fn keep_groups(&mut self, mut groups: Vec<String>) {
+        groups.append(&mut self.after.groups);
+        groups.sort_by_key(|group| {
+            self.user_before()
+                .is_none_or(|it| !it.groups.contains(group))
+        });
+        groups.truncate(limits::GROUPS_MAX);
+        groups.sort();
+        self.after.groups = groups;
     }
 
     /// Whether it signs a user out who had no password stamp: `bind_dn` may only now be able to read it.
     pub fn gets_first_stamp(&self) -> bool {
         let had_none = |user: &User| user.password_stamp.is_empty();
-        self.action() == LdapAction::SignOut && self.user_before().is_some_and(had_none)
+        self.action() == LdapAction::SignOut
+            && !had_none(&self.after)
+            && self.user_before().is_some_and(had_none)
     }
 
     /// Whether it revokes sessions, and with them the links that were emailed.

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{LdapConfig, Setting, ValueKey};
 use sojourn_base::error::{Error, Result};
-use sojourn_base::limits::ldap::{READ_TIMEOUT, SYNC_INTERVAL};
+use sojourn_base::limits::ldap::SYNC_INTERVAL;
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog};
@@ -21,13 +21,18 @@ use tokio::sync::Semaphore;
 use super::Ldap;
 use super::accounts::KnownAccounts;
 use super::connection::Connection;
-use super::plan::{Plan, make_plan};
+use super::decision::{Decision, decide};
 use super::read::{Listing, read_all};
-use super::report::{LdapChange, LdapReport};
+use super::record::Record;
+use super::remembered::ACCOUNTS_RECORD;
+use super::report::{LdapChange, LdapReport, name_held};
 use super::rules::Rules;
+use super::servers::Occasion;
 use super::skip::{Reason, Skip};
-use super::status::{LdapProblem, LdapProblemKind, RECORD_NAME};
+use super::status::{LdapProblem, LdapProblemKind, LdapStatus, RECORD_NAME};
 use super::step::Step;
+use super::unlinked::list_unmatched;
+use super::upgrade::{Findings, UPGRADE_RECORD, Upgrade};
 use crate::account_changes::invitations::Invitations;
 use crate::actor::Actor;
 use crate::audit::recorder::Recorder;
@@ -43,6 +48,8 @@ use crate::users::user_store::UserStore;
 
 /// Steps in one entry of the log. Other writes wait while a node applies it.
 const BATCH_STEPS: usize = 50;
+/// How often a sync begins if other nodes change the records at the same time.
+const TRIES_MAX: usize = 3;
 
 /// Makes the accounts follow the directory.
 pub struct LdapSync {
@@ -60,14 +67,29 @@ pub struct LdapSync {
     pub(crate) turn: Semaphore,
 }
 
-/// A plan, and the URL of the server that it is based on.
-type Planned = Result<(Plan, String), LdapProblem>;
+/// A decision, and the records that it is based on.
+pub(super) struct Compared {
+    pub decision: Decision,
+    accounts_record: Record,
+    upgrade_record: Record,
+}
 
-/// What a sync does with a plan that finds no users, or takes access from many.
+/// With the URL of the server that was read.
+type Planned = Result<(Compared, String), LdapProblem>;
+
+#[derive(PartialEq, Eq)]
+pub(super) enum Goal {
+    Sync(DoubtfulPlan),
+    Preview,
+    /// Of the users with these ids.
+    Link(BTreeSet<String>),
+}
+
+/// What a sync does with the changes that need a confirmation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DoubtfulPlan {
     Hold,
-    /// An operator has confirmed it.
+    /// An operator has confirmed them.
     Apply,
 }
 
@@ -125,39 +147,77 @@ impl LdapSync {
         let _turn = self.turn.acquire().await;
         let directory = self.require_directory().await?;
         let started_at = self.log.now();
-        let (mut plan, server) = match self.plan(&directory, BTreeSet::new()).await? {
-            Ok(planned) => planned,
-            Err(problem) => {
-                self.record(&directory, started_at, Err(&problem)).await?;
-                return Err(problem.into());
-            }
+        let occasion = if matches!(actor, Actor::System) {
+            Occasion::ScheduledSync
+        } else {
+            Occasion::Command
         };
-        if let Some(hold) = &plan.hold
-            && doubtful == DoubtfulPlan::Hold
-        {
-            self.record(&directory, started_at, Err(hold)).await?;
-            return Ok(describe(plan, server));
+        for _ in 0..TRIES_MAX {
+            let (compared, server) = match self
+                .plan(&directory, Goal::Sync(doubtful), occasion)
+                .await?
+            {
+                Ok(planned) => planned,
+                Err(problem) => {
+                    self.record(&directory, started_at, Err(&problem)).await?;
+                    return Err(problem.into());
+                }
+            };
+            self.check_is_current(&directory)?;
+            if let Some(decision) = self.store_records(compared).await? {
+                return self.apply(&directory, started_at, decision, server).await;
+            }
         }
-        plan.hold = None;
-        let written = self.write(&directory, &mut plan.steps).await;
+        let why = "other nodes sync with the directory at the same time\nhint: try again";
+        Err(Error::Unavailable(why.into()))
+    }
+
+    /// Comes before the steps, so that a crash forgets nothing. `None` if another node was faster.
+    async fn store_records(&self, compared: Compared) -> Result<Option<Decision>> {
+        let Compared {
+            decision,
+            accounts_record,
+            upgrade_record,
+        } = compared;
+        if let Some(findings) = &decision.findings
+            && !upgrade_record.replace(&*self.log, findings).await?
+        {
+            return Ok(None);
+        }
+        let is_stored = accounts_record
+            .replace(&*self.log, &decision.remembered)
+            .await?;
+        Ok(is_stored.then_some(decision))
+    }
+
+    async fn apply(
+        &self,
+        directory: &LdapConfig,
+        started_at: Millis,
+        mut decision: Decision,
+        server: String,
+    ) -> Result<LdapReport> {
+        let written = self.write(directory, &mut decision.plan.steps).await;
         let failure = written.as_ref().err().map(|error| {
             let message = format!("not all changes were written: {error}");
             LdapProblem::failed(message, "the next sync writes the rest")
         });
-        let result = failure.as_ref().map_or(Ok(&plan), Err);
-        self.record(&directory, started_at, result).await?;
+        let result = failure.as_ref().map_or(Ok(&decision), Err);
+        self.record(directory, started_at, result).await?;
         Ok(LdapReport {
-            is_applied: true,
+            is_applied: decision.plan.hold.is_none(),
             postponed: written?,
-            ..describe(plan, server)
+            ..describe(decision, server)
         })
     }
 
     /// What a sync with this directory would do. The caller checks the permission.
     pub(crate) async fn preview(&self, directory: &LdapConfig) -> Result<LdapReport> {
         let _turn = self.turn.acquire().await;
-        let (plan, server) = self.plan(directory, BTreeSet::new()).await??;
-        Ok(describe(plan, server))
+        let (compared, server) = self
+            .plan(directory, Goal::Preview, Occasion::Command)
+            .await??;
+        Ok(describe(compared.decision, server))
     }
 
     /// Links the accounts with these email addresses or user names to the entries with their addresses,
@@ -175,7 +235,10 @@ impl LdapSync {
             ids.insert(row.user.id.clone());
             emails.insert(row.user.email.clone());
         }
-        let (mut plan, server) = self.plan(&directory, ids).await??;
+        let (compared, server) = self
+            .plan(&directory, Goal::Link(ids), Occasion::Command)
+            .await??;
+        let mut plan = compared.decision.plan;
         plan.hold = None;
         plan.steps.retain(|step| {
             let before = step.user_before();
@@ -188,7 +251,13 @@ impl LdapSync {
         Ok(LdapReport {
             is_applied: true,
             postponed: self.write(&directory, &mut plan.steps).await?,
-            ..describe(plan, server)
+            ..describe(
+                Decision {
+                    plan,
+                    ..Decision::default()
+                },
+                server,
+            )
         })
     }
 
@@ -222,19 +291,48 @@ impl LdapSync {
                        sync\nhint: confirm the change first, for example with `sojourn settings confirm`";
             return Err(Error::Conflict(why.into()));
         }
-        self.ldap.directory().ok_or_else(no_directory_error)
+        let directory = self.ldap.directory().ok_or_else(no_directory_error)?;
+        let record = Record::load(&self.state, UPGRADE_RECORD);
+        if self.is_first_directory(&record).await? {
+            // before a status or a link exists, which would look like that of an older sync
+            record.replace(&*self.log, &Findings::new()).await?;
+        }
+        Ok(directory)
     }
 
-    async fn plan(&self, directory: &LdapConfig, chosen: BTreeSet<String>) -> Result<Planned> {
+    /// Whether the cluster gets its first directory after the upgrade, so that no finding has to wait.
+    async fn is_first_directory(&self, upgrade_record: &Record) -> Result<bool> {
+        if Upgrade::of(upgrade_record, self.log.format()) != Upgrade::BeforeFirstSync
+            || LdapStatus::of_state(&self.state).is_some()
+        {
+            return Ok(false);
+        }
+        let known = self.users.query(KnownAccounts::load_linked).await?;
+        Ok(known.list.is_empty())
+    }
+
+    fn check_is_current(&self, directory: &LdapConfig) -> Result<()> {
+        if self.config.load().ldap.as_ref() != Some(directory) {
+            let why = "the settings of the directory have changed";
+            return Err(Error::Unavailable(why.into()));
+        }
+        Ok(())
+    }
+
+    async fn plan(
+        &self,
+        directory: &LdapConfig,
+        goal: Goal,
+        occasion: Occasion,
+    ) -> Result<Planned> {
         let known = self.users.query(KnownAccounts::load_linked).await?;
         let now = self.log.wall_clock();
         let search = |connection: Connection| read_all(connection, directory, now);
-        let read = self.ldap.search_any_server(directory, READ_TIMEOUT, search);
+        let read = self.ldap.search_any_server(directory, occasion, search);
         Ok(match Box::pin(read).await {
-            Ok((listing, server)) => Ok((
-                self.compare(directory, known, listing, chosen).await?,
-                server,
-            )),
+            Ok((listing, server)) => {
+                Ok((self.compare(directory, known, listing, goal).await?, server))
+            }
             Err(problem) => Err(problem),
         })
     }
@@ -244,19 +342,45 @@ impl LdapSync {
         directory: &LdapConfig,
         mut known: KnownAccounts,
         listing: Listing,
-        chosen_users: BTreeSet<String>,
-    ) -> Result<Plan> {
+        goal: Goal,
+    ) -> Result<Compared> {
+        let accounts_record = Record::load(&self.state, ACCOUNTS_RECORD);
+        let upgrade_record = Record::load(&self.state, UPGRADE_RECORD);
+        let upgrade = if self.is_first_directory(&upgrade_record).await? {
+            Upgrade::Recorded(Findings::new())
+        } else {
+            Upgrade::of(&upgrade_record, self.log.format())
+        };
+        let invitations = self.invitations.list_invitations("", usize::MAX).await?;
+        let is_preview = goal == Goal::Preview;
         let config = self.config.snapshot();
         let needed = config.access.iter().flat_map(|rule| rule.policy.groups());
         let rules = Rules {
             directory: directory.clone(),
             needed_groups: needed.map(str::to_owned).collect(),
-            chosen_users,
+            is_confirmed: goal == Goal::Sync(DoubtfulPlan::Apply),
+            chosen_users: match goal {
+                Goal::Link(ids) => ids,
+                Goal::Sync(_) | Goal::Preview => BTreeSet::new(),
+            },
+            invitations: invitations
+                .into_iter()
+                .map(|it| (it.email.clone(), it))
+                .collect(),
             now: self.log.to_date(self.log.now()),
         };
         let planned = self.users.query(move |users| {
+            known.remembered = accounts_record.decode().unwrap_or_default();
             known.load_named(users, &listing.people)?;
-            Ok(make_plan(listing, known, &rules))
+            let mut decision = decide(listing, &known, &rules, &upgrade);
+            if is_preview {
+                decision.local.extend(list_unmatched(users, &known)?);
+            }
+            Ok(Compared {
+                decision,
+                accounts_record,
+                upgrade_record,
+            })
         });
         planned.await
     }
@@ -275,10 +399,7 @@ impl LdapSync {
         let runs = steps.chunk_by(|one, next| !one.revokes_sessions() && !next.revokes_sessions());
         let batches: Vec<&[Step]> = runs.flat_map(|run| run.chunks(BATCH_STEPS)).collect();
         for batch in batches {
-            if self.config.load().ldap.as_ref() != Some(directory) {
-                let why = "the settings of the directory have changed";
-                return Err(Error::Unavailable(why.into()));
-            }
+            self.check_is_current(directory)?;
             match batch {
                 [step] if step.revokes_sessions() => {
                     results.push(self.write_revoking(directory, step).await?);
@@ -335,7 +456,7 @@ impl LdapSync {
         &self,
         directory: &LdapConfig,
         started_at: Millis,
-        result: Result<&Plan, &LdapProblem>,
+        result: Result<&Decision, &LdapProblem>,
     ) -> Result<()> {
         if self.config.load().ldap.as_ref() != Some(directory) {
             return Ok(());
@@ -345,11 +466,19 @@ impl LdapSync {
         status.provider.clone_from(&directory.name);
         status.attempted_at = self.log.now();
         match result {
-            Ok(plan) => {
-                let conflicts = plan.skipped.iter().filter(|it| it.reason.is_conflict());
-                status.completed_at = Some(started_at);
-                status.users = plan.users as u64;
-                status.conflicts = conflicts.count() as u64;
+            Ok(decision) => {
+                let plan = &decision.plan;
+                if decision.is_complete() {
+                    let conflicts = plan.skipped.iter().filter(|it| it.reason.is_conflict());
+                    status.completed_at = Some(started_at);
+                    status.users = plan.users as u64;
+                    status.conflicts = conflicts.count() as u64;
+                }
+                // only here: the audit log could not erase an email address inside a message
+                if let Some(mut hold) = plan.hold.clone() {
+                    hold.message += &name_held(&decision.held);
+                    status.problem = Some(Framed(hold));
+                }
             }
             Err(problem) => status.problem = Some(Framed(problem.clone())),
         }
@@ -359,8 +488,9 @@ impl LdapSync {
             only_if_absent: false,
         };
         self.log.submit(op).await?;
+        let problem = result.map_or_else(Some, |decision| decision.plan.hold.as_ref());
         // once, and not every five minutes
-        if let Some(problem) = result.err().filter(|it| Some(it.kind) != earlier) {
+        if let Some(problem) = problem.filter(|it| Some(it.kind) != earlier) {
             let (provider, reason) = (&*directory.name, &*problem.message);
             self.security_log.report(match problem.kind {
                 LdapProblemKind::Held => Event::LdapSyncHeld { provider, reason },
@@ -392,15 +522,19 @@ pub(crate) fn no_directory_error() -> Error {
     Error::Conflict(why.into())
 }
 
-fn describe(plan: Plan, server: String) -> LdapReport {
+fn describe(decision: Decision, server: String) -> LdapReport {
+    let plan = decision.plan;
+    let applied = plan.steps.iter().map(|step| LdapChange::of(step, false));
+    let held = decision.held.iter().map(|step| LdapChange::of(step, true));
     LdapReport {
         server,
         users: plan.users,
         groups: plan.groups,
         is_applied: false,
-        changes: plan.steps.iter().map(LdapChange::of).collect(),
+        changes: applied.chain(held).collect(),
         skipped: plan.skipped.into_iter().map(Skip::into_view).collect(),
         postponed: 0,
         hold: plan.hold,
+        local_accounts: decision.local,
     }
 }

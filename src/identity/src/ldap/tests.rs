@@ -1,17 +1,20 @@
 //! Tests of the plan as a pure function, of entries, and of writes that meet a newer account.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use sojourn_base::config::{LdapKind, Secret, SettingValues};
 use sojourn_base::limits::GROUPS_MAX;
 use sojourn_store::state::{Role, UserRow, format};
 
 use super::accounts::{Account, KnownAccounts};
-use super::entry::{Entry, Person, filter_for_id};
-use super::plan::{Plan, make_plan};
+use super::decision::{Decision, decide};
+use super::entry::{Entry, Person, Since, filter_for_id};
+use super::plan::Plan;
 use super::read::{Group, Listing};
 use super::rules::Rules;
 use super::skip::{Reason, Skip};
+use super::sync::Goal;
+use super::upgrade::{Findings, Upgrade};
 use super::*;
 use crate::{Actor, AdminAction, Identity, User};
 
@@ -38,6 +41,8 @@ fn rules() -> Rules {
         directory: directory(),
         needed_groups: HashSet::new(),
         chosen_users: BTreeSet::new(),
+        is_confirmed: false,
+        invitations: HashMap::new(),
         now: NOW,
     }
 }
@@ -67,6 +72,7 @@ fn group(name: &str, members: &[&str]) -> Group {
             .iter()
             .map(|it| format!("{it}, DC=Example"))
             .collect(),
+        ..Group::default()
     }
 }
 
@@ -108,12 +114,22 @@ fn listing(people: &[Person], groups: &[Group]) -> Listing {
     }
 }
 
-fn plan_by(rules: &Rules, listing: Listing, accounts: &[Account]) -> Plan {
+fn decide_by(rules: &Rules, listing: Listing, accounts: &[Account], upgrade: &Upgrade) -> Decision {
     let known = KnownAccounts {
         list: accounts.to_vec(),
         ..KnownAccounts::default()
     };
-    make_plan(listing, known, rules)
+    decide(listing, &known, rules, upgrade)
+}
+
+fn plan_by(rules: &Rules, listing: Listing, accounts: &[Account]) -> Plan {
+    decide_by(
+        rules,
+        listing,
+        accounts,
+        &Upgrade::Recorded(Findings::new()),
+    )
+    .plan
 }
 
 fn plan(people: &[Person], accounts: &[Account]) -> Plan {
@@ -228,7 +244,17 @@ fn email_is_freed_before_it_is_taken() {
         &accounts,
     );
     assert_eq!(
-        (actions(&swap), reasons(&swap)),
+        actions(&swap),
+        [
+            (LdapAction::Update, "bob@example.com.invalid"),
+            (LdapAction::Update, "bob@example.com"),
+            (LdapAction::Update, "ada@example.com"),
+        ]
+    );
+    let people = [with_email("ada", "bob"), with_email("bob", "cy")];
+    let stuck = plan(&people, &[&accounts[..], &[local("cy", |_| {})]].concat());
+    assert_eq!(
+        (actions(&stuck), reasons(&stuck)),
         (vec![], vec![Reason::EmailTaken; 2])
     );
 }
@@ -285,7 +311,11 @@ fn sync_enables_only_what_it_disabled() {
 #[test]
 fn plan_is_held_above_five_and_a_fifth() {
     for (all, gone, is_held) in [
-        (6, 5, false),
+        (10, 5, false),
+        (6, 5, true),
+        (4, 3, true),
+        (4, 2, false),
+        (2, 1, false),
         (7, 6, true),
         (30, 6, false),
         (29, 6, true),
@@ -333,6 +363,53 @@ fn unreadable_entry_holds_a_plan_that_disables() {
         let hold = plan_by(&rules(), partial, &accounts).hold;
         assert_eq!(hold.is_some(), is_held, "{reason:?}");
     }
+}
+
+#[test]
+fn held_group_is_not_displaced_by_its_successor() {
+    let names = ["a", "b", "c", "d", "e", "f"];
+    let mut full = vec!["corp:old".to_owned()];
+    full.extend((1..GROUPS_MAX).map(|n| format!("own{n:03}")));
+    let accounts = names.map(|name| linked(name, |it| it.groups.clone_from(&full)));
+    let renamed = group("new", &["uid=a", "uid=b"]);
+    let held = plan_by(&rules(), listing(&names.map(person), &[renamed]), &accounts);
+    assert!(held.hold.is_some());
+    assert_eq!(actions(&held), []);
+}
+
+#[test]
+fn partial_read_neither_records_nor_drops_findings() {
+    let accounts = ["ada", "bob", "cy"].map(|name| linked(name, |_| {}));
+    let sync = |people: &[Person], upgrade: &Upgrade| {
+        decide_by(&rules(), listing(people, &[]), &accounts, upgrade)
+    };
+    let mut people = ["ada", "bob", "cy"].map(person);
+    people[2].disabled = Some(Since::Format11);
+    assert_eq!(sync(&people[..1], &Upgrade::BeforeFirstSync).findings, None);
+    let first = sync(&people, &Upgrade::BeforeFirstSync);
+    assert_eq!((first.plan.steps.len(), first.held.len()), (0, 1));
+    let recorded = Upgrade::Recorded(first.findings.clone().expect("record the mark"));
+    assert_eq!(sync(&people[..1], &recorded).findings, first.findings);
+    people[2].disabled = None;
+    assert_eq!(sync(&people, &recorded).findings, Some(Findings::new()));
+}
+
+#[test]
+fn findings_that_change_nothing_need_no_confirmation() {
+    let mut people = ["ada", "bob"].map(person);
+    people[1].disabled = Some(Since::Format11);
+    let accounts = [linked("ada", |_| {})];
+    let first = decide_by(
+        &rules(),
+        listing(&people, &[]),
+        &accounts,
+        &Upgrade::BeforeFirstSync,
+    );
+    assert_eq!(actions(&first.plan), []);
+    assert_eq!(
+        (first.plan.hold, first.findings),
+        (None, Some(Findings::new()))
+    );
 }
 
 #[test]
@@ -442,11 +519,13 @@ async fn plan_for(identity: &Identity, people: &[Person]) -> Plan {
     let known = identity.users.query(KnownAccounts::load_linked).await;
     let known = known.expect("load the accounts");
     let directory = directory();
-    let planned =
-        identity
-            .ldap_sync
-            .compare(&directory, known, listing(people, &[]), BTreeSet::new());
-    planned.await.expect("plan")
+    let planned = identity.ldap_sync.compare(
+        &directory,
+        known,
+        listing(people, &[]),
+        Goal::Sync(DoubtfulPlan::Apply),
+    );
+    planned.await.expect("plan").decision.plan
 }
 
 /// Returns how many steps were refused.

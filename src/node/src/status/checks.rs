@@ -12,7 +12,7 @@ use super::ClusterFacts;
 use super::certificate_checks::{check_failing_renewals, check_pending_certificates};
 use super::finding::{Check, Finding};
 use super::job_checks::check_restarted_jobs;
-use super::ldap_checks::{check_conflicts, check_local_admin};
+use super::ldap_checks::{check_conflicts, check_local_admin, check_unlinked_accounts};
 use super::link_checks::{
     check_distant_voters, check_fault_tolerance, check_nodes_serve, check_round_trip_settings,
     check_round_trips, check_slow_confirmations,
@@ -44,7 +44,7 @@ const CLUSTER_CHECKS: [Check; 8] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 16] = [
+const NOTE_CHECKS: [Check; 17] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
@@ -55,6 +55,7 @@ const NOTE_CHECKS: [Check; 16] = [
     ("certificate_pending", check_pending_certificates),
     ("proxy_off", check_proxy_off),
     ("ldap_conflicts", check_conflicts),
+    ("ldap_unlinked_accounts", check_unlinked_accounts),
     ("ldap_no_local_admin", check_local_admin),
     ("job_restarted", check_restarted_jobs),
     ("reads_wait", check_slow_confirmations),

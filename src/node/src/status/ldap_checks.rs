@@ -1,6 +1,6 @@
 //! LDAP checks: what the last sync with the directory has left for an operator.
 
-use sojourn_identity::ldap::{LdapProblemKind, LdapStatus};
+use sojourn_identity::ldap::{LdapProblemKind, LdapStatus, UnlinkedNames};
 use sojourn_store::state::State;
 
 use super::ClusterFacts;
@@ -10,6 +10,7 @@ use super::finding::{Finding, describe_time};
 pub struct LdapFacts {
     pub status: LdapStatus,
     are_all_admins_linked: bool,
+    unlinked: UnlinkedNames,
 }
 
 impl LdapFacts {
@@ -17,9 +18,11 @@ impl LdapFacts {
     pub async fn collect(state: &State) -> Option<Self> {
         let status = LdapStatus::of_state(state)?;
         let generation = state.generation();
+        let name_unlinked = UnlinkedNames::prepare(state);
         let collect = move || Self {
             are_all_admins_linked: LdapStatus::are_all_admins_linked(&generation.users)
                 .unwrap_or(false),
+            unlinked: name_unlinked(&generation.users).unwrap_or_default(),
             status,
         };
         tokio::task::spawn_blocking(collect).await.ok()
@@ -72,6 +75,38 @@ pub fn check_conflicts(facts: &ClusterFacts) -> Vec<Finding> {
         .filter(|it| it.conflicts > 0)
         .map(describe)
         .collect()
+}
+
+pub fn check_unlinked_leavers(facts: &ClusterFacts) -> Vec<Finding> {
+    let Some(ldap) = facts
+        .ldap
+        .as_ref()
+        .filter(|it| !it.unlinked.leavers.is_empty())
+    else {
+        return Vec::new();
+    };
+    let message = format!(
+        "local accounts are still enabled, although their entries in the directory {} are disabled or gone: {}",
+        ldap.status.provider, ldap.unlinked.leavers
+    );
+    let hint = "run `sojourn user disable EMAIL` for those who have left; `sojourn ldap sync --confirm` keeps the others";
+    vec![Finding(message, hint)]
+}
+
+pub fn check_unlinked_accounts(facts: &ClusterFacts) -> Vec<Finding> {
+    let Some(ldap) = facts
+        .ldap
+        .as_ref()
+        .filter(|it| !it.unlinked.others.is_empty())
+    else {
+        return Vec::new();
+    };
+    let message = format!(
+        "accounts are not linked to their entries in the directory {}, so no sync disables them: {}",
+        ldap.status.provider, ldap.unlinked.others
+    );
+    let hint = "`sojourn ldap sync --dry-run` lists all; `sojourn ldap link EMAIL` links one";
+    vec![Finding(message, hint)]
 }
 
 pub fn check_local_admin(facts: &ClusterFacts) -> Vec<Finding> {

@@ -9,7 +9,7 @@ use super::ClusterFacts;
 use super::certificate_checks::{check_missing_certificates, check_unrenewed_certificates};
 use super::finding::{Check, DAY_MS, Finding, HOUR_MS, describe_time};
 use super::job_checks::{check_failing_jobs, check_stuck_jobs};
-use super::ldap_checks::{check_failed_sync, check_held_sync};
+use super::ldap_checks::{check_failed_sync, check_held_sync, check_unlinked_leavers};
 use super::upstream_checks::{UPSTREAM_UNREACHABLE, check_upstreams};
 use crate::backups::{duty, unrestored};
 
@@ -35,7 +35,7 @@ const BACKUP_LATE_MS_MAX: i64 = HOUR_MS;
 /// How old the last backup may be. There is at least one a day, so two were missed by then.
 const BACKUP_AGE_MS_MAX: i64 = 2 * DAY_MS;
 
-pub const RESOURCE_CHECKS: [Check; 17] = [
+pub const RESOURCE_CHECKS: [Check; 18] = [
     ("disk_low", check_disks),
     ("memory_low", check_memory),
     ("store_full", check_entries),
@@ -51,6 +51,7 @@ pub const RESOURCE_CHECKS: [Check; 17] = [
     ("mails_fail", check_mails),
     ("ldap_sync_failed", check_failed_sync),
     ("ldap_sync_held", check_held_sync),
+    ("ldap_unlinked_leavers", check_unlinked_leavers),
     ("job_failing", check_failing_jobs),
     ("job_stuck", check_stuck_jobs),
 ];

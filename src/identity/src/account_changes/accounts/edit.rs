@@ -126,6 +126,7 @@ impl Accounts {
         if edit.language.is_some() {
             self.log.needs(format::LANGUAGES)?;
         }
+        self.ldap.check_may_edit(user, &edit).await?;
         self.check_username_is_free(user, &edit).await?;
         Ok(edit_change(user, edit))
     }

@@ -209,6 +209,7 @@ impl Administration {
         self.log.needs(format::ACCOUNTS)?;
         self.log.refresh().await?;
         let old = self.require_user(id).await?.user.clone();
+        self.ldap.check_is_local(id).await?;
         // SQLite would refuse it only after the sessions have ended
         if self.users.find_by_email(email.clone()).await?.is_some() {
             return Err(address_taken_error());

@@ -1,0 +1,101 @@
+//! Decision: what a sync writes, what waits for an admin, and what it remembers, as a pure function.
+
+use std::collections::HashSet;
+
+use super::accounts::KnownAccounts;
+use super::doubt::{hold_doubtful, list_held};
+use super::matching::assign_shared_addresses;
+use super::plan::{Plan, make_plan};
+use super::read::Listing;
+use super::remembered::Remembered;
+use super::report::LocalAccount;
+use super::rules::Rules;
+use super::step::Step;
+use super::unlinked::{find_unlinked, remember};
+use super::upgrade::{Findings, Upgrade};
+
+#[derive(Default)]
+pub(super) struct Decision {
+    /// With only the steps that apply now.
+    pub plan: Plan,
+    /// What a confirmation would add.
+    pub held: Vec<Step>,
+    pub local: Vec<LocalAccount>,
+    pub remembered: Remembered,
+    /// `None` leaves the upgrade's record as it is.
+    pub findings: Option<Findings>,
+}
+
+pub(super) fn decide(
+    mut listing: Listing,
+    known: &KnownAccounts,
+    rules: &Rules,
+    upgrade: &Upgrade,
+) -> Decision {
+    let mut unlinked = find_unlinked(&listing.people, known, rules.is_confirmed);
+    assign_shared_addresses(&mut listing, &known.list);
+    if *upgrade == Upgrade::Incomplete {
+        upgrade.withhold(&mut listing, &known.list);
+    }
+    let mut decision = Decision {
+        plan: make_plan(&listing, known, rules),
+        findings: upgrade.findings_after(&listing),
+        ..Decision::default()
+    };
+    if rules.is_confirmed {
+        decision.findings.iter_mut().for_each(Findings::clear);
+    } else {
+        let wanted = decision.plan.steps.clone();
+        decision.hold_findings(listing, known, rules, upgrade);
+        decision.remembered.missing =
+            hold_doubtful(&mut decision.plan, &known.remembered.missing, rules);
+        decision.held = list_held(&wanted, &decision.plan.steps);
+        if *upgrade == Upgrade::BeforeFirstSync && decision.plan.lacks_most_users() {
+            // the findings of the missing entries would later apply at once
+            decision.findings = None;
+        }
+    }
+    let linked: HashSet<&str> = decision.plan.steps.iter().map(|it| &*it.after.id).collect();
+    unlinked.retain(|(user, _)| !linked.contains(&*user.id));
+    decision.remembered.unlinked = remember(&unlinked);
+    for (user, entry) in unlinked {
+        decision
+            .local
+            .push(LocalAccount::of(user, Some(entry.presence)));
+    }
+    decision
+}
+
+impl Decision {
+    /// Plans again without the upgrade's findings. If they change no account, nobody has to confirm them.
+    fn hold_findings(
+        &mut self,
+        mut listing: Listing,
+        known: &KnownAccounts,
+        rules: &Rules,
+        upgrade: &Upgrade,
+    ) {
+        let Some(findings) = self.findings.as_mut().filter(|it| !it.is_empty()) else {
+            return;
+        };
+        upgrade.withhold(&mut listing, &known.list);
+        let without = make_plan(&listing, known, rules);
+        if !list_held(&self.plan.steps, &without.steps).is_empty() {
+            self.plan = Plan {
+                finds_no_users: self.plan.finds_no_users,
+                ..without
+            };
+            self.plan.add_hold(
+                "since the upgrade, the sync finds more users, groups, disabled entries or password changes",
+                "check who would gain or lose access",
+            );
+        } else if *upgrade == Upgrade::BeforeFirstSync {
+            findings.clear();
+        }
+    }
+
+    /// Whether the read found users, and every account with a missing entry is disabled.
+    pub fn is_complete(&self) -> bool {
+        !self.plan.finds_no_users && self.remembered.missing.is_empty()
+    }
+}

@@ -1,0 +1,175 @@
+//! Upgrade: keeps the step to format 11 from giving or taking access.
+//!
+//! From that format, a sync finds more users, groups, marks of disabling and password stamps. Those of the
+//! first such sync are recorded, and wait for a confirmation. Later ones apply at once. The record has at
+//! most four findings for each user and one for each group, and is empty after the confirmation.
+
+use std::collections::{BTreeSet, HashSet};
+
+use serde::{Deserialize, Serialize};
+use sojourn_store::state::format;
+
+use super::Ldap;
+use super::accounts::Account;
+use super::entry::{Person, Since};
+use super::read::Listing;
+use super::record::{Fingerprint, Record};
+use super::skip::{Reason, Skip};
+
+pub(super) const UPGRADE_RECORD: &str = "ldap_upgrade";
+
+/// The log stores the number of each variant: add new ones at the end.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) enum Finding {
+    User(Fingerprint),
+    Mark(Fingerprint),
+    Username(Fingerprint),
+    /// With its value, so that the next change of the password applies at once.
+    Stamp(Fingerprint, Fingerprint),
+    /// By its name, which access rules use.
+    Group(Fingerprint),
+}
+
+pub(super) type Findings = BTreeSet<Finding>;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Upgrade {
+    /// The cluster writes format 10.
+    Incomplete,
+    BeforeFirstSync,
+    /// With what still waits.
+    Recorded(Findings),
+}
+
+impl Upgrade {
+    pub fn of(record: &Record, cluster_format: u32) -> Self {
+        if cluster_format < format::LDAP_DIALECTS {
+            return Self::Incomplete;
+        }
+        record
+            .decode()
+            .map_or(Self::BeforeFirstSync, Self::Recorded)
+    }
+
+    /// What waits after this read; `None` while nothing can be recorded.
+    pub fn findings_after(&self, listing: &Listing) -> Option<Findings> {
+        match self {
+            Self::Incomplete => None,
+            Self::BeforeFirstSync => Some(list_findings(listing)),
+            Self::Recorded(findings) => {
+                // a missing entry keeps its findings, because the read may be partial
+                let mut findings = findings.clone();
+                let active = listing.people.iter().filter(|it| it.disabled.is_none());
+                for id in active.flat_map(Person::ids) {
+                    findings.remove(&Finding::Mark(Fingerprint::of(id)));
+                }
+                Some(findings)
+            }
+        }
+    }
+
+    /// Removes all that waits from the listing.
+    pub fn withhold(&self, listing: &mut Listing, accounts: &[Account]) {
+        let enabled = accounts.iter().filter(|it| !it.row.user.disabled);
+        let links = enabled.filter_map(|account| account.link.as_ref());
+        let subjects: HashSet<&str> = links.map(|link| &*link.subject).collect();
+        listing.people.retain_mut(|person| {
+            let has_access = person.ids().any(|id| subjects.contains(id));
+            if has_access || *self == Self::Incomplete {
+                self.withhold_mark(person);
+            }
+            self.withhold_stamp(person);
+            if self.waits_for(person, Finding::Username) {
+                person.newer_username = None;
+            }
+            if person.since == Since::Format10 || !self.waits_for(person, Finding::User) {
+                return true;
+            }
+            // an account with an older link stays, and keeps its email address
+            person.has_substitute_email = true;
+            if !has_access {
+                listing
+                    .skipped
+                    .push(Skip::new(&person.dn, "", Reason::WaitsForUpgrade));
+            }
+            has_access
+        });
+        for group in &mut listing.groups {
+            if self.waits(Finding::Group(Fingerprint::of(&group.name))) {
+                group.newer_members.clear();
+                if group.is_selected && group.since == Since::Format11 {
+                    group.is_selected = false;
+                    listing
+                        .skipped
+                        .push(Skip::new(&group.dn, "", Reason::WaitsForUpgrade));
+                }
+            }
+        }
+    }
+
+    fn withhold_mark(&self, person: &mut Person) {
+        if person.disabled == Some(Since::Format11) && self.waits_for(person, Finding::Mark) {
+            person.disabled = None;
+        }
+    }
+
+    fn withhold_stamp(&self, person: &mut Person) {
+        let stamp = Fingerprint::of(&person.password_stamp);
+        if person.stamp_since == Since::Format11
+            && self.waits_for(person, |id| Finding::Stamp(id, stamp))
+        {
+            person.password_stamp.clear();
+        }
+    }
+
+    fn waits_for(&self, person: &Person, finding: impl Fn(Fingerprint) -> Finding) -> bool {
+        person
+            .ids()
+            .any(|id| self.waits(finding(Fingerprint::of(id))))
+    }
+
+    fn waits(&self, finding: Finding) -> bool {
+        match self {
+            Self::Incomplete | Self::BeforeFirstSync => true,
+            Self::Recorded(findings) => findings.contains(&finding),
+        }
+    }
+}
+
+fn list_findings(listing: &Listing) -> Findings {
+    let mut findings = Findings::new();
+    for person in &listing.people {
+        let id = Fingerprint::of(&person.id);
+        if person.since == Since::Format11 {
+            findings.insert(Finding::User(id));
+        }
+        if person.disabled == Some(Since::Format11) {
+            findings.insert(Finding::Mark(id));
+        }
+        if person.newer_username.is_some() {
+            findings.insert(Finding::Username(id));
+        }
+        if person.stamp_since == Since::Format11 {
+            findings.insert(Finding::Stamp(id, Fingerprint::of(&person.password_stamp)));
+        }
+    }
+    for group in &listing.groups {
+        if group.since == Since::Format11 || !group.newer_members.is_empty() {
+            findings.insert(Finding::Group(Fingerprint::of(&group.name)));
+        }
+    }
+    findings
+}
+
+impl Ldap {
+    /// The person without what waits; `None` if their entry is disabled.
+    ///
+    /// A user who waits as a whole has no enabled account that is linked, and so cannot sign in.
+    pub(super) fn in_effect(&self, mut person: Person) -> Option<Person> {
+        let record = Record::load(&self.state, UPGRADE_RECORD);
+        let upgrade = Upgrade::of(&record, self.log.format());
+        upgrade.withhold_mark(&mut person);
+        upgrade.withhold_stamp(&mut person);
+        person.disabled.is_none().then_some(person)
+    }
+}
