@@ -147,3 +147,35 @@ async fn people_of_the_directory_get_no_invitation() {
     .await;
     assert!(!node.done(&["user", "invitations"]).await.contains(ADA));
 }
+
+#[tokio::test]
+async fn admins_cannot_edit_what_the_directory_has() {
+    let (node, _directory) = site(&["ada"]).await;
+    node.add_account(ROOT).await;
+    node.done(&["user", "admin", ROOT]).await;
+    let mut admin = node.person_again(ROOT).await;
+    let ada = node.account(ADA).await;
+    let id = ada["id"].as_str().expect("read the id");
+    let page = admin.page(&format!("/admin/users?id={id}")).await.1;
+    assert!(!page.contains("Correct the email address"));
+    let fields = [("id", id), ("email", "new@example.com")];
+    assert_has(
+        &post(&mut admin, "/admin/users/email", &fields).await,
+        &["can only be changed there"],
+    );
+    for flag in ["--username", "--first-name"] {
+        assert_has(
+            &node.refused(&["user", "set", ADA, flag, "other"]).await,
+            &["can only be changed there"],
+        );
+    }
+    node.done(&["user", "set", ADA, "--username", "ada"]).await;
+    assert_eq!(node.account(ADA).await, ada);
+
+    let shown = node.done(&["user", "show", ADA]).await;
+    assert_has(&shown, &["in the directory corp"]);
+    assert!(
+        !shown.contains("no password") && !shown.contains("never used"),
+        "{shown}"
+    );
+}

@@ -121,3 +121,69 @@ async fn renamed_directory_keeps_its_accounts() {
     assert!(sync_changes(&node).await.is_empty());
     signed_in(&node, "ada").await;
 }
+
+#[tokio::test]
+async fn any_address_of_an_entry_links() {
+    let (node, directory) = site(&["bob"]).await;
+    node.add_account(ADA).await;
+    directory.data().add("ada");
+    let mut entry = directory.data().remove("ada");
+    entry.insert("mail", vec!["a.stout@example.com".into(), ADA.into()]);
+    directory.data().entries.insert(server::dn_of("ada"), entry);
+    assert_eq!(sync_changes(&node).await, ["link ada@example.com"]);
+    assert!(sync_changes(&node).await.is_empty());
+}
+
+#[tokio::test]
+async fn users_swap_their_addresses() {
+    let (node, directory) = site(&["ada", "bob"]).await;
+    directory.data().set("ada", "mail", "bob@example.com");
+    directory.data().set("bob", "mail", ADA);
+    assert_eq!(sync(&node).await.postponed, 0);
+    assert_eq!(node.account("ada").await["email"], "bob@example.com");
+    assert_eq!(node.account("bob").await["email"], ADA);
+    assert!(sync_changes(&node).await.is_empty());
+}
+
+#[tokio::test]
+async fn new_account_gets_the_terms_of_its_invitation() {
+    for (is_trusted, groups) in [(true, json!(["temps"])), (false, json!([]))] {
+        let node = TestNode::with(&SETTINGS).await;
+        let directory = TestDirectory::with(&["bob"]).await;
+        let trust = format!("trust_email = {is_trusted}\n[groups.temps]");
+        connect(
+            &node,
+            &table(&[&directory.url]).replace("trust_email = true", &trust),
+        )
+        .await;
+        node.done(&[
+            "user",
+            "invite",
+            ADA,
+            "--group",
+            "temps",
+            "--until",
+            "2099-01-31",
+        ])
+        .await;
+        directory.data().add("ada");
+        assert_eq!(sync(&node).await.skipped.is_empty(), is_trusted);
+        let ada = node.account(ADA).await;
+        assert!(!ada["expires_at"].is_null());
+        assert_eq!(ada["groups"], groups);
+    }
+}
+
+#[tokio::test]
+async fn shared_address_goes_to_the_user_it_names() {
+    let (node, directory) = site(&["bob"]).await;
+    for name in ["adm-kim", "kim"] {
+        directory.data().add(name);
+        directory.data().set(name, "mail", "kim@example.com");
+    }
+    assert_eq!(sync_changes(&node).await, ["add kim@example.com"]);
+    assert!(sync_changes(&node).await.is_empty());
+    signed_in(&node, "kim").await;
+    directory.data().remove("kim");
+    assert_eq!(sync_changes(&node).await, ["disable kim@example.com"]);
+}

@@ -3,6 +3,7 @@
 //! Most tests use the `server` in this process. `real` uses OpenLDAP and Samba (`programs`).
 
 mod console;
+mod leavers;
 mod linking;
 mod programs;
 mod random;
@@ -62,9 +63,10 @@ async fn sync(node: &TestNode) -> LdapReport {
 }
 
 /// What a sync changes, such as `disable ada@example.com`.
-async fn sync_changes(node: &TestNode) -> Vec<String> {
+pub async fn sync_changes(node: &TestNode) -> Vec<String> {
     let changes = sync(node).await.changes.into_iter();
     changes
+        .filter(|it| !it.is_held)
         .map(|it| format!("{} {}", it.action.name(), it.email))
         .collect()
 }

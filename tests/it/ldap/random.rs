@@ -1,19 +1,45 @@
 //! Random: whatever happens in a directory, and whichever node leads, the accounts follow it.
+//!
+//! After every sync, each leaver's account is disabled, or it may wait and `status` names it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use sojourn_control::UserRequest;
 use sojourn_control::protocol::AccountView;
 
-use super::server::{Data, Fault, group_dn};
+use super::server::{Data, Entry, Fault, group_dn};
 use super::*;
 use crate::harness::TestCluster;
 use crate::process::seeded_rng::SeededRng;
+use crate::settings::status;
 
 const ROUNDS: usize = 60;
 /// Few, so that names are used again.
 const NAMES: u64 = 14;
 const GROUPS: u64 = 4;
+/// Their accounts are older than the directory, and stay local.
+const ADMINS: [&str; 3] = ["root0", "root1", "root2"];
+/// How 389 Directory Server, OpenLDAP, Unix, FreeIPA and Active Directory disable a user.
+const MARKS: [(&str, &str); 7] = [
+    ("nsaccountlock", "TRUE"),
+    ("pwdaccountlockedtime", "000001010000Z"),
+    ("pwdendtime", "20010101000000Z"),
+    ("shadowexpire", "1"),
+    ("krbprincipalexpiration", "20010101000000Z"),
+    ("useraccountcontrol", "514"),
+    ("accountexpires", "132000000000000000"),
+];
+
+fn is_marked(entry: &Entry) -> bool {
+    MARKS.iter().any(|(name, _)| entry.contains_key(name))
+}
+
+/// The last name tells the test whose account it sees.
+fn add_person(data: &mut Data, name: &str) -> String {
+    let id = data.add(name);
+    data.set(name, "sn", &id);
+    id
+}
 
 /// The stable ID and the DN of each person.
 fn list_people(data: &Data) -> BTreeMap<String, String> {
@@ -30,11 +56,16 @@ fn change_directory(data: &mut Data, rng: &mut SeededRng) {
         .iter()
         .any(|dn| dn.starts_with(&format!("uid={name},")));
     let chosen = people[rng.below(people.len() as u64) as usize].clone();
-    match rng.below(5) {
-        0 | 1 if !has_name => {
-            // the last name tells the test whose account it sees
-            let id = data.add(&name);
-            data.set(&name, "sn", &id);
+    match rng.below(7) {
+        0 | 1 if !has_name => drop(add_person(data, &name)),
+        5 | 6 => {
+            let entry = data.entries.get_mut(&chosen).expect("find the entry");
+            if is_marked(entry) {
+                entry.retain(|name, _| MARKS.iter().all(|mark| mark.0 != *name));
+            } else {
+                let (name, value) = MARKS[rng.below(MARKS.len() as u64) as usize];
+                entry.insert(name, vec![value.to_owned()]);
+            }
         }
         2 if people.len() > 2 => drop(data.entries.remove(&chosen)),
         3 => {
@@ -83,8 +114,9 @@ async fn list_accounts(node: &TestNode) -> Vec<AccountView> {
 /// `owners` has the entry that each account belonged to when it was first seen.
 fn check_accounts(data: &Data, accounts: &[AccountView], owners: &mut BTreeMap<String, String>) {
     let mut people = list_people(data);
+    people.retain(|_, dn| !is_marked(&data.entries[dn.as_str()]));
     let is_taken = |email: &str| accounts.iter().any(|it| it.email == email);
-    for account in accounts {
+    for account in accounts.iter().filter(|it| !it.admin) {
         let id = &account.profile.last_name;
         assert_eq!(
             owners
@@ -105,6 +137,55 @@ fn check_accounts(data: &Data, accounts: &[AccountView], owners: &mut BTreeMap<S
     }
 }
 
+/// Syncs without a confirmation. `admins` has the ID of each admin's entry. Returns whether anything is held.
+async fn sync_and_check_leavers(
+    node: &TestNode,
+    directory: &TestDirectory,
+    admins: &BTreeMap<String, String>,
+) -> bool {
+    let mut before = list_accounts(node).await;
+    before.retain(|it| !it.disabled && !it.admin);
+    let report = sync(node).await;
+    let after = list_accounts(node).await;
+    let status = status(node).await;
+    let data = directory.data();
+    let people = list_people(&data);
+    let missing = before
+        .iter()
+        .filter(|it| !people.contains_key(&it.profile.last_name))
+        .count();
+    let finds_nobody = people.values().all(|dn| is_marked(&data.entries[dn]));
+    let lacks_most = finds_nobody || missing > 1 && missing * 2 > before.len();
+    for account in after
+        .iter()
+        .filter(|it| before.iter().any(|old| old.id == it.id))
+    {
+        if let Some(dn) = people.get(&account.profile.last_name) {
+            assert_eq!(
+                account.disabled,
+                is_marked(&data.entries[dn]),
+                "{account:?}"
+            );
+        } else if account.disabled {
+            assert!(!lacks_most, "{account:?}");
+        } else {
+            assert!(lacks_most || missing > 5, "{account:?}");
+            assert_has(&status, &[&format!("disable {}", account.email)]);
+        }
+    }
+    for (email, id) in admins {
+        let has_left = people.get(id).is_none_or(|dn| is_marked(&data.entries[dn]));
+        let local = report.local_accounts.iter().find(|it| it.email == *email);
+        assert_eq!(
+            local.expect("find the admin").details.contains("gone"),
+            has_left,
+            "{email}"
+        );
+        assert_has(&status, &[email]);
+    }
+    report.hold.is_some()
+}
+
 async fn sync_completely(node: &TestNode) {
     let report = try_sync(node, true).await.expect("sync");
     assert_eq!(report.postponed, 0);
@@ -117,22 +198,49 @@ async fn accounts_converge_to_a_changing_directory() {
     println!("TEST_SEED={seed}");
     let cluster = TestCluster::start(3).await;
     let directory = TestDirectory::with(&[]).await;
-    let id = directory.data().add("first");
-    directory.data().set("first", "sn", &id);
+    let mut admins = BTreeMap::new();
+    for name in ADMINS {
+        let email = format!("{name}@example.com");
+        cluster.nodes[0].add_account(&email).await;
+        cluster.nodes[0].done(&["user", "admin", &email]).await;
+        admins.insert(email, add_person(&mut directory.data(), name));
+    }
+    for number in 0..NAMES {
+        add_person(&mut directory.data(), &format!("u{number}"));
+    }
+    let mut holds = 0;
     connect(&cluster.nodes[0], &table(&[&directory.url])).await;
     let mut owners = BTreeMap::new();
     for round in 0..ROUNDS {
         let node = &cluster.nodes[rng.below(3) as usize];
+        let everybody = list_people(&directory.data()).into_values().collect();
+        match round % 6 {
+            0 => directory.data().set_group("g0", everybody),
+            1 => directory.data().set_group("g0", Vec::new()),
+            2 => {
+                // `bind_dn` loses the right to read most entries
+                let all = directory.data().entries.clone();
+                directory.data().entries.retain(|_, _| rng.below(4) == 0);
+                holds += usize::from(sync_and_check_leavers(node, &directory, &admins).await);
+                directory.data().entries = all;
+            }
+            _ => {}
+        }
         let before = list_accounts(node).await;
         let fault = [Fault::Disconnect, Fault::Code(4), Fault::Code(51)][rng.below(3) as usize];
         for _ in 0..=rng.below(4) {
             change_directory(&mut directory.data(), &mut rng);
         }
         directory.data().fault = Some((rng.below(8) as usize, fault));
-        if try_sync(node, true).await.is_err() {
+        if try_sync(node, round % 2 == 0).await.is_err() {
             assert_eq!(list_accounts(node).await, before);
         }
         directory.data().fault = None;
+        holds += usize::from(sync_and_check_leavers(node, &directory, &admins).await);
+        if round % 10 == 4 {
+            change_directory(&mut directory.data(), &mut rng);
+            tokio::join!(sync(&cluster.nodes[0]), sync(&cluster.nodes[1]));
+        }
         if round % 10 == 9 {
             let count = directory.data().binds.len();
             let next = &cluster.nodes[(cluster.leader().await + 1) % 3];
@@ -156,5 +264,6 @@ async fn accounts_converge_to_a_changing_directory() {
                 .expect("delete the account");
         }
     }
+    assert!(holds > 0);
     assert!(owners.len() > 5, "{owners:?}");
 }

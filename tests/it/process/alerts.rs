@@ -398,6 +398,20 @@ async fn failed_and_held_syncs_alert() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Prometheus (tests/all)"]
+async fn unlinked_leaver_alerts() {
+    let (node, directory) = ldap::site(&["bob"]).await;
+    node.add_account("ada@example.com").await;
+    directory.data().add("ada");
+    directory.data().set("ada", "nsaccountlock", "true");
+    node.done(&["ldap", "sync"]).await;
+    wait_for_alerts(&["LdapUnlinkedLeavers"], async || {
+        metrics_with_problem(&node, "ldap_unlinked_leavers").await
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Prometheus (tests/all)"]
 async fn panicking_job_alerts() {
     let node = TestNode::start().await;
     let _bug = crate::jobs::Bug::plant(&node, Job::Counts);

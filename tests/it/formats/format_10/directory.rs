@@ -6,9 +6,9 @@ use serde::Deserialize;
 use sojourn_store::jobs::Job;
 
 use crate::formats::format_8::signed_in;
-use crate::formats::{Cookies, browser_with, run_json};
+use crate::formats::{Cookies, GoldenData, browser_with, run_json};
 use crate::harness::TestNode;
-use crate::ldap::server::{READER_PASSWORD, TestDirectory, dn_of, password_of};
+use crate::ldap::server::{READER_PASSWORD, TestDirectory, dn_of, group_dn, password_of};
 
 #[derive(Deserialize)]
 pub(super) struct LinkedAccounts {
@@ -54,16 +54,7 @@ pub(super) async fn check(node: &TestNode, parts: &[&LinkedAccounts]) {
         let name = &part.linked.name;
         data.set(name, "mail", &format!("{name}@example.org"));
     }
-    let urls = format!("providers.office.urls={}", directory.url);
-    let set = [
-        "settings",
-        "set",
-        &urls,
-        "--stdin",
-        "providers.office.bind_password",
-    ];
-    let output = node.run_with(&set, READER_PASSWORD).await;
-    assert_eq!(output.status, 0, "{}", output.err);
+    point_to(node, &directory).await;
     run_json(node, "ldap sync").await;
     for part in parts {
         // a sync revokes it if the account has another time of its password than the entry
@@ -78,4 +69,85 @@ pub(super) async fn check(node: &TestNode, parts: &[&LinkedAccounts]) {
         let name = &part.departed.name;
         signed_in(node, name, &password_of(name)).await;
     }
+}
+
+async fn point_to(node: &TestNode, directory: &TestDirectory) {
+    let urls = format!("providers.office.urls={}", directory.url);
+    let set = [
+        "settings",
+        "set",
+        &urls,
+        "--stdin",
+        "providers.office.bind_password",
+    ];
+    let output = node.run_with(&set, READER_PASSWORD).await;
+    assert_eq!(output.status, 0, "{}", output.err);
+}
+
+/// What a sync changes at once.
+async fn sync(node: &TestNode) -> Vec<String> {
+    let mut changes = crate::ldap::sync_changes(node).await;
+    changes.sort();
+    changes
+}
+
+fn add_newer_user(directory: &TestDirectory, name: &str) {
+    directory.data().add(name);
+    directory.data().set(name, "objectclass", "nsPerson");
+}
+
+#[tokio::test]
+async fn only_first_findings_after_the_upgrade_wait() {
+    let golden = GoldenData::all().into_iter().find(|it| it.format() == 10);
+    let mut node = golden.expect("find the data").open_directory(&[]).await;
+    let directory = TestDirectory::with(&["u1", "u2", "u3"]).await;
+    point_to(&node, &directory).await;
+    node.done(&["ldap", "sync", "--confirm"]).await;
+
+    directory.data().set("u1", "nsaccountlock", "true");
+    directory
+        .data()
+        .set("u3", "pwdupdatetime", "20240101000000Z");
+    add_newer_user(&directory, "u4");
+    let unix = [
+        ("objectclass", "posixGroup"),
+        ("cn", "unix"),
+        ("memberuid", "u3"),
+    ];
+    let unix = unix.map(|(name, value)| (name, vec![value.to_owned()]));
+    directory
+        .data()
+        .entries
+        .insert(group_dn("unix"), unix.into());
+    let report = node.done(&["ldap", "sync", "--confirm"]).await;
+    assert!(report.contains("changed 0"), "{report}");
+
+    node.done(&["cluster", "upgrade"]).await;
+    assert!(sync(&node).await.is_empty());
+    let status = node.run_with(&["status"], "").await.out;
+    for part in ["disable u1@", "sign out u3@", "add u4@", "office:unix"] {
+        assert!(status.contains(part), "{status}");
+    }
+    signed_in(&node, "u1", &password_of("u1")).await;
+
+    node.restart().await;
+    directory.data().set("u2", "nsaccountlock", "true");
+    directory
+        .data()
+        .set("u3", "pwdupdatetime", "20250101000000Z");
+    add_newer_user(&directory, "u5");
+    assert_eq!(
+        sync(&node).await,
+        [
+            "add u5@example.com",
+            "disable u2@example.com",
+            "sign out u3@example.com"
+        ]
+    );
+
+    let report = node.done(&["ldap", "sync", "--confirm"]).await;
+    assert!(report.contains("changed 3"), "{report}");
+    node.done(&["ldap", "sync"]).await;
+    assert_eq!(node.account("u1").await["disabled"], true);
+    assert_eq!(node.account("u3").await["groups"][0], "office:unix");
 }
