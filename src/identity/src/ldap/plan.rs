@@ -286,7 +286,7 @@ impl Planner<'_> {
         };
         let (current, mut groups): (Vec<_>, Vec<_>) =
             user.groups.drain(..).partition(is_from_directory);
-        let mut names = self.memberships.groups_of(&person.dn);
+        let mut names = self.memberships.groups_of(&person.dn, &current);
         if user.disabled && former.is_some() {
             // its link cannot be rewritten, so nothing would remember these groups' prefix
             names.clear();
