@@ -100,7 +100,8 @@ fn describe_state(user: &AccountView) -> String {
     });
     parts.extend((!user.verified).then_some("address not verified"));
     parts.extend(user.lacks_factor.then_some("must add a second factor"));
-    parts.extend(user.password_scheme.is_empty().then_some("no password"));
+    let lacks_password = user.password_scheme.is_empty() && user.directory.is_none();
+    parts.extend(lacks_password.then_some("no password"));
     parts.extend(user.disabled.then_some("disabled"));
     let until = user
         .expires_at
@@ -110,17 +111,17 @@ fn describe_state(user: &AccountView) -> String {
 }
 
 pub(super) fn print_account(user: &AccountView, out: &mut dyn Write) -> Result<(), Failure> {
-    let scheme = if user.password_scheme.is_empty() {
-        "none"
-    } else {
-        &user.password_scheme
+    let password = match &user.directory {
+        Some(name) => format!("in the directory {name}"),
+        None if user.password_scheme.is_empty() => "none".to_owned(),
+        None => user.password_scheme.clone(),
     };
     let mut pairs = vec![
         ("email", user.email.clone()),
         ("name", user.profile.full_name()),
         ("id", user.id.clone()),
         ("created", format_time(user.created_at)),
-        ("password", scheme.to_owned()),
+        ("password", password),
     ];
     if !user.username.is_empty() {
         pairs.insert(1, ("user name", user.username.clone()));
@@ -133,7 +134,11 @@ pub(super) fn print_account(user: &AccountView, out: &mut dyn Write) -> Result<(
     }
     // a node of the previous version knows no factors
     for factor in user.factors.iter().flatten() {
-        pairs.push(("factor", describe_factor(factor)));
+        // the line of the password already names the directory, whose link records no use
+        let provider = factor.name.split(':').next();
+        if factor.kind != FactorType::Provider || provider != user.directory.as_deref() {
+            pairs.push(("factor", describe_factor(factor)));
+        }
     }
     pairs.extend([
         ("groups", user.groups.join(", ")),

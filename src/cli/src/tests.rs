@@ -55,6 +55,7 @@ fn account(email: &str) -> AccountView {
         disabled: email.starts_with("off"),
         groups: Vec::new(),
         lacks_factor: email.starts_with("new"),
+        directory: None,
         password_scheme: "argon2id".into(),
         factors: None,
         open_apps: Vec::new(),

@@ -47,6 +47,12 @@ pub const SIGN_INS_MAX: usize = 16;
 pub const REFUSAL_TIME_MIN: Duration = Duration::from_secs(1);
 /// How long after the last complete sync passkeys work while the directory is down.
 pub const OUTAGE_GRACE: Duration = Duration::from_secs(24 * 3_600);
-/// A sync is held if more accounts than this would lose access, and also more than the following share.
+/// Changes are held if more accounts than this would lose the same access, and also more than the following share.
 pub const UNCONFIRMED_LOSSES_MAX: usize = 5;
 pub const UNCONFIRMED_LOSSES_PERCENT: usize = 20;
+/// Most unlinked accounts that syncs remember, leavers first. They are one value in the log.
+pub const UNLINKED_ACCOUNTS_MAX: usize = 10_000;
+/// Most accounts without an entry that a dry run lists.
+pub const LISTED_LOCAL_ACCOUNTS_MAX: usize = 1_000;
+/// Most accounts, and most groups, that one message of `status` names.
+pub const NAMES_IN_STATUS_MAX: usize = 20;

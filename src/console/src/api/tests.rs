@@ -29,6 +29,7 @@ fn account() -> AccountView {
         disabled: false,
         groups: vec!["staff".to_owned()],
         lacks_factor: false,
+        directory: None,
         password_scheme: "argon2id".to_owned(),
         factors: None,
         open_apps: Vec::new(),

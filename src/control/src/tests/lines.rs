@@ -332,6 +332,7 @@ fn account() -> AccountView {
         username: "ada".into(),
         attributes: Attributes::from([("phone".into(), "12".into())]),
         lacks_factor: true,
+        directory: None,
         password_scheme: "argon2id".into(),
         factors: None,
         open_apps: Vec::new(),

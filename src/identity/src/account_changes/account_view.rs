@@ -48,6 +48,9 @@ pub struct AccountView {
     /// Whether `users.mfa` demands a second factor that the account does not have.
     #[serde(default)]
     pub lacks_factor: bool,
+    /// The LDAP directory that has the password; present only if a command asked for this account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub directory: Option<String>,
     /// The scheme of the password hash (`argon2id`, `bcrypt`, …); empty without a password.
     pub password_scheme: String,
     /// Passkeys, authenticator app, recovery codes and accounts at providers; present only if a
@@ -100,6 +103,7 @@ impl AccountView {
             disabled: user.disabled,
             groups: user.groups.clone(),
             lacks_factor: false,
+            directory: None,
             password_scheme: password_scheme.to_owned(),
             factors: None,
             open_apps: Vec::new(),

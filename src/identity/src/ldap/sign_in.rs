@@ -164,6 +164,15 @@ impl Ldap {
         }
     }
 
+    /// Whether the linked entry is disabled or gone. Fails if the directory does not answer.
+    pub(super) async fn has_left(
+        &self,
+        directory: &LdapConfig,
+        link: &ProviderAccount,
+    ) -> Result<bool> {
+        Ok(self.ask(self.look_up(directory, link)).await?.is_none())
+    }
+
     /// The result of the last sync with the directory in the settings.
     pub fn status(&self) -> Option<LdapStatus> {
         let name = self.directory()?.name;

@@ -183,7 +183,10 @@ impl Administration {
             .find_missing_factors(std::slice::from_ref(user))
             .await?;
         Ok(AccountOverview {
-            account: AccountView::of(row, !missing.is_empty()),
+            account: AccountView {
+                directory: self.ldap.find_provider(&user.id).await?,
+                ..AccountView::of(row, !missing.is_empty())
+            },
             is_disabled_by_sync: user.disabled_by_sync,
             factors: self.factors.factors_of(&user.id).await?,
             providers: self.providers.describe_provider_accounts(&user.id).await?,
