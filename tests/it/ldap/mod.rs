@@ -1,8 +1,10 @@
 //! LDAP: people from a directory sign in, and lose access when it disables them.
 //!
-//! Most tests use the `server` in this process. `real` uses OpenLDAP and Samba (`programs`).
+//! Most tests use the `server` in this process. `real` and `dialects` use real ones (`programs`).
 
 mod console;
+mod dialects;
+mod entries;
 mod leavers;
 mod linking;
 mod programs;

@@ -4,7 +4,8 @@
 //!
 //! 1. `accounts` loads the linked accounts. They are older than what follows, so an account that
 //!    another node creates meanwhile is never taken for one whose entry is missing.
-//! 2. `read` gets all users and groups from one server (`connection`). `entry` interprets them.
+//! 2. `read` gets all users and groups from one server (`connection`). `entry` and `posix` interpret
+//!    them by the rules in `dialects`, which `user import` shares.
 //! 3. `plan` compares both, as a pure function. `matching` finds the account of each entry, and
 //!    `memberships` resolves nested groups.
 //! 4. `decision` takes out what waits for an admin: what is in `doubt`, and what only the `upgrade` has
@@ -28,12 +29,14 @@
 mod accounts;
 mod connection;
 mod decision;
+pub mod dialects;
 pub mod distinguished_name;
 mod doubt;
 mod entry;
 mod matching;
 mod memberships;
 mod plan;
+mod posix;
 mod read;
 mod record;
 mod remembered;
@@ -55,8 +58,8 @@ use std::sync::Arc;
 
 pub use connection::{BadResponse, check_response};
 use parking_lot::Mutex;
-pub(crate) use sign_in::{LogonName, PasswordVerdict};
 pub use report::{LdapChange, LdapReport, LocalAccount};
+pub(crate) use sign_in::{LogonName, PasswordVerdict};
 pub use skip::SkippedEntry;
 use sojourn_base::config::LdapConfig;
 use sojourn_base::error::{Error, Result};

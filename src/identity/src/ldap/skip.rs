@@ -18,12 +18,15 @@ pub(super) struct Skip {
     dn: String,
     pub email: String,
     pub reason: Reason,
+    /// Continues the text of the reason.
+    detail: String,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Reason {
     Inactive,
     UnknownState,
+    UnknownExpiry,
     NoId,
     NoEmail,
     RepeatedId,
@@ -38,6 +41,7 @@ pub(super) enum Reason {
     UsernameInvalid,
     TooManyGroups,
     GroupName,
+    GroupEncoded,
     GroupNamesake,
     InvitationInPart,
     WaitsForUpgrade,
@@ -46,7 +50,7 @@ pub(super) enum Reason {
 }
 
 impl Reason {
-    /// Whether two entries, or an entry and an account, are in each other's way.
+    /// Whether two entries, or an entry and an account, are in each other's way, or `status` needs a note anyway.
     pub fn is_conflict(self) -> bool {
         self.describe().0
     }
@@ -56,6 +60,8 @@ impl Reason {
         match self {
             Self::Inactive => (false, "is disabled or has expired"),
             Self::UnknownState => (false, "may be disabled; let bind_dn read userAccountControl"),
+            Self::UnknownExpiry =>
+                (true, "has no accountExpires, so expired users keep access; let bind_dn read it, and do not use the global catalog"),
             Self::NoId => (false, "has no single stable ID; check id_attribute, and that bind_dn may read it"),
             Self::NoEmail => (false, "has no valid email address in `mail`"),
             Self::RepeatedId => (true, "has the stable ID of another entry; check id_attribute"),
@@ -70,8 +76,9 @@ impl Reason {
             Self::UsernameTaken => (false, "does not get its user name, which is or was that of another account"),
             Self::UsernameInvalid => (false, "does not get its user name, which is too long or has other characters than a-z 0-9 . _ -"),
             Self::TooManyGroups => (false, "gets only some of its groups, because it has too many; set group_filter"),
-            Self::GroupName => (false, "is a group whose name is too long, is not ASCII, or has a comma"),
-            Self::GroupNamesake => (true, "is a group with the name of another one; rename one, or set group_filter"),
+            Self::GroupName => (false, "is a group whose name is too long or has a comma"),
+            Self::GroupEncoded => (false, "is a group whose name is not ASCII; rules and apps know it as "),
+            Self::GroupNamesake => (true, "is a group with the name of another one, so nobody joins it; rename one, or set group_filter"),
             Self::InvitationInPart => (false, "gets no role from its invitation, and its groups only with trust_email; set them yourself"),
             Self::WaitsForUpgrade => (false, "waits for `sojourn cluster upgrade`, and then for `sojourn ldap sync --confirm`"),
             Self::NoEntry => (false, "is linked already, or no active entry without an account has this email address"),
@@ -85,6 +92,15 @@ impl Skip {
             dn: shorten(dn),
             email: email.to_owned(),
             reason,
+            detail: String::new(),
+        }
+    }
+
+    /// Tells the operator which `name` a group has here.
+    pub fn encoded_group(dn: &str, name: &str) -> Self {
+        Self {
+            detail: name.to_owned(),
+            ..Self::new(dn, "", Reason::GroupEncoded)
         }
     }
 
@@ -92,7 +108,7 @@ impl Skip {
         SkippedEntry {
             dn: self.dn,
             email: self.email,
-            reason: self.reason.describe().1.to_owned(),
+            reason: self.reason.describe().1.to_owned() + &self.detail,
         }
     }
 }

@@ -498,15 +498,17 @@ fn active_directory_entry_has_guid_and_state() {
                 .map(|(name, value): (_, Vec<u8>)| (name.to_owned(), vec![value]))
                 .into(),
         };
-        entry.to_person(&directory, NOW).map(|person| person.id)
+        let person = entry.to_person(&directory, NOW);
+        person.map(|person| (person.id, person.disabled))
     };
     let id = "03020100-0504-0706-0809-0a0b0c0d0e0f";
     // `NOW` is 134344736000000000 in the time of Windows
     for expires in ["0", "9223372036854775807", "134344736010000000"] {
-        assert_eq!(read("512", expires).as_deref(), Ok(id));
+        assert_eq!(read("512", expires), Ok((id.to_owned(), None)));
     }
-    assert_eq!(read("512", "134344736000000000"), Err(Reason::Inactive));
-    assert_eq!(read("514", "0"), Err(Reason::Inactive));
+    let disabled = Ok((id.to_owned(), Some(entry::Since::Format10)));
+    assert_eq!(read("512", "134344736000000000"), disabled);
+    assert_eq!(read("514", "0"), disabled);
     assert_eq!(read("", "0"), Err(Reason::UnknownState));
     let filter = filter_for_id(&directory, id);
     assert!(
