@@ -87,7 +87,9 @@ async fn changes_of_several_people_name_open_apps() {
 async fn page_of_disabled_account_names_open_apps() {
     let (node, mut root, id) = site().await;
     let path = format!("/admin/users?id={id}");
-    assert!(!root.page(&path).await.1.contains(WARNING));
+    let (_, page) = root.page(&path).await;
+    assert!(!page.contains(WARNING));
+    assert_eq!(page.matches("/admin/users/end-sessions").count(), 1);
     node.done(&["user", "disable", ADA]).await;
     node.run_job(Job::Logouts).await;
     assert_warns(&root.page(&path).await.1);
