@@ -88,7 +88,7 @@ async fn page_needs_admin_with_both_cookies() {
         );
     }
     assert!(
-        matches!(node.ask(UserRequest::Show { email: "eve@example.com".into() }).await,
+        matches!(node.ask(UserRequest::Show { email: "eve@example.com".into(), with_open_apps: false }).await,
         Ok(ControlResponse::User(user)) if !user.approved && !user.disabled),
         "no refused request changed the account"
     );
@@ -272,7 +272,12 @@ async fn accounts_with_special_characters_in_id_work() {
             redirect_target(&root.form("/admin/users/disable", &[("id", id)]).await),
             "/admin/people?did=disable"
         );
-        let shown = node.ask(UserRequest::Show { email }).await;
+        let shown = node
+            .ask(UserRequest::Show {
+                email,
+                with_open_apps: false,
+            })
+            .await;
         assert!(
             matches!(&shown, Ok(ControlResponse::User(user)) if user.id == id && user.disabled),
             "{id}: {shown:?}"
@@ -416,7 +421,8 @@ async fn account_page_offers_all_actions() {
     assert_eq!(redirect_target(&deleted), "/admin/people?did=delete");
     assert!(
         node.ask(UserRequest::Show {
-            email: "eve@example.com".into()
+            email: "eve@example.com".into(),
+            with_open_apps: false
         })
         .await
         .is_err()
@@ -660,7 +666,12 @@ async fn operators_invite_and_reset_factors() {
     );
     let mut eve = node.person("eve@example.com").await;
     let email = || "eve@example.com".to_owned();
-    let shown = node.ask(UserRequest::Show { email: email() }).await;
+    let shown = node
+        .ask(UserRequest::Show {
+            email: email(),
+            with_open_apps: false,
+        })
+        .await;
     let has_none = |user: &AccountView| user.factors.as_ref().is_some_and(Vec::is_empty);
     assert!(
         matches!(&shown, Ok(ControlResponse::User(user)) if has_none(user)),

@@ -493,7 +493,10 @@ async fn commands_find_accounts_created_on_other_nodes() {
         let email = format!("ada{n}@example.com");
         let session = cluster.nodes[n % 2].person(&email).await;
         let shown = cluster.nodes[(n + 1) % 2]
-            .ask(UserRequest::Show { email })
+            .ask(UserRequest::Show {
+                email,
+                with_open_apps: false,
+            })
             .await;
         assert!(matches!(shown, Ok(ControlResponse::User(_))), "{shown:?}");
         drop(session);

@@ -367,7 +367,10 @@ impl NewerData {
                 .expect("read the address")
                 .to_owned();
             let shown = node
-                .ask(UserRequest::Show { email })
+                .ask(UserRequest::Show {
+                    email,
+                    with_open_apps: false,
+                })
                 .await
                 .expect("show the account");
             let shown = serde_json::to_value(shown).expect("encode the account");

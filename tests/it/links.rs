@@ -243,7 +243,12 @@ async fn first_admin_link_is_created_once() {
     ];
     let response = node.visitor().form(&path, &fields).await;
     assert_eq!(response.status(), StatusCode::SEE_OTHER);
-    let shown = node.ask(UserRequest::Show { email: ADA.into() }).await;
+    let shown = node
+        .ask(UserRequest::Show {
+            email: ADA.into(),
+            with_open_apps: false,
+        })
+        .await;
     assert!(
         matches!(&shown, Ok(ControlResponse::User(u)) if u.admin && u.approved && u.verified),
         "{shown:?}"
@@ -309,7 +314,12 @@ async fn first_admin_link_promotes_account_with_its_password() {
         (StatusCode::SEE_OTHER, &"/admin".parse().unwrap())
     );
     assert_eq!(ada.get("/admin").await.status(), StatusCode::OK);
-    let shown = node.ask(UserRequest::Show { email: ADA.into() }).await;
+    let shown = node
+        .ask(UserRequest::Show {
+            email: ADA.into(),
+            with_open_apps: false,
+        })
+        .await;
     assert!(
         matches!(&shown, Ok(ControlResponse::User(u)) if u.admin && u.approved && u.verified),
         "{shown:?}"

@@ -168,6 +168,7 @@ async fn password_scheme(node: &TestNode, email: &str) -> String {
     match node
         .ask(UserRequest::Show {
             email: email.into(),
+            with_open_apps: false,
         })
         .await
     {

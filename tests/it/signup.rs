@@ -621,6 +621,7 @@ async fn self_registered_account_awaits_approval() {
     let shown = node
         .ask(UserRequest::Show {
             email: "ADA@example.com".into(),
+            with_open_apps: false,
         })
         .await;
     let Ok(Answer::User(account)) = shown else {
@@ -647,6 +648,7 @@ async fn sign_up_grants_no_rights() {
     let shown = node
         .ask(UserRequest::Show {
             email: "eve@example.com".into(),
+            with_open_apps: false,
         })
         .await;
     let Ok(Answer::User(account)) = shown else {

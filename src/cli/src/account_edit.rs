@@ -12,7 +12,7 @@ use sojourn_control::protocol::{
 };
 
 use super::account_import::{change_groups, parse_pair, split_all_groups};
-use super::account_output::{print_account, warn_of_similar_groups};
+use super::account_output::{load_account, print_account, warn_of_similar_groups};
 use super::confirmation::confirm;
 use super::hints::quote;
 use super::output::replace_control_chars;
@@ -160,8 +160,7 @@ impl UserGroupsArgs {
 
 /// Without names, the command looks like a query.
 fn confirm_removal_from_all(common: &CommonArgs, email: &str) -> Result<(), Failure> {
-    let email = email.to_owned();
-    let user: AccountView = common.call_node(UserRequest::Show { email })?;
+    let user = load_account(common, email)?;
     let question = format!(
         "Remove {} from all groups ({})?",
         user.email,
@@ -183,9 +182,7 @@ fn replace_groups(
     groups: Vec<String>,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
-    let before: AccountView = common.call_node(UserRequest::Show {
-        email: email.clone(),
-    })?;
+    let before = load_account(common, &email)?;
     let user: AccountView = common.call_node(UserRequest::Groups { email, groups })?;
     let mut removed = before.groups;
     removed.retain(|group| !user.groups.contains(group));

@@ -163,10 +163,23 @@ pub(super) fn print_account(user: &AccountView, out: &mut dyn Write) -> Result<(
     Ok(())
 }
 
-/// The account with its factors and its open apps.
+/// The account with its factors.
 pub(super) fn load_account(common: &CommonArgs, email: &str) -> Result<AccountView, Failure> {
-    let email = email.to_owned();
-    common.call_node(UserRequest::Show { email })
+    common.call_node(UserRequest::Show {
+        email: email.to_owned(),
+        with_open_apps: false,
+    })
+}
+
+/// Like [`load_account`], but the node also searches its whole audit log.
+pub(super) fn load_with_open_apps(
+    common: &CommonArgs,
+    email: &str,
+) -> Result<AccountView, Failure> {
+    common.call_node(UserRequest::Show {
+        email: email.to_owned(),
+        with_open_apps: true,
+    })
 }
 
 /// Names the apps in which revoking the user's sessions may not sign them out.

@@ -9,7 +9,7 @@ use clap::{Args, Subcommand};
 use sojourn_control::SessionRequest;
 use sojourn_control::protocol::LiveSession;
 
-use super::account_output::{load_account, warn_of_open_apps};
+use super::account_output::{load_with_open_apps, warn_of_open_apps};
 use super::output::{self, format_time};
 use super::{CommonArgs, Failure};
 
@@ -68,7 +68,9 @@ impl SessionCommand {
             }
             Self::Revoke(selector) => {
                 let email = selector.user.as_deref();
-                let user = email.map(|it| load_account(common, it)).transpose()?;
+                let user = email
+                    .map(|it| load_with_open_apps(common, it))
+                    .transpose()?;
                 let request = match selector {
                     SessionSelector {
                         user: Some(email), ..

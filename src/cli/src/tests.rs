@@ -231,16 +231,16 @@ impl StubCommandHandler {
                 users: vec![account("off@x.org")],
                 next: None,
             },
-            UserRequest::Show { email } if email.starts_with("nobody") => {
+            UserRequest::Show { email, .. } if email.starts_with("nobody") => {
                 return Err(Error::NotFound(ObjectKind::User));
             }
-            UserRequest::Show { email } if email.starts_with("new") => {
+            UserRequest::Show { email, .. } if email.starts_with("new") => {
                 Response::User(AccountView {
                     factors: Some(Vec::new()),
                     ..account(&email)
                 })
             }
-            UserRequest::Show { email } => Response::User(AccountView {
+            UserRequest::Show { email, .. } => Response::User(AccountView {
                 factors: Some(vec![
                     factor(FactorType::Passkey, Some(SAMPLE_TIME_MS)),
                     factor(FactorType::Totp, None),

@@ -16,8 +16,8 @@ use super::account_edit::{UserGroupsArgs, UserSetArgs};
 use super::account_import::{UserImportArgs, parse_pair, split_all_groups};
 use super::account_links::{UserInviteArgs, mail_link};
 use super::account_output::{
-    load_account, name_groups, print_account, print_accounts, print_invitations, print_link,
-    print_requested_link, warn_of_open_apps, warn_of_similar_groups,
+    load_account, load_with_open_apps, name_groups, print_account, print_accounts,
+    print_invitations, print_link, print_requested_link, warn_of_open_apps, warn_of_similar_groups,
 };
 use super::confirmation::confirm;
 use super::output::{self, replace_control_chars};
@@ -325,7 +325,10 @@ impl UserCommand {
                 print_accounts(common, filter, json, out)
             }
             Self::Show { email, json } => {
-                let user = load_account(common, &email)?;
+                let mut user = load_account(common, &email)?;
+                if user.disabled {
+                    user = load_with_open_apps(common, &email)?;
+                }
                 if json {
                     return Ok(output::print_json(out, &user)?);
                 }
@@ -333,7 +336,7 @@ impl UserCommand {
                 warn_of_similar_groups(common, &user.groups, out)
             }
             Self::Disable(AccountEmailArg { email }) => {
-                let before = load_account(common, &email)?;
+                let before = load_with_open_apps(common, &email)?;
                 change_account(common, UserRequest::Disable { email }, "disabled", out)?;
                 warn_of_open_apps(&before, out)?;
                 warn_without_admin(common, out)
@@ -348,7 +351,7 @@ impl UserCommand {
             Self::Delete { email, yes } => delete(common, &email, yes, out),
             Self::SetPassword { email, .. } => {
                 let password = read_password("create a link instead: `sojourn user link EMAIL`")?;
-                let before = load_account(common, &email)?;
+                let before = load_with_open_apps(common, &email)?;
                 common.call_node::<()>(UserRequest::SetPassword {
                     email: email.clone(),
                     password,
@@ -466,7 +469,7 @@ fn warn_after_role_change(
 
 fn delete(common: &CommonArgs, email: &str, yes: bool, out: &mut dyn Write) -> Result<(), Failure> {
     let shown = replace_control_chars(email);
-    let before = load_account(common, email)?;
+    let before = load_with_open_apps(common, email)?;
     let asks = !yes && io::stdin().is_terminal();
     if asks {
         warn_of_open_apps(&before, &mut io::stderr())?;
@@ -487,7 +490,7 @@ fn delete(common: &CommonArgs, email: &str, yes: bool, out: &mut dyn Write) -> R
 }
 
 fn reset_factors(common: &CommonArgs, email: String, out: &mut dyn Write) -> Result<(), Failure> {
-    let before = load_account(common, &email)?;
+    let before = load_with_open_apps(common, &email)?;
     let user: AccountView = common.call_node(UserRequest::ResetFactors { email })?;
     let email = replace_control_chars(&user.email);
     // accounts at providers stay

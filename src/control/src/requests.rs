@@ -115,7 +115,12 @@ pub enum UserRequest {
     },
     /// One account with its factors. Response: `User`.
     #[serde(rename = "user_show")]
-    Show { email: String },
+    Show {
+        email: String,
+        /// Whether to search the audit log for its open apps. Older nodes ignore it.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        with_open_apps: bool,
+    },
     /// Blocks every sign-in and ends the sessions. Response: `User`.
     #[serde(rename = "user_disable")]
     Disable { email: String },

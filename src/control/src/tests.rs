@@ -158,7 +158,10 @@ fn connection_continues_after_answers_and_refusals() {
         ControlResponse::Done
     );
     assert_eq!(
-        error_text(client.call::<ControlResponse>(UserRequest::Show { email: "x".into() })),
+        error_text(client.call::<ControlResponse>(UserRequest::Show {
+            email: "x".into(),
+            with_open_apps: false
+        })),
         "user not found"
     );
     assert_eq!(

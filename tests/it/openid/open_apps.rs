@@ -93,12 +93,13 @@ async fn page_of_disabled_account_names_open_apps() {
     node.done(&["user", "disable", ADA]).await;
     node.run_job(Job::Logouts).await;
     assert_warns(&root.page(&path).await.1);
+    assert_eq!(node.account(ADA).await["open_apps"], json!(["ledger"]));
 }
 
 #[tokio::test]
 async fn commands_name_open_apps() {
     let (node, ..) = site().await;
-    assert_eq!(node.account(ADA).await["open_apps"], json!(["ledger"]));
+    assert!(node.account(ADA).await["open_apps"].is_null());
     for command in [
         &["session", "revoke", "--user", ADA][..],
         &["user", "disable", ADA],
@@ -117,15 +118,24 @@ async fn api_names_open_apps() {
     let token = node
         .done(&["token", "add", ROOT, "--name", "hr", "--scope", "admin"])
         .await;
-    let request = node
-        .visitor()
-        .request(Method::POST, &format!("/api/v1/users/{id}/disable"));
-    let response = request
-        .bearer_auth(token.trim())
-        .send()
-        .await
-        .expect("send the request");
-    assert_eq!(body(response).await["open_apps"], json!(["ledger"]));
+    for (method, action, apps) in [
+        (Method::GET, "", json!(null)),
+        (Method::POST, "/end-sessions", json!(["ledger"])),
+        (Method::POST, "/disable", json!(["ledger"])),
+        (Method::GET, "", json!(["ledger"])),
+        (Method::POST, "/enable", json!(null)),
+    ] {
+        let request = node
+            .visitor()
+            .request(method, &format!("/api/v1/users/{id}{action}"));
+        let response = request
+            .bearer_auth(token.trim())
+            .send()
+            .await
+            .expect("send the request");
+        assert!(response.status().is_success(), "{action}");
+        assert_eq!(body(response).await["open_apps"], apps, "{action}");
+    }
 }
 
 #[tokio::test]
@@ -135,6 +145,7 @@ async fn short_audit_log_rules_no_app_out() {
             TestNode::with(&[("public_url", super::PUBLIC_URL), ("activity.keep", keep)]).await;
         node.add_account(ADA).await;
         TestApp::add(&node, "shop").await;
+        node.done(&["user", "disable", ADA]).await;
         assert_eq!(node.account(ADA).await["open_apps"], json!(["shop"]));
     }
 }

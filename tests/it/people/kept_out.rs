@@ -266,7 +266,13 @@ async fn import_as_suggested(node: &TestNode, file: &[u8], flags: &[&str]) -> Va
 
 async fn show(node: &TestNode, email: &str) -> AccountView {
     let email = email.to_owned();
-    match node.ask(UserRequest::Show { email }).await {
+    match node
+        .ask(UserRequest::Show {
+            email,
+            with_open_apps: false,
+        })
+        .await
+    {
         Ok(ControlResponse::User(account)) => account,
         other => panic!("{other:?}"),
     }

@@ -44,7 +44,12 @@ async fn each_kind_of_hash_signs_in_and_is_replaced() {
             "{}: {report:?}",
             known.source
         );
-        let shown = node.ask(UserRequest::Show { email }).await;
+        let shown = node
+            .ask(UserRequest::Show {
+                email,
+                with_open_apps: false,
+            })
+            .await;
         let is_replaced =
             matches!(&shown, Ok(ControlResponse::User(it)) if it.password_scheme == "argon2id");
         assert!(is_replaced, "{}: {shown:?}", known.source);

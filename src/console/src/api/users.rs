@@ -22,7 +22,7 @@ use sojourn_web::server::{authenticate, response};
 use sojourn_web::{HttpResponse, Request, WebContext};
 use utoipa::ToSchema;
 
-use crate::pages::action_names::Action;
+use crate::pages::action_names::{Action, warns_of_open_apps};
 use crate::pages::actions::run_action;
 
 /// The admin whose token the request has. This node catches up first, because no cookie tells that
@@ -90,19 +90,12 @@ pub async fn show(context: &WebContext, request: &Request) -> Result<HttpRespons
         .administration
         .find_account_id(admin, request.param("id"))
         .await?;
-    let account = load_account(context, admin, id).await?;
-    response::json(StatusCode::OK, &UserDetailsBody::of(&account, None))
-}
-
-async fn load_account(
-    context: &WebContext,
-    admin: Actor<'_>,
-    id: String,
-) -> Result<AccountOverview> {
     let identity = &context.identity;
     let mut overview = identity.administration.show_account(admin, &id).await?;
-    overview.account.open_apps = identity.oauth.find_open_apps(&[id]).await;
-    Ok(overview)
+    if overview.account.disabled {
+        overview.account.open_apps = identity.oauth.find_open_apps(&[id]).await;
+    }
+    response::json(StatusCode::OK, &UserDetailsBody::of(&overview, None))
 }
 
 /// Changes an account.
@@ -116,7 +109,8 @@ async fn load_account(
 /// sessions, and `reset-factors` also removes passkeys, apps and codes. `recover` emails a link
 /// to set a new password; if no mail server is configured, the response contains the link.
 ///
-/// `open_apps` in the response names the apps in which the user may still be signed in.
+/// After `disable`, `end-sessions` and `reset-factors`, `open_apps` names the apps in which the user
+/// may still be signed in.
 ///
 /// Support can use `approve`, `disable`, `end-sessions`, `reset-factors` and `recover`, for accounts
 /// without a role, and never gets a link.
@@ -140,11 +134,19 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
         .find_account_id(admin, request.param("id"))
         .await?;
     let action = Action::parse(request.param("action"))?;
+    // first, because the action ends the grants, which show the newest visits
+    let open_apps = if warns_of_open_apps(request.param("action")) {
+        let ids = std::slice::from_ref(&id);
+        identity.oauth.find_open_apps(ids).await
+    } else {
+        Vec::new()
+    };
     let link = run_action(identity, admin, &id, action).await?;
-    let account = load_account(context, admin, id).await?;
+    let mut overview = identity.administration.show_account(admin, &id).await?;
+    overview.account.open_apps = open_apps;
     response::json(
         StatusCode::OK,
-        &UserDetailsBody::of(&account, link.as_ref()),
+        &UserDetailsBody::of(&overview, link.as_ref()),
     )
 }
 
@@ -172,7 +174,7 @@ pub async fn edit(context: &WebContext, request: &Request) -> Result<HttpRespons
         .accounts
         .edit_account_as_admin(admin, &id, body.try_into()?)
         .await?;
-    let account = load_account(context, admin, id).await?;
+    let account = identity.administration.show_account(admin, &id).await?;
     response::json(StatusCode::OK, &UserDetailsBody::of(&account, None))
 }
 
@@ -288,7 +290,8 @@ pub struct UserDetailsBody<'a> {
     pub factors: Vec<FactorBody<'a>>,
     pub sessions: Vec<ListedBody<'a>>,
     /// The OIDC apps in which the user may stay signed in after their sessions are revoked, because
-    /// these apps have no logout URL. Absent if there are none.
+    /// these apps have no logout URL. Present only if there are any, and only after `disable`,
+    /// `end-sessions` and `reset-factors`, or when you get a disabled account.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub open_apps: Option<&'a [String]>,
     /// A new link to set the password. It appears only in this response.

@@ -59,7 +59,7 @@ impl Action {
 }
 
 /// Whether the question and the result of this action name the apps that it cannot sign out of.
-pub(super) fn warns_of_open_apps(name: &str) -> bool {
+pub(crate) fn warns_of_open_apps(name: &str) -> bool {
     [
         "disable",
         "delete",

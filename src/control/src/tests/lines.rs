@@ -73,7 +73,10 @@ fn requests() -> Vec<(ControlRequest, &'static str)> {
             r#"{"ask":"user_list","after":"ada@example.com"}"#,
         ),
         request(
-            UserRequest::Show { email: email() },
+            UserRequest::Show {
+                email: email(),
+                with_open_apps: false,
+            },
             r#"{"ask":"user_show","email":"ada@example.com"}"#,
         ),
         request(

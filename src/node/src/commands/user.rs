@@ -52,16 +52,10 @@ pub async fn execute(
                 next: found.next_after,
             })
         }
-        UserRequest::Show { email } => {
-            let overview = identity
-                .administration
-                .find_account_overview(&email)
-                .await?;
-            let mut account = overview.into_view();
-            let ids = std::slice::from_ref(&account.id);
-            account.open_apps = identity.oauth.find_open_apps(ids).await;
-            Ok(ControlResponse::User(account))
-        }
+        UserRequest::Show {
+            email,
+            with_open_apps,
+        } => show_overview(identity, &email, with_open_apps).await,
         UserRequest::Disable { email } => {
             change_account(identity, &email, AdminAction::Disable).await
         }
@@ -194,6 +188,20 @@ async fn change_account(
         .change_account(email, action)
         .await?;
     show_account(identity, email).await
+}
+
+async fn show_overview(
+    identity: &Identity,
+    email: &str,
+    with_open_apps: bool,
+) -> Result<ControlResponse> {
+    let overview = identity.administration.find_account_overview(email).await?;
+    let mut account = overview.into_view();
+    if with_open_apps {
+        let ids = std::slice::from_ref(&account.id);
+        account.open_apps = identity.oauth.find_open_apps(ids).await;
+    }
+    Ok(ControlResponse::User(account))
 }
 
 async fn show_account(identity: &Identity, email: &str) -> Result<ControlResponse> {

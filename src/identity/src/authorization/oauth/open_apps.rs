@@ -32,7 +32,7 @@ impl OAuth {
     /// Those of [`Self::list_unnotified_apps`] that any of the users with these ids may have opened.
     ///
     /// It cannot fail, so it never keeps an account from being disabled. The caller checks that the
-    /// viewer may see these accounts.
+    /// viewer may see these accounts. It scans the whole audit log, so call it only for off-boarding.
     pub async fn find_open_apps(&self, ids: &[String]) -> Vec<String> {
         let mut apps = self.list_unnotified_apps();
         if apps.is_empty() || ids.is_empty() {
