@@ -94,10 +94,11 @@ async fn provider_accepts_invitation_once_with_its_terms() {
 
 #[tokio::test]
 async fn admins_and_untrusted_addresses_need_the_link() {
-    for (settings, is_admin, is_verified, reason) in [
-        (TRUSTED, true, true, "You have an invitation"),
-        ("", false, true, "You have an invitation"),
-        (TRUSTED, false, false, "Sign-up is closed"),
+    let reason = "You have an invitation";
+    for (settings, is_admin, is_verified) in [
+        (TRUSTED, true, true),
+        ("", false, true),
+        (TRUSTED, false, false),
     ] {
         let (provider, node) = site(settings).await;
         provider.lie(&json!({"email_verified": is_verified}));
@@ -107,6 +108,19 @@ async fn admins_and_untrusted_addresses_need_the_link() {
         let zoe = node.account(ZOE).await;
         assert!(zoe["admin"] == is_admin && zoe["verified"] == true, "{zoe}");
     }
+}
+
+#[tokio::test]
+async fn open_sign_up_does_not_displace_an_invitation() {
+    let provider = TestProvider::start("7", ZOE).await;
+    let settings = [("public_url", PUBLIC_URL), ("users.signup", "open")];
+    let node = TestNode::with_file(&(provider.settings("oidc") + TRUSTED), &settings).await;
+    provider.lie(&json!({"email_verified": false}));
+    invite(&node, &["--until", "2099-01-31"]).await;
+    let refused = join(&provider, &node, "/login").await;
+    assert_refused(&node, refused, 403, "You have an invitation").await;
+    node.done(&["user", "invite", ZOE, "--withdraw"]).await;
+    assert_eq!(join(&provider, &node, "/login").await.status(), 303);
 }
 
 #[tokio::test]

@@ -271,7 +271,7 @@ impl Invitations {
 
     /// Opens the invitation to create an account with this address, without its link.
     ///
-    /// The caller has verified that the address is the user's.
+    /// Before using it, the caller verifies that the address is the user's.
     pub(crate) async fn open_invitation_for(&self, email: &str) -> Result<Option<OpenedLink>> {
         // another node may have made it just now
         self.log.refresh().await?;

@@ -56,7 +56,7 @@ impl Providers {
             .await
     }
 
-    /// Accepts the open invitation for a verified address, if any. Returns the id of the new user.
+    /// Accepts the open invitation for the named address, if any. Returns the id of the new user.
     ///
     /// # Errors
     /// `Forbidden` if only its link can accept it. A sign-up would make the invitation unusable.
@@ -65,14 +65,13 @@ impl Providers {
         answer: &VerifiedAnswer<'_>,
     ) -> Result<Option<String>> {
         let profile = &answer.profile;
-        if profile.address_proof != AddressProof::Proved {
-            return Ok(None);
-        }
         let Some(link) = self.invitations.open_invitation_for(&profile.email).await? else {
             return Ok(None);
         };
+        let is_trusted =
+            answer.provider.config.trust_email && profile.address_proof == AddressProof::Proved;
         // as for existing accounts, a provider alone never gives access to a role
-        if !answer.provider.config.trust_email || link.content.makes_admin {
+        if !is_trusted || link.content.makes_admin {
             return Err(Error::Forbidden(text!("refusal-invited-needs-link")));
         }
         self.create_invited_user(answer, &link).await.map(Some)
