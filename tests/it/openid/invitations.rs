@@ -215,6 +215,8 @@ async fn imported_user_accepts_through_a_provider() {
     provider.lie(&json!({}));
     assert_eq!(join(&provider, &node, &link).await.status(), 303);
     assert_eq!(node.account(ZOE).await["id"], imported["id"]);
+    let events = node.done(&["activity", "--user", ZOE, "--json"]).await;
+    assert!(events.contains("account.provider_linked"), "{events}");
     assert_eq!(node.visitor().page(&link).await.0, StatusCode::NOT_FOUND);
 }
 

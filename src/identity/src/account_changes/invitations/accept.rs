@@ -73,7 +73,7 @@ impl Invitations {
         &self,
         link: &OpenedLink,
         credential: UserChange,
-        address: IpAddr,
+        event: Event<'_>,
     ) -> Result<()> {
         let id = &link.content.user;
         let row = self.find_welcomed_user(id.clone()).await?;
@@ -94,7 +94,6 @@ impl Invitations {
         let change = UserChange::Together(vec![credential, verify]);
         // the new epoch revokes the account's other welcome links
         let end = all_sessions_of(id.clone());
-        let event = Event::MailLinkUsed(id, link.purpose, address);
         self.mail_links
             .spend_mail_link(link.conditions(), change, end, event)
             .await

@@ -13,6 +13,7 @@ use super::accounts::link_change;
 use super::links::taken_account;
 use super::profile::AddressProof;
 use super::sign_in::VerifiedAnswer;
+use crate::audit::security_log::event::Event;
 use crate::email::mail_link_purpose::MailLinkPurpose;
 use crate::email::mail_links::OpenedLink;
 
@@ -50,9 +51,13 @@ impl Providers {
             return self.create_invited_user(answer, &link).await.map(|_| ());
         }
         let credential = link_change(answer, &link.content.user, self.log.now());
-        let address = answer.browser.client.address;
+        let event = Event::ProviderLinked {
+            user: &link.content.user,
+            provider: &answer.provider.config.name,
+            address: answer.browser.client.address,
+        };
         self.invitations
-            .accept_welcome(&link, credential, address)
+            .accept_welcome(&link, credential, event)
             .await
     }
 
