@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::{Buf as _, BytesMut};
 use ldap3::asn1::{PL, StructureTag, TagClass, parse_tag, write};
@@ -62,6 +63,8 @@ pub struct Data {
     pub bind_answer: BindAnswer,
     /// Replaces [`READER_PASSWORD`].
     pub reader_password: Option<&'static str>,
+    /// Delays every response, like a slow link.
+    pub latency: Option<Duration>,
     /// Answers every search.
     pub raw_response: Option<Arc<RawResponse>>,
     /// The URL to which it refers.
@@ -334,6 +337,10 @@ async fn serve(
             loop {
                 client.write_all(&raw.repeated).await?;
             }
+        }
+        let latency = data.lock().latency;
+        if let Some(latency) = latency {
+            tokio::time::sleep(latency).await;
         }
         let answer = data.lock().answer(request);
         let responses = match answer {

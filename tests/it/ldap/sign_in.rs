@@ -1,5 +1,7 @@
 //! Sign-in: passwords and passkeys of linked accounts, also while the directory is down.
 
+use std::time::Duration;
+
 use futures_util::future::join_all;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
@@ -381,6 +383,15 @@ async fn pause_ends_with_time_or_by_command() {
     directory.data().reader_password = None;
     sync(&node).await;
     signed_in(&node, "ada").await;
+}
+
+#[tokio::test]
+async fn slow_link_serves_simultaneous_sign_ins() {
+    let (node, directory) = site(&["ada"]).await;
+    directory.data().latency = Some(Duration::from_millis(400));
+    let password = password_of("ada");
+    let results = join_all((0..10).map(|_| accepts(&node, "ada", &password))).await;
+    assert_eq!(results, [true; 10]);
 }
 
 #[tokio::test]

@@ -1,8 +1,10 @@
 //! Servers: finds one that accepts `bind_dn`, without locking that account with a stale password.
 //!
 //! After a refusal, an attempt counter in the log pauses that password on all nodes. Only the caller
-//! that starts a pause, or the first one after it, goes on. A node sends a server one such bind at a
-//! time, so simultaneous sign-ins cause at most one refusal for each node, and one at a second server.
+//! that starts a pause, or the first one after it, goes on. A node's binds at a server wait for the
+//! answer to the first, so simultaneous sign-ins cause at most one refusal for each node, and one at a
+//! second server. If the first is accepted, the others go on together: on a slow link, they would time
+//! out one behind the other.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -108,12 +110,11 @@ impl Ldap {
         budget_bytes: usize,
         round: &mut Round<'_>,
     ) -> Result<Connection, LdapProblem> {
-        let queue = self.bind_queue(url);
         let open = within(SERVER_TIMEOUT, url, async {
             let connection = Connection::open(url, &self.http_client, budget_bytes).await?;
-            Ok((connection, queue.acquire_owned().await))
+            Ok((connection, self.bind_queue(url).acquire_owned().await))
         });
-        let (mut connection, _turn) = open.await?;
+        let (mut connection, turn) = open.await?;
         let was_refused = self
             .state
             .live_entry(&round.pause_key, self.log.now())
@@ -141,6 +142,10 @@ impl Ldap {
                 tracing::warn!(%error, "could not end the pause of bind_password; hint: run `sojourn ldap sync`");
             }
         }
+        if let Ok(turn) = turn {
+            // lets all that wait go on without a turn
+            turn.semaphore().close();
+        }
         Ok(connection)
     }
 
@@ -157,7 +162,7 @@ impl Ldap {
     fn bind_queue(&self, url: &str) -> Arc<Semaphore> {
         let mut contact = self.last_contact.lock();
         let queues = &mut contact.bind_queues;
-        queues.retain(|_, queue| Arc::strong_count(queue) > 1);
+        queues.retain(|_, queue| Arc::strong_count(queue) > 1 && !queue.is_closed());
         let queue = queues.entry(url.to_owned());
         queue.or_insert_with(|| Arc::new(Semaphore::new(1))).clone()
     }

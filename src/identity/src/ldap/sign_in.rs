@@ -36,7 +36,7 @@ static OUTAGE_LOG_LIMIT: LogLimit = LogLimit::new(Duration::from_secs(60));
 pub(crate) struct Contact {
     /// The server that answered last. It is tried first, so that one that is down delays only one sign-in.
     pub(super) url: String,
-    /// By URL. Each admits one bind as `bind_dn` at a time.
+    /// By URL. Each admits one bind as `bind_dn` at a time, until one is accepted.
     pub(super) bind_queues: HashMap<String, Arc<Semaphore>>,
     /// When a sign-in last asked, in cluster time.
     at: Millis,
