@@ -395,6 +395,19 @@ async fn slow_link_serves_simultaneous_sign_ins() {
 }
 
 #[tokio::test]
+async fn outage_does_not_prolong_the_pause() {
+    let (node, directory) = site(&["ada"]).await;
+    directory.data().reader_password = Some("rotated");
+    node.run_job(Job::LdapSync).await;
+    directory.data().reader_password = None;
+    node.pass(36 * 60);
+    directory.data().is_down = true;
+    node.run_job(Job::LdapSync).await;
+    directory.data().is_down = false;
+    signed_in(&node, "ada").await;
+}
+
+#[tokio::test]
 async fn refused_bind_dn_tries_one_more_server() {
     let servers = join_all((0..3).map(|_| TestDirectory::with(&["ada"]))).await;
     let urls: Vec<&str> = servers.iter().map(|it| it.url.as_str()).collect();

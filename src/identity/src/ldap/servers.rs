@@ -119,14 +119,30 @@ impl Ldap {
             .state
             .live_entry(&round.pause_key, self.log.now())
             .is_some();
-        if was_refused && !round.ignores_pause {
+        let is_retry = was_refused && !round.ignores_pause;
+        if is_retry {
             self.start_pause(round).await;
             if !round.ignores_pause {
                 return Err(paused_problem());
             }
         }
-        let bind = connection.bind_as_reader(round.directory);
-        if let ReaderBind::WrongPassword(problem) = within(SERVER_TIMEOUT, url, bind).await? {
+        // a timeout keeps the pause, because the server may only be slow to refuse
+        let bind = async { Ok(connection.bind_as_reader(round.directory).await) };
+        let answer = within(SERVER_TIMEOUT, url, bind).await?;
+        if is_retry
+            && answer
+                .as_ref()
+                .is_err_and(|it| it.kind == LdapProblemKind::Unreachable)
+        {
+            // a server that is shutting down says nothing about the password
+            let refund = RefundAttempts {
+                reset: Vec::new(),
+                decrement: vec![round.pause_key.clone()],
+            };
+            self.end_pause(refund).await;
+            round.ignores_pause = false;
+        }
+        if let ReaderBind::WrongPassword(problem) = answer? {
             round.refusals_left -= 1;
             self.start_pause(round).await;
             // the next bind in the queue must also see a pause that another node has started
@@ -138,9 +154,7 @@ impl Ldap {
                 reset: vec![round.pause_key.clone()],
                 decrement: Vec::new(),
             };
-            if let Err(error) = self.log.submit(Op::RefundAttempts(refund)).await {
-                tracing::warn!(%error, "could not end the pause of bind_password; hint: run `sojourn ldap sync`");
-            }
+            self.end_pause(refund).await;
         }
         if let Ok(turn) = turn {
             // lets all that wait go on without a turn
@@ -156,6 +170,12 @@ impl Ldap {
         round.ignores_pause |= matches!(outcome, Ok(Outcome::Done));
         if !round.ignores_pause {
             round.refusals_left = 0;
+        }
+    }
+
+    async fn end_pause(&self, refund: RefundAttempts) {
+        if let Err(error) = self.log.submit(Op::RefundAttempts(refund)).await {
+            tracing::warn!(%error, "could not end the pause of bind_password; hint: run `sojourn ldap sync`");
         }
     }
 
