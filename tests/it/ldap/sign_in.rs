@@ -481,7 +481,9 @@ async fn logon_names_share_one_rate_limit() {
     join_all(logins.iter().map(|it| accepts(&node, it, "a guess"))).await;
     let password = password_of("ada");
     assert!(!accepts(&node, "a.stout@corp.example", &password).await);
+    assert!(!accepts(&node, "ada", &password).await);
     assert_eq!(directory.user_binds().len(), 10);
+    assert!(accepts(&node, ADA, &password).await);
     let response = known.sign_in(r"CORP\ada", &password).await;
     assert_eq!(response.status(), StatusCode::OK);
 }

@@ -75,16 +75,19 @@ struct Found {
 }
 
 impl Ldap {
+    /// The directory, if its users can sign in with their Windows logon names.
+    pub(crate) fn directory_with_logon_names(&self) -> Option<LdapConfig> {
+        let is_upgraded = self.log.format() >= format::LDAP_DIALECTS;
+        self.directory()
+            .filter(|it| is_upgraded && it.kind == LdapKind::ActiveDirectory)
+    }
+
     /// Finds the linked account that Active Directory knows by this principal name or `DOMAIN\name`.
     pub(crate) async fn resolve_logon_name(&self, login: &str) -> Result<LogonName> {
         let may_ask = login.contains(['@', '\\'])
             && login.len() <= EMAIL_BYTES_MAX
-            && !login.contains(char::is_control)
-            && self.log.format() >= format::LDAP_DIALECTS;
-        let directory = self.directory();
-        let Some(directory) =
-            directory.filter(|it| may_ask && it.kind == LdapKind::ActiveDirectory)
-        else {
+            && !login.contains(char::is_control);
+        let Some(directory) = self.directory_with_logon_names().filter(|_| may_ask) else {
             return Ok(LogonName::Unknown);
         };
         let filter = filter_for_login(&directory, login);

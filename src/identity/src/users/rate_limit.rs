@@ -136,22 +136,26 @@ impl RateLimits {
         })
     }
 
-    /// Also counts an attempt with a Windows logon name for its user, whatever the spelling.
+    /// Also counts an attempt with a Windows logon name or a user name for its user.
     ///
-    /// # Errors
-    /// `RateLimited` if the account has to wait.
+    /// False if the account has to wait. Treat the name as unknown then: a wait for a new spelling
+    /// would tell that it exists.
     pub(crate) async fn extend_password_attempt(
         &self,
         consumed: &mut ConsumedAttempt,
         user: &str,
         client: &Client,
         device_key: Option<Key>,
-    ) -> Result<()> {
+    ) -> Result<bool> {
         let key = device_key.unwrap_or_else(|| Key::attempts("logon-name", user));
         let budgets = vec![budget(limits::ACCOUNT_PASSWORD_ATTEMPTS, key.clone())];
-        self.consume_attempts("password", client, budgets).await?;
+        let counted = self.consume_attempts("password", client, budgets).await;
+        if matches!(counted, Err(Error::RateLimited { .. })) {
+            return Ok(false);
+        }
+        counted?;
         consumed.account_keys.push(key);
-        Ok(())
+        Ok(true)
     }
 
     /// Counts an attempt at a code of the account's second factor.

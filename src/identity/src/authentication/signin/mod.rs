@@ -15,7 +15,8 @@
 //!
 //! An account is identified by its email address or its user name, both normalized. Attempts
 //! are counted for each of the two: a common count would tell strangers that they belong together.
-//! Windows logon names have any number of spellings, which share a third count.
+//! Windows logon names have any number of spellings. They share a further count with the user name,
+//! whose wait is never shown.
 
 mod passkey;
 pub(crate) mod provider;
@@ -175,6 +176,20 @@ impl SignIn {
             let found = self.find_by_logon_name(&mut requester, consumed, browser.client);
             if let Some(id) = Box::pin(found).await? {
                 (row, epoch) = self.find_user_and_epoch_by_id(id).await?;
+            }
+        } else if let Some(found) = row.clone()
+            && found.user.email != requester.email
+            && !requester.is_known
+            && self.ldap.directory_with_logon_names().is_some()
+        {
+            let counted = self.rate_limits.extend_password_attempt(
+                consumed,
+                &found.user.id,
+                browser.client,
+                None,
+            );
+            if !counted.await? {
+                row = None;
             }
         }
         let user_id = row.as_ref().map(|row| row.user.id.clone());
@@ -375,12 +390,7 @@ impl SignIn {
         let counted =
             self.rate_limits
                 .extend_password_attempt(consumed, &row.user.id, client, device_key);
-        match counted.await {
-            Ok(()) => Ok(Some(row.user.id.clone())),
-            // a wait for a new spelling would tell that the name exists
-            Err(Error::RateLimited { .. }) => Ok(None),
-            Err(error) => Err(error),
-        }
+        Ok(counted.await?.then(|| row.user.id.clone()))
     }
 
     /// The row of a user, and their epoch. Reads the epoch first, because it must be older than the
