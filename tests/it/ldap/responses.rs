@@ -32,10 +32,13 @@ fn message(content: &[u8]) -> Vec<u8> {
     element(0x30, &[b"\x02\x01\x02", content])
 }
 
-fn entry(value_bytes: usize) -> Vec<u8> {
+fn entry(dn: &[u8], attribute: &[u8], value_bytes: usize) -> Vec<u8> {
     let values = element(0x31, &[&element(4, &[&vec![0; value_bytes]])]);
-    let attributes = element(0x30, &[&element(0x30, &[b"\x04\x01x", &values])]);
-    message(&element(0x64, &[b"\x04\x04cn=x", &attributes]))
+    let attributes = element(
+        0x30,
+        &[&element(0x30, &[&element(4, &[attribute]), &values])],
+    );
+    message(&element(0x64, &[&element(4, &[dn]), &attributes]))
 }
 
 fn nested(depth: usize) -> Vec<u8> {
@@ -88,7 +91,7 @@ fn peak_mib(node: &NodeProcess) -> u64 {
 }
 
 /// Each response fails a sync with its cause, and the last one also a sign-in. Nothing else suffers.
-async fn assert_harmless(tls: Option<IsCa>, cases: Vec<(RawResponse, &str)>) {
+async fn assert_harmless(tls: Option<IsCa>, cases: Vec<(RawResponse, &str)>, growth_mib_max: u64) {
     let (setup, directory) = set_up(tls).await;
     let setup = Arc::new(setup);
     let node = setup.start();
@@ -107,7 +110,7 @@ async fn assert_harmless(tls: Option<IsCa>, cases: Vec<(RawResponse, &str)>) {
         assert_has(&sync.await.expect("run the sync").err, &[cause, "hint: "]);
     }
     let growth = peak_mib(&node).saturating_sub(before);
-    assert!(growth < 100, "{growth} MiB");
+    assert!(growth < growth_mib_max, "{growth} MiB");
     assert_eq!(node.visitor().sign_in("ada", &password).await.status(), 401);
     directory.data().raw_response = None;
     setup.done(&["ldap", "sync"]);
@@ -127,7 +130,8 @@ fn bad_responses() -> Vec<(RawResponse, &'static str)> {
     vec![
         (oversized, "more than 16 MiB"),
         (once(message(&b"\x04\x00".repeat(200_000))), "elements"),
-        (once(entry(70_000)), "a value of more than"),
+        (once(entry(b"cn=x", b"x", 70_000)), "a value of more than"),
+        (once(entry(b"", b"x", 1)), "not LDAP"),
         (once(header(0x30, 0)), "not LDAP"),
         // an empty result code is no success
         (
@@ -142,21 +146,31 @@ fn bad_responses() -> Vec<(RawResponse, &'static str)> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn bad_response_fails_only_its_exchange() {
-    assert_harmless(None, bad_responses()).await;
+    assert_harmless(None, bad_responses(), 100).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn responses_are_also_limited_with_tls() {
-    assert_harmless(Some(IsCa::NoCa), bad_responses()).await;
+    assert_harmless(Some(IsCa::NoCa), bad_responses(), 100).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn endless_response_stops_at_the_budget() {
     let endless = RawResponse {
         start: Vec::new(),
-        repeated: entry(60_000),
+        repeated: entry(b"cn=x", b"x", 60_000),
     };
-    assert_harmless(None, vec![(endless, "more than 262144 KiB in all")]).await;
+    assert_harmless(None, vec![(endless, "more than 262144 KiB in all")], 100).await;
+}
+
+/// A read keeps each user's DN and `uid`, to find the members of POSIX groups.
+#[tokio::test(flavor = "multi_thread")]
+async fn kept_entries_stay_within_the_stated_memory() {
+    let endless = RawResponse {
+        start: Vec::new(),
+        repeated: entry("cn=x,".repeat(200).as_bytes(), b"uid", 60_000),
+    };
+    assert_harmless(None, vec![(endless, "more than 262144 KiB in all")], 768).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -255,9 +255,7 @@ impl Ldap {
         let (Some(Some(person)), None) = (people.next(), people.next()) else {
             return Ok(None);
         };
-        // a bind without a DN is anonymous
-        let person = self.in_effect(person).filter(|it| !it.dn.is_empty());
-        Ok(person.map(|person| Found { url, person }))
+        Ok(self.in_effect(person).map(|person| Found { url, person }))
     }
 
     /// Revokes the user's sessions if their password has changed. Otherwise the next sync would, and

@@ -72,7 +72,7 @@ impl Guard {
         }
     }
 
-    fn charge(&mut self, bytes: usize) -> Result<(), BadResponse> {
+    pub fn charge(&mut self, bytes: usize) -> Result<(), BadResponse> {
         self.spent_bytes += bytes;
         if self.spent_bytes > self.budget_bytes {
             let kib = self.budget_bytes >> 10;

@@ -67,7 +67,7 @@ pub(super) fn decode(bytes: &[u8], id: u32, guard: &mut Guard) -> Result<Respons
     match operation.id {
         BIND_RESPONSE => read_result(operation, controls, guard).map(Response::Bound),
         SEARCH_DONE => read_result(operation, controls, guard).map(Response::PageDone),
-        SEARCH_ENTRY => read_entry(operation).map(Response::Entry),
+        SEARCH_ENTRY => read_entry(operation, guard).map(Response::Entry),
         SEARCH_REFERENCE | INTERMEDIATE_RESPONSE => Ok(Response::Ignored),
         _ => Err(BadResponse::Malformed),
     }
@@ -108,7 +108,7 @@ fn read_result(
     Ok(result)
 }
 
-fn read_entry(operation: &StructureTag) -> Result<Entry, BadResponse> {
+fn read_entry(operation: &StructureTag, guard: &mut Guard) -> Result<Entry, BadResponse> {
     let [dn, list] = pair(operation)?;
     let mut attributes = Vec::new();
     for attribute in parts(list)? {
@@ -120,6 +120,13 @@ fn read_entry(operation: &StructureTag) -> Result<Entry, BadResponse> {
         attributes.push((utf8(name)?, values));
     }
     let dn = utf8(dn)?;
+    // no search finds the root (RFC 4512, section 5.1). A bind with its DN is anonymous, and as a member
+    // of POSIX groups it would take memory without counting towards a limit.
+    if dn.is_empty() {
+        return Err(BadResponse::Malformed);
+    }
+    // a sync keeps up to three times as many copies of it as of a value
+    guard.charge(2 * dn.len())?;
     Ok(Entry { dn, attributes })
 }
 
