@@ -9,6 +9,7 @@ mod certificates;
 mod clients;
 mod decisions;
 mod directory;
+mod gates;
 
 use serde::Deserialize;
 

@@ -88,6 +88,8 @@ pub const LDAP_SOURCE: u32 = 10;
 /// Syncs read the users, groups and marks of disabling of more kinds of LDAP servers, and remember what
 /// waits for an admin.
 pub const LDAP_DIALECTS: u32 = 11;
+/// The members of a session patch may have any name. One of them crashes older programs.
+pub const ANY_SESSION_MEMBER: u32 = 11;
 /// The list of open invitations contains their languages.
 pub const INVITATION_LANGUAGE: u32 = 11;
 
