@@ -115,6 +115,21 @@ impl Data {
         entry.insert(attribute, vec![value.to_owned()]);
     }
 
+    /// Gives one person of the directory the attributes of Active Directory.
+    pub fn make_windows_user(&mut self, name: &str) {
+        for (attribute, value) in [
+            ("objectclass", "user"),
+            ("objectcategory", "person"),
+            ("objectguid", "0123456789abcdef"),
+            ("useraccountcontrol", "512"),
+            ("accountexpires", "0"),
+            ("samaccountname", name),
+            ("userprincipalname", "a.stout@corp.example"),
+        ] {
+            self.set(name, attribute, value);
+        }
+    }
+
     pub fn remove(&mut self, name: &str) -> Entry {
         self.entries.remove(&dn_of(name)).expect("find the entry")
     }

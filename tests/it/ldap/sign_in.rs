@@ -342,6 +342,12 @@ async fn expired_and_temporary_passwords_are_explained() {
         assert_eq!(browser.is_signed_in().await, status == 303, "{answer:?}");
     }
     assert!(!accepts(&node, "ada", "a wrong password").await);
+    eventually("the audit log has both causes", async || {
+        let events = node.done(&["activity", "--after", "0", "--json"]).await;
+        events.contains("the directory password has expired")
+            && events.contains("the directory password is temporary")
+    })
+    .await;
 }
 
 #[tokio::test]
@@ -440,17 +446,7 @@ async fn outage_uses_up_only_local_attempts() {
 
 async fn windows_site() -> (TestNode, TestDirectory) {
     let directory = TestDirectory::with(&["ada"]).await;
-    for (attribute, value) in [
-        ("objectclass", "user"),
-        ("objectcategory", "person"),
-        ("objectguid", "0123456789abcdef"),
-        ("useraccountcontrol", "512"),
-        ("accountexpires", "0"),
-        ("samaccountname", "ada"),
-        ("userprincipalname", "a.stout@corp.example"),
-    ] {
-        directory.data().set("ada", attribute, value);
-    }
+    directory.data().make_windows_user("ada");
     let node = TestNode::with(&SETTINGS).await;
     let toml = table(&[&directory.url]).replace("'ldap'", "'active-directory'");
     connect(&node, &toml).await;

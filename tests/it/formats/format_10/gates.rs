@@ -5,6 +5,7 @@ use serde_json::Value;
 use crate::formats::GoldenData;
 use crate::harness::TestNode;
 use crate::harness::flood::json_nested_in_strings;
+use crate::ldap::server::{READER_PASSWORD, TestDirectory, password_of};
 
 async fn open_format_10() -> TestNode {
     let golden = GoldenData::all().into_iter().find(|it| it.format() == 10);
@@ -18,4 +19,31 @@ async fn patch_that_crashes_old_nodes_waits_for_the_upgrade() {
     assert_eq!(node.visitor().patch(&patch).await.status(), 422);
     node.done(&["cluster", "upgrade"]).await;
     assert_eq!(node.visitor().patch(&patch).await.status(), 200);
+}
+
+#[tokio::test]
+async fn logon_names_wait_for_the_upgrade() {
+    let node = open_format_10().await;
+    let directory = TestDirectory::with(&["u1"]).await;
+    directory.data().make_windows_user("u1");
+    let urls = format!("providers.office.urls={}", directory.url);
+    let kind = "providers.office.kind=active-directory";
+    let set = [
+        "settings",
+        "set",
+        &urls,
+        kind,
+        "--stdin",
+        "providers.office.bind_password",
+    ];
+    let output = node.run_with(&set, READER_PASSWORD).await;
+    assert_eq!(output.status, 0, "{}", output.err);
+    node.done(&["ldap", "sync", "--confirm"]).await;
+    let password = password_of("u1");
+    let before = node.visitor().sign_in(r"CORP\u1", &password).await;
+    assert_eq!(before.status(), 401);
+    assert!(directory.user_binds().is_empty());
+    node.done(&["cluster", "upgrade"]).await;
+    let after = node.visitor().sign_in(r"CORP\u1", &password).await;
+    assert_eq!(after.status(), 200);
 }
