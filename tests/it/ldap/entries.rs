@@ -299,3 +299,46 @@ async fn missing_expiry_dates_are_reported() {
         &["accountExpires", "global catalog"],
     );
 }
+
+#[tokio::test]
+async fn too_many_disabled_users_fail_no_sync() {
+    let (node, directory) = windows_site().await;
+    directory.data().set("bob", "useraccountcontrol", "514");
+    let disabled = directory.data().entries[&dn_of("bob")].clone();
+    for name in ["a1", "a2", "a3"] {
+        directory
+            .data()
+            .entries
+            .insert(dn_of(name), disabled.clone());
+        directory
+            .data()
+            .set(name, "objectguid", &format!("{name:16}"));
+    }
+    directory.data().size_limit = Some(3);
+    assert_eq!(sync_changes(&node).await, ["disable bob@corp.example.com"]);
+}
+
+#[tokio::test]
+async fn too_many_posix_groups_fail_no_sync() {
+    let (node, directory) = site(&["ada", "bob"]).await;
+    for name in ["a", "b", "c"] {
+        let values = [
+            ("objectclass", "posixGroup"),
+            ("cn", name),
+            ("memberuid", "ada"),
+        ];
+        add(&directory, &group_dn(name), &values);
+    }
+    sync(&node).await;
+    directory.data().size_limit = Some(2);
+    directory.data().remove("bob");
+    assert_eq!(sync_changes(&node).await, ["disable bob@example.com"]);
+    assert_has(
+        &sync(&node).await.skipped[0].reason,
+        &["POSIX", "group_filter"],
+    );
+    node.done(&["settings", "set", "providers.corp.group_filter=(cn=a)"])
+        .await;
+    sync(&node).await;
+    assert_eq!(groups(&node, ADA).await, json!(["corp:a"]));
+}

@@ -58,6 +58,8 @@ pub struct Data {
     pub is_down: bool,
     /// Applies to every search after this many more.
     pub fault: Option<(usize, Fault)>,
+    /// A search that matches more entries fails after its first page.
+    pub size_limit: Option<usize>,
     /// Applies to the binds of users.
     pub bind_fault: Option<Fault>,
     pub bind_answer: BindAnswer,
@@ -197,6 +199,8 @@ impl Data {
         let wanted: Vec<String> = children(&fields[7]).iter().map(text).collect();
         let entries = self.entries.iter();
         let found = entries.filter(|(dn, entry)| dn.ends_with(&base) && matches(&fields[6], entry));
+        let is_too_many = self.size_limit.is_some_and(|it| found.clone().count() > it);
+        let code = if is_too_many { 4 } else { code };
         let page = found.clone().skip(first).take(PAGE_ENTRIES);
         let mut responses: Vec<_> = page
             .map(|(dn, entry)| vec![encode_entry(dn, entry, &wanted)])
@@ -252,6 +256,12 @@ fn matches(filter: &StructureTag, entry: &Entry) -> bool {
             stored.any(|it| it.eq_ignore_ascii_case(&wanted))
         }
         7 => values(filter).is_some(),
+        // the only matching rule is Active Directory's bitwise AND
+        9 => {
+            let mask: u32 = text(&children(filter)[2]).parse().expect("read the mask");
+            let mut stored = values(&children(filter)[1]).into_iter().flatten();
+            stored.any(|it| it.parse::<u32>().is_ok_and(|bits| bits & mask == mask))
+        }
         _ => false,
     }
 }

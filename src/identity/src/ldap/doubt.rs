@@ -97,7 +97,10 @@ fn hold_groups(plan: &mut Plan, directory: &LdapConfig) {
     for group in losses.iter().flatten() {
         *counts.entry(group.clone()).or_default() += 1;
     }
-    counts.retain(|_, count| is_many(*count, plan));
+    let partial = plan.partial_groups.as_ref();
+    counts.retain(|group, count| {
+        is_many(*count, plan) || partial.is_some_and(|it| !it.contains(group))
+    });
     // many small groups can vanish at once, too
     let others = losses
         .iter()

@@ -46,7 +46,8 @@ impl Memberships {
                 Some(Skip::new(&group.dn, "", Reason::GroupNamesake))
             } else {
                 let is_encoded = group.name.starts_with(PUNYCODE_PREFIX);
-                is_encoded.then(|| Skip::encoded_group(&group.dn, &name))
+                is_encoded
+                    .then(|| Skip::new(&group.dn, "", Reason::GroupEncoded).with_detail(&name))
             };
             skipped.extend(skip.filter(|_| group.is_selected));
             groups.push(KnownGroup {

@@ -21,7 +21,8 @@
 //! - **A link takes effect only while the settings name a directory.** Removing the directory writes
 //!   nothing, so an undo restores everything.
 //! - **After a complete read, the account of a disabled or removed entry is disabled, or `status` names it.**
-//! - **Any error discards the whole read,** and changes that a partial read could cause are held.
+//! - **An error discards the whole read** (`read` has one exception),
+//!   and changes that a partial read could cause are held.
 //!   Disabling revokes keys for good, so an outage or a wrong filter must not do it.
 //! - **Each write requires the account to be unchanged since planning.** So any node can sync, also
 //!   while another one does. The next sync repeats what was refused.

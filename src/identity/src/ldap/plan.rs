@@ -26,6 +26,8 @@ pub(super) struct Plan {
     pub users: usize,
     pub groups: usize,
     pub finds_no_users: bool,
+    /// The groups that were read, with the directory's prefix, if others could not be.
+    pub partial_groups: Option<HashSet<String>>,
     /// How many linked accounts are enabled, and the ids of those whose entries were not found.
     pub enabled: usize,
     pub missing: BTreeSet<Fingerprint>,
@@ -74,6 +76,13 @@ pub(super) fn make_plan(listing: &Listing, known: &KnownAccounts, rules: &Rules)
         groups: listing.groups.iter().filter(|it| it.is_selected).count(),
         ..Plan::default()
     };
+    if listing.lacks_posix_groups() {
+        let names = listing
+            .groups
+            .iter()
+            .map(|it| format!("{}:{}", rules.directory.name, it.name));
+        plan.partial_groups = Some(names.collect());
+    }
     let mut planner = Planner {
         rules,
         people: &people,

@@ -1,6 +1,9 @@
 //! Read: gets all users and groups from one server, or nothing.
 //!
 //! `group_filter` selects groups in a search of its own. Membership also passes through the others.
+//!
+//! Active Directory's disabled users and POSIX groups often outnumber the rest. So they have a last search of
+//! their own, which may exceed a limit without failing the read.
 
 use std::collections::HashSet;
 
@@ -16,10 +19,15 @@ use super::entry::{Entry, Person, Since, user_attributes, user_filter};
 use super::posix::PosixUsers;
 use super::server_text::shorten;
 use super::skip::{Reason, Skip};
-use super::status::LdapProblem;
+use super::status::{LdapProblem, LdapProblemKind};
 
 /// Begins the name of a group whose own name is not ASCII.
 pub(super) const PUNYCODE_PREFIX: &str = "xn--";
+/// Finds Active Directory's disabled users. The matching rule is a bitwise AND.
+const DISABLED_FILTER: &str = "(userAccountControl:1.2.840.113556.1.4.803:=2)";
+/// Finds the groups that list their members by DN.
+const GROUP_FILTER: &str = "(|(objectClass=groupOfNames)(objectClass=groupOfUniqueNames))";
+const GROUP_ATTRIBUTES: &[&str] = &["cn", "member", "uniqueMember", "memberUid", "gidNumber"];
 /// Requests no attribute (RFC 4511, section 4.5.1.8).
 const NO_ATTRIBUTES: &str = "1.1";
 /// Active Directory sends the members of a large group in parts, such as `member;range=0-1499`.
@@ -34,6 +42,14 @@ pub(super) struct Listing {
     pub groups: Vec<Group>,
     /// Entries that match the filter for users, but cannot be read in full.
     pub skipped: Vec<Skip>,
+}
+
+impl Listing {
+    pub fn lacks_posix_groups(&self) -> bool {
+        self.skipped
+            .iter()
+            .any(|it| it.reason == Reason::PosixGroupsUnread)
+    }
 }
 
 #[derive(Debug, Clone, Default)]
@@ -72,7 +88,10 @@ pub(super) async fn read_all(
     now: Millis,
 ) -> Result<Listing, LdapProblem> {
     let mut listing = Listing::default();
-    let filter = user_filter(directory);
+    let filter = match directory.kind {
+        LdapKind::ActiveDirectory => format!("(&{}(!{DISABLED_FILTER}))", user_filter(directory)),
+        LdapKind::Standard => user_filter(directory),
+    };
     let attributes = user_attributes(directory);
     let mut posix_users = PosixUsers::default();
     let mut without_expiry = None;
@@ -94,73 +113,136 @@ pub(super) async fn read_all(
     let search = below_base(directory, &filter, &attributes);
     connection.search(search, &mut take).await?;
     listing.skipped.extend(without_expiry);
-    listing.groups = read_groups(&mut connection, directory, &posix_users).await?;
+    let mut reader = GroupReader {
+        directory,
+        posix_users,
+        room: MEMBERSHIPS_MAX,
+        posix_room: MEMBERSHIPS_MAX,
+    };
+    listing.groups = read_groups(&mut connection, &mut reader).await?;
+    match directory.kind {
+        LdapKind::ActiveDirectory => {
+            listing
+                .people
+                .extend(read_disabled(connection, directory, now).await?);
+        }
+        LdapKind::Standard => match read_posix_groups(connection, &mut reader).await {
+            Ok(groups) => listing.groups.extend(groups),
+            Err(problem) if problem.kind == LdapProblemKind::Failed => {
+                let skip = Skip::new(&directory.base_dn, "", Reason::PosixGroupsUnread);
+                listing.skipped.push(skip.with_detail(&problem.message));
+            }
+            Err(problem) => return Err(problem),
+        },
+    }
     Ok(listing)
+}
+
+/// Active Directory's disabled users. Those beyond a limit are missing, which disables their accounts, too.
+async fn read_disabled(
+    mut connection: Connection,
+    directory: &LdapConfig,
+    now: Millis,
+) -> Result<Vec<Person>, LdapProblem> {
+    let filter = format!("(&{}{DISABLED_FILTER})", user_filter(directory));
+    let attributes = user_attributes(directory);
+    let mut people = Vec::new();
+    let mut take = |entry: Entry| {
+        let person = entry.to_person(directory, now).ok();
+        people.extend(person.filter(|it| it.disabled.is_some()));
+        Ok(())
+    };
+    let search = below_base(directory, &filter, &attributes);
+    let result = connection.search(search, &mut take).await;
+    match result {
+        Err(problem) if problem.kind != LdapProblemKind::Failed => Err(problem),
+        Ok(()) | Err(_) => Ok(people),
+    }
+}
+
+struct GroupReader<'a> {
+    directory: &'a LdapConfig,
+    posix_users: PosixUsers,
+    /// How many more members it accepts by DN, and by `memberUid` or `gidNumber`.
+    room: usize,
+    posix_room: usize,
+}
+
+impl GroupReader<'_> {
+    async fn search(
+        &mut self,
+        connection: &mut Connection,
+        filter: &str,
+        attributes: &[&str],
+    ) -> Result<Vec<Group>, LdapProblem> {
+        let search = below_base(self.directory, filter, attributes);
+        let mut parts = Vec::new();
+        let mut take = |entry: Entry| {
+            let mut group = Group {
+                dn: entry.dn.clone(),
+                is_selected: true,
+                ..Group::default()
+            };
+            if let Some(name) = entry.newer_name("cn") {
+                // rules may have either name, so the group becomes a member of one with the newer name
+                let mut renamed = group.clone();
+                renamed.set_name(&name);
+                renamed.since = Since::Format11;
+                renamed.newer_members.push(entry.dn.clone());
+                parts.push((renamed, None));
+            }
+            group.set_name(&shorten(entry.text("cn")));
+            for member in self.posix_users.members_of(&entry) {
+                take_room(&mut self.posix_room, member.len().div_ceil(MEMBER_BYTES))?;
+                group.newer_members.push(member.to_owned());
+            }
+            let next = group.add_members(entry, &mut self.room)?;
+            parts.push((group, next));
+            Ok(())
+        };
+        connection.search(search, &mut take).await?;
+        let mut groups = Vec::new();
+        for (mut group, mut next) in parts {
+            while let Some(first) = next {
+                next = read_more_members(connection, &mut group, first, &mut self.room).await?;
+            }
+            groups.push(group);
+        }
+        Ok(groups)
+    }
+}
+
+/// The selected POSIX groups that [`read_groups`] does not find.
+async fn read_posix_groups(
+    mut connection: Connection,
+    reader: &mut GroupReader<'_>,
+) -> Result<Vec<Group>, LdapProblem> {
+    let filter = format!(
+        "(&(objectClass=posixGroup)(!{GROUP_FILTER}){})",
+        reader.directory.group_filter
+    );
+    let mut groups = reader
+        .search(&mut connection, &filter, GROUP_ATTRIBUTES)
+        .await?;
+    // FreeIPA repeats its groups there for old clients
+    groups.retain(|it| !is_below(&it.dn, "cn=groups,cn=compat"));
+    for group in &mut groups {
+        group.since = Since::Format11;
+        group.newer_members.append(&mut group.members);
+    }
+    Ok(groups)
 }
 
 async fn read_groups(
     connection: &mut Connection,
-    directory: &LdapConfig,
-    posix_users: &PosixUsers,
+    reader: &mut GroupReader<'_>,
 ) -> Result<Vec<Group>, LdapProblem> {
+    let directory = reader.directory;
     let (filter, attributes): (&str, &[&str]) = match directory.kind {
         LdapKind::ActiveDirectory => ("(objectClass=group)", &["cn", "member"]),
-        LdapKind::Standard => (
-            "(|(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)(objectClass=posixGroup))",
-            &[
-                "cn",
-                "member",
-                "uniqueMember",
-                "objectClass",
-                "memberUid",
-                "gidNumber",
-            ],
-        ),
+        LdapKind::Standard => (GROUP_FILTER, GROUP_ATTRIBUTES),
     };
-    let mut room = MEMBERSHIPS_MAX;
-    let mut parts = Vec::new();
-    let mut take = |entry: Entry| {
-        let lists_dns = entry.has_class("groupOfNames") || entry.has_class("groupOfUniqueNames");
-        let is_only_posix = entry.has_class("posixGroup") && !lists_dns;
-        // FreeIPA repeats its groups there for old clients
-        if is_only_posix && is_below(&entry.dn, "cn=groups,cn=compat") {
-            return Ok(());
-        }
-        let mut group = Group {
-            dn: entry.dn.clone(),
-            is_selected: true,
-            ..Group::default()
-        };
-        if let Some(name) = entry.newer_name("cn") {
-            // rules may have either name, so the group becomes a member of one with the newer name
-            let mut renamed = group.clone();
-            renamed.set_name(&name);
-            renamed.since = Since::Format11;
-            renamed.newer_members.push(entry.dn.clone());
-            parts.push((renamed, None));
-        }
-        group.set_name(&shorten(entry.text("cn")));
-        for member in posix_users.members_of(&entry) {
-            take_room(&mut room, member.len().div_ceil(MEMBER_BYTES))?;
-            group.newer_members.push(member.to_owned());
-        }
-        let next = group.add_members(entry, &mut room)?;
-        if is_only_posix {
-            group.since = Since::Format11;
-            group.newer_members.append(&mut group.members);
-        }
-        parts.push((group, next));
-        Ok(())
-    };
-    let search = below_base(directory, filter, attributes);
-    connection.search(search, &mut take).await?;
-    let mut groups = Vec::new();
-    for (mut group, mut next) in parts {
-        while let Some(first) = next {
-            next = read_more_members(connection, &mut group, first, &mut room).await?;
-        }
-        groups.push(group);
-    }
+    let mut groups = reader.search(connection, filter, attributes).await?;
     if !directory.group_filter.is_empty() {
         let filter = format!("(&{filter}{})", directory.group_filter);
         let mut selected = HashSet::new();

@@ -43,6 +43,7 @@ pub(super) enum Reason {
     GroupName,
     GroupEncoded,
     GroupNamesake,
+    PosixGroupsUnread,
     InvitationInPart,
     WaitsForUpgrade,
     /// For an account that an operator wants to link.
@@ -79,6 +80,7 @@ impl Reason {
             Self::GroupName => (false, "is a group whose name is too long or has a comma"),
             Self::GroupEncoded => (false, "is a group whose name is not ASCII; rules and apps know it as "),
             Self::GroupNamesake => (true, "is a group with the name of another one, so nobody joins it; rename one, or set group_filter"),
+            Self::PosixGroupsUnread => (true, "its POSIX groups are left out; select fewer with group_filter, or raise the server's limit: "),
             Self::InvitationInPart => (false, "gets no role from its invitation, and its groups only with trust_email; set them yourself"),
             Self::WaitsForUpgrade => (false, "waits for `sojourn cluster upgrade`, and then for `sojourn ldap sync --confirm`"),
             Self::NoEntry => (false, "is linked already, or no active entry without an account has this email address"),
@@ -96,12 +98,9 @@ impl Skip {
         }
     }
 
-    /// Tells the operator which `name` a group has here.
-    pub fn encoded_group(dn: &str, name: &str) -> Self {
-        Self {
-            detail: name.to_owned(),
-            ..Self::new(dn, "", Reason::GroupEncoded)
-        }
+    pub fn with_detail(self, detail: &str) -> Self {
+        let detail = detail.to_owned();
+        Self { detail, ..self }
     }
 
     pub fn into_view(self) -> SkippedEntry {
