@@ -12,7 +12,7 @@ use super::report::LocalAccount;
 use super::rules::Rules;
 use super::step::Step;
 use super::unlinked::{find_unlinked, remember};
-use super::upgrade::{Findings, Upgrade};
+use super::upgrade::{Findings, Upgrade, leave_out_namesakes};
 
 #[derive(Default)]
 pub(super) struct Decision {
@@ -37,14 +37,17 @@ pub(super) fn decide(
     if *upgrade == Upgrade::Incomplete {
         upgrade.withhold(&mut listing, &known.list);
     }
+    let mut findings = upgrade.findings_after(&listing);
+    if let Some(findings) = &mut findings {
+        leave_out_namesakes(&mut listing, findings);
+        findings.retain(|it| !rules.is_confirmed || it.is_lasting());
+    }
     let mut decision = Decision {
         plan: make_plan(&listing, known, rules),
-        findings: upgrade.findings_after(&listing),
+        findings,
         ..Decision::default()
     };
-    if rules.is_confirmed {
-        decision.findings.iter_mut().for_each(Findings::clear);
-    } else {
+    if !rules.is_confirmed {
         let wanted = decision.plan.steps.clone();
         decision.hold_findings(listing, known, rules, upgrade);
         decision.remembered.missing =
@@ -75,7 +78,11 @@ impl Decision {
         rules: &Rules,
         upgrade: &Upgrade,
     ) {
-        let Some(findings) = self.findings.as_mut().filter(|it| !it.is_empty()) else {
+        let Some(findings) = self
+            .findings
+            .as_mut()
+            .filter(|all| !all.iter().all(|it| it.is_lasting()))
+        else {
             return;
         };
         upgrade.withhold(&mut listing, &known.list);
@@ -90,7 +97,7 @@ impl Decision {
                 "check who would gain or lose access",
             );
         } else if *upgrade == Upgrade::BeforeFirstSync {
-            findings.clear();
+            findings.retain(|it| it.is_lasting());
         }
     }
 

@@ -2,7 +2,7 @@
 //!
 //! From that format, a sync finds more users, groups, marks of disabling and password stamps. Those of the
 //! first such sync are recorded, and wait for a confirmation. Later ones apply at once. The record has at
-//! most four findings for each user and one for each group, and is empty after the confirmation.
+//! most four findings for each user and two for each group. Only namesakes outlast the confirmation.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -28,6 +28,14 @@ pub(super) enum Finding {
     Stamp(Fingerprint, Fingerprint),
     /// By its name, which access rules use.
     Group(Fingerprint),
+    /// A newer group with the name of an older one; see [`leave_out_namesakes`].
+    Namesake(Fingerprint),
+}
+
+impl Finding {
+    pub fn is_lasting(self) -> bool {
+        matches!(self, Self::Namesake(_))
+    }
 }
 
 pub(super) type Findings = BTreeSet<Finding>;
@@ -136,6 +144,32 @@ impl Upgrade {
     }
 }
 
+/// The names of the selected groups that format 10 finds.
+fn list_older_groups(listing: &Listing) -> BTreeSet<Fingerprint> {
+    let older = listing
+        .groups
+        .iter()
+        .filter(|it| it.is_selected && it.since == Since::Format10);
+    older.map(|it| Fingerprint::of(&it.name)).collect()
+}
+
+/// Lets a group keep its name against one that the upgrade has found, such as a POSIX copy of it.
+///
+/// Otherwise nobody could join it any more, and a stale copy would keep those in it who have left.
+pub(super) fn leave_out_namesakes(listing: &mut Listing, findings: &Findings) {
+    let older = list_older_groups(listing);
+    for group in listing
+        .groups
+        .iter_mut()
+        .filter(|it| it.since == Since::Format11)
+    {
+        let name = Fingerprint::of(&group.name);
+        if older.contains(&name) && findings.contains(&Finding::Namesake(name)) {
+            group.is_selected = false;
+        }
+    }
+}
+
 fn list_findings(listing: &Listing) -> Findings {
     let mut findings = Findings::new();
     for person in &listing.people {
@@ -153,9 +187,14 @@ fn list_findings(listing: &Listing) -> Findings {
             findings.insert(Finding::Stamp(id, Fingerprint::of(&person.password_stamp)));
         }
     }
+    let older = list_older_groups(listing);
     for group in &listing.groups {
+        let name = Fingerprint::of(&group.name);
         if group.since == Since::Format11 || !group.newer_members.is_empty() {
-            findings.insert(Finding::Group(Fingerprint::of(&group.name)));
+            findings.insert(Finding::Group(name));
+        }
+        if group.since == Since::Format11 && older.contains(&name) {
+            findings.insert(Finding::Namesake(name));
         }
     }
     findings

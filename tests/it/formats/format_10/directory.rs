@@ -151,3 +151,31 @@ async fn only_first_findings_after_the_upgrade_wait() {
     assert_eq!(node.account("u1").await["disabled"], true);
     assert_eq!(node.account("u3").await["groups"][0], "office:unix");
 }
+
+#[tokio::test]
+async fn posix_copy_does_not_freeze_an_older_group() {
+    let golden = GoldenData::all().into_iter().find(|it| it.format() == 10);
+    let node = golden.expect("find the data").open_directory(&[]).await;
+    let directory = TestDirectory::with(&["u1", "u2"]).await;
+    directory.data().set_group("ops", vec![dn_of("u1")]);
+    let copy = [
+        ("objectclass", "posixGroup"),
+        ("cn", "ops"),
+        ("memberuid", "u1"),
+    ];
+    let copy = copy.map(|(name, value)| (name, vec![value.to_owned()]));
+    directory
+        .data()
+        .entries
+        .insert(group_dn("ops,ou=unix"), copy.into());
+    point_to(&node, &directory).await;
+    node.done(&["ldap", "sync", "--confirm"]).await;
+    node.done(&["cluster", "upgrade"]).await;
+    assert!(sync(&node).await.is_empty());
+    node.done(&["ldap", "sync", "--confirm"]).await;
+    directory.data().set_group("ops", vec![dn_of("u2")]);
+    assert_eq!(
+        sync(&node).await,
+        ["update u1@example.com", "update u2@example.com"]
+    );
+}
