@@ -53,7 +53,8 @@ pub(super) fn decide(
         decision.remembered.missing =
             hold_doubtful(&mut decision.plan, &known.remembered.missing, rules);
         decision.held = list_held(&wanted, &decision.plan.steps);
-        if *upgrade == Upgrade::BeforeFirstSync && decision.plan.lacks_most_users() {
+        let is_partial = !decision.is_complete() || decision.plan.partial_groups.is_some();
+        if *upgrade == Upgrade::BeforeFirstSync && is_partial {
             // the findings of the missing entries would later apply at once
             decision.findings = None;
         }

@@ -395,6 +395,17 @@ fn partial_read_neither_records_nor_drops_findings() {
 }
 
 #[test]
+fn doubtful_read_is_not_the_first_after_the_upgrade() {
+    let accounts = ["ada", "bob", "cy"].map(|name| linked(name, |_| {}));
+    for reason in [Reason::NoId, Reason::PosixGroupsUnread] {
+        let mut partial = listing(&["ada", "bob"].map(person), &[]);
+        partial.skipped.push(Skip::new("dc=example", "", reason));
+        let first = decide_by(&rules(), partial, &accounts, &Upgrade::BeforeFirstSync);
+        assert_eq!(first.findings, None, "{reason:?}");
+    }
+}
+
+#[test]
 fn findings_that_change_nothing_need_no_confirmation() {
     let mut people = ["ada", "bob"].map(person);
     people[1].disabled = Some(Since::Format11);
