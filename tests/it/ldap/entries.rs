@@ -342,3 +342,12 @@ async fn too_many_posix_groups_fail_no_sync() {
     sync(&node).await;
     assert_eq!(groups(&node, ADA).await, json!(["corp:a"]));
 }
+
+#[tokio::test]
+async fn hidden_id_beside_another_one_disables_nobody() {
+    let (node, directory) = site(&["ada", "bob"]).await;
+    directory.data().set("ada", "nsuniqueid", "42");
+    hide(&directory, "ada", "entryuuid");
+    assert!(sync(&node).await.hold.is_some());
+    assert_eq!(node.account(ADA).await["disabled"], false);
+}

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use super::accounts::KnownAccounts;
 use super::doubt::{hold_doubtful, list_held};
-use super::matching::assign_shared_addresses;
+use super::matching::{assign_shared_addresses, report_hidden_ids};
 use super::plan::{Plan, make_plan};
 use super::read::Listing;
 use super::remembered::Remembered;
@@ -33,6 +33,7 @@ pub(super) fn decide(
     upgrade: &Upgrade,
 ) -> Decision {
     let mut unlinked = find_unlinked(&listing.people, known, rules.is_confirmed);
+    report_hidden_ids(&mut listing, &known.list);
     assign_shared_addresses(&mut listing, &known.list);
     if *upgrade == Upgrade::Incomplete {
         upgrade.withhold(&mut listing, &known.list);

@@ -42,6 +42,8 @@ pub(super) struct Person {
     pub dn: String,
     /// The stable ID for a new link, after its [`id_prefix`].
     pub id: String,
+    /// Whether `id` is from another attribute than `id_attribute`.
+    pub has_substitute_id: bool,
     /// The entry's other stable IDs. A link may have any of them.
     pub other_ids: Vec<String>,
     /// From when the entry can get an account. One without `mail` may have an older link.
@@ -235,6 +237,7 @@ impl Entry {
         let mut person = Person {
             dn: self.dn.clone(),
             id,
+            has_substitute_id: self.read_id(&directory.id_attribute).is_none(),
             other_ids: ids.collect(),
             disabled,
             emails: emails.collect(),
@@ -249,9 +252,7 @@ impl Entry {
             person.stamp_since = since;
         }
         let is_person = self.has_class("person") || self.has_class("inetOrgPerson");
-        if self.has_class("nsPerson") && !is_person
-            || self.read_id(&directory.id_attribute).is_none()
-        {
+        if self.has_class("nsPerson") && !is_person || person.has_substitute_id {
             person.since = Since::Format11;
         }
         if person.emails.is_empty()

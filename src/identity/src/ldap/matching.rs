@@ -59,6 +59,29 @@ fn index_by_id(accounts: &[Account]) -> HashMap<&str, usize> {
     by_id
 }
 
+/// Reports the entries that may hide the `entryUUID` in an account's link, and show only another ID.
+///
+/// That account would otherwise be taken for a leaver's.
+pub(super) fn report_hidden_ids(listing: &mut Listing, accounts: &[Account]) {
+    let ids: HashSet<&str> = listing.people.iter().flat_map(Person::ids).collect();
+    let mut emails: HashSet<&str> = HashSet::new();
+    for Account { row, link } in accounts.iter().filter(|it| !it.row.user.disabled) {
+        if let Some(link) = link
+            && !ids.contains(link.subject.as_str())
+            && Uuid::try_parse(&link.subject).is_ok()
+        {
+            emails.insert(&row.user.email);
+        }
+    }
+    for person in listing.people.iter().filter(|it| it.has_substitute_id) {
+        if person.emails.iter().any(|it| emails.contains(it.as_str())) {
+            listing
+                .skipped
+                .push(Skip::new(&person.dn, "", Reason::NoId));
+        }
+    }
+}
+
 /// If `kim` and `adm-kim` both have `kim@example.com` and no account, skips all but the one that it names.
 pub(super) fn assign_shared_addresses(listing: &mut Listing, accounts: &[Account]) {
     let by_id = index_by_id(accounts);
