@@ -216,6 +216,14 @@ async fn namesake_neither_takes_nor_gives_a_group() {
     sync(&node).await;
     assert_eq!(groups(&node, "ada").await, json!(["corp:staff"]));
     assert_eq!(groups(&node, "bob").await, json!([]));
+    node.done(&["settings", "unset", "providers.corp", "--yes"])
+        .await;
+    connect(
+        &node,
+        &table(&[&directory.url]).replace(".corp]", ".office]"),
+    )
+    .await;
+    assert_eq!(groups(&node, "ada").await, json!(["office:staff"]));
 }
 
 #[tokio::test]

@@ -293,8 +293,13 @@ impl Planner<'_> {
             let provider = group.split_once(':').map(|it| it.0);
             provider.is_some_and(|it| it == directory.name || Some(it) == former)
         };
-        let (current, mut groups): (Vec<_>, Vec<_>) =
+        let (mut current, mut groups): (Vec<String>, Vec<String>) =
             user.groups.drain(..).partition(is_from_directory);
+        for group in &mut current {
+            // the directory may have been renamed
+            let end = group.find(':').unwrap_or_default();
+            group.replace_range(..end, &directory.name);
+        }
         let mut names = self.memberships.groups_of(&person.dn, &current);
         if user.disabled && former.is_some() {
             // its link cannot be rewritten, so nothing would remember these groups' prefix
