@@ -359,3 +359,16 @@ async fn hidden_id_beside_another_one_disables_nobody() {
     assert!(sync(&node).await.hold.is_some());
     assert_eq!(node.account(ADA).await["disabled"], false);
 }
+
+#[tokio::test]
+async fn invitation_to_a_shared_address_gives_no_groups() {
+    let node = TestNode::with(&SETTINGS).await;
+    let directory = TestDirectory::with(&["ada"]).await;
+    connect(&node, &(table(&[&directory.url]) + "[groups.temps]\n")).await;
+    node.done(&["user", "invite", "team@example.com", "--group", "temps"])
+        .await;
+    directory.data().add("eve");
+    add(&directory, &dn_of("eve"), &[("mail", "team@example.com")]);
+    assert_has(&sync(&node).await.skipped[0].reason, &["invitation"]);
+    assert_eq!(groups(&node, "eve").await, json!([]));
+}

@@ -250,14 +250,16 @@ impl Planner<'_> {
         }
     }
 
-    /// Gives a new account the end date of its invitation, and the groups if the address is verified.
+    /// Gives a new account the end date of its invitation, and the groups if the invited address is its verified one.
+    ///
+    /// An entry's further addresses may be shared, and their invitations stay open.
     fn copy_invitation(&mut self, at: usize, user: &mut User) {
         let mut emails = self.people[at].emails.iter();
         let Some(invitation) = emails.find_map(|it| self.rules.invitations.get(it)) else {
             return;
         };
         user.expires_at = invitation.account_expires_at;
-        if user.verified {
+        if user.verified && invitation.email == user.email {
             user.groups.clone_from(&invitation.groups);
         }
         if invitation.admin || user.groups != invitation.groups {

@@ -81,7 +81,7 @@ impl Reason {
             Self::GroupEncoded => (false, "is a group whose name is not ASCII; rules and apps know it as "),
             Self::GroupNamesake => (true, "is a group with the name of another one, so nobody joins it; rename one, or set group_filter"),
             Self::PosixGroupsUnread => (true, "its POSIX groups are left out; select fewer with group_filter, or raise the server's limit: "),
-            Self::InvitationInPart => (false, "gets no role from its invitation, and its groups only with trust_email; set them yourself"),
+            Self::InvitationInPart => (false, "gets no role from its invitation, and its groups only with trust_email and its first address; set them yourself"),
             Self::WaitsForUpgrade => (false, "waits for `sojourn cluster upgrade`, and then for `sojourn ldap sync --confirm`"),
             Self::NoEntry => (false, "is linked already, or no active entry without an account has this email address"),
         }
