@@ -1035,6 +1035,7 @@ refusal-groups-full = { $count ->
    *[other] لا يمكن أن يكون المستخدم في أكثر من { $count } مجموعة
 }
 refusal-group-name = يتكون اسم المجموعة من أحرف ASCII عددها من 1 إلى { $count }، ولا يحتوي على فاصلة
+refusal-group-spelling = يتكون اسم المجموعة من أحرف ASCII فقط؛ لمجموعة LDAP اكتب { $name }
 
 refusal-email-too-long = عنوان البريد الإلكتروني أطول من المسموح.
 refusal-email-characters = لا يجوز أن يحتوي عنوان البريد الإلكتروني إلا على أحرف لاتينية بسيطة وأرقام وعلامات.

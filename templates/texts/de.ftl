@@ -937,6 +937,7 @@ refusal-invited-exists = es gibt bereits ein Konto mit dieser Adresse
 refusal-account-disabled = dieses Konto ist deaktiviert; aktivieren Sie es zuerst
 refusal-groups-full = ein Benutzer kann in höchstens { $count } Gruppen sein
 refusal-group-name = ein Gruppenname hat 1 bis { $count } ASCII-Zeichen und kein Komma
+refusal-group-spelling = ein Gruppenname hat nur ASCII-Zeichen; schreiben Sie für eine LDAP-Gruppe { $name }
 
 refusal-email-too-long = Die E-Mail-Adresse ist zu lang.
 refusal-email-characters = Die E-Mail-Adresse darf nur Buchstaben von a bis z, Ziffern und einfache Sonderzeichen enthalten.

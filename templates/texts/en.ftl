@@ -1003,6 +1003,7 @@ refusal-invited-exists = there is an account with this address already
 refusal-account-disabled = this account is disabled; enable it first
 refusal-groups-full = a user can be in at most { $count } groups
 refusal-group-name = a group has 1 to { $count } ASCII characters and no comma
+refusal-group-spelling = a group has only ASCII characters; for an LDAP group, write { $name }
 
 # Email addresses and emails.
 refusal-email-too-long = The email address is too long.

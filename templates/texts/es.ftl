@@ -937,6 +937,7 @@ refusal-invited-exists = ya existe una cuenta con esta dirección
 refusal-account-disabled = esta cuenta está desactivada; primero actívala
 refusal-groups-full = una persona puede estar como máximo en { $count } grupos
 refusal-group-name = el nombre de un grupo debe tener entre 1 y { $count } caracteres ASCII y ninguna coma
+refusal-group-spelling = el nombre de un grupo solo admite caracteres ASCII; para un grupo de LDAP, escribe { $name }
 
 refusal-email-too-long = La dirección de correo es demasiado larga.
 refusal-email-characters = La dirección de correo solo puede contener letras, números y signos básicos.

@@ -937,6 +937,7 @@ refusal-invited-exists = un compte existe déjà avec cette adresse
 refusal-account-disabled = ce compte est désactivé ; activez-le d’abord
 refusal-groups-full = une personne peut appartenir à { $count } groupes au maximum
 refusal-group-name = un nom de groupe comporte de 1 à { $count } caractères ASCII, sans virgule
+refusal-group-spelling = un nom de groupe ne comporte que des caractères ASCII ; pour un groupe LDAP, écrivez { $name }
 
 refusal-email-too-long = L’adresse e-mail est trop longue.
 refusal-email-characters = L’adresse e-mail ne peut contenir que des lettres sans accent, des chiffres et des signes simples.

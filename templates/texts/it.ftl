@@ -937,6 +937,7 @@ refusal-invited-exists = esiste già un account con questo indirizzo
 refusal-account-disabled = questo account è disattivato; prima attivalo
 refusal-groups-full = una persona può far parte al massimo di { $count } gruppi
 refusal-group-name = il nome di un gruppo deve avere da 1 a { $count } caratteri ASCII e nessuna virgola
+refusal-group-spelling = il nome di un gruppo ammette solo caratteri ASCII; per un gruppo LDAP, scrivi { $name }
 
 refusal-email-too-long = L’indirizzo email è troppo lungo.
 refusal-email-characters = L’indirizzo email può contenere solo lettere non accentate, cifre e simboli semplici.

@@ -931,6 +931,7 @@ refusal-invited-exists = このアドレスのアカウントはすでに存在�
 refusal-account-disabled = このアカウントは無効になっています。先に有効にしてください
 refusal-groups-full = 1人のユーザーが所属できるグループは{ $count }個までです
 refusal-group-name = グループ名は、カンマを含まない1～{ $count }文字のASCII文字にしてください
+refusal-group-spelling = グループ名に使えるのはASCII文字だけです。LDAPのグループは{ $name }と入力してください
 
 refusal-email-too-long = メールアドレスが長すぎます。
 refusal-email-characters = メールアドレスに使えるのは、半角の英字、数字、記号だけです。

@@ -937,6 +937,7 @@ refusal-invited-exists = er is al een account met dit adres
 refusal-account-disabled = dit account is uitgeschakeld; schakel het eerst in
 refusal-groups-full = een gebruiker kan in maximaal { $count } groepen zitten
 refusal-group-name = een groepsnaam heeft 1 tot en met { $count } ASCII-tekens en geen komma
+refusal-group-spelling = een groepsnaam heeft alleen ASCII-tekens; schrijf voor een LDAP-groep { $name }
 
 refusal-email-too-long = Het e-mailadres is te lang.
 refusal-email-characters = Het e-mailadres mag alleen gewone letters, cijfers en tekens bevatten.

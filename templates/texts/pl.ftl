@@ -951,6 +951,7 @@ refusal-invited-exists = istnieje już konto z tym adresem
 refusal-account-disabled = to konto jest wyłączone; najpierw je włącz
 refusal-groups-full = użytkownik może należeć najwyżej do { $count } grup
 refusal-group-name = nazwa grupy ma od 1 do { $count } znaków ASCII i nie zawiera przecinka
+refusal-group-spelling = nazwa grupy zawiera tylko znaki ASCII; dla grupy LDAP wpisz { $name }
 
 refusal-email-too-long = Adres e-mail jest za długi.
 refusal-email-characters = Adres e-mail może zawierać tylko podstawowe litery, cyfry i znaki.

@@ -937,6 +937,7 @@ refusal-invited-exists = já existe uma conta com este endereço
 refusal-account-disabled = esta conta está desativada; primeiro ative-a
 refusal-groups-full = uma pessoa pode estar em no máximo { $count } grupos
 refusal-group-name = o nome de um grupo deve ter de 1 a { $count } caracteres ASCII, sem vírgulas
+refusal-group-spelling = o nome de um grupo só aceita caracteres ASCII; para um grupo LDAP, escreva { $name }
 
 refusal-email-too-long = O endereço de e-mail é longo demais.
 refusal-email-characters = O endereço de e-mail só pode conter letras sem acento, números e símbolos simples.

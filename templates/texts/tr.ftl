@@ -937,6 +937,7 @@ refusal-invited-exists = bu adrese sahip bir hesap zaten var
 refusal-account-disabled = bu hesap devre dışı; önce hesabı etkinleştirin
 refusal-groups-full = bir kullanıcı en fazla { $count } grupta olabilir
 refusal-group-name = grup adı 1 ile { $count } arasında ASCII karakterden oluşmalı ve virgül içermemelidir
+refusal-group-spelling = grup adı yalnızca ASCII karakterlerden oluşur; LDAP grubu için { $name } yazın
 
 refusal-email-too-long = E-posta adresi çok uzun.
 refusal-email-characters = E-posta adresi yalnızca temel Latin harfleri, rakamlar ve basit işaretler içerebilir.

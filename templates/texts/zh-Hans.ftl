@@ -931,6 +931,7 @@ refusal-invited-exists = 已有账号使用此地址
 refusal-account-disabled = 此账号已停用，请先启用
 refusal-groups-full = 一个用户最多可加入 { $count } 个群组
 refusal-group-name = 群组名称须为 1 到 { $count } 个 ASCII 字符，且不含逗号
+refusal-group-spelling = 群组名称只能包含 ASCII 字符；如果是 LDAP 群组，请写作 { $name }
 
 refusal-email-too-long = 邮箱地址过长。
 refusal-email-characters = 邮箱地址只能包含英文字母、数字和普通符号。

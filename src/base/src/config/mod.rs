@@ -109,7 +109,10 @@ pub use network::Network;
 pub use origin::{Origin, is_local_url, parse_server_url, web_origin};
 pub use own_values::OwnValues;
 pub use pem::{read_certificates, read_private_key};
-pub use policy::{Condition, Permit, Policy, Who, group_name_error, split_groups};
+pub use policy::{
+    Condition, PUNYCODE_PREFIX, Permit, Policy, Who, encode_group_name, group_name_error,
+    split_groups,
+};
 pub use print::PrintedSetting;
 pub use problem::{
     HIDDEN_VALUE, SettingsProblem, SettingsProblems, hide_url_credentials, is_plausible_name,

@@ -13,12 +13,15 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
+use unicode_normalization::UnicodeNormalization as _;
 
 use super::network::Network;
 use super::rule_options::{Demand, RuleOptions};
 use crate::text::{Text, text};
 
 const GROUP_NAME_MAX: usize = 64;
+/// Begins the name of an LDAP group whose own name is not ASCII.
+pub const PUNYCODE_PREFIX: &str = "xn--";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Policy {
@@ -356,9 +359,28 @@ pub fn split_groups(text: &str) -> impl Iterator<Item = &str> {
         .filter(|name| !name.is_empty())
 }
 
+/// Spells an LDAP group such as `Büro` as `xn--Bro-hoa` (Punycode, RFC 3492); `None` if it is far too long.
+///
+/// Headers carry only ASCII. The spelling is reversible, so different names stay different.
+pub fn encode_group_name(name: &str) -> Option<String> {
+    // encoding takes quadratic time
+    if name.len() > 8 * GROUP_NAME_MAX {
+        return None;
+    }
+    let encoded = idna::punycode::encode_str(&name.nfc().collect::<String>())?;
+    Some(format!("{PUNYCODE_PREFIX}{encoded}"))
+}
+
 /// Why the name of a group is invalid; `None` if it is valid. Services receive group names in a
 /// header, separated by commas.
 pub fn group_name_error(name: &str) -> Option<Text> {
+    if let Some((provider, own)) = name.split_once(':')
+        && !own.is_ascii()
+        && let Some(spelling) = encode_group_name(own).map(|it| format!("{provider}:{it}"))
+        && group_name_error(&spelling).is_none()
+    {
+        return Some(text!("refusal-group-spelling", name = &spelling));
+    }
     let is_allowed = |c: char| c.is_ascii_graphic() && c != ',' || c == ' ';
     if name.is_empty()
         || name.trim() != name

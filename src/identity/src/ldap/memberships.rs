@@ -2,11 +2,11 @@
 
 use std::collections::{HashMap, HashSet};
 
-use sojourn_base::config::group_name_error;
+use sojourn_base::config::{PUNYCODE_PREFIX, group_name_error};
 
 use super::dialects::{is_freeipa_group, is_freeipa_user};
 use super::distinguished_name::normalize;
-use super::read::{Group, PUNYCODE_PREFIX};
+use super::read::Group;
 use super::skip::{Reason, Skip};
 
 pub(super) struct Memberships {

@@ -8,9 +8,8 @@
 use std::collections::HashSet;
 
 use sojourn_base::clock::Millis;
-use sojourn_base::config::{LdapConfig, LdapKind};
+use sojourn_base::config::{LdapConfig, LdapKind, encode_group_name};
 use sojourn_base::limits::ldap::MEMBERSHIPS_MAX;
-use unicode_normalization::UnicodeNormalization as _;
 
 use super::connection::{Connection, Search};
 use super::dialects::ACCOUNT_EXPIRES;
@@ -21,8 +20,6 @@ use super::server_text::shorten;
 use super::skip::{Reason, Skip};
 use super::status::{LdapProblem, LdapProblemKind};
 
-/// Begins the name of a group whose own name is not ASCII.
-pub(super) const PUNYCODE_PREFIX: &str = "xn--";
 /// Finds Active Directory's disabled users. The matching rule is a bitwise AND.
 const DISABLED_FILTER: &str = "(userAccountControl:1.2.840.113556.1.4.803:=2)";
 /// Finds the groups that list their members by DN.
@@ -55,7 +52,7 @@ impl Listing {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Group {
     pub dn: String,
-    /// In ASCII; see [`Group::set_name`].
+    /// In ASCII; see [`encode_group_name`].
     pub name: String,
     /// Whether `group_filter` selects it.
     pub is_selected: bool,
@@ -299,17 +296,11 @@ fn take_room(room: &mut usize, members: usize) -> Result<(), LdapProblem> {
 }
 
 impl Group {
-    /// Headers carry only ASCII, so `Büro` becomes `xn--Bro-hoa` (Punycode, RFC 3492).
-    ///
-    /// That is reversible, so different names stay different.
     fn set_name(&mut self, name: &str) {
         if name.is_ascii() {
             name.clone_into(&mut self.name);
         } else {
-            let encoded = idna::punycode::encode_str(&name.nfc().collect::<String>());
-            self.name = encoded
-                .map(|it| format!("{PUNYCODE_PREFIX}{it}"))
-                .unwrap_or_default();
+            self.name = encode_group_name(name).unwrap_or_default();
             self.since = Since::Format11;
         }
     }
