@@ -382,3 +382,19 @@ async fn refusal_names_the_spelling_of_a_group() {
         &["write corp:xn--Bro-hoa"],
     );
 }
+
+#[tokio::test]
+async fn oversized_name_is_ignored_but_no_mark() {
+    let (node, directory) = site(&["ada", "bob"]).await;
+    let long = "x".repeat(70_000);
+    add(
+        &directory,
+        &dn_of("bob"),
+        &[("displayname", long.as_str()), ("mail", long.as_str())],
+    );
+    signed_in(&node, "bob").await;
+    directory.data().set("bob", "nsaccountlock", "true");
+    assert_eq!(sync_changes(&node).await, ["disable bob@example.com"]);
+    directory.data().set("bob", "nsaccountlock", &long);
+    assert!(try_sync(&node, false).await.is_err());
+}

@@ -176,6 +176,14 @@ pub(super) fn user_attributes(directory: &LdapConfig) -> Vec<&str> {
     names
 }
 
+/// Whether an oversized value of this attribute, such as `cn;lang-de`, can be read as empty: both are invalid.
+pub(super) fn is_name_or_address(attribute: &str) -> bool {
+    let name = attribute.split(';').next().unwrap_or_default();
+    ["givenName", "sn", "displayName", "cn", "uid", "mail"]
+        .iter()
+        .any(|it| it.eq_ignore_ascii_case(name))
+}
+
 /// The attributes with the time of the last password change. The first one that an entry has applies.
 fn stamp_attributes(kind: LdapKind) -> &'static [(&'static str, Since)] {
     match kind {

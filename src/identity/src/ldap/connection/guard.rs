@@ -15,6 +15,8 @@ const CONSTRUCTED: u8 = 0x20;
 const LONG_TAG: u8 = 0x1f;
 /// In the second byte of an element: the other bits count the bytes of its length.
 const LONG_LENGTH: u8 = 0x80;
+/// The level of an entry's values. `response` limits their length, because it knows their attributes.
+const VALUE_DEPTH: usize = 6;
 
 /// What a server has sent instead of an acceptable response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -119,7 +121,7 @@ fn count_elements(mut bytes: &[u8], depth: usize, count: &mut usize) -> Result<(
         let (content, rest) = parts.ok_or(BadResponse::Malformed)?;
         if tag & CONSTRUCTED != 0 {
             count_elements(content, depth + 1, count)?;
-        } else if content.len() > VALUE_BYTES_MAX {
+        } else if content.len() > VALUE_BYTES_MAX && depth != VALUE_DEPTH {
             return Err(BadResponse::ValueTooLong);
         }
         bytes = rest;

@@ -3,10 +3,11 @@
 //! The value of a control is BER inside a string, so it passes the guard on its own.
 
 use ldap3::asn1::{PL, StructureTag, TagClass, Types};
+use sojourn_base::limits::ldap::VALUE_BYTES_MAX;
 
 use super::guard::{BadResponse, Guard};
 use super::request::{PAGED_RESULTS, PASSWORD_POLICY};
-use crate::ldap::entry::Entry;
+use crate::ldap::entry::{Entry, is_name_or_address};
 
 /// The control with which 389 Directory Server demands a new password, also after a successful bind.
 const PASSWORD_EXPIRED: &[u8] = b"2.16.840.1.113730.3.4.4";
@@ -113,11 +114,20 @@ fn read_entry(operation: &StructureTag, guard: &mut Guard) -> Result<Entry, BadR
     let mut attributes = Vec::new();
     for attribute in parts(list)? {
         let [name, set] = pair(attribute)?;
+        let name = utf8(name)?;
         let mut values = Vec::new();
         for value in parts(set)? {
-            values.push(content(value)?.to_vec());
+            let value = content(value)?;
+            if value.len() <= VALUE_BYTES_MAX {
+                values.push(value.to_vec());
+            } else if is_name_or_address(&name) {
+                // keeps its place, so that no other value becomes the first one or a single ID
+                values.push(Vec::new());
+            } else {
+                return Err(BadResponse::ValueTooLong);
+            }
         }
-        attributes.push((utf8(name)?, values));
+        attributes.push((name, values));
     }
     let dn = utf8(dn)?;
     // no search finds the root (RFC 4512, section 5.1). A bind with its DN is anonymous, and as a member
