@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use sojourn_base::clock::{DAY_MS, Millis};
 use uuid::Uuid;
 
-use super::distinguished_name::{first_value, is_below};
+use super::distinguished_name::is_below;
 
 pub const GUID: &str = "objectGUID";
 pub const ENTRY_UUID: &str = "entryUUID";
@@ -159,7 +159,8 @@ pub fn is_freeipa_group(dn: &str) -> bool {
 }
 
 /// Whether a primary POSIX group is the one that many systems create for each user. Nobody joins it.
-pub fn is_private_group<'a>(dn: &str, mut uids: impl Iterator<Item = &'a str>) -> bool {
-    let name = first_value(dn);
+///
+/// `name` is the first value of its DN.
+pub fn is_private_group<'a>(name: &str, mut uids: impl Iterator<Item = &'a str>) -> bool {
     uids.any(|uid| uid == name)
 }

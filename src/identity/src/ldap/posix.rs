@@ -3,12 +3,13 @@
 use std::collections::HashMap;
 
 use super::dialects::is_private_group;
+use super::distinguished_name::first_value;
 use super::entry::Entry;
 
 /// The users whom a POSIX group can name.
 #[derive(Default)]
 pub(super) struct PosixUsers {
-    /// Each has a DN and the values of `uid`.
+    /// Each has a DN and the sorted values of `uid`.
     users: Vec<(String, Vec<String>)>,
     /// Positions in `users`. `None` for a name that several have: a namesake must not join the other's groups.
     by_uid: HashMap<String, Option<usize>>,
@@ -18,7 +19,8 @@ pub(super) struct PosixUsers {
 impl PosixUsers {
     pub fn add(&mut self, user: &Entry) {
         let at = self.users.len();
-        let uids: Vec<String> = user.texts("uid").map(str::to_owned).collect();
+        let mut uids: Vec<String> = user.texts("uid").map(str::to_owned).collect();
+        uids.sort_unstable();
         for uid in &uids {
             let known = self.by_uid.entry(uid.clone());
             known.and_modify(|it| *it = None).or_insert(Some(at));
@@ -30,7 +32,11 @@ impl PosixUsers {
     }
 
     /// The DNs of a group's members. Unlike most attributes, `memberUid` is case-sensitive.
-    pub fn members_of(&self, group: &Entry) -> Vec<&str> {
+    ///
+    /// Also counts the users whose private group it is, so that the caller can limit the work.
+    pub fn members_of(&self, group: &Entry) -> (Vec<&str>, usize) {
+        let name = first_value(&group.dn);
+        let mut owners = 0;
         let listed = group
             .texts("memberUid")
             .filter_map(|uid| *self.by_uid.get(uid)?);
@@ -42,10 +48,13 @@ impl PosixUsers {
             .flatten()
         {
             let (dn, uids) = &self.users[at];
-            if !is_private_group(&group.dn, uids.iter().map(String::as_str)) {
+            let nearest = uids.get(uids.partition_point(|uid| *uid < name));
+            if is_private_group(&name, nearest.into_iter().map(String::as_str)) {
+                owners += 1;
+            } else {
                 members.push(dn);
             }
         }
-        members
+        (members, owners)
     }
 }

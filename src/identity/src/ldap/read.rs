@@ -189,7 +189,9 @@ impl GroupReader<'_> {
                 parts.push((renamed, None));
             }
             group.set_name(&shorten(entry.text("cn")));
-            for member in self.posix_users.members_of(&entry) {
+            let (members, owners) = self.posix_users.members_of(&entry);
+            take_room(&mut self.posix_room, owners)?;
+            for member in members {
                 take_room(&mut self.posix_room, member.len().div_ceil(MEMBER_BYTES))?;
                 group.newer_members.push(member.to_owned());
             }

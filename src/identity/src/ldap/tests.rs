@@ -636,3 +636,24 @@ async fn directory_waits_for_the_upgrade() {
         assert_eq!(change.await.is_ok(), is_accepted);
     }
 }
+
+#[test]
+fn owners_of_a_private_group_are_counted() {
+    let entry = |dn: &str, uids: &[&str]| Entry {
+        dn: dn.into(),
+        attributes: vec![
+            ("gidNumber".into(), vec![b"500".to_vec()]),
+            (
+                "uid".into(),
+                uids.iter().map(|it| it.as_bytes().to_vec()).collect(),
+            ),
+        ],
+    };
+    let mut users = posix::PosixUsers::default();
+    users.add(&entry("uid=eve", &["zoe", "eve", "ada"]));
+    users.add(&entry("uid=kim", &["kim"]));
+    assert_eq!(
+        users.members_of(&entry("cn=eve", &[])),
+        (vec!["uid=kim"], 1)
+    );
+}

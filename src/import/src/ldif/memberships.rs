@@ -7,7 +7,7 @@
 use std::hash::{BuildHasher, RandomState};
 
 use sojourn_identity::ldap::dialects::is_private_group;
-use sojourn_identity::ldap::distinguished_name::normalize;
+use sojourn_identity::ldap::distinguished_name::{first_value, normalize};
 
 use super::entries::{self, Entry, Member};
 use crate::FileError;
@@ -63,7 +63,7 @@ impl Memberships {
         let primary = person
             .texts("gidNumber")
             .flat_map(|gid| self.groups_of_member(self.hash(Member::Gid(gid))))
-            .filter(|group| !is_private_group(group, person.texts("uid")));
+            .filter(|group| !is_private_group(&first_value(group), person.texts("uid")));
         person
             .texts("memberOf")
             .map(str::to_owned)
