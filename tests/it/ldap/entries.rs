@@ -324,6 +324,11 @@ async fn too_many_disabled_users_fail_no_sync() {
     }
     directory.data().size_limit = Some(3);
     assert_eq!(sync_changes(&node).await, ["disable bob@corp.example.com"]);
+    let skipped = sync(&node).await.skipped;
+    assert!(
+        skipped.iter().all(|it| it.dn == dn_of("ada")),
+        "{skipped:?}"
+    );
 }
 
 #[tokio::test]

@@ -50,6 +50,8 @@ pub(super) struct Person {
     pub since: Since,
     /// Whether the entry is disabled or has expired. A lockout after wrong passwords is neither.
     pub disabled: Option<Since>,
+    /// Whether reports leave it out. Active Directory often keeps thousands of disabled users.
+    pub is_unreported: bool,
     /// Those that are valid, normalised.
     pub emails: Vec<String>,
     /// Whether `emails` has the principal name in place of `mail`. A linked account then keeps its address.

@@ -100,6 +100,7 @@ pub(super) fn make_plan(listing: &Listing, known: &KnownAccounts, rules: &Rules)
     plan.skipped.extend(
         disabled
             .iter()
+            .filter(|it| !it.is_unreported)
             .map(|it| Skip::new(&it.dn, "", Reason::Inactive)),
     );
     plan

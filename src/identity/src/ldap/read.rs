@@ -146,7 +146,11 @@ async fn read_disabled(
     let mut people = Vec::new();
     let mut take = |entry: Entry| {
         let person = entry.to_person(directory, now).ok();
-        people.extend(person.filter(|it| it.disabled.is_some()));
+        let disabled = person.filter(|it| it.disabled.is_some());
+        people.extend(disabled.map(|it| Person {
+            is_unreported: true,
+            ..it
+        }));
         Ok(())
     };
     let search = below_base(directory, &filter, &attributes);
