@@ -403,3 +403,44 @@ async fn oversized_name_is_ignored_but_no_mark() {
     directory.data().set("bob", "nsaccountlock", &long);
     assert!(try_sync(&node, false).await.is_err());
 }
+
+#[tokio::test]
+async fn namesake_keeps_nobody_in_a_group() {
+    let (mut node, directory) = site(&["ada", "bob"]).await;
+    directory
+        .data()
+        .set_group("staff", vec![dn_of("ada"), dn_of("bob")]);
+    sync(&node).await;
+    add_group(
+        &directory,
+        &group_dn("staff,ou=guests"),
+        "staff",
+        &dn_of("bob"),
+    );
+    assert!(sync_changes(&node).await.is_empty());
+    node.restart().await;
+    directory.data().set_group("staff", vec![dn_of("ada")]);
+    sync(&node).await;
+    assert_eq!(groups(&node, "ada").await, json!(["corp:staff"]));
+    assert_eq!(groups(&node, "bob").await, json!([]));
+}
+
+#[tokio::test]
+async fn unread_posix_group_keeps_its_name() {
+    let (node, directory) = site(&["ada", "eve"]).await;
+    for name in ["a", "b", "c"] {
+        let values = [
+            ("objectclass", "posixGroup"),
+            ("cn", name),
+            ("memberuid", "ada"),
+        ];
+        add(&directory, &group_dn(name), &values);
+    }
+    sync(&node).await;
+    directory.data().size_limit = Some(2);
+    add_group(&directory, &group_dn("a,ou=guests"), "a", &dn_of("eve"));
+    for _ in 0..2 {
+        sync(&node).await;
+        assert_eq!(groups(&node, "eve").await, json!([]));
+    }
+}

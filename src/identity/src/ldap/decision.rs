@@ -60,6 +60,7 @@ pub(super) fn decide(
             decision.findings = None;
         }
     }
+    decision.remembered.sources = std::mem::take(&mut decision.plan.sources);
     let linked: HashSet<&str> = decision.plan.steps.iter().map(|it| &*it.after.id).collect();
     unlinked.retain(|(user, _)| !linked.contains(&*user.id));
     decision.remembered.unlinked = remember(&unlinked);

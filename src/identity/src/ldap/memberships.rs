@@ -3,16 +3,25 @@
 use std::collections::{HashMap, HashSet};
 
 use sojourn_base::config::{PUNYCODE_PREFIX, group_name_error};
+use sojourn_store::state::codec::Framed;
 
 use super::dialects::{is_freeipa_group, is_freeipa_user};
 use super::distinguished_name::normalize;
-use super::read::Group;
+use super::entry::Since;
+use super::read::Listing;
+use super::record::Fingerprint;
+use super::remembered::{GroupSource, GroupSources};
+use super::rules::Rules;
 use super::skip::{Reason, Skip};
 
 pub(super) struct Memberships {
     /// The groups that name each normalised DN as a member, by their positions.
     parents: HashMap<String, Vec<usize>>,
     groups: Vec<KnownGroup>,
+    /// By the name that members get.
+    sources: HashMap<String, (Fingerprint, GroupSource)>,
+    /// The earlier sources that this read may have missed.
+    unread: GroupSources,
 }
 
 struct KnownGroup {
@@ -26,7 +35,17 @@ struct KnownGroup {
 
 impl Memberships {
     /// Adds the selected groups that cannot be used as they are to `skipped`.
-    pub fn new(provider: &str, listed: &[Group], skipped: &mut Vec<Skip>) -> Self {
+    pub fn new(
+        rules: &Rules,
+        listing: &Listing,
+        earlier: &GroupSources,
+        skipped: &mut Vec<Skip>,
+    ) -> Self {
+        let (provider, listed) = (&rules.directory.name, &listing.groups);
+        let is_partial = listing.lacks_posix_groups();
+        let mut unread = earlier.clone();
+        unread.retain(|_, it| is_partial && it.is_newer);
+        let mut sources = HashMap::new();
         let mut counts: HashMap<&str, usize> = HashMap::new();
         for group in listed.iter().filter(|group| group.is_selected) {
             *counts.entry(&group.name).or_default() += 1;
@@ -39,7 +58,19 @@ impl Memberships {
             }
             let name = format!("{provider}:{}", group.name);
             let is_valid = !group.name.is_empty() && group_name_error(&name).is_none();
-            let has_namesake = counts.get(&*group.name) > Some(&1);
+            let dn = normalize(&group.dn);
+            let key = Fingerprint::of(&group.name);
+            let source = GroupSource {
+                dn: Fingerprint::of(&dn),
+                is_newer: group.since == Since::Format11,
+            };
+            let has_namesake = counts.get(&*group.name) > Some(&1)
+                || unread.get(&key).is_some_and(|it| it.dn != source.dn);
+            let was_source = earlier.get(&key).is_some_and(|it| it.dn == source.dn);
+            let is_used = group.is_selected && is_valid && (!has_namesake || was_source);
+            if is_used {
+                sources.insert(name.clone(), (key, source));
+            }
             let skip = if !is_valid {
                 Some(Skip::new(&group.dn, "", Reason::GroupName))
             } else if has_namesake {
@@ -51,19 +82,33 @@ impl Memberships {
             };
             skipped.extend(skip.filter(|_| group.is_selected));
             groups.push(KnownGroup {
-                dn: normalize(&group.dn),
-                name: (group.is_selected && is_valid).then_some(name),
+                dn,
+                name: is_used.then_some(name),
                 has_namesake,
                 is_freeipa_group: is_freeipa_group(&group.dn),
             });
         }
-        Self { parents, groups }
+        Self {
+            parents,
+            groups,
+            sources,
+            unread,
+        }
+    }
+
+    /// What the next sync must know, if accounts have the groups with these names.
+    pub fn into_sources(self, names: &HashSet<&String>) -> GroupSources {
+        let used = self.sources.into_iter().filter(|it| names.contains(&it.0));
+        let mut sources = self.unread;
+        sources.extend(used.map(|(_, (key, source))| (key, Framed(source))));
+        sources
     }
 
     /// The groups of the entry with this DN, with the provider's prefix.
     ///
     /// Nobody joins a group with a namesake: whoever may create a group in some unit could otherwise join
     /// any group. Nor does anybody join a role of FreeIPA. Members keep both if they are in `current`.
+    /// Among namesakes, that applies only to the one from which they got the group.
     pub fn groups_of(&self, dn: &str, current: &[String]) -> Vec<&str> {
         let is_in_freeipa = is_freeipa_user(dn);
         let dn = normalize(dn);

@@ -10,6 +10,7 @@ use super::matching::{Match, Matching};
 use super::memberships::Memberships;
 use super::read::Listing;
 use super::record::Fingerprint;
+use super::remembered::GroupSources;
 use super::rules::Rules;
 use super::skip::{Reason, Skip};
 use super::status::{LdapProblem, LdapProblemKind};
@@ -31,6 +32,7 @@ pub(super) struct Plan {
     /// How many linked accounts are enabled, and the ids of those whose entries were not found.
     pub enabled: usize,
     pub missing: BTreeSet<Fingerprint>,
+    pub sources: GroupSources,
     /// Why an operator must confirm a part of it.
     pub hold: Option<LdapProblem>,
 }
@@ -88,7 +90,7 @@ pub(super) fn make_plan(listing: &Listing, known: &KnownAccounts, rules: &Rules)
         people: &people,
         accounts: &known.list,
         matching: Matching::new(&people, known, rules),
-        memberships: Memberships::new(&rules.directory.name, &listing.groups, &mut plan.skipped),
+        memberships: Memberships::new(rules, listing, &known.remembered.sources, &mut plan.skipped),
         username_owners: known.username_owners.clone(),
         plan,
     };
@@ -96,6 +98,11 @@ pub(super) fn make_plan(listing: &Listing, known: &KnownAccounts, rules: &Rules)
     planner.update_accounts();
     planner.add_accounts();
     let mut plan = planner.plan;
+    let before = known.list.iter().flat_map(|it| &it.row.user.groups);
+    let after = plan.steps.iter().flat_map(|it| &it.after.groups);
+    plan.sources = planner
+        .memberships
+        .into_sources(&before.chain(after).collect());
     plan.finds_no_users = people.is_empty() && (disabled.is_empty() || !plan.missing.is_empty());
     plan.skipped.extend(
         disabled

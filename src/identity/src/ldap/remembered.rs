@@ -1,4 +1,4 @@
-//! Remembered: the accounts that a sync has left to an admin.
+//! Remembered: the accounts that a sync has left to an admin, and where their groups came from.
 //!
 //! The structs are frames: add new fields at the end.
 
@@ -17,6 +17,18 @@ pub(super) struct Remembered {
     pub unlinked: BTreeMap<String, Framed<MatchedEntry>>,
     /// The ids of the linked accounts that stay enabled although their entries are missing.
     pub missing: BTreeSet<Fingerprint>,
+    pub sources: GroupSources,
+}
+
+/// The entry behind each group that accounts have, by its name without the directory's prefix.
+pub(super) type GroupSources = BTreeMap<Fingerprint, Framed<GroupSource>>;
+
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(super) struct GroupSource {
+    /// Of the normalised DN.
+    pub dn: Fingerprint,
+    /// Whether only format 11 finds it, like a POSIX group.
+    pub is_newer: bool,
 }
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
