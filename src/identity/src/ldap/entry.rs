@@ -61,6 +61,7 @@ pub(super) struct Person {
     /// Replaces `username` from format 11; see [`Entry::newer_name`].
     pub newer_username: Option<String>,
     pub profile: Profile,
+    pub profile_since: Since,
     pub password_stamp: String,
     pub stamp_since: Since,
 }
@@ -244,6 +245,7 @@ impl Entry {
             Some(Since::Format11) | None => Reason::NoId,
         })?;
         let emails = self.texts("mail").filter_map(|it| normalize_email(it).ok());
+        let (profile, profile_since) = self.read_profile();
         let mut person = Person {
             dn: self.dn.clone(),
             id,
@@ -253,7 +255,8 @@ impl Entry {
             emails: emails.collect(),
             username: shorten(self.text(&directory.username_attribute)),
             newer_username: self.newer_name(&directory.username_attribute),
-            profile: self.read_profile(),
+            profile,
+            profile_since,
             ..Person::default()
         };
         let mut stamps = stamp_attributes(directory.kind).iter();
@@ -295,15 +298,18 @@ impl Entry {
     }
 
     /// An `nsPerson` has only a full name.
-    fn read_profile(&self) -> Profile {
+    fn read_profile(&self) -> (Profile, Since) {
         let name = |attribute| person_name::normalize("", self.text(attribute)).unwrap_or_default();
         let (first, last) = (name("givenName"), name("sn"));
         let mut full_names = ["displayName", "cn"].into_iter().map(name);
-        let (first, last) = match full_names.find(|it| !it.is_empty() && !it.contains('@')) {
-            Some(full_name) if first.is_empty() && last.is_empty() => split_full_name(&full_name),
-            Some(_) | None => (first, last),
+        let ((first, last), since) = match full_names.find(|it| !it.is_empty() && !it.contains('@'))
+        {
+            Some(full_name) if first.is_empty() && last.is_empty() => {
+                (split_full_name(&full_name), Since::Format11)
+            }
+            Some(_) | None => ((first, last), Since::Format10),
         };
-        Profile::with_names(first, last)
+        (Profile::with_names(first, last), since)
     }
 
     fn read_id(&self, attribute: &str) -> Option<String> {

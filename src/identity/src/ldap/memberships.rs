@@ -30,7 +30,7 @@ struct KnownGroup {
     /// The name that its members get, if any.
     name: Option<String>,
     has_namesake: bool,
-    is_freeipa_group: bool,
+    admits_freeipa_users: bool,
 }
 
 impl Memberships {
@@ -67,7 +67,8 @@ impl Memberships {
             let has_namesake = counts.get(&*group.name) > Some(&1)
                 || unread.get(&key).is_some_and(|it| it.dn != source.dn);
             let was_source = earlier.get(&key).is_some_and(|it| it.dn == source.dn);
-            let is_used = group.is_selected && is_valid && (!has_namesake || was_source);
+            let is_used =
+                group.is_selected && is_valid && (!has_namesake || was_source && rules.is_upgraded);
             if is_used {
                 sources.insert(name.clone(), (key, source));
             }
@@ -85,7 +86,7 @@ impl Memberships {
                 dn,
                 name: is_used.then_some(name),
                 has_namesake,
-                is_freeipa_group: is_freeipa_group(&group.dn),
+                admits_freeipa_users: !rules.is_upgraded || is_freeipa_group(&group.dn),
             });
         }
         Self {
@@ -119,7 +120,8 @@ impl Memberships {
             for &at in self.parents.get(member).into_iter().flatten() {
                 if seen.insert(at) {
                     let group = &self.groups[at];
-                    let is_open = !group.has_namesake && (group.is_freeipa_group || !is_in_freeipa);
+                    let is_open =
+                        !group.has_namesake && (group.admits_freeipa_users || !is_in_freeipa);
                     let name = group
                         .name
                         .as_ref()

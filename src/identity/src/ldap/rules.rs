@@ -17,6 +17,8 @@ pub(super) struct Rules {
     pub chosen_users: BTreeSet<String>,
     /// Whether an operator has confirmed all that would wait.
     pub is_confirmed: bool,
+    /// Whether the cluster writes format 11. Until then, old and new nodes must plan the same.
+    pub is_upgraded: bool,
     /// By email address.
     pub invitations: HashMap<String, OpenInvitation>,
     /// A date.

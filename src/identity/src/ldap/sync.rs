@@ -359,6 +359,7 @@ impl LdapSync {
             directory: directory.clone(),
             needed_groups: needed.map(str::to_owned).collect(),
             is_confirmed: goal == Goal::Sync(DoubtfulPlan::Apply),
+            is_upgraded: upgrade != Upgrade::Incomplete,
             chosen_users: match goal {
                 Goal::Link(ids) => ids,
                 Goal::Sync(_) | Goal::Preview => BTreeSet::new(),

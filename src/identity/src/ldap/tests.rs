@@ -42,6 +42,7 @@ fn rules() -> Rules {
         needed_groups: HashSet::new(),
         chosen_users: BTreeSet::new(),
         is_confirmed: false,
+        is_upgraded: true,
         invitations: HashMap::new(),
         now: NOW,
     }

@@ -15,6 +15,7 @@ use super::entry::{Person, Since};
 use super::read::Listing;
 use super::record::{Fingerprint, Record};
 use super::skip::{Reason, Skip};
+use crate::Profile;
 
 pub(super) const UPGRADE_RECORD: &str = "ldap_upgrade";
 
@@ -87,6 +88,9 @@ impl Upgrade {
                 self.withhold_mark(person);
             }
             self.withhold_stamp(person);
+            if *self == Self::Incomplete && person.profile_since == Since::Format11 {
+                person.profile = Profile::default();
+            }
             if self.waits_for(person, Finding::Username) {
                 person.newer_username = None;
             }

@@ -179,3 +179,33 @@ async fn posix_copy_does_not_freeze_an_older_group() {
         ["update u1@example.com", "update u2@example.com"]
     );
 }
+
+#[tokio::test]
+async fn names_roles_and_namesakes_wait_for_the_upgrade() {
+    let golden = GoldenData::all().into_iter().find(|it| it.format() == 10);
+    let node = golden.expect("find the data").open_directory(&[]).await;
+    let directory = TestDirectory::with(&["u1"]).await;
+    let dn = dn_of("u1,cn=users,cn=accounts");
+    let mut entry = directory.data().remove("u1");
+    entry.remove("givenname");
+    entry.remove("sn");
+    entry.insert("displayname", vec!["Una Stout".into()]);
+    directory.data().entries.insert(dn.clone(), entry);
+    directory.data().set_group("helpdesk", vec![dn]);
+    point_to(&node, &directory).await;
+    node.done(&["ldap", "sync", "--confirm"]).await;
+    let account = node.account("u1").await;
+    assert_ne!(account["first_name"], "Una");
+    assert_eq!(account["groups"][0], "office:helpdesk");
+
+    let copy = directory.data().entries[&group_dn("helpdesk")].clone();
+    directory
+        .data()
+        .entries
+        .insert(group_dn("helpdesk,ou=guests"), copy);
+    sync(&node).await;
+    assert!(node.account("u1").await["groups"][0].is_null());
+    node.done(&["cluster", "upgrade"]).await;
+    sync(&node).await;
+    assert_eq!(node.account("u1").await["first_name"], "Una");
+}
