@@ -12,7 +12,7 @@ use super::report::LocalAccount;
 use super::rules::Rules;
 use super::step::Step;
 use super::unlinked::{find_unlinked, remember};
-use super::upgrade::{Findings, Upgrade, leave_out_namesakes};
+use super::upgrade::{Findings, Upgrade, leave_out_namesakes, list_older_groups};
 
 #[derive(Default)]
 pub(super) struct Decision {
@@ -41,7 +41,8 @@ pub(super) fn decide(
     let mut findings = upgrade.findings_after(&listing);
     if let Some(findings) = &mut findings {
         leave_out_namesakes(&mut listing, findings);
-        findings.retain(|it| !rules.is_confirmed || it.is_lasting());
+        let older = list_older_groups(&listing);
+        findings.retain(|it| !rules.is_confirmed || it.is_lasting(&older));
     }
     let mut decision = Decision {
         plan: make_plan(&listing, known, rules),
@@ -81,10 +82,11 @@ impl Decision {
         rules: &Rules,
         upgrade: &Upgrade,
     ) {
+        let older = list_older_groups(&listing);
         let Some(findings) = self
             .findings
             .as_mut()
-            .filter(|all| !all.iter().all(|it| it.is_lasting()))
+            .filter(|all| !all.iter().all(|it| it.is_lasting(&older)))
         else {
             return;
         };
@@ -100,7 +102,7 @@ impl Decision {
                 "check who would gain or lose access",
             );
         } else if *upgrade == Upgrade::BeforeFirstSync {
-            findings.retain(|it| it.is_lasting());
+            findings.retain(|it| it.is_lasting(&older));
         }
     }
 

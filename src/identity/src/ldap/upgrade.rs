@@ -34,8 +34,9 @@ pub(super) enum Finding {
 }
 
 impl Finding {
-    pub fn is_lasting(self) -> bool {
-        matches!(self, Self::Namesake(_))
+    /// Once the older group is gone, its namesake waits for a confirmation like any finding.
+    pub fn is_lasting(self, older_groups: &BTreeSet<Fingerprint>) -> bool {
+        matches!(self, Self::Namesake(name) if older_groups.contains(&name))
     }
 }
 
@@ -107,9 +108,11 @@ impl Upgrade {
             has_access
         });
         for group in &mut listing.groups {
-            if self.waits(Finding::Group(Fingerprint::of(&group.name))) {
+            let name = Fingerprint::of(&group.name);
+            let is_newer = group.is_selected && group.since == Since::Format11;
+            if self.waits(Finding::Group(name)) || is_newer && self.waits(Finding::Namesake(name)) {
                 group.newer_members.clear();
-                if group.is_selected && group.since == Since::Format11 {
+                if is_newer {
                     group.is_selected = false;
                     listing
                         .skipped
@@ -149,7 +152,7 @@ impl Upgrade {
 }
 
 /// The names of the selected groups that format 10 finds.
-fn list_older_groups(listing: &Listing) -> BTreeSet<Fingerprint> {
+pub(super) fn list_older_groups(listing: &Listing) -> BTreeSet<Fingerprint> {
     let older = listing
         .groups
         .iter()

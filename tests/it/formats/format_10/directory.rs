@@ -178,6 +178,11 @@ async fn posix_copy_does_not_freeze_an_older_group() {
         sync(&node).await,
         ["update u1@example.com", "update u2@example.com"]
     );
+    directory.data().entries.remove(&group_dn("ops"));
+    assert_eq!(sync(&node).await, ["update u2@example.com"]);
+    node.done(&["ldap", "sync", "--confirm"]).await;
+    assert!(sync(&node).await.is_empty());
+    assert_eq!(node.account("u1").await["groups"][0], "office:ops");
 }
 
 #[tokio::test]
