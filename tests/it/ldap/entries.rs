@@ -375,6 +375,8 @@ async fn invitation_to_a_shared_address_gives_no_groups() {
     directory.data().add("eve");
     add(&directory, &dn_of("eve"), &[("mail", "team@example.com")]);
     assert_has(&sync(&node).await.skipped[0].reason, &["invitation"]);
+    let open = node.done(&["user", "invitations"]).await;
+    assert!(!open.contains("team@example.com"), "{open}");
     assert_eq!(groups(&node, "eve").await, json!([]));
 }
 

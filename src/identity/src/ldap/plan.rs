@@ -16,6 +16,7 @@ use super::skip::{Reason, Skip};
 use super::status::{LdapProblem, LdapProblemKind};
 use super::step::Step;
 use crate::User;
+use crate::users::user_store::replaceable::is_replaceable;
 use crate::users::username::normalize_username;
 
 #[derive(Debug, Default)]
@@ -222,6 +223,7 @@ impl Planner<'_> {
         }
         if matches!(self.matching.matches[at], Match::Found(_)) {
             step.new_subject = Some(self.people[at].id.clone());
+            step.invited_aliases = self.find_invited_aliases(at);
             user.approved = true;
         }
         self.copy_entry(at, &mut step);
@@ -249,6 +251,7 @@ impl Planner<'_> {
                             ..User::default()
                         },
                         new_subject: Some(self.people[at].id.clone()),
+                        invited_aliases: self.find_invited_aliases(at),
                     };
                     self.copy_invitation(at, &mut step.after);
                     self.copy_entry(at, &mut step);
@@ -258,9 +261,25 @@ impl Planner<'_> {
         }
     }
 
+    /// Also reports them. The invitation of an imported account creates no second one, and stays.
+    fn find_invited_aliases(&mut self, at: usize) -> Vec<String> {
+        let mut aliases = self.people[at].emails.clone();
+        aliases.retain(|email| {
+            let holder = self.matching.holders.get(email.as_str());
+            email != self.matching.emails[at]
+                && self.rules.invitations.contains_key(email)
+                && holder.is_none_or(|it| is_replaceable(&self.accounts[*it].row.user))
+        });
+        for email in &aliases {
+            let skip = Skip::new(&self.people[at].dn, email, Reason::InvitedAlias);
+            self.plan.skipped.push(skip);
+        }
+        aliases
+    }
+
     /// Gives a new account the end date of its invitation, and the groups if the invited address is its verified one.
     ///
-    /// An entry's further addresses may be shared, and their invitations stay open.
+    /// An entry's further addresses may be shared.
     fn copy_invitation(&mut self, at: usize, user: &mut User) {
         let mut emails = self.people[at].emails.iter();
         let Some(invitation) = emails.find_map(|it| self.rules.invitations.get(it)) else {

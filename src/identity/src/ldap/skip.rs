@@ -45,6 +45,7 @@ pub(super) enum Reason {
     GroupNamesake,
     PosixGroupsUnread,
     InvitationInPart,
+    InvitedAlias,
     WaitsForUpgrade,
     /// For an account that an operator wants to link.
     NoEntry,
@@ -82,6 +83,7 @@ impl Reason {
             Self::GroupNamesake => (true, "is a group with the name of another one, so nobody joins it; rename one, or set group_filter"),
             Self::PosixGroupsUnread => (true, "its POSIX groups are left out; select fewer with group_filter, or raise the server's limit: "),
             Self::InvitationInPart => (false, "gets no role from its invitation, and its groups only with trust_email and its first address; set them yourself"),
+            Self::InvitedAlias => (false, "also has this address, whose invitation is revoked; invite it again if it is for somebody else"),
             Self::WaitsForUpgrade => (false, "waits for `sojourn cluster upgrade`, and then for `sojourn ldap sync --confirm`"),
             Self::NoEntry => (false, "is linked already, or no active entry without an account has this email address"),
         }

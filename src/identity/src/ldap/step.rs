@@ -25,6 +25,8 @@ pub(super) struct Step {
     pub after: User,
     /// The stable ID of the entry, if the step links the account.
     pub new_subject: Option<String>,
+    /// Further addresses of that entry, whose invitations would create a second account.
+    pub invited_aliases: Vec<String>,
 }
 
 impl Step {
@@ -34,6 +36,7 @@ impl Step {
             after: User::clone(&account.row.user),
             before: Some(account),
             new_subject: None,
+            invited_aliases: Vec::new(),
         }
     }
 

@@ -396,7 +396,7 @@ impl LdapSync {
             step.after.id = new_uuid(self.log.now());
             step.after.created_at = self.log.now();
         }
-        let mut results = Vec::new();
+        let mut results: Vec<bool> = Vec::new();
         let runs = steps.chunk_by(|one, next| !one.revokes_sessions() && !next.revokes_sessions());
         let batches: Vec<&[Step]> = runs.flat_map(|run| run.chunks(BATCH_STEPS)).collect();
         for batch in batches {
@@ -407,11 +407,29 @@ impl LdapSync {
                 }
                 _ => results.extend(self.write_batch(directory, batch).await?),
             }
+            // afterwards, because a step that is repeated needs the invitation's end date
+            for (step, is_written) in batch.iter().zip(&results[results.len() - batch.len()..]) {
+                if *is_written {
+                    self.revoke_invitations(&step.invited_aliases).await?;
+                }
+            }
         }
         let count = steps.len();
         let mut results = results.into_iter();
         steps.retain(|_| results.next().unwrap_or(false));
         Ok(count - steps.len())
+    }
+
+    async fn revoke_invitations(&self, emails: &[String]) -> Result<()> {
+        for email in emails {
+            let revoked = self.invitations.withdraw_invitations(Actor::System, email);
+            match Box::pin(revoked).await {
+                // an account may have the address by now
+                Ok(()) | Err(Error::Conflict(_)) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
     }
 
     /// Also does what follows when an admin disables an account or changes its email address.
