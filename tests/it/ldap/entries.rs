@@ -383,7 +383,7 @@ async fn invitation_to_a_shared_address_gives_no_groups() {
 #[tokio::test]
 async fn refusal_names_the_spelling_of_a_group() {
     let node = TestNode::with(&SETTINGS).await;
-    let file = node.write_file("rule.toml", &wiki_rule("corp:Büro"));
+    let file = node.write_file("rule.toml", wiki_rule("corp:Büro"));
     assert_has(
         &node.refused(&["settings", "apply", &file]).await,
         &["write corp:xn--Bro-hoa"],
