@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use sojourn_base::error::{Error, Result};
-use sojourn_store::replicated_log::{Consistency, ReplicatedLog};
+use sojourn_store::replicated_log::{Confirmation, Consistency, ReplicatedLog};
 use sojourn_store::state::{State, format};
 
 /// Whether this node is current enough to serve.
@@ -77,6 +77,11 @@ impl Replica {
     /// `Unavailable` if the leader cannot be reached.
     pub async fn catch_up(&self) -> Result<()> {
         self.log.refresh().await
+    }
+
+    /// Changes whenever a leader confirms that this node is up to date.
+    pub fn last_confirmation(&self) -> Confirmation {
+        self.log.last_confirmation()
     }
 
     /// Log index up to which this node has applied all changes.

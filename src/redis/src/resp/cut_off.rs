@@ -14,8 +14,9 @@ use tokio::time::{Instant, sleep};
 
 use super::RedisContext;
 
-/// Pause between two questions to the leader. Each question waits for two seconds.
-const CHECK_INTERVAL: Duration = Duration::from_millis(250);
+/// Pause between two checks. The leader normally confirms this node within it. Otherwise the check asks
+/// the leader, and waits for two seconds.
+const CHECK_INTERVAL: Duration = Duration::from_millis(400);
 /// Pause before a port that could not be opened is tried again.
 const OPEN_RETRY_DELAY: Duration = Duration::from_secs(1);
 
@@ -24,11 +25,14 @@ static OPEN_FAILURES: LogLimit = LogLimit::new(Duration::from_secs(60));
 /// Finds out whether this node is cut off. Never returns.
 pub async fn watch_leader_contact(context: Arc<RedisContext>) {
     let mut first_failure = None;
+    let replica = &context.identity.replica;
     loop {
+        let confirmation = replica.last_confirmation();
         sleep(CHECK_INTERVAL).await;
         // the apps of a single node have nowhere else to go
-        if context.identity.replica.is_single_node()
-            || context.identity.replica.catch_up().await.is_ok()
+        if replica.is_single_node()
+            || replica.last_confirmation() != confirmation
+            || replica.catch_up().await.is_ok()
         {
             first_failure = None;
             if context.set_cut_off(false) {
