@@ -11,8 +11,10 @@ use parking_lot::Mutex;
 
 use crate::raft::types::NodeId;
 
-/// How long a period lasts. The current period and the one before it count.
-const PERIOD: Duration = Duration::from_secs(5);
+/// The period of the round trips that decisions use.
+const RECENT_PERIOD: Duration = Duration::from_secs(5);
+/// The period of those that operators see, so that a burst of load is not reported as distance.
+const REPORTED_PERIOD: Duration = Duration::from_secs(60);
 /// After this time without an answer, the distance of a follower counts as unknown.
 const SILENCE_MAX: Duration = Duration::from_secs(3);
 /// A round trip is reported after so many answers. The first includes the time to connect.
@@ -28,16 +30,44 @@ pub struct RoundTrips {
 
 /// The round trips to one peer.
 struct PeerRoundTrips {
-    /// The shortest of the current period, and of the one before.
-    shortest: [Duration; 2],
-    period_began_at: Instant,
+    recent: Shortest,
+    reported: Shortest,
     last_at: Instant,
     answers: u64,
 }
 
 impl PeerRoundTrips {
-    fn current(&self) -> Option<Duration> {
-        (self.last_at.elapsed() < SILENCE_MAX).then(|| self.shortest[0].min(self.shortest[1]))
+    fn is_answering(&self) -> bool {
+        self.last_at.elapsed() < SILENCE_MAX
+    }
+}
+
+/// The shortest time of the current period, and of the one before.
+struct Shortest {
+    times: [Duration; 2],
+    period: Duration,
+    period_began_at: Instant,
+}
+
+impl Shortest {
+    fn new(period: Duration, now: Instant) -> Self {
+        Self {
+            times: [Duration::MAX; 2],
+            period,
+            period_began_at: now,
+        }
+    }
+
+    fn add(&mut self, now: Instant, took: Duration) {
+        if now.duration_since(self.period_began_at) >= self.period {
+            self.times = [took, self.times[0]];
+            self.period_began_at = now;
+        }
+        self.times[0] = self.times[0].min(took);
+    }
+
+    fn get(&self) -> Duration {
+        self.times[0].min(self.times[1])
     }
 }
 
@@ -49,18 +79,15 @@ impl RoundTrips {
 
     fn record_at(&self, now: Instant, peer: NodeId, took: Duration) {
         let first = || PeerRoundTrips {
-            shortest: [took; 2],
-            period_began_at: now,
+            recent: Shortest::new(RECENT_PERIOD, now),
+            reported: Shortest::new(REPORTED_PERIOD, now),
             last_at: now,
             answers: 0,
         };
         let mut peers = self.heartbeats.lock();
         let times = peers.entry(peer).or_insert_with(first);
-        if now.duration_since(times.period_began_at) >= PERIOD {
-            times.shortest = [took, times.shortest[0]];
-            times.period_began_at = now;
-        }
-        times.shortest[0] = times.shortest[0].min(took);
+        times.recent.add(now, took);
+        times.reported.add(now, took);
         times.last_at = now;
         times.answers += 1;
     }
@@ -80,16 +107,18 @@ impl RoundTrips {
 
     /// The round trip to a peer; `None` while it does not answer.
     pub fn to_peer(&self, peer: NodeId) -> Option<Duration> {
-        self.heartbeats.lock().get(&peer)?.current()
+        let peers = self.heartbeats.lock();
+        let times = peers.get(&peer)?;
+        times.is_answering().then(|| times.recent.get())
     }
 
     /// The round trips that were measured often enough to tell an operator.
     pub fn confirmed(&self) -> BTreeMap<NodeId, Duration> {
         let peers = self.heartbeats.lock();
-        let measured = peers.iter().filter(|(_, it)| it.answers >= ANSWERS_MIN);
-        measured
-            .filter_map(|(id, it)| Some((*id, it.current()?)))
-            .collect()
+        let measured = peers
+            .iter()
+            .filter(|(_, it)| it.answers >= ANSWERS_MIN && it.is_answering());
+        measured.map(|(id, it)| (*id, it.reported.get())).collect()
     }
 
     /// The round trip after which a majority of the voters can have answered this node, which is
@@ -130,6 +159,20 @@ mod tests {
         ] {
             round_trips.record_at(start + Duration::from_secs(at), 2, took * MS);
             assert_eq!(round_trips.to_peer(2), Some(shortest * MS), "after {at} s");
+        }
+    }
+
+    #[test]
+    fn only_a_lasting_delay_is_reported() {
+        let round_trips = RoundTrips::default();
+        let start = Instant::now();
+        round_trips.record_at(start, 2, MS);
+        for (seconds, reported) in [(1..60, MS), (60..121, 200 * MS)] {
+            for at in seconds {
+                round_trips.record_at(start + Duration::from_secs(at), 2, 200 * MS);
+            }
+            assert_eq!(round_trips.to_peer(2), Some(200 * MS));
+            assert_eq!(round_trips.confirmed()[&2], reported);
         }
     }
 
