@@ -512,10 +512,7 @@ impl PeerService {
     }
 
     async fn submit(&self, op: Op) -> Result<Outcome, RpcRefusal> {
-        self.op_queues
-            .submit(op)
-            .await
-            .map_err(|e| RpcRefusal::unavailable(&e))
+        self.op_queues.submit(op).await.map_err(to_unavailable)
     }
 
     /// Looks up the member that holds a key, for a node that is out of touch.
@@ -564,10 +561,16 @@ fn encode_change_result(result: Result<()>) -> RpcResult {
             status: StatusCode::NOT_FOUND,
             reason: format!("{what} not found"),
         },
+        other => to_unavailable(other),
+    })
+}
+
+fn to_unavailable(error: Error) -> RpcRefusal {
+    match error {
         // only the reason, because the caller builds its own error from it
         Error::Unavailable(why) => RpcRefusal::unavailable(&why),
         other => RpcRefusal::unavailable(&other),
-    })
+    }
 }
 
 fn encode<T: Serialize>(response: &T) -> Bytes {
