@@ -177,11 +177,9 @@ async fn large_replies_do_not_block_other_clients() {
         ),
         (103, "+OK", "+OK", ":1000000")
     );
-    assert!(
-        replies[1..101]
-            .iter()
-            .all(|reply| reply.len() == value.len() + 1)
-    );
+    for reply in &replies[1..101] {
+        assert_eq!(reply.len(), value.len() + 1, "{reply:.80}");
+    }
     // a pipeline larger than a log entry is written as several
     let lines: Vec<String> = (0..60).map(|n| format!("SETRANGE k{n} 999999 x")).collect();
     let replies = large

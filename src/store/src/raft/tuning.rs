@@ -12,7 +12,8 @@ pub struct LogTuning {
     pub timers: RaftTimers,
     /// Multiplies every limit on the CPU time of a decision. The limits on work stay.
     pub decision_time_factor: u32,
-    /// Multiplies how long a write may wait for a leader, for its turn and for its outcome.
+    /// Multiplies how long a write may wait for a leader, for its turn and for its outcome. Also
+    /// applies to the reads that wait for the leader beside it.
     pub write_timeout_factor: u32,
     /// The jobs that run only on request.
     pub unscheduled_jobs: Vec<Job>,

@@ -135,9 +135,10 @@ impl Progress {
         } else {
             self.last_failed = self.last_failed.max(answer.number);
             self.unanswered_since.get_or_insert(answer.sent_at);
+            let limit = REFRESH_TIMEOUT * client.context.tuning.write_timeout_factor;
             // dropping a waiter tells its caller that no leader answers
             self.waiters
-                .retain(|(_, waiter)| waiter.since.elapsed() < REFRESH_TIMEOUT);
+                .retain(|(_, waiter)| waiter.since.elapsed() < limit);
         }
         let silence = self
             .unanswered_since
