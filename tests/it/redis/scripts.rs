@@ -3,6 +3,7 @@
 use super::{
     connect, connect_new_app, start_node_with_password, start_open_node, start_three_nodes,
 };
+use crate::harness::{TestNode, tuning};
 
 /// The script with which phpredis releases a lock.
 const UNLOCK: &str = "if redis.call(\"get\",KEYS[1]) == ARGV[1] then return redis.call(\"del\",KEYS[1]) else return 0 end";
@@ -204,7 +205,7 @@ async fn script_uses_undeclared_keys_of_its_app_once() {
 /// The commands of this script are more work than one step may do, but take little time.
 #[tokio::test]
 async fn script_beyond_one_step_finishes() {
-    let node = start_open_node().await;
+    let node = TestNode::tuned(tuning::patient_writes(), &[("redis.listen", "127.0.0.1:0")]).await;
     let mut client = connect(&node).await;
     let script = "local keys = {} for i = 1, 500 do keys[i] = 'none' end \
                   local runs = redis.call('INCR', KEYS[1]) \
