@@ -1,6 +1,6 @@
 //! Limited stream: a connection that fails once the SMTP server has sent too much.
 //!
-//! lettre checks the length of a line only when it is complete, and parses a reply anew after each
+//! lettre checks the length of a line only when it is complete, and parses a reply again after each
 //! line. So bytes limit the memory, and lines the CPU time. Lines can be counted only above TLS, which
 //! is why `smtp` does not leave TLS to lettre.
 

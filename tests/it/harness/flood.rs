@@ -75,7 +75,8 @@ impl Flood {
 
 /// An object of 53 KB. With its feature `raw_value`, `serde_json` nests 7,000 levels deep to parse it.
 pub fn json_nested_in_strings() -> String {
-    let (open, close) = ("[".repeat(120), "]".repeat(120));
+    let open = "[".repeat(120);
+    let close = "]".repeat(120);
     (0..60).fold("0".to_owned(), |inner, _| {
         let escaped = inner.replace('\\', r"\u005c").replace('"', r"\u0022");
         format!(r#"{{"$serde_json::private::RawValue":"{open}{escaped}{close}"}}"#)
@@ -131,7 +132,8 @@ impl FloodServer {
         };
         let is_encrypted = ["https", "smtps"].contains(&scheme);
         let awaits_request = !scheme.starts_with("smtp");
-        let (acceptor, sent) = (server.tls.acceptor.clone(), server.sent.clone());
+        let acceptor = server.tls.acceptor.clone();
+        let sent = server.sent.clone();
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 let bytes = if is_encrypted {

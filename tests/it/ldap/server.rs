@@ -404,7 +404,8 @@ impl TestDirectory {
         let shared = data.clone();
         tokio::spawn(async move {
             while let Ok((client, _)) = listener.accept().await {
-                let (tls, data) = (tls.clone(), shared.clone());
+                let tls = tls.clone();
+                let data = shared.clone();
                 tokio::spawn(async move {
                     match tls {
                         Some(tls) => serve(tls.accept(client).await?, data).await,

@@ -300,7 +300,8 @@ impl Entry {
     /// An `nsPerson` has only a full name.
     fn read_profile(&self) -> (Profile, Since) {
         let name = |attribute| person_name::normalize("", self.text(attribute)).unwrap_or_default();
-        let (first, last) = (name("givenName"), name("sn"));
+        let first = name("givenName");
+        let last = name("sn");
         let mut full_names = ["displayName", "cn"].into_iter().map(name);
         let ((first, last), since) = match full_names.find(|it| !it.is_empty() && !it.contains('@'))
         {

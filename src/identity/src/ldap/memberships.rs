@@ -41,7 +41,8 @@ impl Memberships {
         earlier: &GroupSources,
         skipped: &mut Vec<Skip>,
     ) -> Self {
-        let (provider, listed) = (&rules.directory.name, &listing.groups);
+        let provider = &rules.directory.name;
+        let listed = &listing.groups;
         let is_partial = listing.lacks_posix_groups();
         let mut unread = earlier.clone();
         unread.retain(|_, it| is_partial && it.is_newer);
@@ -107,7 +108,7 @@ impl Memberships {
 
     /// The groups of the entry with this DN, with the provider's prefix.
     ///
-    /// Nobody joins a group with a namesake: whoever may create a group in some unit could otherwise join
+    /// Nobody joins a group with a namesake: anyone who may create a group in some unit could otherwise join
     /// any group. Nor does anybody join a role of FreeIPA. Members keep both if they are in `current`.
     /// Among namesakes, that applies only to the one from which they got the group.
     pub fn groups_of(&self, dn: &str, current: &[String]) -> Vec<&str> {

@@ -1,7 +1,7 @@
 //! Invited users: accepts an invitation with an account at an identity provider.
 //!
 //! That account must have the invited email address. A provider asks nothing if the browser is
-//! signed in there. So otherwise, whoever used the browser before could get the invitation, and an
+//! signed in there. So otherwise, an earlier user of the browser could get the invitation, and an
 //! attacker could pass on their own to have a victim work in an account that they can recover.
 
 use sojourn_base::error::{Error, ObjectKind, Result};
