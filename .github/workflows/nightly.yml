@@ -22,7 +22,7 @@ jobs:
           - command: tests/chaos 30m
           - command: tests/chaos 30m 150ms
           - command: tests/mixed
-            packages: nginx-light
+            packages: nginx-light python3
           # from format 7, so that the format rises and the settings move into the cluster
           - command: tests/mixed ff5072e0
             packages: nginx-light
