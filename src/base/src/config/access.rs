@@ -9,6 +9,7 @@ use std::fmt;
 
 use serde_json::{Map, Value as Json};
 
+use super::aspect::Aspect;
 use super::policy::{Permit, Policy, group_name_error};
 use super::problem::{SettingsProblem, hide_unusual_names};
 use super::rule_options::{RuleOptions, read_flag};
@@ -17,7 +18,7 @@ use super::target::{Site, Target, parse_methods, parse_path};
 use super::value::as_texts;
 
 const TARGET_KEYS: [&str; 3] = ["host", "path", "methods"];
-const POLICY_KEYS: [&str; 13] = [
+const POLICY_KEYS: [&str; 15] = [
     "groups",
     "public",
     "send_groups",
@@ -31,6 +32,8 @@ const POLICY_KEYS: [&str; 13] = [
     "clients",
     "clients_only",
     "sign",
+    "inherit",
+    "exempt",
 ];
 
 type Table = Map<String, Json>;
@@ -186,6 +189,8 @@ fn read_policy(table: &Table) -> Result<Policy, SettingsProblem> {
     Ok(Policy {
         send_groups: table.contains_key("send_groups").then_some(sent),
         signs: read_flag(table, "sign")?,
+        inherits: read_flag(table, "inherit")?,
+        exempt: read_exempt(table)?,
         ..policy.with_options(&options)
     })
 }
@@ -220,6 +225,13 @@ fn check_fit(target: &Target, policy: &Policy) -> Result<(), SettingsProblem> {
         let message = format!("{target} cannot have public_networks, keys, passes or agents");
         let hint = "they apply to forward auth: move them to the rule for the app's host";
         return Err(SettingsProblem::new(message, hint));
+    }
+    if matches!(target.site, Site::App(_)) && !policy.is_plain() {
+        let message = format!("{target} cannot have inherit or exempt");
+        return Err(SettingsProblem::new(
+            message,
+            "set these values on the app itself",
+        ));
     }
     if policy.signs && !(matches!(target.site, Site::Host(_)) && target.is_whole_site()) {
         let hint = "move it to a rule for an exact host, without path and methods";
@@ -276,4 +288,13 @@ fn read_groups(table: &Table, key: &str) -> Result<Vec<String>, SettingsProblem>
         None => Ok(group.to_owned()),
     };
     groups.into_iter().map(check).collect()
+}
+
+fn read_exempt(table: &Table) -> Result<BTreeSet<Aspect>, SettingsProblem> {
+    let find = |name: &str| {
+        let found = Aspect::ALL.into_iter().find(|it| it.name() == name);
+        let hint = "name factor, max_age or networks";
+        found.ok_or_else(|| SettingsProblem::new("exempt names an unknown value", hint))
+    };
+    read_texts(table, "exempt")?.into_iter().map(find).collect()
 }

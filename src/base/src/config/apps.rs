@@ -4,7 +4,7 @@
 //! `prefixes` uses the Redis port, and any other is behind a proxy. `identity` checks these connections.
 //! With an `upstream`, any of them is behind the built-in proxy.
 //!
-//! Who may enter is stored only as access rules. In a file or a change, `groups` is short for these.
+//! It also has its `own_access`, from which `identity` computes rules.
 
 use hyper::Uri;
 use serde_json::Value as Json;
@@ -13,6 +13,7 @@ use super::access::AccessRule;
 use super::branding::{self, LogoSource};
 use super::kind::{Collection, is_app_name};
 use super::origin::{is_local_host, parse_redirect_host, web_origin};
+use super::own_access::{OwnAccess, read_own_access};
 use super::policy::{Policy, group_name_error};
 use super::problem::SettingsProblem;
 use super::proxy::{ProxyRoute, read_route};
@@ -38,8 +39,11 @@ pub struct AppConfig {
     pub route: Option<ProxyRoute>,
     pub logo: Option<LogoSource>,
     pub connection: AppConnection,
-    /// What its `groups` say. The apps of a cluster have none.
+    /// What its `groups` say.
     pub wanted: Option<Policy>,
+    pub access: OwnAccess,
+    /// `None`: it has the whole host if it is alone there, and the host has no rule.
+    pub whole_host: Option<bool>,
 }
 
 /// How an app uses OpenID Connect or the Redis port.
@@ -209,14 +213,22 @@ pub(super) fn read_app(table: &mut TableReader<'_, '_>) -> AppConfig {
         logo: table.settings.find_logo(&logo),
         connection: read_connection(table),
         wanted: read_groups(table),
+        access: read_own_access(table),
+        whole_host: table
+            .get(Member::AppWholeHost)
+            .map(|_| table.flag(Member::AppWholeHost)),
     };
-    let is_restricted = app
-        .wanted
-        .as_ref()
-        .is_some_and(|it| *it != Policy::everyone());
-    if is_restricted && !app.is_client() && app.sites().is_empty() {
+    let named = app
+        .access
+        .0
+        .iter()
+        .find(|(it, value)| **value != it.empty());
+    if let Some((aspect, _)) = named
+        && !app.is_client()
+        && app.sites().is_empty()
+    {
         let hint = "set url: access rules apply to the host of the app";
-        table.refuse(Member::AppGroups, "has no effect", hint);
+        table.refuse(aspect.member(), "has no effect", hint);
     }
     app
 }

@@ -1,5 +1,6 @@
 //! Assemble: builds a `Config`, from the sources of a node or from the values of its cluster.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::access::{AccessRule, find_contradictions, read_rules};
@@ -16,11 +17,13 @@ use super::languages::read_languages;
 use super::ldap::read_ldap;
 use super::listen_address::{ListenAddress, parse_address};
 use super::mail::{self, MailConfig};
+use super::policy::Policy;
 use super::problem::SettingsProblem;
 use super::providers::read_provider;
 use super::proxy::read_proxy;
 use super::read::SettingsReader;
 use super::schema::Setting;
+use super::target::Site;
 use super::typed::{
     AccountConfig, ClusterConfig, Config, DemoPolicy, MetricsConfig, MfaPolicy, RedisConfig,
     RedisReadMode, RemoteUser, SessionConfig, SignupPolicy, TlsFiles, UsernamePolicy, WebConfig,
@@ -129,6 +132,8 @@ impl Config {
 
 /// The rules of `[[access]]`, and those for the `groups` of these apps. They decide until the cluster has
 /// settings. OIDC clients that share a host are left out, because they get rules of their own there.
+///
+/// A site whose rules only the cluster can compute is closed until then.
 pub(super) fn read_rules_of_file(
     written: &WrittenSettings,
     apps: &[AppConfig],
@@ -138,6 +143,11 @@ pub(super) fn read_rules_of_file(
     let rows = written.values.plain(&ValueKey::Setting(Setting::Access));
     let source = written.file.display().to_string();
     let mut rules = rows.map_or_else(Vec::new, |rows| read_rules(rows, &source, problems));
+    // otherwise their numbers would be wrong
+    if problems.len() == problems_before {
+        problems.extend(find_contradictions(&rules));
+    }
+    let mut closed = BTreeSet::new();
     let sites: Vec<_> = apps.iter().flat_map(AppConfig::sites).collect();
     let is_shared =
         |rule: &AccessRule| sites.iter().filter(|it| **it == rule.target.site).count() > 1;
@@ -146,11 +156,21 @@ pub(super) fn read_rules_of_file(
             !app.has_callbacks() || !is_shared(rule) || app.is_proxied_at(&rule.target.site)
         };
         rules.extend(app.implied_rules().filter(is_needed));
+        if !app.access.options().is_empty() || app.whole_host.is_some() {
+            closed.extend(app.sites().into_iter().chain(Site::of_app(&app.name)));
+        }
     }
-    // otherwise their numbers would be wrong
-    if problems.len() == problems_before {
-        problems.extend(find_contradictions(&rules));
+    let mut firsts = BTreeMap::new();
+    for AccessRule { target, policy } in &rules {
+        if policy.inherits || *firsts.entry(target).or_insert(policy) != policy {
+            closed.insert(target.site.clone());
+        }
     }
+    rules.retain(|rule| !closed.contains(&rule.target.site));
+    rules.extend(closed.into_iter().map(|site| AccessRule {
+        target: site.into(),
+        policy: Policy::clients_only(),
+    }));
     rules
 }
 

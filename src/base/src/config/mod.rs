@@ -38,6 +38,7 @@ mod activity;
 mod advertised_host;
 mod agents;
 mod apps;
+mod aspect;
 mod assemble;
 mod attributes;
 mod backup;
@@ -59,6 +60,7 @@ mod mail;
 mod network;
 mod node_name;
 mod origin;
+mod own_access;
 mod own_values;
 mod pem;
 mod policy;
@@ -92,6 +94,7 @@ pub use agents::{
     AgentCallbacks, AgentsConfig, check_agent_callback, is_own_callback, split_loopback,
 };
 pub use apps::{AppConfig, AppConnection, start_pages};
+pub use aspect::Aspect;
 pub use attributes::{AttributeConfig, ClaimType};
 pub use backup::{BackupConfig, BackupRecipient, BackupSchedule};
 pub use branding::{BrandingConfig, Logo, LogoSource};
@@ -107,6 +110,7 @@ pub use load::Settings;
 pub use mail::{MailConfig, SmtpOauth, SmtpOptions, StartTls};
 pub use network::Network;
 pub use origin::{Origin, is_local_url, parse_server_url, web_origin};
+pub use own_access::OwnAccess;
 pub use own_values::OwnValues;
 pub use pem::{read_certificates, read_private_key};
 pub use policy::{

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use unicode_normalization::UnicodeNormalization as _;
 
+use super::aspect::Aspect;
 use super::network::Network;
 use super::rule_options::{Demand, RuleOptions};
 use crate::text::{Text, text};
@@ -32,6 +33,10 @@ pub struct Policy {
     pub send_groups: Option<Vec<String>>,
     /// Whether the service on this host gets a signed identity, on all paths.
     pub signs: bool,
+    /// Whether it sets only what it names, like an app.
+    pub inherits: bool,
+    /// What it takes neither from its app nor from other rules.
+    pub exempt: BTreeSet<Aspect>,
 }
 
 /// One way to pass a rule. It is stored as a frame: add new fields at the end.
@@ -200,6 +205,8 @@ impl Policy {
             permits,
             send_groups: None,
             signs: false,
+            inherits: false,
+            exempt: BTreeSet::new(),
         }
     }
 
@@ -348,7 +355,30 @@ impl Policy {
         if self.signs {
             table.insert("sign".into(), true.into());
         }
+        if self.inherits {
+            table.insert("inherit".into(), true.into());
+        }
+        if !self.exempt.is_empty() {
+            table.insert(
+                "exempt".into(),
+                self.exempt.iter().map(|it| it.name()).collect(),
+            );
+        }
         table.into()
+    }
+
+    /// This policy without `inherit` and `exempt`.
+    #[must_use]
+    pub fn plain(&self) -> Self {
+        Self {
+            inherits: false,
+            exempt: BTreeSet::new(),
+            ..self.clone()
+        }
+    }
+
+    pub fn is_plain(&self) -> bool {
+        !self.inherits && self.exempt.is_empty()
     }
 }
 

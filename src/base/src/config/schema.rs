@@ -344,8 +344,19 @@ schema! {
         "whether the app can sign users in by writing them into a session";
     AppShare = "share" in Apps: Number(1, 100), 50, "share of sessions.memory_max that its keys may use, in percent";
     AppSecret = "secret" in Apps: AppSecret, [], "the app's OIDC client secret or Redis password";
-    // short for access rules: files and changes contain it, but the cluster stores only the rules
+    // an app inherits those that it does not set, so they have no defaults
     AppGroups = "groups" in Apps: List, null, "groups that can access the app; empty: every approved user";
+    AppFactor = "factor" in Apps: Number(1, 2), null, "2: the app requires MFA; 1: it does not, even if its host does";
+    AppMaxAge = "max_age" in Apps: Text, null, "how recently users must have authenticated, such as 15m; empty: at any time";
+    AppNetworks = "networks" in Apps: List, null, "networks from which the app can be opened; empty: all";
+    AppPublicNetworks = "public_networks" in Apps: List, null, "networks from which requests pass without a sign-in";
+    AppKeys = "keys" in Apps: Boolean, null, "whether the keys of allowed users pass";
+    AppPasses = "passes" in Apps: Boolean, null, "whether the guest links of allowed users pass";
+    AppAgents = "agents" in Apps: Boolean, null, "whether the AI agents of allowed users pass";
+    AppClients = "clients" in Apps: List, null, "machines that pass";
+    AppSign = "sign" in Apps: Boolean, null, "whether the app's host receives a signed identity";
+    AppWholeHost = "whole_host" in Apps: Boolean, null,
+        "whether the app also has the pages outside its URL; by default, if it is alone on a host without a rule";
     TextEnglish = "en" in Texts: Text, "", "the text in English";
     TextGerman = "de" in Texts: Text, "", "the text in German";
     TextSpanish = "es" in Texts: Text, "", "the text in Spanish";

@@ -19,6 +19,8 @@ use super::spelling::suggest;
 use super::target::Target;
 use super::value::{Value, parse_text_value};
 
+const REMNANTS: &str = "remnants";
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ValueKey {
     /// A setting with a single value.
@@ -28,6 +30,8 @@ pub enum ValueKey {
     Table(Collection, String),
     /// A member of the table with this name.
     Member(Member, String),
+    /// What a removed or moved app has left at a place: `NAME@HOST/PATH`. Only the cluster writes it.
+    Remnant(String),
 }
 
 impl Collection {
@@ -68,7 +72,7 @@ impl ValueKey {
     pub fn setting(&self) -> Setting {
         match self {
             Self::Setting(setting) => *setting,
-            Self::Rule(_) => Setting::Access,
+            Self::Rule(_) | Self::Remnant(_) => Setting::Access,
             Self::Table(collection, _) => collection.setting(),
             Self::Member(member, _) => member.place().setting(),
         }
@@ -77,7 +81,7 @@ impl ValueKey {
     /// The name of its table; empty for a setting and a rule.
     pub fn name(&self) -> &str {
         match self {
-            Self::Table(_, name) | Self::Member(_, name) => name,
+            Self::Table(_, name) | Self::Member(_, name) | Self::Remnant(name) => name,
             Self::Setting(_) | Self::Rule(_) => "",
         }
     }
@@ -85,7 +89,7 @@ impl ValueKey {
     pub fn member(&self) -> Option<Member> {
         match self {
             Self::Member(member, _) => Some(*member),
-            Self::Setting(_) | Self::Rule(_) | Self::Table(..) => None,
+            Self::Setting(_) | Self::Rule(_) | Self::Remnant(_) | Self::Table(..) => None,
         }
     }
 
@@ -94,7 +98,7 @@ impl ValueKey {
     pub fn table(&self) -> Self {
         match self {
             Self::Member(member, name) => member.place().of(name),
-            Self::Setting(_) | Self::Rule(_) | Self::Table(..) => self.clone(),
+            Self::Setting(_) | Self::Rule(_) | Self::Remnant(_) | Self::Table(..) => self.clone(),
         }
     }
 
@@ -102,11 +106,15 @@ impl ValueKey {
     pub fn members(&self) -> impl Iterator<Item = Self> {
         let collection = match self {
             Self::Table(collection, _) => Some(*collection),
-            Self::Setting(_) | Self::Rule(_) | Self::Member(..) => None,
+            Self::Setting(_) | Self::Rule(_) | Self::Remnant(_) | Self::Member(..) => None,
         };
         let members = collection.into_iter().flat_map(Collection::members);
-        let stored = members.filter(|member| *member != Member::AppGroups);
-        stored.map(|member| member.of(self.name()))
+        members.map(|member| member.of(self.name()))
+    }
+
+    /// Whether it is a value of an app or a remnant from which rules are computed.
+    pub fn is_own_access(&self) -> bool {
+        matches!(self, Self::Remnant(_)) || self.member().is_some_and(Member::is_access)
     }
 
     /// Whether a wrong value can keep admins from signing in.
@@ -156,7 +164,10 @@ impl ValueKey {
     pub fn default_value(&self) -> Json {
         match self {
             // without a value, `public_url` follows the address of each node
-            Self::Setting(Setting::PublicUrl) | Self::Rule(_) | Self::Table(..) => Json::Null,
+            Self::Setting(Setting::PublicUrl)
+            | Self::Rule(_)
+            | Self::Remnant(_)
+            | Self::Table(..) => Json::Null,
             Self::Setting(setting) => setting.default_value(),
             Self::Member(member, _) => member.default_value(),
         }
@@ -191,7 +202,7 @@ impl ValueKey {
     fn sort_key(&self) -> (&'static str, Option<&Target>, &str, Option<&'static str>) {
         let target = match self {
             Self::Rule(target) => Some(target),
-            Self::Setting(_) | Self::Table(..) | Self::Member(..) => None,
+            Self::Setting(_) | Self::Remnant(_) | Self::Table(..) | Self::Member(..) => None,
         };
         let member = self.member().map(Member::name);
         (self.setting().name(), target, self.name(), member)
@@ -214,11 +225,16 @@ impl PartialOrd for ValueKey {
 /// As in TOML: a name with other characters than letters, digits, `-` and `_` stands in quotes.
 impl fmt::Display for ValueKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.setting())?;
+        let is_remnant = matches!(self, Self::Remnant(_));
+        f.write_str(if is_remnant {
+            REMNANTS
+        } else {
+            self.setting().name()
+        })?;
         let name = match self {
             Self::Setting(_) => return Ok(()),
             Self::Rule(target) => &target.to_string(),
-            Self::Table(_, name) | Self::Member(_, name) => name,
+            Self::Table(_, name) | Self::Member(_, name) | Self::Remnant(name) => name,
         };
         let is_bare = |b: u8| b.is_ascii_alphanumeric() || b"-_".contains(&b);
         if !name.is_empty() && name.bytes().all(is_bare) {
@@ -237,6 +253,11 @@ impl FromStr for ValueKey {
 
     fn from_str(text: &str) -> Result<Self, SettingsProblem> {
         let (first, rest) = text.split_once('.').unwrap_or((text, ""));
+        if first == REMNANTS
+            && let Some((name, "")) = split_quoted(rest)
+        {
+            return Ok(Self::Remnant(name));
+        }
         match (Setting::find(first).map(Setting::kind), split_quoted(rest)) {
             (Some(ValueKind::Rules), None) => Target::parse(rest).map(Self::Rule),
             (Some(ValueKind::Rules), Some((target, ""))) => Target::parse(&target).map(Self::Rule),

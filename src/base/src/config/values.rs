@@ -223,6 +223,10 @@ impl SettingValues {
                 }
                 Value::table()
             }
+            (ValueKey::Remnant(_), _) => {
+                let hint = "change the rule for its place with `sojourn settings allow`";
+                return Err(SettingsProblem::new(format!("{key} cannot be set"), hint));
+            }
             (ValueKey::Table(..), _) => {
                 let hint = format!("name one of its settings: {key}.SETTING");
                 return Err(SettingsProblem::new(format!("{key} is a table"), hint));

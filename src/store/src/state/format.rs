@@ -92,6 +92,8 @@ pub const LDAP_DIALECTS: u32 = 11;
 pub const ANY_SESSION_MEMBER: u32 = 11;
 /// The list of open invitations contains their languages.
 pub const INVITATION_LANGUAGE: u32 = 11;
+/// Apps store their groups and conditions, removed apps leave remnants, and rules can inherit.
+pub const OWN_ACCESS: u32 = 11;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \
