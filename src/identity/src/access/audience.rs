@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use sojourn_base::config::{Network, Permit, Policy, RuleOptions, Who};
+use sojourn_base::config::{Network, OwnAccess, Permit, Policy, RuleOptions, Who};
 use utoipa::ToSchema;
 
 use super::options_view::OptionsView;
@@ -113,6 +113,15 @@ impl Audience {
                     .collect(),
             })
         })
+    }
+
+    /// The values of an app with this audience. It has no groups if no list says who is in it.
+    pub fn to_access(&self) -> OwnAccess {
+        let options = self.options().unwrap_or_default();
+        match self.people().to_policy() {
+            Some(people) => OwnAccess::of(&people.with_options(&options)),
+            None => OwnAccess::of(&Policy::everyone().with_options(&options)).options(),
+        }
     }
 
     pub fn to_view(&self) -> AudienceView {
