@@ -916,10 +916,8 @@ refusal-rule-no-client = { $target } names no app that uses OpenID Connect, so s
 refusal-check-url = This is neither a URL, nor the name of an app with a URL or a callback.
 refusal-app-move-opens = At its new place, the app { $name } would be open to { $audience }, and its rules cannot follow it there. Say in the same change who may enter: --allow, --allow-everyone, or groups in a file. Or first add a rule for the new host and path.
 refusal-app-move-opens-page = At its new place, a page of the app { $name } would be open to more people than before: { $page }, to { $audience }. First add an access rule for that path.
-refusal-undo-neighbour = This cannot be undone, because it would also change the rules for the app { $name }, which has come to that host since. Change the app and the rule one by one instead.
 refusal-app-neighbour = This would also change who may enter the app { $name }, which is on the same host. Give each app an access rule for its own path, or change the rule for the whole host.
 refusal-app-name-taken = An app with this name exists already.
-refusal-app-shared-host = { $host } has an access rule already, which applies to everything on that host. Name no groups to share it. For a part of the host, then add a rule with a path.
 refusal-app-no-host = Access rules apply to the host of an app. Enter its URL first.
 refusal-app-secrets = { $count ->
     [0] This app has no secret.

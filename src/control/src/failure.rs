@@ -116,7 +116,6 @@ fn subject_of_conflict(why: &Text) -> Option<ObjectKind> {
         ("refusal-settings-changed-meanwhile", ObjectKind::Change),
         ("refusal-settings-in-files", ObjectKind::Node),
         ("refusal-settings-on-trial", ObjectKind::Change),
-        ("refusal-undo-neighbour", ObjectKind::App),
     ];
     let found = subjects.into_iter().find(|(id, _)| why.id() == Some(*id));
     found.map(|(_, subject)| subject)

@@ -17,7 +17,7 @@ pub use sojourn_identity::passwords::{ExportedHash, HASH_SCHEMES};
 pub use sojourn_identity::settings::{
     AccessChange, AccessCheck, AccessQuestion, AppChange, AppView, AskedCredential, ChangedApp,
     ChosenFile, GroupChange, GroupView, OptionsEdit, RuleView, SettingView, SettingsChange,
-    SettingsEdit, SettingsView, ValueChange, membership_edit,
+    SettingsEdit, SettingsView, ValueChange, describe_sources, membership_edit,
 };
 pub use sojourn_identity::{
     AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, CertificateHealth,

@@ -20,11 +20,14 @@
 //! who pass. `clients` finds the ruling for a sign-in to an OIDC client, and `site_rules` keeps the rules
 //! of one host. `machines` finds the hosts for which a machine gets tokens.
 //! `permits` applies one rule's conditions to a `subject`. `stored_rule` is how the cluster keeps a rule.
+//! `table` computes the rules from what admins have said, `edit` stores that, and `entries` says who enters an app.
 //! `impact` finds who gains and who loses access by a change of the settings.
 
 pub(crate) mod audience;
 pub(crate) mod clients;
 mod decision;
+pub(crate) mod edit;
+pub(crate) mod entries;
 pub(crate) mod impact;
 mod machines;
 mod options_edit;
@@ -36,6 +39,7 @@ pub(crate) mod ruling;
 mod site_rules;
 pub(super) mod stored_rule;
 mod subject;
+pub(crate) mod table;
 
 use std::borrow::Cow;
 use std::collections::{BTreeSet, HashMap, HashSet};

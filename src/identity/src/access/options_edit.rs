@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
-use sojourn_base::config::{Policy, RuleOptions};
+use sojourn_base::config::{Aspect, OwnAccess, Policy, RuleOptions};
 use sojourn_base::error::Result;
 use utoipa::ToSchema;
 
@@ -77,9 +77,18 @@ impl OptionsEdit {
         }
     }
 
+    /// The values that it gives an app.
+    pub fn to_access(&self) -> OwnAccess {
+        let values = self
+            .members()
+            .map(|(it, value)| (it, value.unwrap_or_else(|| it.empty())));
+        OwnAccess(values.collect())
+    }
+
     /// Changes the table of a rule.
     pub fn write_to(&self, table: &mut Map<String, Json>) {
-        for (name, value) in self.members() {
+        for (aspect, value) in self.members() {
+            let name = aspect.name();
             match value {
                 Some(value) => table.insert(name.to_owned(), value),
                 None => table.remove(name),
@@ -90,7 +99,8 @@ impl OptionsEdit {
     /// # Errors
     /// `Invalid` for the first wrong value, with the name that it has in a rule as the field.
     pub fn check(&self) -> Result<()> {
-        for (name, value) in self.members() {
+        for (aspect, value) in self.members() {
+            let name = aspect.name();
             let alone = Map::from_iter(value.map(|value| (name.to_owned(), value)));
             RuleOptions::read(&alone).map_err(|problem| invalid_setting(name, problem))?;
         }
@@ -105,21 +115,24 @@ impl OptionsEdit {
     }
 
     /// The members of a rule that it names, each with its new value or `None` for the default.
-    fn members(&self) -> impl Iterator<Item = (&'static str, Option<Json>)> {
+    fn members(&self) -> impl Iterator<Item = (Aspect, Option<Json>)> {
         let flag = |is_on: bool| is_on.then_some(Json::Bool(true));
         let text = |text: &String| (!text.is_empty()).then(|| text.as_str().into());
         let list = |items: &Vec<String>| (!items.is_empty()).then(|| items.clone().into());
         let factor = |is_on: bool| is_on.then(|| 2.into());
         let members = [
-            ("factor", self.second_factor.map(factor)),
-            ("max_age", self.max_age.as_ref().map(text)),
-            ("networks", self.networks.as_ref().map(list)),
-            ("public_networks", self.public_networks.as_ref().map(list)),
-            ("keys", self.keys.map(flag)),
-            ("passes", self.passes.map(flag)),
-            ("agents", self.agents.map(flag)),
-            ("clients", self.clients.as_ref().map(list)),
-            ("sign", self.sign.map(flag)),
+            (Aspect::Factor, self.second_factor.map(factor)),
+            (Aspect::MaxAge, self.max_age.as_ref().map(text)),
+            (Aspect::Networks, self.networks.as_ref().map(list)),
+            (
+                Aspect::PublicNetworks,
+                self.public_networks.as_ref().map(list),
+            ),
+            (Aspect::Keys, self.keys.map(flag)),
+            (Aspect::Passes, self.passes.map(flag)),
+            (Aspect::Agents, self.agents.map(flag)),
+            (Aspect::Clients, self.clients.as_ref().map(list)),
+            (Aspect::Sign, self.sign.map(flag)),
         ];
         members
             .into_iter()

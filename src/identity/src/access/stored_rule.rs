@@ -4,8 +4,10 @@
 //! only if the cluster writes a format in which all nodes understand it. So no node meets a condition
 //! that it would have to ignore.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
-use sojourn_base::config::{Condition, Permit, Policy, Site, Target, Who};
+use sojourn_base::config::{Aspect, Condition, Permit, Policy, Site, Target, Who};
 use sojourn_store::state::codec::Framed;
 use sojourn_store::state::format;
 
@@ -15,6 +17,8 @@ pub struct StoredRule {
     permits: Vec<Framed<Permit>>,
     send_groups: Option<Vec<String>>,
     signs: bool,
+    inherits: bool,
+    exempt: BTreeSet<Aspect>,
 }
 
 impl From<Policy> for StoredRule {
@@ -23,6 +27,8 @@ impl From<Policy> for StoredRule {
             permits,
             send_groups,
             signs,
+            inherits,
+            exempt,
         }: Policy,
     ) -> Self {
         let permits = permits.into_iter().map(Framed).collect();
@@ -30,6 +36,8 @@ impl From<Policy> for StoredRule {
             permits,
             send_groups,
             signs,
+            inherits,
+            exempt,
         }
     }
 }
@@ -40,6 +48,8 @@ impl From<StoredRule> for Policy {
             permits,
             send_groups,
             signs,
+            inherits,
+            exempt,
         }: StoredRule,
     ) -> Self {
         let permits = permits.into_iter().map(|Framed(permit)| permit).collect();
@@ -47,6 +57,8 @@ impl From<StoredRule> for Policy {
             permits,
             send_groups,
             signs,
+            inherits,
+            exempt,
         }
     }
 }
@@ -66,6 +78,7 @@ pub fn since_format(target: &Target, policy: &Policy) -> u32 {
     let of_permits = policy.permits.iter().map(format_of_permit);
     of_permits
         .chain(of_closing)
+        .chain((!policy.is_plain()).then_some(format::OWN_ACCESS))
         .fold(of_site.max(of_signing), u32::max)
 }
 

@@ -98,7 +98,7 @@ impl Settings {
         if is_active || !stored.is_in_cluster() {
             return;
         }
-        let (config, problems) = self.own_config.with_shared(&stored.values);
+        let (config, problems) = self.own_config.with_shared(&stored.table().rows);
         let active = Arc::new(ActiveSettings {
             source: Some(stored),
             problems,

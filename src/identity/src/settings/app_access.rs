@@ -7,98 +7,74 @@ use sojourn_base::config::{
     ValueKey,
 };
 use sojourn_base::error::{Error, Result};
-use sojourn_store::state::format;
+use sojourn_base::text::text;
 
 use super::check::check_entered_networks;
-use super::{Settings, invalid_setting};
+use super::invalid_setting;
 use crate::access::OptionsEdit;
-use crate::access::impact::{self, edit_options, find_path_rule, list_neighbours};
+use crate::access::edit::{Intent, give};
+use crate::access::entries::entries;
 
-impl Settings {
-    /// Turns each rule that names an app in the place of a host into the groups and options of that app. If
-    /// `options` is empty, the app gets those of the rule besides its own.
-    pub(super) fn resolve_app_names(
-        &self,
-        entered: &SettingValues,
-        options: &OptionsEdit,
-        before: &SettingValues,
-    ) -> Result<SettingValues> {
-        let with_app = |(target, policy)| Some((target, policy, find_named_app(target, before)?));
-        let named: Vec<(&Target, &Policy, AppConfig)> =
-            entered.rules().filter_map(with_app).collect();
-        let is_named = |key: &ValueKey| matches!(key, ValueKey::Rule(target) if named.iter().any(|it| it.0 == target));
-        let mut values = entered.select(|key| !is_named(key));
-        for (target, policy, app) in &named {
-            let is_for_users = !policy.is_public() && !policy.is_clients_only();
-            if !target.is_whole_site() || !is_for_users || policy.send_groups.is_some() {
-                return Err(not_a_host_error(app));
-            }
-            let groups: Vec<String> = policy.groups().map(str::to_owned).collect();
-            enter_groups(&app.name, &groups, before, &mut values);
+/// Turns each rule that names an app in the place of a host into the groups and options of that app. If
+/// `options` is empty, the app gets those of the rule besides its own.
+pub(super) fn resolve_app_names(
+    entered: &SettingValues,
+    options: &OptionsEdit,
+    before: &SettingValues,
+    intent: &mut Intent,
+) -> Result<SettingValues> {
+    intent.flags = options.to_access();
+    let with_app = |(target, policy)| Some((target, policy, find_named_app(target, before)?));
+    let named: Vec<(&Target, &Policy, AppConfig)> = entered.rules().filter_map(with_app).collect();
+    let is_named = |key: &ValueKey| matches!(key, ValueKey::Rule(target) if named.iter().any(|it| it.0 == target));
+    let mut values = entered.select(|key| !is_named(key));
+    for (target, policy, app) in &named {
+        let is_for_users = !policy.is_public() && !policy.is_clients_only();
+        if !target.is_whole_site() || !is_for_users || policy.send_groups.is_some() {
+            return Err(not_a_host_error(app));
         }
-        for (_, policy, app) in &named {
-            let of_rule = OptionsEdit::adding(policy);
-            let options = if options.is_empty() {
-                &of_rule
-            } else {
-                options
-            };
-            self.enter_options(&app.name, options, before, &mut values)?;
-        }
-        Ok(values)
+        let groups: Vec<String> = policy.groups().map(str::to_owned).collect();
+        values.insert(Member::AppGroups.of(&app.name), groups);
     }
-
-    /// Adds to the `entered` values the rules that give an app these options.
-    pub(super) fn enter_options(
-        &self,
-        name: &str,
-        options: &OptionsEdit,
-        before: &SettingValues,
-        entered: &mut SettingValues,
-    ) -> Result<()> {
-        if options.is_empty() {
-            return Ok(());
-        }
-        options.check()?;
-        // the same change can add or move the app, and so decide which rules it has
-        let mut after = before.clone();
-        after.apply(entered);
-        let has_app_rules = self.log.format() >= format::APP_RULES;
-        impact::assess(before, &mut after, &SettingValues::default(), has_app_rules)?;
-        edit_options(name, options, &mut after)?;
-        let is_rule = |key: &ValueKey| matches!(key, ValueKey::Rule(_));
-        for key in before.differences(&after).into_iter().filter(is_rule) {
-            let value = after.get(&key).cloned().unwrap_or(Value::UNSET);
-            entered.insert(key, value);
-        }
-        check_entered_networks(before, entered)
+    for (_, policy, app) in &named {
+        let of_rule = OptionsEdit::adding(policy);
+        let options = if options.is_empty() {
+            &of_rule
+        } else {
+            options
+        };
+        enter_options(app, options, before, &mut values, intent)?;
     }
+    Ok(values)
 }
 
-/// Adds to the `entered` values that these groups may open an app; without any, every approved user.
-pub(super) fn enter_groups(
-    name: &str,
-    groups: &[String],
+/// Adds the options of an app to the `entered` values.
+pub(super) fn enter_options(
+    app: &AppConfig,
+    options: &OptionsEdit,
     before: &SettingValues,
     entered: &mut SettingValues,
-) {
-    let moves = [Member::AppUrl, Member::AppCallbacks, Member::AppDevice]
-        .map(|member| member.of(name))
-        .iter()
-        .any(|key| entered.contains(key) && !entered.agrees_with(before, key));
-    let app = before.read_app(name).ok().flatten().filter(|_| !moves);
-    if let Some(app) = app
-        && let Some(target) = find_path_rule(&app, before)
-        && let Some(policy) = before.policy_at(&target)
-    {
-        let is_alone = list_neighbours(&app, &target.site, &before.to_apps()).is_empty();
-        let people = Policy::for_groups(groups);
-        entered.insert_rule(target, people.with_options(&policy.options()));
-        if !is_alone {
-            return;
-        }
+    intent: &mut Intent,
+) -> Result<()> {
+    if options.is_empty() {
+        return Ok(());
     }
-    entered.insert(Member::AppGroups.of(name), groups.to_vec());
+    options.check()?;
+    if entries(app).is_empty() {
+        return Err(Error::Invalid {
+            field: "url",
+            message: text!("refusal-app-no-host"),
+        });
+    }
+    let access = options.to_access();
+    let row = ValueKey::Rule(Site::App(app.name.clone()).into());
+    check_entered_networks(
+        before,
+        &SettingValues::single(row, Value::Rule(access.apply_to(&Policy::everyone()))),
+    )?;
+    give(&app.name, &access, entered);
+    intent.options.insert(app.name.clone(), options.clone());
+    Ok(())
 }
 
 /// The app that somebody means who names it in the place of a host. A host of this name wins if a rule

@@ -5,18 +5,19 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::config::{
-    AccessRule, Collection, Member, OwnValues, SettingValues, Site, Value, ValueKey,
+    AccessRule, AppConfig, Collection, Member, OwnValues, SettingValues, Site, Value, ValueKey,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
 use super::Settings;
-use super::derived_rules::derive_rules;
+
 use super::last_start::{LastStart, digest_all};
 use super::merge::{Cluster, find_replaced_rules};
 use super::views::SettingsChange;
-use crate::access::AccessRules;
-use crate::access::impact::{find_groups, insert_keeping_restrictions, rule_on_app};
+
+use crate::access::edit::EditKind;
+use crate::access::entries::{find_groups, rule_on_app};
 use crate::actor::Actor;
 use crate::settings_store::is_in_app_record;
 
@@ -54,7 +55,7 @@ impl Settings {
             draft.record.decided_at = before.record.revision + 1;
             let mut change = SettingValues::default();
             if file.replaces_all {
-                change = plan_removals(&before.values, named, last);
+                change = plan_removals(before.into(), named, last);
             }
             // the file's secret is meant for the file's server, also if that is a default
             for secret in named
@@ -79,11 +80,13 @@ impl Settings {
             replace_rivals(&before.values, &mut change);
             let missing = list_missing_variables(last, before.into());
             let change = change.select(|key| !missing.contains(key));
-            draft.derived_rules = derive_rules(named, &before.values, &change);
-            if file.replaces_all {
-                let copies = copy_restrictions(named, &before.values);
-                draft.derived_rules.extend(&copies);
-            }
+            draft.intent.kind = if file.replaces_all || !before.is_in_cluster() {
+                EditKind::Replace
+            } else {
+                EditKind::File
+            };
+            draft.intent.file.clone_from(named);
+            draft.intent.offered = last.digests.keys().chain(&last.former).cloned().collect();
             Ok(change)
         })
         .await
@@ -161,7 +164,11 @@ fn list_missing_variables(last: &LastStart, cluster: Cluster<'_>) -> BTreeSet<Va
 /// Unsets all that a file does not name, except what no file of this node has brought, and what keeps the
 /// remaining apps closed.
 fn plan_removals(
-    cluster: &SettingValues,
+    Cluster {
+        values: cluster,
+        table,
+        ..
+    }: Cluster<'_>,
     named: &SettingValues,
     last: &LastStart,
 ) -> SettingValues {
@@ -172,56 +179,35 @@ fn plan_removals(
             && !named.contains(&secret)
             && !last.has_offered(&secret.to_string())
     };
-    let mut closed_hosts = BTreeSet::new();
-    let mut kept_clients = Vec::new();
-    for app in cluster.to_apps() {
-        if named.contains(&Collection::Apps.of(&app.name)) {
-            let wanted = named
-                .read_app(&app.name)
-                .ok()
-                .flatten()
-                .filter(|it| it.wanted.is_some());
-            let hosts = wanted.map(|it| it.sites()).unwrap_or_default();
-            closed_hosts.extend(app.sites().into_iter().filter(|it| hosts.contains(it)));
-        } else if app.is_client() && has_own_secret(&app.name) {
-            closed_hosts.extend(app.sites());
-            kept_clients.push(app);
-        }
-    }
+    let is_kept = |app: &&AppConfig| {
+        app.is_client()
+            && has_own_secret(&app.name)
+            && !named.contains(&Collection::Apps.of(&app.name))
+    };
+    let kept_clients: Vec<&AppConfig> = table.apps.iter().filter(is_kept).collect();
+    let closed_hosts: BTreeSet<Site> = kept_clients.iter().flat_map(|app| app.sites()).collect();
     let stays = |key: &ValueKey| match key {
         // `impact` removes the rule of a client together with it
         ValueKey::Rule(target) if matches!(target.site, Site::App(_)) => true,
         ValueKey::Rule(target) => target.is_whole_site() && closed_hosts.contains(&target.site),
         ValueKey::Table(Collection::Apps, name) => has_own_secret(name),
+        _ if key.is_own_access() => table.app(key.name()).filter(is_kept).is_some(),
         _ if is_in_app_record(key) => has_own_secret(key.name()),
         _ => false,
     };
     let removed = cluster.keys().filter(|key| !stays(key));
     let mut change: SettingValues = removed.map(|key| (key.clone(), Value::UNSET)).collect();
-    let rules = AccessRules::new(&cluster.to_rules());
-    for app in kept_clients {
+    for app in kept_clients.into_iter().filter(|app| app.wanted.is_none()) {
+        let rules = table.rules_for(app);
         let goes = |rule: &AccessRule| {
-            change.contains(&ValueKey::Rule(rule.target.clone()))
+            (change.contains(&ValueKey::Rule(rule.target.clone()))
+                || cluster.policy_at(&rule.target).is_none())
                 && named.policy_at(&rule.target).is_none()
         };
-        let loses_rule = rule_on_app(&rules, &app).is_some_and(|ruling| ruling.rules().any(goes));
-        if let Some(groups) = find_groups(&rules, &app).filter(|it| loses_rule && !it.is_empty()) {
+        let loses_rule = rule_on_app(&rules, app).is_some_and(|ruling| ruling.rules().any(goes));
+        if let Some(groups) = find_groups(&rules, app).filter(|it| loses_rule && !it.is_empty()) {
             change.insert(Member::AppGroups.of(&app.name), groups);
         }
     }
     change
-}
-
-/// The copies of its wildcard restrictions that a file would give the hosts of its apps in a new cluster.
-/// `access::impact` makes them only for hosts that have no rule yet.
-fn copy_restrictions(file: &SettingValues, cluster: &SettingValues) -> SettingValues {
-    let apps = file.to_apps();
-    let rules = apps.iter().flat_map(|app| app.implied_rules());
-    let mut expanded = file.clone();
-    for rule in rules.filter(|rule| cluster.policy_at(&rule.target).is_some()) {
-        insert_keeping_restrictions(rule.target, rule.policy, &mut expanded);
-    }
-    expanded.select(|key| {
-        matches!(key, ValueKey::Rule(it) if !it.is_whole_site()) && !file.contains(key)
-    })
 }

@@ -1,7 +1,6 @@
 //! Apps: everything that people can open, by whichever way it is connected.
 //!
-//! An app is a table in the settings. Who may enter is not in that table: it is in access rules,
-//! which `access::impact` writes for the `groups` and `options` of a change.
+//! An app is a table in the settings. It has its own groups and options, and inherits the others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,11 +14,13 @@ use sojourn_base::text::text;
 use sojourn_base::{hex, random};
 use utoipa::ToSchema;
 
-use super::app_access::enter_groups;
+use super::app_access::enter_options;
 use super::views::{RuleView, SettingsChange};
 use super::{Settings, check_is_unchanged};
-use crate::access::impact::{find_groups, find_options, rule_on_app};
-use crate::access::{AccessRules, OptionsEdit, OptionsView};
+use crate::access::entries::{find_groups, rule_on_app};
+use crate::access::impact::find_options;
+use crate::access::table::Table;
+use crate::access::{OptionsEdit, OptionsView};
 use crate::actor::Actor;
 use crate::authorization::apps::digest_password;
 use crate::users::group_names::normalize_groups;
@@ -45,6 +46,12 @@ pub struct AppView {
     #[serde(default)]
     #[schema(required = true)]
     pub decided_by: Vec<String>,
+    /// Where its groups and options come from, as in a rule. Missing if it has none.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub from: BTreeMap<String, String>,
+    /// Its pages that are exempt from one of its conditions. Missing if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub exempt: Vec<String>,
     /// Whether two client secrets are valid.
     pub rotating: bool,
 }
@@ -131,16 +138,19 @@ impl Settings {
     /// # Errors
     /// `Unavailable` if the leader cannot be reached.
     pub async fn show_apps(&self) -> Result<Vec<AppView>> {
-        let values = self.load_shown_values().await?;
-        let rules = AccessRules::new(&values.to_rules());
-        let describe = |app| describe_app(app, &values, &rules);
-        Ok(values.to_apps().iter().map(describe).collect())
+        let (values, table) = self.load_shown_table().await?;
+        Ok(table
+            .apps
+            .iter()
+            .map(|app| describe_app(app, &values, &table))
+            .collect())
     }
 
     /// # Errors
     /// `NotFound`; `Unavailable` if the leader cannot be reached.
     pub async fn show_app(&self, name: &str) -> Result<AppView> {
-        find_app(&self.load_shown_values().await?, name)
+        let (values, table) = self.load_shown_table().await?;
+        find_app(&values, &table, name)
     }
 
     /// Adds or changes an app. If it needs a secret and has none, it gets one.
@@ -159,7 +169,7 @@ impl Settings {
             // the first app creates them, which takes seconds: the first sign-in must not wait for it
             self.signing_keys.signing_keys().await?;
         }
-        let written = self.submit_settings(actor, false, |before, _| {
+        let written = self.submit_settings(actor, false, |before, draft| {
             before.check_is_in_cluster()?;
             match (change.is_new, before.values.contains(&table)) {
                 (Some(true), true) => return Err(name_taken_error()),
@@ -169,9 +179,14 @@ impl Settings {
             let mut values = change.values.select(|key| key.table() == table);
             values.insert(table.clone(), Value::table());
             if let Some(groups) = &groups {
-                enter_groups(&change.name, groups, &before.values, &mut values);
+                values.insert(
+                    Member::AppGroups.of(&change.name),
+                    Vec::from_iter(BTreeSet::from_iter(groups.clone())),
+                );
             }
-            let mut after = before.values.clone();
+            let mut after = before
+                .values
+                .select(|key| key.table() == table && !key.is_own_access());
             after.apply(&values);
             // the check as a whole reports what is wrong with it
             let Ok(Some(app)) = after.read_app(&change.name) else {
@@ -180,7 +195,13 @@ impl Settings {
             if app.connection.needs_secret() && app.connection.secrets.is_empty() {
                 values.insert(Member::AppSecret.of(&change.name), vec![digest(&secret)]);
             }
-            self.enter_options(&change.name, &change.options, &before.values, &mut values)?;
+            enter_options(
+                &app,
+                &change.options,
+                &before.table().rows,
+                &mut values,
+                &mut draft.intent,
+            )?;
             check_is_unchanged(before, &values, change.revision)?;
             Ok(values)
         });
@@ -188,7 +209,7 @@ impl Settings {
         self.describe_changed_app(&change.name, secret, written)
     }
 
-    /// Removes an app with its own rule. The rules for its hosts stay, because the service may still run.
+    /// Removes an app with its own rule. Its pages stay protected, because the service may still run.
     ///
     /// # Errors
     /// `NotFound`; those of [`Settings::change_settings`].
@@ -246,11 +267,12 @@ impl Settings {
         secret: String,
         change: SettingsChange,
     ) -> Result<ChangedApp> {
-        let values = &self.settings_store.stored_settings().values;
+        let stored = self.settings_store.stored_settings();
+        let values = &stored.values;
         let digests = values.plain(&Member::AppSecret.of(name));
         let is_used = digests.is_some_and(|digests| digests[0] == digest(&secret));
         Ok(ChangedApp {
-            app: find_app(values, name)?,
+            app: find_app(values, stored.table(), name)?,
             secret: is_used.then_some(secret),
             issuer: self.config.load().public_url.to_string(),
             change,
@@ -269,21 +291,17 @@ fn name_taken_error() -> Error {
     }
 }
 
-fn find_app(values: &SettingValues, name: &str) -> Result<AppView> {
-    let app = values
-        .read_app(name)
-        .ok()
-        .flatten()
-        .ok_or(Error::NotFound(ObjectKind::App))?;
-    Ok(describe_app(
-        &app,
-        values,
-        &AccessRules::new(&values.to_rules()),
-    ))
+fn find_app(values: &SettingValues, table: &Table, name: &str) -> Result<AppView> {
+    let app = table.app(name).ok_or(Error::NotFound(ObjectKind::App))?;
+    Ok(describe_app(app, values, table))
 }
 
-fn describe_app(app: &AppConfig, values: &SettingValues, rules: &AccessRules) -> AppView {
-    let table = Collection::Apps.of(&app.name);
+fn describe_app(app: &AppConfig, values: &SettingValues, table: &Table) -> AppView {
+    let rules = &table.rules_for(app);
+    let key = Collection::Apps.of(&app.name);
+    let members = key
+        .members()
+        .filter(|it| !it.is_own_access() || values.contains(it));
     let show = |key: ValueKey| (key.field().to_owned(), key.show(values.get(&key)));
     let hosts = app.sites();
     let sites = hosts
@@ -292,15 +310,37 @@ fn describe_app(app: &AppConfig, values: &SettingValues, rules: &AccessRules) ->
         .chain(Site::of_app(&app.name));
     let sites: BTreeSet<Site> = sites.collect();
     let ruling = rule_on_app(rules, app);
-    let deciding = ruling.iter().flat_map(|ruling| ruling.rules());
+    let deciding: Vec<_> = ruling.iter().flat_map(|ruling| ruling.rules()).collect();
+    let rows = table.rows.rules_of(sites.into_iter());
+    let mut rows: Vec<_> = rows
+        .iter()
+        .map(|row| RuleView::with_sources(row, table, values))
+        .collect();
+    rows.sort_by(|one, other| one.door.cmp(&other.door));
+    let pages = hosts.iter().flat_map(|site| values.rules_at(site.clone()));
+    let exempt = pages.filter(|(page, rule)| {
+        rule.exempt
+            .iter()
+            .any(|it| it.is_condition() && app.access.has(*it))
+            && !page.is_whole_site()
+            && table.owner(page).is_some_and(|it| it.is_app(&app.name))
+    });
     AppView {
         name: app.name.clone(),
-        settings: table.members().map(show).collect(),
+        settings: members.map(show).collect(),
         hosts: app.hosts(),
         groups: find_groups(rules, app),
         options: OptionsView::from(&find_options(rules, app)),
-        rules: RuleView::list(&values.rules_of(sites.into_iter())),
-        decided_by: deciding.map(|rule| rule.target.to_string()).collect(),
+        rules: rows,
+        from: deciding
+            .iter()
+            .flat_map(|row| table.find_sources(row, values))
+            .collect(),
+        exempt: exempt.map(|it| it.0.to_string()).collect(),
+        decided_by: deciding
+            .iter()
+            .map(|rule| rule.target.to_string())
+            .collect(),
         rotating: app.connection.secrets.len() > 1,
     }
 }

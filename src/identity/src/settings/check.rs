@@ -31,6 +31,7 @@ impl Settings {
             return Err(Error::Conflict(text!("refusal-settings-locked")));
         }
         draft.values.apply(entered);
+        draft.intent.entered.clone_from(entered);
         self.settings_store.assess_impact(before, draft)?;
         let repaired = before.unreadable.iter().filter(|key| entered.contains(key));
         draft.rewritten.extend(repaired.cloned());
@@ -48,8 +49,12 @@ impl Settings {
         }
         let mut warnings = Vec::new();
         if !keys.is_empty() {
-            let (config, problems) = self.own_config.with_shared(&draft.values);
-            let (earlier, known) = self.own_config.with_shared(&before.values);
+            let mut values = draft.values.select(|key| !matches!(key, ValueKey::Rule(_)));
+            for (target, row) in draft.access.iter().flat_map(|it| it.rows.rules()) {
+                values.insert_rule(target.clone(), row.clone());
+            }
+            let (config, problems) = self.own_config.with_shared(&values);
+            let (earlier, known) = self.own_config.with_shared(&before.table().rows);
             if let Some(problem) = problems.into_iter().find(|it| !known.contains(it)) {
                 return Err(invalid_setting(find_field(&problem, &keys), problem));
             }

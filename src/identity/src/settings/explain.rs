@@ -18,7 +18,7 @@ use super::explain_credentials::AskedCredential;
 use super::explain_machines::check_machine;
 use super::views::RuleView;
 use crate::User;
-use crate::access::impact::rule_on_app;
+use crate::access::entries::rule_on_app;
 use crate::access::{
     AccessDecision, AccessRules, AccessTarget, ClientHeaders, Credential, Ruling, ServiceRequest,
     Subject, encode_typed_url, split_web_uri,
@@ -48,7 +48,8 @@ impl Settings {
     /// `NotFound` for an unknown user or machine; `Invalid` if the question names neither a URL nor an app that people
     /// can enter; `Unavailable` if the leader cannot be reached.
     pub async fn check_access(&self, question: &AccessQuestion) -> Result<AccessCheck> {
-        let values = self.load_shown_values().await?;
+        let (said, table) = self.load_shown_table().await?;
+        let values = &table.rows;
         if let Some(name) = &question.client {
             let app = values.read_app(name).ok().flatten();
             app.filter(|app| app.connection.machine)
@@ -71,7 +72,7 @@ impl Settings {
             ruling,
             clients,
             allows_device,
-        } = find_asked(question, &url, &method, &values, rules)?;
+        } = find_asked(question, &url, &method, values, rules)?;
         // such sessions are not signed in anywhere
         let signed_in = user
             .as_deref()
@@ -92,9 +93,16 @@ impl Settings {
             Some(request) => rules.decide(request, &subject.into()),
             None => ruling.decide(&subject),
         };
+        let rows = ruling
+            .rules()
+            .map(|row| RuleView::with_sources(row, &table, &said))
+            .collect();
         if let Some(name) = &question.client {
             let decision = decide(Subject::machine(name, known.from));
-            return Ok(check_machine(name, decision, &ruling, known.from, proxy));
+            return Ok(AccessCheck {
+                rules: rows,
+                ..check_machine(name, decision, &ruling, known.from, proxy)
+            });
         }
         let session = best_session(signed_in, known, self.log.now());
         let decision = decide(question.with.map_or(session, |it| it.replace(session)));
@@ -133,7 +141,7 @@ impl Settings {
                 AccessDecision::Pass | AccessDecision::PassAnonymous
             ),
             message,
-            rules: ruling.rules().map(RuleView::of).collect(),
+            rules: rows,
             steps,
             reason,
             clients,

@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::config::{
-    Collection, Member, Policy, Setting, SettingValues, Site, Target, Value, group_name_error,
+    Collection, Member, Policy, Setting, SettingValues, Site, Target, Value, ValueKey,
+    group_name_error,
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
@@ -18,10 +19,9 @@ use utoipa::ToSchema;
 use super::app_access::{find_named_app, not_a_host_error};
 use super::views::{RuleView, SettingsChange};
 use super::{Settings, invalid_setting};
-use crate::access::impact::{
-    find_path_rule, insert_keeping_restrictions, list_neighbours, stated_policy,
-};
+use crate::access::entries::target_of_url;
 use crate::actor::Actor;
+use crate::settings_store::StoredSettings;
 use crate::{AccountSearchResult, PeopleFilter, UserEdit};
 
 /// A group, and what it may open.
@@ -148,9 +148,10 @@ impl Settings {
             }
             self.check_nobody_is_invited(name).await?;
         }
-        self.submit_settings(actor, false, |before, _| {
+        self.submit_settings(actor, false, |before, draft| {
             before.check_is_in_cluster()?;
-            to_values(name, &change, &before.values)
+            draft.intent.keeps_conditions = true;
+            to_values(name, &change, before)
         })
         .await
     }
@@ -182,9 +183,10 @@ impl Settings {
         target: &str,
     ) -> Result<SettingsChange> {
         let change = GroupChange::Allow(target.to_owned());
-        self.submit_settings(actor, true, |before, _| {
+        self.submit_settings(actor, true, |before, draft| {
             before.check_is_in_cluster()?;
-            to_values(name, &change, &before.values)
+            draft.intent.keeps_conditions = true;
+            to_values(name, &change, before)
         })
         .await
     }
@@ -222,7 +224,7 @@ pub fn membership_edit(group: &str, joins: bool) -> UserEdit {
     edit
 }
 
-fn to_values(name: &str, change: &GroupChange, before: &SettingValues) -> Result<SettingValues> {
+fn to_values(name: &str, change: &GroupChange, before: &StoredSettings) -> Result<SettingValues> {
     let table = Collection::Groups.of(name);
     Ok(match change {
         GroupChange::Describe(None) => SettingValues::single(table, Value::table()),
@@ -246,7 +248,7 @@ fn to_values(name: &str, change: &GroupChange, before: &SettingValues) -> Result
             Ok(())
         })?,
         GroupChange::Remove => {
-            let mut rules = before.rules();
+            let mut rules = before.table().rows.rules().chain(before.values.rules());
             if let Some((target, _)) = rules.find(|it| it.1.groups().any(|group| group == name)) {
                 let target = target.to_string();
                 return Err(Error::Conflict(text!(
@@ -262,7 +264,7 @@ fn to_values(name: &str, change: &GroupChange, before: &SettingValues) -> Result
 /// The change that edits which groups may pass a target, or enter the app that it names.
 fn edit_groups(
     target: &str,
-    before: &SettingValues,
+    before: &StoredSettings,
     edit: impl Fn(&mut BTreeSet<String>) -> Result<()>,
 ) -> Result<SettingValues> {
     let target = Target::parse(target).map_err(|it| invalid_setting("door", it))?;
@@ -274,28 +276,56 @@ fn edit_groups(
             .collect();
         edit(&mut groups).map(|()| groups)
     };
+    let table = before.table();
     let app = match &target.site {
-        Site::App(name) => before.read_app(name).ok().flatten(),
-        Site::Host(_) | Site::Subdomains(_) => find_named_app(&target, before),
+        Site::App(name) => table.app(name).cloned(),
+        Site::Host(_) | Site::Subdomains(_) => {
+            find_named_app(&target, &table.rows).and_then(|it| table.app(&it.name).cloned())
+        }
     };
     let edit_rule = |target: Target| -> Result<SettingValues> {
-        let policy = Policy::for_groups(edited(before.policy_at(&target))?);
-        let mut after = before.clone();
-        insert_keeping_restrictions(target, policy, &mut after);
-        Ok(after.select(|key| !after.agrees_with(before, key)))
+        let row = table.rows.policy_at(&target);
+        let people = Policy::for_groups(edited(row)?);
+        let is_of_app = !table.authors(&target).is_empty();
+        let present = if is_of_app {
+            row
+        } else {
+            before.values.policy_at(&target)
+        };
+        let rule = match present {
+            Some(rule) => rule
+                .clone()
+                .with_permits_of(people.with_options(&rule.options())),
+            None => Policy {
+                inherits: !matches!(target.site, Site::App(_)),
+                ..people
+            },
+        };
+        Ok(SettingValues::single(
+            ValueKey::Rule(target),
+            Value::Rule(rule),
+        ))
     };
     let Some(app) = app else {
         return edit_rule(target);
     };
     let mut values = SettingValues::default();
-    if let Some(rule) = find_path_rule(&app, before).filter(|_| target.is_whole_site()) {
-        if !list_neighbours(&app, &rule.site, &before.to_apps()).is_empty() {
-            return edit_rule(rule);
+    let mut policy = table.stated_groups(&app);
+    if let Some(url) = target_of_url(&app).filter(|it| !app.is_client() && !it.is_whole_site()) {
+        if table.is_shared(&url.site) {
+            policy = table.access_of(&app).people();
+        } else if let Some(rule) = before
+            .values
+            .policy_at(&url)
+            .filter(|it| !it.is_public() && !it.is_clients_only())
+        {
+            // the app has the whole host, whose groups say whether the edit is possible
+            let unchanged =
+                SettingValues::single(ValueKey::Rule(url.clone()), Value::Rule(rule.clone()));
+            values = edit_rule(url).unwrap_or(unchanged);
         }
-        // the app has the whole host, whose rule says whether the edit is possible
-        values = edit_rule(rule).unwrap_or_default();
     }
-    let policy = stated_policy(&app, before).filter(|_| target.is_whole_site());
+    let policy = policy.filter(|_| target.is_whole_site());
     let groups = edited(Some(&policy.ok_or_else(|| not_a_host_error(&app))?))?;
     values.insert(Member::AppGroups.of(&app.name), Vec::from_iter(groups));
     Ok(values)

@@ -10,7 +10,7 @@
 //! | lacks, and so does its source | nothing: it is *absent*, which is not an edit |
 //! | was deleted from the file | it returns to its default, unless the cluster's has changed |
 //! | was deleted, and is a public rule | the same, but its host keeps a rule |
-//! | was deleted, and is another rule, a provider, a group or an app | it stays: without it, more people might get in |
+//! | was deleted, and is another rule, a provider, a group, an app or its restriction | it stays: without it, more people might get in |
 //!
 //! What the cluster does not take is *held*, and `status` reports it. Without a last start, a node offers
 //! nothing.
@@ -18,11 +18,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sojourn_base::config::{
-    Collection, Member, OwnValues, Policy, Setting, SettingValues, Site, Target, Value, ValueKey,
+    Aspect, Collection, Member, OwnValues, Policy, Setting, SettingValues, Site, Target, Value,
+    ValueKey,
 };
 
 use super::last_start::{LastStart, digest, digest_all, digest_implied_rules};
-use crate::access::impact::stated_policy;
+use crate::access::table::Table;
 use crate::settings_store::SettingsRecord;
 
 /// The settings of the cluster, as a file is compared with them.
@@ -30,6 +31,7 @@ use crate::settings_store::SettingsRecord;
 pub(super) struct Cluster<'a> {
     pub values: &'a SettingValues,
     pub record: &'a SettingsRecord,
+    pub table: &'a Table,
 }
 
 pub(super) struct Merge {
@@ -40,30 +42,57 @@ pub(super) struct Merge {
     pub start: LastStart,
 }
 
-/// The keys under which the cluster stores a value. For the `groups` of an app, these are rules.
-pub(super) fn stored_keys(key: ValueKey, values: &SettingValues) -> Vec<ValueKey> {
-    let ValueKey::Member(Member::AppGroups, name) = &key else {
-        return vec![key];
-    };
-    let app = values.read_app(name).ok().flatten();
-    let sites = app
-        .iter()
-        .flat_map(|app| app.sites())
-        .chain(Site::of_app(name));
-    sites.map(|site| ValueKey::Rule(site.into())).collect()
-}
-
 impl Cluster<'_> {
+    /// The keys under which it stores a value. A row may come from apps, and what an app does not set from rules.
+    pub fn stored_keys(self, key: &ValueKey) -> Vec<ValueKey> {
+        let mut keys = vec![key.clone()];
+        if let ValueKey::Rule(target) = key {
+            for author in self
+                .table
+                .authors(target)
+                .into_iter()
+                .filter(|it| !it.is_remnant)
+            {
+                keys.extend(
+                    author
+                        .claim
+                        .access
+                        .0
+                        .keys()
+                        .map(|it| it.member().of(&author.name)),
+                );
+            }
+        } else if key.is_own_access()
+            && let Some(app) = self.table.app(key.name()).filter(|it| it.access.is_empty())
+        {
+            let sites = app.sites().into_iter().chain(Site::of_app(&app.name));
+            keys.extend(sites.map(|site| ValueKey::Rule(site.into())));
+        }
+        keys
+    }
+
     /// Its value, as a file would say it.
     pub fn get(self, key: &ValueKey) -> Option<Value> {
         let ValueKey::Member(Member::AppGroups, name) = key else {
-            return self.values.get(key).cloned();
+            return self
+                .values
+                .get(key)
+                .or_else(|| self.table.rows.get(key))
+                .cloned();
         };
-        let policy = stated_policy(&self.values.read_app(name).ok()??, self.values)?;
+        let policy = self.table.stated_groups(self.table.app(name)?)?;
         Some(policy.groups().collect::<Vec<_>>().into())
     }
 
     pub fn differs(self, own: &SettingValues, key: &ValueKey) -> bool {
+        if let (Some(Value::Rule(rule)), Some(Value::Rule(stored))) =
+            (own.get(key), self.values.get(key))
+            && rule.is_plain()
+            && !stored.inherits
+        {
+            // the cluster adds exemptions
+            return *rule != stored.plain();
+        }
         match key.member() {
             Some(Member::AppGroups) => self.get(key).as_ref() != own.get(key),
             _ => !own.agrees_with(self.values, key),
@@ -71,9 +100,7 @@ impl Cluster<'_> {
     }
 
     pub fn changed_at(self, key: &ValueKey) -> u64 {
-        let keys = stored_keys(key.clone(), self.values)
-            .into_iter()
-            .chain([key.table()]);
+        let keys = self.stored_keys(key).into_iter().chain([key.table()]);
         keys.map(|it| self.record.changed_at(&it))
             .max()
             .unwrap_or_default()
@@ -81,7 +108,10 @@ impl Cluster<'_> {
 
     /// Whether it has this value, or has had it.
     fn knows(self, key: &ValueKey) -> bool {
-        let keys = stored_keys(key.clone(), self.values);
+        if key.is_own_access() && key.member() != Some(Member::AppGroups) {
+            return self.record.knows(key);
+        }
+        let keys = self.stored_keys(key);
         keys.iter()
             .any(|it| self.record.knows(it) || self.values.contains(it))
     }
@@ -196,7 +226,21 @@ impl Sides<'_> {
             let implied = self.implied_rules(key);
             let is_same =
                 |(rule, digest): &(String, String)| self.last.digests.get(rule) == Some(digest);
-            return implied.is_empty() || !implied.iter().all(is_same);
+            let is_stored = |(rule, _): &(String, String)| {
+                rule.parse().is_ok_and(|it| {
+                    self.cluster.values.contains(&it) && !self.own.values.contains(&it)
+                })
+            };
+            let may_be_old = self.last.sources.is_none()
+                || implied.iter().all(is_stored) && self.cluster.differs(&self.own.values, key);
+            return implied.is_empty() || !implied.iter().all(is_same) || !may_be_old;
+        }
+        if let ValueKey::Rule(target) = key
+            && !self.cluster.record.knows(key)
+            && self.cluster.table.rows.policy_at(target) == self.own.values.policy_at(target)
+        {
+            // the last start may remember it only as implied by the groups of an app
+            return true;
         }
         start.digests.get(&name) != self.last.digests.get(&name)
     }
@@ -270,7 +314,22 @@ impl Sides<'_> {
                         merge.held.insert(ValueKey::Rule(rest.clone()));
                     }
                 }
+                (ValueKey::Member(member, _), Some(Value::Plain(value)))
+                    if *member != Member::AppGroups
+                        && own.values.contains(&table)
+                        && (*member == Member::AppWholeHost
+                            || member.aspect().is_some_and(|it| it.restricts(value))) =>
+                {
+                    merge.held.insert(key.clone());
+                }
                 (ValueKey::Member(Member::AppGroups, name), _) if own.values.contains(&table) => {
+                    if present.is_some_and(|it| *it.to_json() == Aspect::Groups.empty())
+                        && is_of_file
+                    {
+                        merge.change.insert(key.clone(), Value::UNSET);
+                    } else if present.is_some() {
+                        merge.held.insert(key.clone());
+                    }
                     merge
                         .held
                         .extend(Site::of_app(name).map(|it| ValueKey::Rule(it.into())));
@@ -304,6 +363,7 @@ fn keep_hosts_closed(removed: &[(&Target, &Policy)], cluster: &SettingValues, me
     }
     let mut after = cluster.clone();
     after.apply(&merge.change);
+    let after = Table::of(&after).rows;
     for (target, policy) in removed {
         if target
             .site

@@ -4,8 +4,8 @@
 //! # The path of a change
 //! 1. A page, a command or the JSON API sends values; `groups` and `apps` express their changes as
 //!    values, too. At startup, a node submits the edits in its configuration file (`offer`,
-//!    `merge`), and an operator can `apply` a whole file. `derived_rules` follow such a change.
-//! 2. `access::impact` adds the rules that the change needs, and finds who gains and who loses access.
+//!    `merge`), and an operator can `apply` a whole file.
+//! 2. `access::impact` completes the change, and finds who gains and who loses access.
 //! 3. `check` looks at the settings as they would be, as a whole.
 //! 4. `settings_store` writes them, unless another change came first. Then steps 2 and 3 run again.
 //! 5. Each node activates them while it applies the log entry (`activation`).
@@ -31,7 +31,6 @@ mod apply;
 mod apps;
 mod census;
 mod check;
-mod derived_rules;
 mod explain;
 mod explain_conditions;
 mod explain_credentials;
@@ -42,6 +41,7 @@ mod ldap_preview;
 mod listed_members;
 mod merge;
 mod offer;
+mod old_copies;
 mod services;
 #[cfg(test)]
 mod tests;
@@ -65,16 +65,20 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 pub use services::ServiceView;
 use sojourn_base::config::{
-    Collection, Config, Member, OwnValues, Setting, SettingValues, SettingsProblem, Value, ValueKey,
+    Collection, Config, Member, OwnValues, Policy, Setting, SettingValues, SettingsProblem, Value,
+    ValueKey,
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::State;
+use sojourn_store::state::{State, format};
 pub use views::{RuleView, SettingView, SettingsChange, SettingsView, TrialView, ValueChange};
 
+use crate::access::edit::{EditKind, Intent};
 use crate::access::impact;
 pub use crate::access::impact::{AccessChange, invalid_setting};
+use crate::access::table::Table;
+pub use crate::access::table::describe_sources;
 pub use crate::access::{AudienceView, OptionsEdit, OptionsView};
 use crate::account_changes::accounts::Accounts;
 use crate::account_changes::administration::Administration;
@@ -102,6 +106,9 @@ pub struct SettingsEdit {
     /// say that one is removed.
     #[serde(default, skip_serializing_if = "OptionsEdit::is_empty")]
     pub app_options: OptionsEdit,
+    /// Whether the conditions of an app also apply to new rules for its pages.
+    #[serde(skip)]
+    pub keeps_conditions: bool,
 }
 
 impl From<SettingValues> for SettingsEdit {
@@ -123,9 +130,18 @@ pub fn are_in_cluster(state: &State) -> bool {
 /// # Errors
 /// `Invalid` if the `groups` of one app would open another one.
 pub fn check_own_access(config: &Config) -> Result<()> {
-    let mut values = config.own_values().values;
+    assess_first(config.own_values().values)
+}
+
+fn assess_first(mut values: SettingValues) -> Result<()> {
     let none = SettingValues::default();
-    impact::assess(&none, &mut values, &none, true).map(drop)
+    let intent = Intent {
+        kind: EditKind::Replace,
+        entered: values.clone(),
+        format: format::NEWEST,
+        ..Intent::default()
+    };
+    impact::assess((&none, &Table::of(&none)), &mut values, &intent).map(drop)
 }
 
 /// Like [`check_own_access`], for a file that may belong to an existing cluster. Returns a warning for each
@@ -135,7 +151,8 @@ pub fn check_own_access(config: &Config) -> Result<()> {
 /// The same.
 pub fn check_file_access(config: &Config) -> Result<Vec<SettingsProblem>> {
     let mut values = config.own_values().values;
-    let named = values.rules().flat_map(|(_, policy)| policy.clients());
+    let table = Table::of(&values);
+    let named = table.rows.rules().flat_map(|(_, policy)| policy.clients());
     let missing: BTreeSet<String> = named
         .filter(|name| !values.contains(&Member::AppMachine.of(name)))
         .map(str::to_owned)
@@ -149,8 +166,18 @@ pub fn check_file_access(config: &Config) -> Result<Vec<SettingsProblem>> {
             format!("the cluster must already have it; for a new cluster, set machine = true in [apps.{name}]"),
         ));
     }
-    let none = SettingValues::default();
-    impact::assess(&none, &mut values, &none, true)?;
+    for (site, tenants) in &table.hosts {
+        let host = table.rows.policy_at(&site.clone().into());
+        if tenants.iter().any(|it| it.lends) && host.is_some_and(Policy::is_clients_only) {
+            warnings.push(SettingsProblem::new(
+                format!(
+                    "the apps on {site} name different groups, so the rest of that host is closed"
+                ),
+                "to open it, add an [[access]] rule for the host",
+            ));
+        }
+    }
+    assess_first(values)?;
     Ok(warnings)
 }
 
@@ -192,14 +219,25 @@ impl Settings {
         self.submit_settings(actor, edit.is_dry_run, |before, draft| {
             before.check_is_in_cluster()?;
             check_is_unchanged(before, &edit.values, edit.revision)?;
-            check::check_entered_networks(&before.values, &edit.values)?;
+            check::check_entered_networks(&before.table().rows, &edit.values)?;
+            if self.log.format() < format::OWN_ACCESS
+                && edit.values.rules().any(|it| !it.1.is_plain())
+            {
+                return Err(Error::Conflict(format::UPGRADE_NEEDED.into()));
+            }
             let password = edit.values.get(&ValueKey::Setting(Setting::RedisPassword));
             let opens_port =
                 matches!(actor, Actor::Operator) && password.is_some_and(Value::is_unset);
             if opens_port && !has_redis_app(&before.values) {
                 draft.record.has_had_redis_app = false;
             }
-            self.resolve_app_names(&edit.values, &edit.app_options, &before.values)
+            draft.intent.keeps_conditions = edit.keeps_conditions;
+            app_access::resolve_app_names(
+                &edit.values,
+                &edit.app_options,
+                &before.table().rows,
+                &mut draft.intent,
+            )
         })
         .await
     }
@@ -209,7 +247,8 @@ impl Settings {
     /// # Errors
     /// `Invalid` if they do not fit the apps of the cluster; `Unavailable` until it was upgraded.
     pub async fn found_settings(&self) -> Result<()> {
-        let found = self.submit_settings(Actor::File, false, |before, _| {
+        let found = self.submit_settings(Actor::File, false, |before, draft| {
+            draft.intent.kind = EditKind::Replace;
             let own = &self.own_values.values;
             Ok(own.select(|_| !before.is_in_cluster()))
         });
@@ -241,7 +280,9 @@ impl Settings {
         actor: Actor<'_>,
         revision: Option<u64>,
     ) -> Result<SettingsChange> {
-        let undone = self.submit_settings(actor, false, |before, _| plan_undo(before, revision));
+        let undone = self.submit_settings(actor, false, |before, draft| {
+            plan_undo(before, draft, revision)
+        });
         let mut change = undone.await?;
         let keys = change
             .values
@@ -261,8 +302,10 @@ impl Settings {
     /// # Errors
     /// The same.
     pub async fn preview_undo(&self, actor: Actor<'_>, revision: u64) -> Result<SettingsChange> {
-        self.submit_settings(actor, true, |before, _| plan_undo(before, Some(revision)))
-            .await
+        self.submit_settings(actor, true, |before, draft| {
+            plan_undo(before, draft, Some(revision))
+        })
+        .await
     }
 
     /// Checks and writes the values that `prepare` returns for the newest settings.
@@ -275,12 +318,19 @@ impl Settings {
         let edit = |before: &StoredSettings, draft: &mut Draft| {
             let entered = prepare(before, draft)?;
             let warnings = self.apply_and_check(actor, before, draft, &entered)?;
-            let mut change =
-                SettingsChange::of_draft(before, draft, ChangeWay::from(actor), self.log.now());
-            let access = draft.access.clone().unwrap_or_default();
-            change.warnings = [warnings, access.warnings].concat();
-            change.access = access.changes;
-            change.empty_groups = groups::find_new_names(&before.values, &draft.values);
+            let mut change = SettingsChange::of_draft(
+                before,
+                draft,
+                is_dry_run,
+                ChangeWay::from(actor),
+                self.log.now(),
+            );
+            change.warnings = warnings;
+            if let Some(access) = &draft.access {
+                change.warnings.extend_from_slice(&access.warnings);
+                change.access.clone_from(&access.changes);
+                change.empty_groups = groups::find_new_names(&before.table().rows, &access.rows);
+            }
             Ok(change)
         };
         if is_dry_run {
@@ -305,7 +355,11 @@ impl Settings {
 }
 
 /// The values that take back a change of the history, or else the last one.
-fn plan_undo(before: &StoredSettings, revision: Option<u64>) -> Result<SettingValues> {
+fn plan_undo(
+    before: &StoredSettings,
+    draft: &mut Draft,
+    revision: Option<u64>,
+) -> Result<SettingValues> {
     before.check_is_in_cluster()?;
     let mut history = before.record.history.iter().rev();
     let change = history.find(|change| revision.is_none_or(|it| it == change.revision));
@@ -329,36 +383,17 @@ fn plan_undo(before: &StoredSettings, revision: Option<u64>) -> Result<SettingVa
             .ok_or_else(changed_again)?;
         undo.insert(key, earlier);
     }
-    check_no_app_came_later(before, &undo, change.revision).map(|()| undo)
-}
-
-/// A rule that came with an app is also about the apps that have joined its host since that revision.
-fn check_no_app_came_later(
-    before: &StoredSettings,
-    undo: &SettingValues,
-    revision: u64,
-) -> Result<()> {
-    if undo.of_setting(Setting::Apps).next().is_none() {
-        return Ok(());
-    }
-    for app in before.values.to_apps() {
-        let places =
-            [Member::AppUrl, Member::AppCallbacks, Member::AppDevice].map(|it| it.of(&app.name));
-        let is_later = places
-            .iter()
-            .any(|it| before.record.changed_at(it) > revision && !undo.contains(it));
-        let sites = app.sites();
-        let is_affected =
-            |key: &ValueKey| matches!(key, ValueKey::Rule(it) if sites.contains(&it.site));
-        let is_removed = undo.contains(&Collection::Apps.of(&app.name));
-        if is_later && !is_removed && undo.keys().any(is_affected) {
-            return Err(Error::Conflict(text!(
-                "refusal-undo-neighbour",
-                name = &app.name
-            )));
-        }
-    }
-    Ok(())
+    let is_last = before
+        .record
+        .history
+        .last()
+        .is_some_and(|it| it.revision == change.revision);
+    draft.intent.kind = if is_last {
+        EditKind::UndoLast
+    } else {
+        EditKind::UndoEarlier
+    };
+    Ok(undo)
 }
 
 /// Refuses to overwrite what has changed since the author read the settings.
@@ -372,8 +407,19 @@ fn check_is_unchanged(
     };
     let mut after = before.values.clone();
     after.apply(values);
-    let keys = before.values.differences(&after).into_iter();
-    let mut keys = keys.flat_map(|key| merge::stored_keys(key, &after));
+    let mut keys = before.values.differences(&after);
+    keys.extend(
+        values
+            .keys()
+            .filter(|key| {
+                matches!(key, ValueKey::Rule(_))
+                    && !values.agrees_with(&before.table().rows, key)
+                    && before.table().rows.contains(key)
+            })
+            .cloned(),
+    );
+    let cluster = merge::Cluster::from(before);
+    let mut keys = keys.iter().flat_map(|key| cluster.stored_keys(key));
     match keys.find(|key| before.record.changed_at(key) > revision) {
         None => Ok(()),
         Some(key) => Err(Error::Conflict(text!(

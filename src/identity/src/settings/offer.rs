@@ -5,15 +5,17 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
-use sojourn_base::config::{Member, SettingValues, Value, ValueKey};
+use sojourn_base::config::{SettingValues, ValueKey};
 use sojourn_base::error::{Error, Hinted, Result};
+use sojourn_store::state::format;
 
 use super::Settings;
 use super::apply::replace_rivals;
-use super::derived_rules::{derive_rules, find_wider_rule};
 use super::last_start::LastStart;
 use super::merge::{Cluster, Merge, merge, select_or_unset, unit_of};
+use super::old_copies::list_open_copies;
 use super::views::SettingsChange;
+use crate::access::edit::EditKind;
 use crate::actor::Actor;
 use crate::settings_store::StoredSettings;
 
@@ -33,6 +35,8 @@ pub struct Disagreements {
     pub drift: Vec<Conflict>,
     /// What is wrong with the cluster's settings on this node.
     pub problems: Vec<String>,
+    /// Rules from before format 11 that are more open than those that they probably were copied from.
+    pub old_copies: Vec<String>,
 }
 
 /// A value of a file that is not in effect. Secrets are hidden.
@@ -48,6 +52,7 @@ impl<'a> From<&'a StoredSettings> for Cluster<'a> {
         Self {
             values: &stored.values,
             record: &stored.record,
+            table: stored.table(),
         }
     }
 }
@@ -63,7 +68,8 @@ fn open_findings<'a>(
         let is_open = if own.contains(&key) {
             *revision >= cluster.record.decided_at && cluster.differs(own, &key)
         } else {
-            *revision >= cluster.record.kept_at && cluster.values.contains(&key)
+            *revision >= cluster.record.kept_at
+                && (cluster.values.contains(&key) || cluster.table.rows.contains(&key))
         };
         (is_open && cluster.changed_at(&key) <= *revision).then_some((key, *revision))
     })
@@ -93,7 +99,8 @@ impl Settings {
                 .values
                 .select(|it| is_on_trial(it) && own.values.agrees_with(&before.values, it));
             change.extend(&merged.change);
-            draft.derived_rules = derive_rules(&own.values, &before.values, &merged.change);
+            draft.intent.kind = EditKind::File;
+            draft.intent.file.clone_from(&own.values);
             *planned.lock() = Some(merged);
             Ok(change)
         });
@@ -154,7 +161,8 @@ impl Settings {
             let keys = conflicts.flat_map(|(key, _)| unit_of(&key, own, &before.values));
             let mut change = select_or_unset(own, &keys.collect());
             replace_rivals(&before.values, &mut change);
-            draft.derived_rules = derive_rules(own, &before.values, &change);
+            draft.intent.kind = EditKind::File;
+            draft.intent.file.clone_from(own);
             Ok(change)
         })
         .await
@@ -181,6 +189,11 @@ impl Settings {
         let compare = |start| compare(start, &self.own_values.values, (&*stored).into());
         Disagreements {
             problems: problems.chain(unreadable).collect(),
+            old_copies: if self.log.format() >= format::OWN_ACCESS {
+                list_open_copies(&stored, &self.own_values.values)
+            } else {
+                Vec::new()
+            },
             ..start.map(compare).unwrap_or_default()
         }
     }
@@ -209,36 +222,13 @@ fn compare(start: &LastStart, own: &SettingValues, cluster: Cluster<'_>) -> Disa
         file: key.show(own.get(key)),
         cluster: key.show(cluster.get(key).as_ref()),
     };
-    let mut drift: Vec<Conflict> = drift.into_iter().map(describe).collect();
-    // first, because `status` names only a few
-    drift.splice(..0, describe_wider_apps(own, cluster));
     let vanished = findings.iter().filter(|key| !own.contains(key));
     Disagreements {
         conflicts: conflicts.into_iter().map(describe).collect(),
         refusal: start.refusal.clone(),
         vanished: vanished.map(ValueKey::to_string).collect(),
         absent: absent.collect(),
-        drift,
-        problems: Vec::new(),
+        drift: drift.into_iter().map(describe).collect(),
+        ..Disagreements::default()
     }
-}
-
-/// The apps whose host has the `groups` of the file, while the rule for their path admits more.
-fn describe_wider_apps(own: &SettingValues, cluster: Cluster<'_>) -> Vec<Conflict> {
-    let mut wider = Vec::new();
-    for app in own.to_apps() {
-        let key = Member::AppGroups.of(&app.name);
-        if let Some(policy) = find_wider_rule(&app, own, cluster.values)
-            && !cluster.differs(own, &key)
-            && !cluster.differs(own, &Member::AppUrl.of(&app.name))
-        {
-            let groups = Value::from(policy.groups().collect::<Vec<_>>());
-            wider.push(Conflict {
-                key: key.to_string(),
-                file: key.show(own.get(&key)),
-                cluster: key.show(Some(&groups)),
-            });
-        }
-    }
-    wider
 }

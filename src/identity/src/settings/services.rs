@@ -9,7 +9,7 @@ use sojourn_base::error::Result;
 use super::explain::{best_session, find_reason};
 use super::explain_conditions::Circumstances;
 use super::{AccessReason, Settings};
-use crate::access::impact::rule_on_app;
+use crate::access::entries::rule_on_app;
 use crate::access::{AccessDecision, AccessRules, AccessTarget, AudienceView, Ruling, Subject};
 
 /// An app, or the target of a rule that decides for no app.

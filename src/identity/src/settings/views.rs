@@ -2,6 +2,9 @@
 //!
 //! No view contains a secret.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sojourn_base::clock::{Millis, rfc3339};
@@ -15,6 +18,7 @@ use utoipa::ToSchema;
 use super::Settings;
 use crate::access::OptionsView;
 use crate::access::impact::AccessChange;
+use crate::access::table::Table;
 use crate::audit::activity::name_account;
 use crate::settings_store::{
     ChangeWay, Draft, SettingsRecord, SettingsRevision, StoredSettings, StoredValue,
@@ -108,6 +112,10 @@ pub struct RuleView {
     /// Whether the service gets a signed identity. Missing if it does not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub sign: bool,
+    /// For a computed rule of an app or a check, where each value comes from: the target of a rule, `the app NAME` or
+    /// `the former app NAME`. Otherwise missing.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub from: BTreeMap<String, String>,
 }
 
 impl RuleView {
@@ -126,7 +134,16 @@ impl RuleView {
             options: OptionsView::from(&rule.policy.options()),
             clients_only: rule.policy.is_clients_only(),
             sign: rule.policy.signs,
+            from: BTreeMap::new(),
         }
+    }
+
+    pub(super) fn with_sources(row: &AccessRule, table: &Table, values: &SettingValues) -> Self {
+        let mut view = Self::of(row);
+        if values.policy_at(&row.target) != Some(&row.policy) {
+            view.from = table.find_sources(row, values);
+        }
+        view
     }
 
     /// What it says besides who passes, each in a few words.
@@ -166,15 +183,16 @@ impl SettingsChange {
     pub(super) fn of_draft(
         before: &StoredSettings,
         draft: &Draft,
+        is_dry_run: bool,
         way: ChangeWay,
         at: Millis,
     ) -> Self {
-        let describe = |key: ValueKey| ValueChange {
-            before: key.show(before.values.get(&key)),
-            after: key.show(draft.values.get(&key)),
+        let describe = |(key, [before, after]): (ValueKey, [&SettingValues; 2])| ValueChange {
+            before: key.show(before.get(&key)),
+            after: key.show(after.get(&key)),
             key: key.to_string(),
         };
-        let keys = draft.changed_keys(before).into_iter();
+        let keys = draft.list_shown(before, !is_dry_run).into_iter();
         Self {
             revision: before.record.revision,
             at,
@@ -194,7 +212,9 @@ impl Settings {
     /// # Errors
     /// `Unavailable` if the leader cannot be reached.
     pub async fn show_settings(&self) -> Result<SettingsView> {
-        let values = self.load_shown_values().await?;
+        let (said, table) = self.load_shown_table().await?;
+        let mut values = table.rows.clone();
+        values.extend(&said.select(|key| key.member().is_some_and(Member::is_access)));
         let stored = self.settings_store.stored_settings();
         // the commands of older versions do not know these keys
         let is_known = |key: &ValueKey| {
@@ -276,19 +296,31 @@ impl Settings {
         Ok(changes)
     }
 
-    /// The newest values that count on this node. While it keeps to its file, the apps there are not
-    /// connected yet.
+    /// The newest settings on this node, with the rows of the table as their rules.
     pub(super) async fn load_shown_values(&self) -> Result<SettingValues> {
+        Ok(self.load_shown_table().await?.1.rows.clone())
+    }
+
+    /// The newest values on this node, and their table. While it uses its own file, the apps there are not
+    /// connected yet.
+    pub(super) async fn load_shown_table(&self) -> Result<(SettingValues, Arc<Table>)> {
         self.log.refresh().await?;
         let stored = self.settings_store.stored_settings();
         let mut values = stored.values.clone();
-        if !stored.is_in_cluster() {
-            values.apply(&self.own_values.values.select(|key| !is_in_app_record(key)));
-            for AccessRule { target, policy } in self.own_config.access.iter().cloned() {
-                values.insert_rule(target, policy);
-            }
+        if stored.is_in_cluster() {
+            return Ok((values, stored.table().clone()));
         }
-        Ok(values)
+        values.apply(
+            &self
+                .own_values
+                .values
+                .select(|key| !is_in_app_record(key) && !key.is_own_access()),
+        );
+        for AccessRule { target, policy } in self.own_config.access.iter().cloned() {
+            values.insert_rule(target, policy);
+        }
+        let table = Arc::new(Table::of(&values));
+        Ok((values, table))
     }
 
     /// The history has the id of an admin. The audit log names a deleted one, until it forgets them.

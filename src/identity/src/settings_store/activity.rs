@@ -33,17 +33,19 @@ pub fn describe_change(
             .push(Detail::fact(DetailKey::Node, &revision.by));
     }
     // details are cut at the end, and those about access matter most
-    let mut keys: Vec<&ValueKey> = keys.iter().collect();
-    keys.sort_by_key(|key| key.setting() != Setting::Access);
-    event.details.extend(keys.into_iter().map(|key| {
-        let (before, after) = if key.kind().is_secret() {
-            (String::new(), "changed".to_owned())
-        } else {
-            (show(key, &before.values), show(key, &draft.values))
-        };
-        let key = key.to_string();
-        Detail { key, before, after }
-    }));
+    let mut keys = draft.list_shown(before, true);
+    keys.sort_by_key(|(key, _)| key.setting() != Setting::Access);
+    event
+        .details
+        .extend(keys.iter().map(|(key, [before, after])| {
+            let (before, after) = if key.kind().is_secret() {
+                (String::new(), "changed".to_owned())
+            } else {
+                (show(key, before), show(key, after))
+            };
+            let key = key.to_string();
+            Detail { key, before, after }
+        }));
     Some(event)
 }
 
@@ -71,7 +73,10 @@ fn find_app(keys: &BTreeSet<ValueKey>) -> Option<String> {
                 Site::App(name) => apps.insert(name),
                 site => hosts.insert(site.to_string()),
             },
-            ValueKey::Setting(_) | ValueKey::Table(..) | ValueKey::Member(..) => false,
+            ValueKey::Setting(_)
+            | ValueKey::Table(..)
+            | ValueKey::Remnant(_)
+            | ValueKey::Member(..) => false,
         };
     }
     let mut names = if apps.is_empty() { hosts } else { apps };

@@ -21,8 +21,9 @@ const ORDINARY_VALUES: [Member; 5] = [
 
 /// Whether an app's record has this value.
 pub fn is_in_app_record(key: &ValueKey) -> bool {
-    key.member()
-        .is_some_and(|it| it.place() == Collection::Apps && !ORDINARY_VALUES.contains(&it))
+    key.member().is_some_and(|it| {
+        it.place() == Collection::Apps && !it.is_access() && !ORDINARY_VALUES.contains(&it)
+    })
 }
 
 /// Replaces the values of an app by those of its record.

@@ -14,7 +14,7 @@ pub(crate) mod record;
 pub(crate) mod stored;
 mod write;
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 pub(super) use app_records::{is_in_app_record, read_record, to_record};
 use bytes::Bytes;
@@ -26,11 +26,12 @@ use sojourn_base::config::{Config, Logo, OwnValues, SettingValues, Value, ValueK
 use sojourn_base::error::Result;
 use sojourn_base::random;
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{Entries, Key, State, codec, format};
+use sojourn_store::state::{Entries, Key, State, codec};
 pub(crate) use stored::{Draft, StoredSettings, cookie_secret_key, settings_key};
 use tokio::sync::Semaphore;
 pub(super) use write::{has_redis_app, since_format};
 
+use crate::access::edit::EditKind;
 use crate::access::impact;
 use crate::audit::recorder::Recorder;
 use crate::users::admins::Admins;
@@ -60,18 +61,22 @@ pub struct SettingsStore {
 }
 
 impl SettingsStore {
-    /// Completes a draft with the rules that it needs, unless that was done.
+    /// Completes a draft and finds its impact, unless that was done.
     ///
     /// # Errors
     /// Those of [`impact::assess`].
     pub(crate) fn assess_impact(&self, before: &StoredSettings, draft: &mut Draft) -> Result<()> {
         if draft.access.is_none() {
-            let has_app_rules = self.log.format() >= format::APP_RULES;
+            let intent = &mut draft.intent;
+            intent.format = self.log.format();
+            intent.old_rules = before.list_old_rules();
+            if intent.kind == EditKind::Command && !before.table().apps.is_empty() {
+                intent.file.clone_from(&self.own_values.values);
+            }
             draft.access = Some(impact::assess(
-                &before.values,
+                (&before.values, before.table()),
                 &mut draft.values,
-                &draft.derived_rules,
-                has_app_rules,
+                intent,
             )?);
         }
         Ok(())
@@ -110,6 +115,7 @@ impl SettingsStore {
             record: record.ok().flatten().unwrap_or_default(),
             values: SettingValues::default(),
             unreadable: Vec::new(),
+            table: OnceLock::new(),
         };
         for (key, slot) in &stored.record.slots {
             let (Ok(key), Some(value)) = (key.parse::<ValueKey>(), &slot.value) else {

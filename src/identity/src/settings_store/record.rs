@@ -50,6 +50,8 @@ pub struct SettingsRecord {
     /// By group and address: who has last added it to the list, or removed it. It is kept until the account
     /// has changed, which can be much later, so that the audit log can name them.
     pub member_authors: BTreeMap<(String, String), Framed<Author>>,
+    /// The first revision in format 11, or 0. Earlier rules may be copies of others.
+    pub own_access_since: u64,
 }
 
 /// A value, and when it last changed.
@@ -168,7 +170,11 @@ impl SettingsRecord {
     }
 
     /// Clears what a program of this format does not know. It would refuse the whole record.
+    /// Also notes when format 11 began.
     pub fn fit_to(&mut self, format: u32) {
+        if format >= format::OWN_ACCESS && self.own_access_since == 0 {
+            self.own_access_since = self.revision + 1;
+        }
         if format < format::APP_RULES {
             self.prior_members.clear();
             self.has_had_redis_app = false;

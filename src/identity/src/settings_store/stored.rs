@@ -1,15 +1,18 @@
 //! Stored settings: the decoded settings of the cluster, and the draft of a change to them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
-use sojourn_base::config::{Setting, SettingValues, Value, ValueKey};
+use sojourn_base::config::{Setting, SettingValues, Site, Target, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_store::state::{AppRecord, Key};
 
 use super::record::{SettingsRecord, StoredValue};
+use crate::access::edit::Intent;
 use crate::access::impact::AccessReport;
+use crate::access::table::Table;
 
 pub(crate) fn settings_key() -> Key {
     Key::setting("settings")
@@ -30,6 +33,7 @@ pub(crate) struct StoredSettings {
     pub values: SettingValues,
     /// Secrets that this node cannot decrypt. `values` has those of its file, or random ones.
     pub unreadable: Vec<ValueKey>,
+    pub(super) table: OnceLock<Arc<Table>>,
 }
 
 /// The settings as they will be after a change.
@@ -41,8 +45,7 @@ pub(crate) struct Draft {
     pub rewritten: BTreeSet<ValueKey>,
     /// Records of apps that are written as they are, instead of being derived from the values.
     pub app_records: BTreeMap<String, AppRecord>,
-    /// Rules that follow a file's change, although the file does not name them. The assessment adds them to `values`.
-    pub derived_rules: SettingValues,
+    pub intent: Intent,
     /// `None` until its impact on access was assessed.
     pub access: Option<AccessReport>,
 }
@@ -64,13 +67,32 @@ impl StoredSettings {
         self.values.contains(&ValueKey::Setting(Setting::Locked))
     }
 
+    pub fn table(&self) -> &Arc<Table> {
+        self.table.get_or_init(|| Arc::new(Table::of(&self.values)))
+    }
+
+    /// The rules for apps and their hosts that have not changed since format 11 began.
+    pub fn list_old_rules(&self) -> BTreeSet<Target> {
+        let since = self.record.own_access_since;
+        let targets = self.values.rules().map(|it| it.0);
+        let of_apps = targets.filter(|it| {
+            matches!(it.site, Site::App(_)) || self.table().hosts.contains_key(&it.site)
+        });
+        of_apps
+            .filter(|it| {
+                since == 0 || self.record.changed_at(&ValueKey::Rule((*it).clone())) < since
+            })
+            .cloned()
+            .collect()
+    }
+
     pub fn draft(&self) -> Draft {
         Draft {
             values: self.values.clone(),
             record: self.record.clone(),
             rewritten: BTreeSet::new(),
             app_records: BTreeMap::new(),
-            derived_rules: SettingValues::default(),
+            intent: Intent::default(),
             access: None,
         }
     }
@@ -84,6 +106,32 @@ impl StoredSettings {
 }
 
 impl Draft {
+    /// The values that change as admins see them, each before and after: rows of the table stand for what they are
+    /// computed from. If nothing else changes, `shows_sources` lists that instead.
+    pub fn list_shown<'a>(
+        &'a self,
+        before: &'a StoredSettings,
+        shows_sources: bool,
+    ) -> Vec<(ValueKey, [&'a SettingValues; 2])> {
+        let stored = [&before.values, &self.values];
+        let rows = [
+            &before.table().rows,
+            self.access.as_ref().map_or(&self.values, |it| &it.rows),
+        ];
+        let is_rule = |key: &ValueKey| matches!(key, ValueKey::Rule(_));
+        let (sources, others): (Vec<_>, Vec<_>) = self
+            .changed_keys(before)
+            .into_iter()
+            .partition(|key| is_rule(key) || key.is_own_access());
+        let changed = rows[0].differences(rows[1]).into_iter().filter(is_rule);
+        let mut shown: Vec<_> = changed.map(|key| (key, rows)).collect();
+        shown.extend(others.into_iter().map(|key| (key, stored)));
+        if shown.is_empty() && shows_sources {
+            shown.extend(sources.into_iter().map(|key| (key, stored)));
+        }
+        shown
+    }
+
     /// The keys of the values that change.
     pub fn changed_keys(&self, before: &StoredSettings) -> BTreeSet<ValueKey> {
         let differing = before.values.differences(&self.values).into_iter();

@@ -58,7 +58,11 @@ impl SettingsStore {
             let mut draft = before.draft();
             let result = edit(&before, &mut draft)?;
             self.assess_impact(&before, &mut draft)?;
-            let access = draft.access.take().unwrap_or_default().changes;
+            let access = draft
+                .access
+                .as_ref()
+                .map(|it| it.changes.clone())
+                .unwrap_or_default();
             if let Actor::Admin(_, consent) = actor {
                 consent.unwrap_or(&Consent::default()).check(&access)?;
             }
@@ -232,6 +236,7 @@ pub(crate) fn since_format(key: &ValueKey, values: &SettingValues) -> u32 {
         (ValueKey::Rule(target), Some(Value::Rule(policy))) => {
             stored_rule::since_format(target, policy)
         }
+        (key, Some(_)) if key.is_own_access() => format::OWN_ACCESS,
         (ValueKey::Setting(Setting::Locked), Some(_)) => format::APP_RULES,
         (ValueKey::Setting(Setting::AgentsCallbacks | Setting::AgentsDocuments), Some(_)) => {
             format::AGENTS

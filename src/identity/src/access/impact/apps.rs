@@ -1,7 +1,4 @@
-//! Apps: who may enter an app, and how that differs between two moments.
-//!
-//! People enter an OIDC client at its callbacks and by the device flow, and any other app at its URL. Behind
-//! a proxy, it also has the pages that rules name.
+//! Apps: how access to the entries and the pages of an app differs between two moments.
 
 use std::collections::BTreeSet;
 
@@ -11,55 +8,13 @@ use sojourn_base::text::text;
 
 use super::Snapshot;
 use super::comparison::Comparison;
-use crate::access::clients::DEVICE_CALLBACK;
+use crate::access::entries::{entries, rule_on_entry};
 use crate::access::{
     AccessRules, AccessTarget, Audience, OTHER_METHOD, Ruling, is_on_device, split_web_uri,
 };
 
 /// An app, and the rules by which it is judged.
 pub(super) type Judged<'a> = (&'a AppConfig, &'a Snapshot<'a>);
-
-fn entries(app: &AppConfig) -> Vec<&str> {
-    let callbacks = app.connection.callbacks.iter().map(String::as_str);
-    let device = app.connection.device.then_some(DEVICE_CALLBACK);
-    let url = Some(app.url.as_str()).filter(|url| !url.is_empty() && !app.is_client());
-    callbacks.chain(device).chain(url).collect()
-}
-
-fn rule_on_entry<'r>(rules: &'r AccessRules, app: &AppConfig, entry: &str) -> Ruling<'r> {
-    if app.is_client() {
-        return rules.rule_on_sign_in(app.into(), entry);
-    }
-    AccessTarget::of_url(entry).map_or_else(Ruling::from, |target| rules.rule_on(&target))
-}
-
-/// The ruling for who may enter an app at all its entries. `None` if it has none.
-pub fn rule_on_app<'r>(rules: &'r AccessRules, app: &AppConfig) -> Option<Ruling<'r>> {
-    let entries = entries(app);
-    let rulings = entries.iter().map(|it| rule_on_entry(rules, app, it));
-    (!entries.is_empty()).then(|| rulings.collect())
-}
-
-/// The audience at each entry of an app.
-pub(super) fn audiences(rules: &AccessRules, app: &AppConfig) -> Vec<Audience> {
-    let rulings = entries(app)
-        .into_iter()
-        .map(|it| rule_on_entry(rules, app, it));
-    rulings.map(|ruling| ruling.audience()).collect()
-}
-
-/// The groups that may enter an app; empty: every approved user. `None` if no list of groups says it.
-pub fn find_groups(rules: &AccessRules, app: &AppConfig) -> Option<Vec<String>> {
-    let mut audiences: Vec<_> = audiences(rules, app).iter().map(Audience::people).collect();
-    audiences.dedup();
-    let [audience] = audiences.as_slice() else {
-        return None;
-    };
-    let policy = audience
-        .to_policy()
-        .filter(|_| !audience.to_view().public)?;
-    Some(policy.groups().map(str::to_owned).collect())
-}
 
 /// An app that had no entry has not moved: nobody could enter it.
 pub(super) fn has_moved(earlier: &AppConfig, app: &AppConfig) -> bool {
@@ -164,6 +119,11 @@ pub(super) fn compare_pages<'a>(
             pairs.insert((path.to_owned(), path.to_owned()));
         }
     }
+    pairs.retain(|(old_path, new_path)| {
+        old_path == old_base
+            || !before.is_of_other(&app.name, old.host(), old_path)
+                && !after.is_of_other(&app.name, new.host(), new_path)
+    });
     let mut comparisons = Vec::new();
     for (old_path, new_path) in &pairs {
         let places = [
@@ -224,26 +184,4 @@ pub(super) fn check_move(
     };
     let field = if app.is_client() { "callbacks" } else { "url" };
     Err(Error::Invalid { field, message })
-}
-
-/// Refuses rules that were added for other apps, if they change who may enter this one. A new app has
-/// nobody to lose.
-pub(super) fn check_bystander(
-    app: &AppConfig,
-    without: &Snapshot<'_>,
-    with: &Snapshot<'_>,
-    is_new: bool,
-) -> Result<()> {
-    let comparisons = compare_all((app, without), (app, with));
-    if comparisons
-        .iter()
-        .any(|it| it.opens() || it.closes() && !is_new)
-    {
-        let message = text!("refusal-app-neighbour", name = &app.name);
-        return Err(Error::Invalid {
-            field: "groups",
-            message,
-        });
-    }
-    Ok(())
 }

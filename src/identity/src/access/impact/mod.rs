@@ -1,60 +1,44 @@
 //! Impact: checks how a settings change affects access. Every change goes through it, whatever its
 //! source.
 //!
-//! [`assess`] is a pure function of the settings before and after. It tells three kinds of change apart:
+//! [`assess`] is a pure function of the settings before and after. `edit` completes the change, and the two tables
+//! are then compared with the code that decides real requests: `apps` compares who may enter each app, and `report`
+//! who may open each host and path. A move is refused if anybody new could enter the app.
 //!
-//! | the change | result |
-//! |---|---|
-//! | writes or removes a rule | allowed as it is |
-//! | gives an app `groups` | becomes rules (`shorthand`). Refused if that changes who may enter another app |
-//! | moves an app | its rules follow (`shorthand`). Refused if anybody new could enter it, or if another app is affected |
-//!
-//! `shorthand` only proposes rules. What they do is checked afterwards, with the code that decides real
-//! requests: `apps` compares who may enter each app, and `report` who may open each host and path. So a
-//! rule that is proposed wrongly causes a refusal, not an open service. `agents` adds the callbacks of AI
-//! agents to the report, `upstreams` the servers behind the built-in proxy, and `directory` the users from LDAP.
-//! `machines` checks whom rules name in `clients`, and reports the device flow.
-//!
-//! `app_options` prepares a change of one app's conditions, as rules for its `area`. That change is then assessed
-//! like any other. `narrowing` lets the rule for an app's path follow its `groups`. `path_warnings` says where rules
-//! for paths give a change another reach than it seems to have.
+//! `agents` adds the callbacks of AI agents to the report, `upstreams` the servers behind the built-in proxy, and
+//! `directory` the users from LDAP. `machines` checks whom rules name in `clients`, and reports the device flow.
+//! `app_options` confirms that new options apply, and `path_warnings` says where a change has another reach than
+//! it seems to have.
 
 mod agents;
 mod app_options;
 mod apps;
-mod area;
 mod comparison;
-mod conditions;
 mod directory;
 mod machines;
-mod narrowing;
 mod path_warnings;
 mod report;
-mod shorthand;
-mod site_rules;
 #[cfg(test)]
 mod tests;
 mod upstreams;
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
-pub use app_options::{edit_options, find_options};
-pub use apps::{find_groups, rule_on_app};
-pub use area::{find_path_rule, list_neighbours, target_of_url};
+pub use app_options::find_options;
 pub use comparison::AccessChange;
-pub use conditions::copy_restriction;
-pub use narrowing::narrow_path_rule;
-use shorthand::Expansion;
-pub use shorthand::insert_keeping_restrictions;
-pub use site_rules::stated_policy;
 use sojourn_base::config::{
-    AppConfig, Collection, Member, SettingValues, SettingsProblem, Site, Target, Value, ValueKey,
-    find_contradictions,
+    AppConfig, Collection, Member, Policy, SettingValues, SettingsProblem, Site, Target, Value,
+    ValueKey,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
+use sojourn_store::state::format;
 
-use crate::access::AccessRules;
+use crate::access::edit::{self, EditKind, Intent};
+use crate::access::entries::audiences;
+use crate::access::table::Table;
+use crate::access::{AccessRules, Audience};
 
 /// What a change does to access.
 #[derive(Debug, Clone, Default)]
@@ -62,10 +46,13 @@ pub struct AccessReport {
     pub changes: Vec<AccessChange>,
     /// Where the change has less effect than its author may think.
     pub warnings: Vec<String>,
+    /// The settings after it, as [`Table::rows`] has them.
+    pub rows: SettingValues,
 }
 
 /// The rules and the apps at one moment.
 struct Snapshot<'a> {
+    table: &'a Table,
     values: &'a SettingValues,
     rules: AccessRules,
     /// Sorted by name.
@@ -73,13 +60,32 @@ struct Snapshot<'a> {
 }
 
 impl<'a> Snapshot<'a> {
-    fn new(values: &'a SettingValues, apps: &'a [AppConfig]) -> Self {
+    fn new(table: &'a Table, apps: &'a [AppConfig]) -> Self {
+        let values = &table.rows;
         let rules = AccessRules::new(&values.to_rules());
         Self {
+            table,
             values,
             rules,
             apps,
         }
+    }
+
+    /// Whether a page belongs to another app than this one.
+    fn is_of_other(&self, name: &str, host: &str, path: &str) -> bool {
+        let page = Target {
+            path: path.to_owned(),
+            ..Site::Host(host.to_owned()).into()
+        };
+        let owner = self.table.owner(&page).and_then(|it| it.place.as_ref());
+        owner.is_some_and(|place| {
+            !place.is_whole_site()
+                && self
+                    .table
+                    .tenancies(name)
+                    .iter()
+                    .all(|it| it.place.as_ref() != Some(place))
+        })
     }
 
     fn app(&self, name: &str) -> Option<&'a AppConfig> {
@@ -97,69 +103,98 @@ pub fn invalid_setting(field: &'static str, problem: SettingsProblem) -> Error {
     Error::Invalid { field, message }
 }
 
-/// Completes `after` with the rules that it needs, and reports who gains and who loses access.
-/// `has_app_rules` is whether the cluster can store the rule of an OIDC client.
-///
-/// It adds the `derived` rules too. Unlike a rule that the author wrote, they are no consent to what a move opens.
+/// Completes the values `after` a change, and reports who gains and who loses access. Before format 11, it leaves
+/// only complete rules in them.
 ///
 /// # Errors
-/// `Invalid` if the change would let people into an app for which it names none.
+/// `Invalid` if the change would let people into an app for which it names none; `Conflict` if it needs format 11.
 pub fn assess(
-    before: &SettingValues,
+    (before, earlier): (&SettingValues, &Table),
     after: &mut SettingValues,
-    derived: &SettingValues,
-    has_app_rules: bool,
+    intent: &Intent,
 ) -> Result<AccessReport> {
-    let mut report = assess_rules(before, after, derived, has_app_rules)?;
+    check_entered(after, intent)?;
+    check_keeps_sign_in(earlier, after, intent)?;
+    let notes = edit::complete((before, earlier), after, intent)?;
+    let entered = intent
+        .entered
+        .rules()
+        .filter(|(target, rule)| before.policy_at(target) != Some(rule));
+    let written: BTreeSet<&Target> = entered.map(|it| it.0).collect();
+    let apps = after.to_apps();
+    drop_rules_without_client(after, &apps, &written)?;
+    let table = intent.table(after);
+    if matches!(intent.kind, EditKind::File | EditKind::Replace) {
+        check_borrowers(earlier, &table, after)?;
+    }
+    let mut report = assess_rules(earlier, &table, intent, &written)?;
+    report.warnings.extend(notes);
     report
         .changes
         .extend(agents::compare_callbacks(before, after));
-    report.changes.extend(directory::compare(before, after));
+    report
+        .changes
+        .extend(directory::compare(before, &table.rows));
     report.changes.sort_by_key(|change| !change.opens);
-    Ok(report)
+    if intent.format < format::OWN_ACCESS {
+        after.clone_from(&table.rows);
+    }
+    Ok(AccessReport {
+        rows: table.rows,
+        ..report
+    })
 }
 
 fn assess_rules(
-    before: &SettingValues,
-    after: &mut SettingValues,
-    derived: &SettingValues,
-    has_app_rules: bool,
+    earlier: &Table,
+    table: &Table,
+    intent: &Intent,
+    written: &BTreeSet<&Target>,
 ) -> Result<AccessReport> {
-    let entered = before.differences(after);
-    let written: BTreeSet<&Target> = list_rules(&entered)
-        .filter(|it| after.policy_at(it).is_some())
-        .collect();
-    after.apply(derived);
-    let keys = before.differences(after);
-    if !keys.iter().any(affects_access) {
+    let keys = earlier.rows.differences(&table.rows);
+    if !keys.iter().any(affects_access) && !intent.entered.keys().any(ValueKey::is_own_access) {
         return Ok(AccessReport::default());
     }
-    let (earlier_apps, apps) = (before.to_apps(), take_apps(after)?);
-    let before = Snapshot::new(before, &earlier_apps);
-    check_keeps_sign_in(&before, after, &apps)?;
-    drop_rules_without_client(after, &apps, &written)?;
-    machines::check_named(after, &apps)?;
-    let literal = after.clone();
-    let mut expansion = Expansion::new(&before, &apps, &written, after, has_app_rules);
-    expansion.expand()?;
-    let added = literal.differences(after);
-    check_is_consistent(after, &added)?;
-
-    let after = Snapshot::new(after, &apps);
-    let literal = (!added.is_empty()).then(|| Snapshot::new(&literal, &apps));
+    // only the groups that this change names are its author's consent
+    let mut apps = table.apps.clone();
+    for app in &mut apps {
+        app.wanted
+            .take_if(|_| !intent.entered.sets(&Member::AppGroups.of(&app.name)));
+    }
+    machines::check_named(&table.rows, &apps)?;
+    let (before, after) = (
+        Snapshot::new(earlier, &earlier.apps),
+        Snapshot::new(table, &apps),
+    );
     for app in &apps {
-        match (before.app(&app.name), &literal) {
-            (Some(earlier), _) if apps::has_moved(earlier, app) => {
-                apps::check_move((earlier, &before), (app, &after), &written)?;
-            }
-            (earlier, Some(literal)) if app.wanted.is_none() => {
-                apps::check_bystander(app, literal, &after, earlier.is_none())?;
-            }
-            _ => {}
+        if edit::has_rival(&app.name, table) {
+            return Err(edit::neighbour_error(&app.name));
+        }
+        if let Some(options) = intent.options.get(&app.name) {
+            app_options::check_holds(options, &after.rules, app)?;
+        }
+        if let Some(earlier) = before.app(&app.name)
+            && apps::has_moved(earlier, app)
+            && intent.kind != EditKind::UndoLast
+        {
+            // so are new options, for the app's own rows
+            let own = Target::from(Site::App(app.name.clone()));
+            let places = table
+                .tenancies(&app.name)
+                .into_iter()
+                .filter_map(|it| it.place.as_ref());
+            let places = places
+                .chain([&own])
+                .filter(|_| opens_by_options(earlier, app, intent));
+            apps::check_move(
+                (earlier, &before),
+                (app, &after),
+                &written.iter().copied().chain(places).collect(),
+            )?;
         }
         upstreams::check_own_rule(app, &before, &after)?;
     }
-    let changed = list_rules(&keys).chain(list_rules(&added)).collect();
+    let changed = list_rules(&keys).collect();
     let mut report = report::compare(&before, &after, &changed);
     report
         .warnings
@@ -171,6 +206,38 @@ fn assess_rules(
     Ok(report)
 }
 
+/// Refuses a file in which the groups of one app would open another that names none.
+fn check_borrowers(earlier: &Table, table: &Table, values: &SettingValues) -> Result<()> {
+    let lent = table
+        .hosts
+        .values()
+        .filter(|tenants| tenants.iter().any(|it| it.lends && !it.is_remnant));
+    let apps = lent
+        .flatten()
+        .filter(|it| !it.is_remnant)
+        .filter_map(|it| table.app(&it.name));
+    let written = LazyCell::new(|| Table::of(&values.select(|key| !key.is_own_access())));
+    for app in apps.filter(|app| app.wanted.is_none()) {
+        let exceeds = |other: &Table| {
+            let [now, then] = [table, other].map(|it| audiences(&it.rules_for(app), app));
+            now.iter()
+                .zip(then)
+                .any(|(now, then)| now.people().exceeds(&then.people()))
+        };
+        if exceeds(&written) && (earlier.app(&app.name).is_none() || exceeds(earlier)) {
+            return Err(edit::neighbour_error(&app.name));
+        }
+    }
+    Ok(())
+}
+
+fn opens_by_options(earlier: &AppConfig, app: &AppConfig, intent: &Intent) -> bool {
+    intent.options.get(&app.name).is_some_and(|edit| {
+        let was = earlier.access.apply_to(&Policy::everyone());
+        Audience::from(&edit.to_access().apply_to(&was)).exceeds(&Audience::from(&was))
+    })
+}
+
 fn affects_access(key: &ValueKey) -> bool {
     let of_app = matches!(
         key.member(),
@@ -178,7 +245,6 @@ fn affects_access(key: &ValueKey) -> bool {
             Member::AppUrl
                 | Member::AppUpstream
                 | Member::AppCallbacks
-                | Member::AppGroups
                 | Member::AppMachine
                 | Member::AppDevice
         )
@@ -189,44 +255,54 @@ fn affects_access(key: &ValueKey) -> bool {
 fn list_rules(keys: &[ValueKey]) -> impl Iterator<Item = &Target> {
     keys.iter().filter_map(|key| match key {
         ValueKey::Rule(target) => Some(target),
-        ValueKey::Setting(_) | ValueKey::Table(..) | ValueKey::Member(..) => None,
+        ValueKey::Setting(_)
+        | ValueKey::Table(..)
+        | ValueKey::Remnant(_)
+        | ValueKey::Member(..) => None,
     })
 }
 
-/// Reads the apps, and takes their `groups` out of the values.
-fn take_apps(values: &mut SettingValues) -> Result<Vec<AppConfig>> {
-    let apps = values.to_apps();
-    for app in apps.iter().filter(|app| app.wanted.is_some()) {
-        // an invalid list would be read as an empty one, which means everybody
-        if let Err(problem) = values.read_app(&app.name) {
+/// Refuses invalid values of apps, and new ones that the cluster cannot store yet.
+fn check_entered(values: &SettingValues, intent: &Intent) -> Result<()> {
+    let keys = intent
+        .entered
+        .keys()
+        .filter(|key| key.is_own_access() && intent.entered.sets(key));
+    let mut is_new =
+        intent.kind != EditKind::Command && intent.entered.rules().any(|it| !it.1.is_plain());
+    for key in keys {
+        is_new |=
+            key.member() != Some(Member::AppGroups) && !intent.options.contains_key(key.name());
+        if let Err(problem) = values.read_app(key.name()) {
             let mut members = Collection::Apps.members();
             let named = members.find(|it| {
                 problem
                     .message
-                    .starts_with(&format!("{} ", it.of(&app.name)))
+                    .starts_with(&format!("{} ", it.of(key.name())))
             });
             return Err(invalid_setting(named.map_or("", Member::name), problem));
         }
-        values.set(&Member::AppGroups.of(&app.name), Value::UNSET);
     }
-    Ok(apps)
+    if is_new && intent.format < format::OWN_ACCESS {
+        return Err(Error::Conflict(format::UPGRADE_NEEDED.into()));
+    }
+    Ok(())
 }
 
 /// Refuses to turn off the last way to sign in to a device app or a machine that has its own rule. That would
 /// drop the rule, and the app would be open to everyone once sign-in is turned on again.
-fn check_keeps_sign_in(
-    before: &Snapshot<'_>,
-    values: &SettingValues,
-    apps: &[AppConfig],
-) -> Result<()> {
-    for app in apps.iter().filter(|app| !app.is_client()) {
+fn check_keeps_sign_in(before: &Table, values: &SettingValues, intent: &Intent) -> Result<()> {
+    for app in values.to_apps().iter().filter(|app| !app.is_client()) {
         let name = &app.name;
         // a machine keeps its record, so the grants of its users would return, too
         let is_guarded = |it: &AppConfig| it.connection.device || app.connection.machine;
         let client = before.app(name).filter(|it| it.is_client());
-        if client.is_some_and(is_guarded)
-            && values.policy_at(&Site::App(name.clone()).into()).is_some()
-        {
+        let own = ValueKey::Rule(Site::App(name.clone()).into());
+        let loses_values = !app.access.is_empty()
+            && app.url.is_empty()
+            && before.rows.contains(&own)
+            && !intent.entered.contains(&own);
+        if client.is_some_and(is_guarded) && (values.contains(&own) || loses_values) {
             let message =
                 format!("without callbacks or device, {name} would lose its rule app:{name}");
             let hint = format!(
@@ -265,11 +341,4 @@ fn drop_rules_without_client(
         values.set(&ValueKey::Rule(target), Value::UNSET);
     }
     Ok(())
-}
-
-fn check_is_consistent(values: &SettingValues, added: &[ValueKey]) -> Result<()> {
-    let sites: BTreeSet<&Site> = list_rules(added).map(|target| &target.site).collect();
-    let rules = values.rules_of(sites.into_iter().cloned());
-    let problem = find_contradictions(&rules).into_iter().next();
-    problem.map_or(Ok(()), |problem| Err(invalid_setting("", problem)))
 }

@@ -2,50 +2,50 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sojourn_base::config::{AppConfig, Policy, Site, Target};
+use sojourn_base::config::{AppConfig, Site, Target};
 
 use super::Snapshot;
-use super::apps::rule_on_app;
-use super::area::{Area, find_path_rule, target_of_url};
 use super::report::list;
 use crate::access::Audience;
+use crate::access::table::Table;
+use crate::access::table::rows::policy_for;
 
 pub(super) fn list_all(
     before: &Snapshot<'_>,
     after: &Snapshot<'_>,
+
     changed: &BTreeSet<&Target>,
 ) -> Vec<String> {
-    let apps = after.apps.iter();
-    let wider = apps.filter_map(|app| warn_of_wider_rules(app, before, after));
-    let mut warnings: Vec<String> = wider.collect();
-    warnings.extend(warn_of_unaffected_apps(after, changed));
+    let table = after.table;
+    let has_new_groups = |app: &&AppConfig| {
+        before
+            .app(&app.name)
+            .is_none_or(|it| it.wanted != app.wanted)
+    };
+    let apps = after.apps.iter().filter(has_new_groups);
+    let mut warnings: Vec<String> = apps
+        .filter_map(|app| warn_of_wider_pages(app, table))
+        .collect();
+    warnings.extend(warn_of_missed_apps(after, table, changed));
     warnings.extend(warn_of_first_paths(before, after, changed));
     warnings
 }
 
 /// New groups for an app do not reach its paths and methods that have rules of their own.
-fn warn_of_wider_rules(
-    app: &AppConfig,
-    before: &Snapshot<'_>,
-    after: &Snapshot<'_>,
-) -> Option<String> {
-    let url = target_of_url(app)?;
-    let main = match app.wanted {
-        Some(_) => Target::from(url.site.clone()),
-        None => Some(url.clone()).filter(|it| !it.is_whole_site())?,
-    };
-    let people = after.values.policy_at(&main)?.people();
-    if before.values.policy_at(&main).map(Policy::people).as_ref() == Some(&people) {
-        return None;
-    }
-    let is_wider = |policy: &Policy| Audience::from(&policy.people()).exceeds(&(&people).into());
-    // finding the area takes longer
-    let mut of_host = after.values.rules_at(url.site.clone());
-    of_host.find(|(_, policy)| is_wider(policy))?;
-    let wider: BTreeSet<String> = Area::find(app, url.site.clone(), after.apps)?
-        .rules(after.values)
-        .filter(|(target, policy)| main.includes(target) && **target != url && is_wider(policy))
-        .map(|(target, _)| target.to_string())
+fn warn_of_wider_pages(app: &AppConfig, table: &Table) -> Option<String> {
+    let wanted = Audience::from(app.wanted.as_ref()?);
+    let rows = app
+        .sites()
+        .into_iter()
+        .flat_map(|site| table.rows.rules_at(site));
+    let wider: BTreeSet<String> = rows
+        .filter(|(_, row)| Audience::from(&row.people()).exceeds(&wanted))
+        .filter(|(page, _)| {
+            table
+                .owner(page)
+                .is_some_and(|it| it.is_app(&app.name) && it.url != **page)
+        })
+        .map(|(page, _)| page.to_string())
         .collect();
     (!wider.is_empty()).then(|| {
         format!(
@@ -56,36 +56,34 @@ fn warn_of_wider_rules(
     })
 }
 
-/// A rule for a host says nothing about the apps there whose path has its own.
-fn warn_of_unaffected_apps(after: &Snapshot<'_>, changed: &BTreeSet<&Target>) -> Option<String> {
-    let is_missed = |rule: &Target| {
-        changed.contains(&Target::from(rule.site.clone()))
-            && !changed
-                .iter()
-                .any(|it| it.site == rule.site && it.path == rule.path)
-    };
-    let mut missed = Vec::new();
-    for app in after.apps {
-        if !app.is_client()
-            && app.wanted.is_none()
-            && let Some(ruling) = rule_on_app(&after.rules, app)
-            && ruling.rules().next().is_some()
-            && ruling.rules().all(|rule| is_missed(&rule.target))
+/// The rule for a host or a wildcard misses the apps at a path that have values or a rule of their own.
+fn warn_of_missed_apps(
+    after: &Snapshot<'_>,
+    table: &Table,
+    changed: &BTreeSet<&Target>,
+) -> Option<String> {
+    let mut missed = BTreeSet::new();
+    for tenant in table
+        .hosts
+        .values()
+        .flatten()
+        .filter(|it| !it.is_remnant && !it.claim.is_client && !it.url.is_whole_site())
+    {
+        let mut sites = tenant.url.site.with_wildcards().map(Target::from);
+        if let Some(rule) = sites.find(|it| changed.contains(it))
+            && after
+                .app(&tenant.name)
+                .is_some_and(|it| it.wanted.is_none())
+            && Audience::from(&policy_for(&tenant.url, &table.rows))
+                .exceeds(&Audience::from(&policy_for(&rule, &table.rows)))
         {
-            missed.push(app);
+            missed.insert(tenant.name.clone());
         }
     }
-    let first = missed.first()?;
-    let name = &first.name;
-    let hint = match find_path_rule(first, after.values) {
-        Some(_) => format!(
-            "to change that too, name the app, as in `sojourn app set {name} --allow GROUPS`"
-        ),
-        None => format!("`sojourn app show {name}` names that rule"),
-    };
+    let name = missed.first()?;
     Some(format!(
-        "this does not change who may open {}: the rule for an app's path outranks that for its host\n  hint: {hint}",
-        list(&missed.iter().map(|app| app.name.clone()).collect())
+        "this does not restrict {}: an app's own values, and the rule for its path, outrank its host\n  hint: `sojourn app show {name}` names them",
+        list(&missed)
     ))
 }
 

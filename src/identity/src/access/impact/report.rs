@@ -10,6 +10,7 @@ use sojourn_base::config::{Policy, RuleOptions, Site, Target};
 
 use super::comparison::Comparison;
 use super::{AccessReport, Snapshot, apps};
+use crate::access::entries::audiences;
 use crate::access::{AccessTarget, Audience, OTHER_METHOD};
 
 /// Hosts or apps that one warning names.
@@ -149,7 +150,7 @@ fn warn_of_outranking_hosts(after: &Snapshot<'_>, changed: &BTreeSet<&Target>) -
     let describe = |(target, hosts): (&Target, BTreeSet<String>)| {
         format!(
             "the rule for {target} does not restrict {}, because more specific rules decide there\n  hint: to restrict \
-             these, give each the same rule",
+             these, give each the same rule, or change what its app sets",
             list(&hosts)
         )
     };
@@ -180,7 +181,7 @@ fn warn_of_unaffected_clients(after: &Snapshot<'_>, changed: &BTreeSet<&Target>)
 fn warn_of_wider_apps(after: &Snapshot<'_>) -> impl Iterator<Item = String> {
     after.apps.iter().filter_map(|app| {
         let wanted = Audience::from(app.wanted.as_ref()?);
-        let audiences = apps::audiences(&after.rules, app);
+        let audiences = audiences(&after.rules, app);
         let wider = audiences.iter().find(|it| it.people().exceeds(&wanted))?;
         Some(format!(
             "the app {0} stays open to {1}, because a more specific rule decides\n  hint: `sojourn app show {0}` names it",

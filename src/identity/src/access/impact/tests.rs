@@ -3,6 +3,7 @@
 use serde_json::{Value as Json, json};
 
 use super::*;
+use crate::access::entries::find_groups;
 
 fn values(of: &Json) -> SettingValues {
     let mut values = SettingValues::default();
@@ -16,14 +17,16 @@ fn values(of: &Json) -> SettingValues {
 #[derive(Clone)]
 struct World {
     values: SettingValues,
-    has_app_rules: bool,
+    rows: SettingValues,
+    format: u32,
 }
 
 impl World {
     fn with(first: Json) -> Self {
         let mut world = Self {
             values: SettingValues::default(),
-            has_app_rules: true,
+            rows: SettingValues::default(),
+            format: format::NEWEST,
         };
         world.change(first);
         world
@@ -32,12 +35,23 @@ impl World {
     fn try_change(&mut self, change: Json) -> Result<AccessReport> {
         let mut after = self.values.clone();
         after.apply(&values(&change));
+        let kind = if self.values.is_empty() {
+            EditKind::Replace
+        } else {
+            EditKind::Command
+        };
+        let intent = Intent {
+            kind,
+            entered: values(&change),
+            format: self.format,
+            ..Intent::default()
+        };
         let report = assess(
-            &self.values,
+            (&self.values, &intent.table(&self.values)),
             &mut after,
-            &SettingValues::default(),
-            self.has_app_rules,
+            &intent,
         )?;
+        self.rows.clone_from(&report.rows);
         self.values = after;
         Ok(report)
     }
@@ -57,18 +71,18 @@ impl World {
     }
 
     fn rules(&self) -> Vec<String> {
-        let describe = |(target, policy): (&Target, &sojourn_base::config::Policy)| {
+        let describe = |(target, policy): (&Target, &Policy)| {
             format!(
                 "{target}: {}",
                 policy.groups().collect::<Vec<_>>().join(",")
             )
         };
-        self.values.rules().map(describe).collect()
+        self.rows.rules().map(describe).collect()
     }
 
     fn groups_of(&self, name: &str) -> Option<Vec<String>> {
         let app = self.values.read_app(name).ok()??;
-        find_groups(&AccessRules::new(&self.values.to_rules()), &app)
+        find_groups(&AccessRules::new(&self.rows.to_rules()), &app)
     }
 }
 
@@ -145,7 +159,7 @@ fn clients_on_a_device_get_rules_of_their_own() {
 #[test]
 fn older_format_refuses_what_needs_a_rule_of_an_app() {
     let mut world = World::with(json!({}));
-    world.has_app_rules = false;
+    world.format = format::SETTINGS;
     world.change(
         json!({"apps.kubectl": {"callbacks": ["http://localhost:8000"], "groups": ["ops"]}}),
     );
@@ -169,11 +183,11 @@ fn newcomer_leaves_its_neighbour_alone() {
         "apps.map": {"url": "https://map.y.org", "groups": ["guests"]},
     }));
     let menu = json!({"apps.menu": {"url": "https://tools.x.org/menu", "groups": ["guests"]}});
-    assert_eq!(world.refusal(menu), "refusal-app-neighbour");
-    assert_eq!(
-        world.refusal(json!({"apps.map.url": "https://tools.x.org/map"})),
-        "refusal-app-move-opens"
-    );
+    world.change(menu);
+    world.change(json!({"apps.map.url": "https://tools.x.org/map"}));
+    for name in ["menu", "map"] {
+        assert_eq!(world.groups_of(name), Some(vec!["guests".into()]));
+    }
     world.change(
         json!({"apps.chat": {"callbacks": ["https://tools.x.org/chat"], "groups": ["guests"]}}),
     );
@@ -228,7 +242,9 @@ fn pages_of_a_moved_app_stay_restricted() {
     }));
     assert_eq!(world.rules(), ["b.org: guests", "b.org/wiki/admin: admins"]);
     // a rule that the change writes is what its author wants
-    world.change(json!({"apps.wiki.url": "https://c.org", "access.c.org": {}}));
+    world.change(
+        json!({"apps.wiki.url": "https://c.org", "apps.wiki.groups": null, "access.c.org": {}}),
+    );
     assert_eq!(world.groups_of("wiki"), Some(Vec::new()));
 }
 
@@ -263,12 +279,8 @@ fn shorthand_keeps_restrictions_of_wildcards() {
         "apps.wiki": {"url": "https://wiki.x.org", "groups": ["staff"]},
     }));
     for target in ["GET news.x.org", "*.dev.x.org"] {
-        let target = Target::parse(target).expect("parse the target");
-        insert_keeping_restrictions(
-            target,
-            sojourn_base::config::Policy::for_groups(["staff"]),
-            &mut world.values,
-        );
+        let key = format!("access.{target}");
+        world.change(json!({key: {"groups": ["staff"], "inherit": true}}));
     }
     let rules = world.rules();
     for copy in [
@@ -322,6 +334,7 @@ fn client_behind_a_proxy_keeps_its_hosts_closed() {
         world.rules(),
         [
             "chat.org: guests",
+            "hr.x.org: guests",
             "open.org: ",
             "*.x.org: staff",
             "app:chat: guests"
@@ -347,7 +360,7 @@ fn move_in_two_steps_is_reported() {
 impl World {
     fn rule(&self, target: &str) -> Json {
         let target = Target::parse(target).expect("parse the target");
-        self.values
+        self.rows
             .policy_at(&target)
             .map_or(Json::Null, |policy| policy.to_json())
     }
@@ -452,7 +465,9 @@ fn proxied_client_never_relies_on_its_own_rule() {
     let moved = json!({"apps.wiki.url": "https://b.org"});
     let with_groups = json!({"apps.wiki.url": "https://b.org", "apps.wiki.groups": ["staff"]});
     for change in [moved, with_groups] {
-        assert!(world.try_change(change.clone()).is_err(), "{change}");
+        let mut world = world.clone();
+        world.change(change);
+        assert_eq!(world.rule("b.org"), json!({"groups": ["staff"]}));
     }
     world.change(json!({"apps.wiki.url": "https://c.org"}));
     assert_eq!(world.rule("c.org"), json!({"groups": ["staff"]}));
@@ -547,8 +562,9 @@ fn device_flow_guards_no_pages_of_a_moving_app() {
         "apps.tools": {"device": true, "url": "https://a.org", "groups": ["staff"]},
         "access.b.org": {"groups": ["all"]},
     }));
-    let moved = world.try_change(json!({"apps.tools.url": "https://b.org/tools"}));
-    assert!(moved.is_err(), "{moved:?}");
+    world.change(json!({"apps.tools.url": "https://b.org/tools"}));
+    assert_eq!(world.rule("b.org/tools"), json!({"groups": ["staff"]}));
+    assert_eq!(world.rule("b.org"), json!({"groups": ["all"]}));
 }
 
 #[test]

@@ -10,7 +10,7 @@ use sojourn_base::error::{Error, Result};
 
 use super::Snapshot;
 use super::comparison::{AccessChange, UPSTREAM_PREFIX};
-use super::conditions::with_conditions_of;
+use crate::access::table::rows::with_conditions_of;
 use crate::access::{AccessTarget, Audience, OTHER_METHOD};
 
 /// Who may send a method to a path at the host of an app, if that is more people than before.

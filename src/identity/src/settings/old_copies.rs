@@ -1,0 +1,75 @@
+//! Old copies: rules from before format 11 that are more open than the rule that they probably came from.
+//!
+//! Nothing records which rules were copies, so `status` only names them. `settings keep` accepts them.
+
+use sojourn_base::config::{Aspect, OwnAccess, Policy, SettingValues, Target};
+
+use crate::access::Audience;
+use crate::access::table::rows::{list_covering, policy_for, tighten};
+use crate::settings_store::StoredSettings;
+
+/// Each copy in words, with the command that removes it. A rule in the node's `file` is no copy.
+pub(super) fn list_open_copies(stored: &StoredSettings, file: &SettingValues) -> Vec<String> {
+    let since = stored.record.own_access_since;
+    if since > 0 && stored.record.kept_at >= since {
+        return Vec::new();
+    }
+    let rules = stored.list_old_rules();
+    let rules = rules.iter().filter(|it| file.policy_at(it).is_none());
+    rules.filter_map(|it| describe(it, stored)).collect()
+}
+
+fn describe(target: &Target, stored: &StoredSettings) -> Option<String> {
+    let table = stored.table();
+    let row = table.rows.policy_at(target)?;
+    let tenants = table.tenants(&target.site);
+    let app = tenants.iter().find(|it| {
+        !it.is_remnant && (it.url == *target || target.is_whole_site() && tenants.len() == 1)
+    });
+    let is_place = app.is_some() || target.is_whole_site();
+    let (source, original) = list_covering(target, &table.rows)
+        .into_iter()
+        .find(|(it, _)| {
+            *it != target && (is_place || it.path == target.path && it.methods == target.methods)
+        })?;
+    let lacks_conditions = tighten(row, &OwnAccess::of(original)) != *row;
+    // other groups at an app's place are what somebody chose for it
+    let people = Audience::from(&row.people());
+    let inherited = if is_place || original.people() != Policy::everyone() {
+        original.people()
+    } else {
+        policy_for(&target.site.clone().into(), &table.rows).people()
+    };
+    let inherited = Audience::from(&inherited);
+    let is_wider = people.exceeds(&inherited)
+        && !(is_place && (row.is_public() || inherited.exceeds(&people)));
+    if !lacks_conditions && !is_wider {
+        return None;
+    }
+    let mut command = format!(
+        "sojourn settings unset {}",
+        quote(&format!("access.{target}"))
+    );
+    // what it adds to the original stays, in a rule that inherits the rest
+    let kept = OwnAccess::named_by(row).select(|it, _| {
+        if it == Aspect::Groups {
+            !is_wider && people != inherited
+        } else {
+            !OwnAccess::named_by(original).has(it)
+        }
+    });
+    if !kept.is_empty() || row.send_groups.is_some() || !table.authors(target).is_empty() {
+        let mut rule = kept.apply_to(&Policy::everyone());
+        rule.inherits = true;
+        rule.send_groups.clone_from(&row.send_groups);
+        command = format!(
+            "sojourn settings set {}",
+            quote(&format!("access.{target}={}", rule.to_json()))
+        );
+    }
+    Some(format!("{target} is more open than {source} (`{command}`)"))
+}
+
+fn quote(argument: &str) -> String {
+    format!("'{}'", argument.replace('\'', r"'\''"))
+}
