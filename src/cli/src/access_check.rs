@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use clap::Args;
 use sojourn_control::SettingsRequest;
-use sojourn_control::protocol::{AccessCheck, AccessQuestion, AskedCredential};
+use sojourn_control::protocol::{AccessCheck, AccessQuestion, AskedCredential, describe_sources};
 
 use super::app_profile::describe_rule;
 use super::output::{self, replace_control_chars};
@@ -61,6 +61,9 @@ impl CheckArgs {
             writeln!(out, "{verdict}: {}", replace_control_chars(&check.message))?;
             for rule in &check.rules {
                 writeln!(out, "rule: {}", replace_control_chars(&describe_rule(rule)))?;
+                for source in describe_sources(&rule.from) {
+                    writeln!(out, "  {}", replace_control_chars(&source))?;
+                }
             }
             for name in &check.clients {
                 eprintln!(

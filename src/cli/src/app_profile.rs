@@ -5,7 +5,7 @@ use std::io::Write;
 use clap::Args;
 use serde_json::Value as Json;
 use sojourn_base::config::{Collection, Member, SettingValues};
-use sojourn_control::protocol::{AppChange, AppView, RuleView, SettingsView};
+use sojourn_control::protocol::{AppChange, AppView, RuleView, SettingsView, describe_sources};
 use sojourn_control::{AppRequest, ControlError, SettingsRequest};
 
 use super::output;
@@ -163,6 +163,12 @@ pub(super) fn print_app(
     }
     pairs.push(("may enter", describe_entry(app)));
     pairs.push(("decided by", app.decided_by.join(" and ")));
+    pairs.extend(
+        describe_sources(&app.from)
+            .into_iter()
+            .map(|it| ("source", it)),
+    );
+    pairs.extend(app.exempt.iter().map(|page| ("exempt", page.clone())));
     pairs.extend(app.rules.iter().map(|rule| ("rule", describe_rule(rule))));
     Ok(output::print_pairs(out, &pairs)?)
 }

@@ -22,7 +22,9 @@ pub(super) fn enter_text(
         }
         ValueKind::Rules => {
             let hint = "`sojourn settings allow` sets it, `sojourn settings unset` removes it";
-            return Err(SettingsProblem::new(format!("{key} is an access rule"), hint).into());
+            let table = serde_json::from_str(text)
+                .map_err(|_| SettingsProblem::new(format!("{key} is an access rule"), hint))?;
+            values.enter(key, serde_json::Value::Object(table))?;
         }
         _ => {
             let value = key.parse_text(text);

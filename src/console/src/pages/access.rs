@@ -267,6 +267,7 @@ impl RuleForm {
         entered.map_err(|it| invalid_setting("", it))?;
         let edit = SettingsEdit {
             revision,
+            keeps_conditions: self.door.is_empty(),
             ..values.into()
         };
         context.identity.settings.change_settings(actor, edit).await

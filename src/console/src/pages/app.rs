@@ -1,4 +1,4 @@
-//! App: the page of one app, in three tabs. A new secret is shown once, in the response to its form.
+//! App: the page of one app, in four tabs. A new secret is shown once, in the response to its form.
 
 use hyper::StatusCode;
 use serde::Serialize;
@@ -39,6 +39,7 @@ pub(super) enum AppKind {
 #[serde(rename_all = "snake_case")]
 pub(super) enum AppTab {
     Connect,
+    Access,
     Profile,
     Connection,
 }
@@ -74,6 +75,7 @@ impl AppTab {
     /// The tab with this name, or with the form for this action.
     fn of(name: &str) -> Self {
         match name {
+            "access" => Self::Access,
             "profile" => Self::Profile,
             "connection" | "rotate" | "finish-rotation" => Self::Connection,
             _ => Self::Connect,
@@ -83,6 +85,7 @@ impl AppTab {
     pub fn href(self, app: &str) -> String {
         match self {
             Self::Connect => app_href(app),
+            Self::Access => with_query(&app_href(app), "tab", "access"),
             Self::Profile => with_query(&app_href(app), "tab", "profile"),
             Self::Connection => with_query(&app_href(app), "tab", "connection"),
         }
@@ -91,7 +94,7 @@ impl AppTab {
     fn has(self, member: Member) -> bool {
         let is_profile = matches!(member, Member::AppTitle | Member::AppDescription);
         match self {
-            Self::Connect => false,
+            Self::Connect | Self::Access => false,
             Self::Profile => is_profile,
             Self::Connection => !is_profile,
         }
@@ -207,7 +210,7 @@ fn list_fields(app: &AppView, is_wanted: impl Fn(Member) -> bool) -> ValueFields
     let table = Collection::Apps.of(&app.name);
     let keys = table
         .members()
-        .filter(|key| key.member().is_some_and(&is_wanted));
+        .filter(|key| !key.is_own_access() && key.member().is_some_and(&is_wanted));
     ValueFields::new(keys, |key| {
         app.settings.get(key.field()).cloned().unwrap_or_default()
     })
@@ -273,7 +276,7 @@ pub(super) struct AppPage {
     tab: AppTab,
     /// Only on the first tab.
     help: Option<ConnectionHelp>,
-    /// Only on the first tab, and if access rules apply.
+    /// Only on the first two tabs, and if access rules apply.
     entry: Option<AppEntry>,
     /// The rules for its hosts, other than those that `entry` shows.
     other_rules: Vec<RuleRow>,
@@ -302,7 +305,7 @@ impl AppPage {
         if tab == AppTab::Connect {
             help = Some(ConnectionHelp::load(context, admin, &app, new_secret).await?);
         }
-        if tab == AppTab::Connect && app.has_entry() {
+        if matches!(tab, AppTab::Connect | AppTab::Access) && app.has_entry() {
             entry = Some(AppEntry::load(context, admin, &app, None).await?);
         }
         let rules = app.rules.iter();

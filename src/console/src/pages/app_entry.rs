@@ -5,7 +5,7 @@
 use serde::Serialize;
 use sojourn_base::config::Member;
 use sojourn_base::error::Result;
-use sojourn_identity::settings::{AppChange, AppView};
+use sojourn_identity::settings::{AppChange, AppView, describe_sources};
 use sojourn_web::WebContext;
 use sojourn_web::server::form::Form;
 
@@ -33,6 +33,9 @@ pub(super) struct AppEntry {
     /// Whether the form offers what applies only to forward auth.
     is_behind_proxy: bool,
     decided_by: Vec<String>,
+    /// Where its values come from, in words.
+    sources: Vec<String>,
+    exempt: Vec<String>,
 }
 
 impl AppEntry {
@@ -59,6 +62,8 @@ impl AppEntry {
             phrases: app.options.phrases(),
             is_behind_proxy: is_behind_proxy(app),
             decided_by: app.decided_by.clone(),
+            sources: describe_sources(&app.from),
+            exempt: app.exempt.clone(),
         })
     }
 }

@@ -52,7 +52,18 @@ pub(super) fn describe_changes(values: &[ValueChange], config: &Config) -> Vec<S
             };
             Some(format!("The {} was {verb}.", name_table(*collection, name)))
         }
-        ValueKey::Member(..) if tables.contains(&&key.table()) => None,
+        ValueKey::Remnant(name) => {
+            let (app, place) = name.split_once('@')?;
+            let verb = if change.after.is_null() {
+                "no longer has"
+            } else {
+                "keeps"
+            };
+            Some(format!(
+                "{place} {verb} the access of the former app {app}."
+            ))
+        }
+        ValueKey::Member(..) if tables.contains(&&key.table()) && !key.is_own_access() => None,
         ValueKey::Member(member, name) => Some(format!(
             "“{}” of the {} {}.",
             label(key),
@@ -96,6 +107,12 @@ fn describe_rule(target: &str, change: &ValueChange) -> String {
         (Some(before), None) => format!("{target} lost its rule, which let in {before}."),
         (Some(before), Some(after)) if before != after => {
             format!("{target} now lets in {after}, instead of {before}.")
+        }
+        _ if ["exempt", "inherit"]
+            .iter()
+            .any(|it| change.before[it] != change.after[it]) =>
+        {
+            format!("{target} now inherits other conditions.")
         }
         _ if change.before["sign"] != change.after["sign"] => {
             let how = if change.after["sign"] == true {

@@ -120,6 +120,16 @@ fn describe_member(member: Member) -> (&'static str, &'static str) {
         Member::AppShare => ("Share of the memory", "In percent."),
         Member::AppSecret => ("Secret", ""),
         Member::AppGroups => ("Who may open it", ""),
+        Member::AppFactor => ("Required factors", ""),
+        Member::AppMaxAge => ("Authenticated within", ""),
+        Member::AppNetworks => ("Only from these networks", ""),
+        Member::AppPublicNetworks => ("No sign-in from these networks", ""),
+        Member::AppKeys => ("Keys", ""),
+        Member::AppPasses => ("Guest links", ""),
+        Member::AppAgents => ("AI agents", ""),
+        Member::AppClients => ("Machines", ""),
+        Member::AppSign => ("Signed identity", ""),
+        Member::AppWholeHost => ("It has its whole host", ""),
         Member::TextEnglish | Member::TextGerman | Member::TextSpanish | Member::TextFrench | Member::TextItalian
         | Member::TextDutch | Member::TextPolish | Member::TextPortuguese | Member::TextTurkish | Member::TextArabic
         | Member::TextJapanese | Member::TextChinese => (name_language(member.name()), ""),
@@ -223,6 +233,7 @@ pub(super) fn name_key(key: &ValueKey) -> String {
     match key {
         ValueKey::Setting(setting) if !setting.is_shared() => setting.to_string(),
         ValueKey::Setting(_) | ValueKey::Member(..) => format!("“{}”", label(key)),
+        ValueKey::Remnant(name) => format!("the former app {name}"),
         ValueKey::Rule(target) => format!("the rule for {target}"),
         ValueKey::Table(collection, name) => format!("the {} {name}", noun_of(*collection)),
     }

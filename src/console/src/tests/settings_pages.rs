@@ -62,6 +62,7 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
         ("admin-group", "/admin/group?name=staff&did=join"),
         ("admin-apps", "/admin/apps"),
         ("admin-app", "/admin/app?name=wiki&did=save"),
+        ("admin-app-access", "/admin/app?name=wiki&tab=access"),
         ("admin-app-profile", "/admin/app?name=wiki&tab=profile"),
         ("admin-app-upstream", "/admin/app?name=docs"),
         ("admin-app-upstream-down", "/admin/app?name=down"),

@@ -21,7 +21,9 @@ use super::resource_checks::{
     RESOURCE_CHECKS, check_backup_commands, check_backups_are_configured,
 };
 use super::settings::DifferingSetting;
-use super::settings_checks::{check_disagreements, check_drift, check_files_count};
+use super::settings_checks::{
+    check_disagreements, check_drift, check_files_count, check_old_copies,
+};
 use super::upstream_checks::check_proxy_off;
 
 /// How many log entries a node may be behind. A node that answers is usually behind by a few
@@ -48,6 +50,7 @@ const NOTE_CHECKS: [Check; 17] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
+    ("old_rule_copies", check_old_copies),
     ("no_backups", check_backups_are_configured),
     ("backup_command_missing", check_backup_commands),
     ("activity_dropped", check_dropped_events),

@@ -34,6 +34,7 @@ impl SettingsNote {
         disagreements.absent.truncate(NAMED_MAX + 1);
         disagreements.drift.truncate(NAMED_MAX + 1);
         disagreements.problems.truncate(NAMED_MAX + 1);
+        disagreements.old_copies.truncate(NAMED_MAX + 1);
         Self {
             disagreements,
             founding_refusal: founding_refusal.to_owned(),
@@ -152,6 +153,13 @@ pub fn check_drift(facts: &ClusterFacts) -> Vec<Finding> {
         )
     });
     findings.collect()
+}
+
+/// Finds rules that an earlier version may have copied, and that are more open than the original.
+pub fn check_old_copies(facts: &ClusterFacts) -> Vec<Finding> {
+    let copies = group_nodes(facts, |note| list(&note.disagreements.old_copies));
+    let copies = copies.map(|(_, text)| Finding(format!("these access rules may be outdated copies from an earlier version: {text}"), "each command removes one copy, and --dry-run shows its effect; `sojourn settings keep` keeps all"));
+    copies.collect()
 }
 
 /// Finds why the nodes still use their own files although the data format was upgraded. They work
