@@ -205,11 +205,12 @@ async fn second_app_leaves_the_rule_of_its_host() {
         "--url",
         "https://wiki.example.com/blog",
     ];
-    let message = node
-        .refused(&[&add[..], &["--allow", "guests"]].concat())
+    node.done(&[&add[..], &["--allow", "guests"]].concat())
         .await;
-    assert!(message.contains("has an access rule already"), "{message}");
-    node.done(&add).await;
+    assert_eq!(
+        value(&node, "access.wiki.example.com/blog").await,
+        json!({"groups": ["guests"]})
+    );
     let rule = value(&node, "access.wiki.example.com").await;
     assert_eq!(rule, json!({"groups": ["staff"]}));
 }
@@ -244,10 +245,7 @@ async fn undone_move_leaves_a_later_neighbour_closed() {
         "app add pay --url https://b.example.com/pay --allow staff",
     )
     .await;
-    let message = node
-        .refused(&["settings", "undo", &moved.to_string()])
-        .await;
-    assert!(message.contains("the app pay"), "{message}");
+    run(&node, &format!("settings undo {moved}")).await;
     assert!(!may_enter(&guests, &node, "b.example.com/pay").await);
 }
 

@@ -95,7 +95,7 @@ async fn groups_change_the_rule_for_the_path() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn longer_paths_get_conditions_and_keep_them() {
+async fn longer_paths_follow_conditions_of_their_app() {
     let node = node_with(&[
         "app add billing --machine",
         "settings allow *.example.com --groups staff --clients billing",
@@ -113,10 +113,7 @@ async fn longer_paths_get_conditions_and_keep_them() {
             "",
             json!({"groups": ["staff"], "networks": networks, "keys": true, "clients": ["billing"]}),
         ),
-        (
-            "/admin",
-            json!({"groups": ["ops"], "networks": networks, "factor": 2}),
-        ),
+        ("/admin", json!({"groups": ["ops"], "networks": networks})),
         ("/health", json!({"public": true})),
     ] {
         assert_eq!(value(&node, &format!("access.{WIKI}{path}")).await, rule);
@@ -174,10 +171,6 @@ async fn option_without_effect_is_refused_and_changes_nothing() {
     for (arguments, expected) in [
         ("set one --factor 2", "who may enter the app two"),
         (
-            "set wiki --networks 10.0.0.0/8",
-            "wiki.example.com/admin would stay open",
-        ),
-        (
             "set wiki --public-networks 10.0.0.0/8",
             "who may enter the app git",
         ),
@@ -228,7 +221,7 @@ async fn page_of_app_requires_mfa_in_one_save() {
         StatusCode::SEE_OTHER
     );
     assert_eq!(reasons(&node, STAFF, ["wiki"]).await, [NEEDS_FACTOR]);
-    let page = admin.page("/admin/app?name=wiki").await.1;
+    let page = admin.page("/admin/app?name=wiki&tab=access").await.1;
     assert_has(
         &page,
         &[r#"name="factor" type="checkbox" value="yes" checked"#],
@@ -292,7 +285,7 @@ async fn callbacks_with_different_groups_keep_them() {
     ])
     .await;
     let mut admin = admin(&node).await;
-    let page = read(&mut admin, "/admin/app?name=git").await;
+    let page = read(&mut admin, "/admin/app?name=git&tab=access").await;
     assert_has(&page, &["As the rules below say"]);
     let fields = [
         ("name", "git"),
@@ -353,17 +346,22 @@ async fn groups_leave_rules_of_other_paths_alone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn copies_that_stay_open_are_named() {
+async fn groups_close_public_path_of_a_wildcard() {
     let node = node_with(&[
         "settings allow *.example.com --everyone",
         "settings allow *.example.com/metrics --public",
         "app add wiki --url https://wiki.example.com --factor 2",
+        "settings allow wiki.example.com/health --public",
     ])
     .await;
     let warning = warnings_of(&node, "app set wiki --allow staff").await;
     assert_has(
         &warning,
-        &["other users can still open wiki.example.com/metrics"],
+        &["other users can still open wiki.example.com/health\n"],
+    );
+    assert_eq!(
+        reasons(&node, STAFF, ["wiki.example.com/metrics"]).await,
+        [NEEDS_FACTOR]
     );
 }
 
@@ -386,7 +384,7 @@ async fn app_leaves_shared_host_with_its_conditions() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn changes_name_the_copies_that_they_miss() {
+async fn changes_reach_apps_or_name_them() {
     let node = node_with(&[
         "settings allow tools.example.com --groups staff,ops",
         "app add files --url https://tools.example.com/files",
@@ -403,10 +401,13 @@ async fn changes_name_the_copies_that_they_miss() {
     .await;
     run(&node, "app set files --factor 2").await;
     let warning = warnings_of(&node, "group disallow staff tools.example.com").await;
-    assert_has(&warning, &["does not change who may open files:"]);
+    assert_has(
+        &warning,
+        &["the app files is now limited to members of ops"],
+    );
     let warning = warnings_of(&node, "app set files --allow admins").await;
     assert_has(&warning, &["can still open POST tools.example.com/files\n"]);
-    // `app set files` would no longer change that rule
+    // it keeps the groups that its URL had
     run(
         &node,
         "app add inner --url https://tools.example.com/files/inner",
@@ -415,7 +416,10 @@ async fn changes_name_the_copies_that_they_miss() {
     let warning = warnings_of(&node, "group allow hr tools.example.com").await;
     assert_has(
         &warning,
-        &["who may open files, inner:", "`sojourn app show files`"],
+        &[
+            "does not restrict files, inner:",
+            "`sojourn app show files`",
+        ],
     );
 }
 
@@ -428,7 +432,7 @@ async fn app_that_both_rules_decide_is_not_missed() {
     .await;
     let warning = warnings_of(&node, "settings allow tools.example.com --groups ops").await;
     assert_has(&warning, &["the app files is now"]);
-    assert!(!warning.contains("does not change who"), "{warning}");
+    assert!(!warning.contains("does not restrict"), "{warning}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -451,4 +455,52 @@ async fn app_shows_mfa_only_if_every_method_has_it() {
     assert_eq!(shown().await, json!(null));
     run(&node, "app set wiki --factor 2").await;
     assert_eq!(shown().await, true);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn answers_name_where_mfa_comes_from() {
+    let node = node_with(&[
+        "app add wiki --url https://wiki.example.com --allow staff",
+        "settings allow *.example.com --everyone --factor 2",
+    ])
+    .await;
+    let sources = ["MFA, from *.example.com", "groups, from the app wiki"];
+    assert_has(&run(&node, "app show wiki").await, &sources);
+    assert_has(
+        &node.run_with(&["settings", "check", WIKI], "").await.out,
+        &sources,
+    );
+    assert_has(
+        &read(&mut admin(&node).await, "/admin/app?name=wiki&tab=access").await,
+        &sources,
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_page_is_exempt_until_mfa_is_repeated() {
+    let node = node_with(&[
+        "app add wiki --url https://wiki.example.com --allow staff --factor 2",
+        "group allow staff wiki.example.com/team",
+    ])
+    .await;
+    let warning = warnings_of(&node, "settings allow wiki.example.com/api --groups staff").await;
+    assert_has(&warning, &["wiki.example.com/api is exempt"]);
+    let pages = ["wiki.example.com/api", "wiki.example.com/team"];
+    assert_eq!(reasons(&node, STAFF, pages).await, [MEMBER, NEEDS_FACTOR]);
+    run(&node, "app set wiki --factor 2").await;
+    assert_eq!(reasons(&node, STAFF, pages).await, [NEEDS_FACTOR; 2]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn networks_without_common_address_admit_nobody() {
+    let node = node_with(&[
+        "app add wiki --url https://wiki.example.com --allow staff",
+        "settings allow wiki.example.com/admin --groups ops --networks 192.168.0.0/16",
+    ])
+    .await;
+    let warning = warnings_of(&node, "app set wiki --networks 10.0.0.0/8").await;
+    assert_has(
+        &warning,
+        &["wiki.example.com/admin is now closed to everyone"],
+    );
 }

@@ -313,6 +313,7 @@ async fn auditor_gets_no_forms_and_no_secrets() {
         "apps",
         "apps/new",
         "app?name=wiki",
+        "app?name=wiki&tab=access",
         "app?name=blog",
         "app?name=blog&tab=profile",
         "app?name=blog&tab=connection",

@@ -36,10 +36,9 @@ async fn admin_protects_a_service_for_a_group() {
         ("groups", " staff ,"),
     ];
     let page = save(&mut admin, "/admin/apps/new", &app).await;
-    assert!(
-        page.contains("value=\"staff\" checked") && page.contains("gets a cookie of its own"),
-        "{page}"
-    );
+    assert!(page.contains("gets a cookie of its own"), "{page}");
+    let page = admin.page("/admin/app?name=team-wiki&tab=access").await.1;
+    assert_has(&page, &["value=\"staff\" checked"]);
     assert!(!may_enter(&ada, one, WIKI).await);
     assert!(!ada.page("/").await.1.contains("Team Wiki"));
 

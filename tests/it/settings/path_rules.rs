@@ -1,4 +1,4 @@
-//! Path rules: the `groups` of an app in a file narrow the rule for its path, and never widen it.
+//! Path rules: the `groups` of an app in a file decide at its path.
 
 use super::*;
 
@@ -35,10 +35,10 @@ async fn assert_move_is_refused(node: &TestNode, place: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn groups_in_file_only_narrow_rule_for_path() {
+async fn groups_in_file_reach_app_with_mfa() {
     let mut node = node_with_path_rule().await;
     restart_with(&mut node, &file(FILES, &["ops", "guests"])).await;
-    assert_groups(&node, FILES, &["ops"]).await;
+    assert_groups(&node, FILES, &["guests", "ops"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -48,7 +48,7 @@ async fn rule_that_differs_from_host_loses_groups_too() {
     restart_with(&mut node, &file(FILES, &["staff", "ops", "hr"])).await;
     assert_groups(&node, FILES, &["guests", "ops", "staff"]).await;
     restart_with(&mut node, &file(FILES, &["ops", "hr"])).await;
-    assert_groups(&node, FILES, &["guests", "ops"]).await;
+    assert_groups(&node, FILES, &["hr", "ops"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -56,7 +56,7 @@ async fn resolved_conflict_narrows_rule_for_path() {
     let mut node = node_with_path_rule().await;
     run(&node, "group allow hr tools.example.com").await;
     restart_with(&mut node, &file(FILES, &["ops"])).await;
-    assert_groups(&node, FILES, &["ops", "staff"]).await;
+    assert_groups(&node, FILES, &["hr", "ops", "staff"]).await;
     run(&node, "settings apply --conflicts").await;
     assert_groups(&node, FILES, &["ops"]).await;
 }
@@ -66,7 +66,7 @@ async fn removed_group_does_not_move_with_the_app() {
     let mut node = node_with_path_rule().await;
     let place = "files.example.com/files";
     restart_with(&mut node, &file(place, &["ops"])).await;
-    assert_groups(&node, place, &["ops"]).await;
+    assert_groups(&node, "files.example.com", &["ops"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -158,22 +158,21 @@ async fn groups_reach_app_that_a_command_moved() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn status_names_groups_of_a_shorter_path() {
+async fn apply_names_groups_of_a_shorter_path() {
     let place = "tools.example.com/old/files";
-    let mut node = TestNode::with_file(&file(place, &["staff", "ops"]), &[PROXY]).await;
+    let node = TestNode::with_file(&file(place, &["staff", "ops"]), &[PROXY]).await;
     run(&node, "settings allow tools.example.com/old --groups staff").await;
-    restart_with(&mut node, &file(place, &["ops"])).await;
-    let note = r#"apps.files.groups is ["ops"] there, and ["staff"] in the cluster"#;
-    assert_has(&run(&node, "status").await, &[note]);
+    node.write_file("new.toml", file(place, &["ops"]));
+    assert_has(
+        &warnings_of(&node, "settings apply new.toml").await,
+        &["the app files stays open to members of staff"],
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn status_names_groups_that_keep_access() {
+async fn other_groups_in_file_replace_all_earlier_ones() {
     let mut node = node_with_path_rule().await;
-    let note = r#"apps.files.groups is ["hr"] there, and ["ops","staff"] in the cluster"#;
     restart_with(&mut node, &file(FILES, &["hr"])).await;
-    assert_has(&run(&node, "status").await, &[note]);
-    run(&node, "app set files --allow hr").await;
     assert_groups(&node, FILES, &["hr"]).await;
     let status = run(&node, "status").await;
     assert!(!status.contains("apps.files.groups"), "{status}");

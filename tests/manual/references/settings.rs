@@ -32,7 +32,7 @@ idle = "2h"
 "#;
 
 /// The schema does not describe the keys of an access rule: name, default, description.
-const RULE_KEYS: [[&str; 3]; 16] = [
+const RULE_KEYS: [[&str; 3]; 18] = [
     [
         "host",
         "required",
@@ -110,6 +110,16 @@ const RULE_KEYS: [[&str; 3]; 16] = [
         "sign",
         "`false`",
         "Whether the service receives `Remote-Jwt`. Only for an exact host, without `path` and `methods`.",
+    ],
+    [
+        "inherit",
+        "`false`",
+        "The rule sets only what it names, and takes the rest from less specific rules.",
+    ],
+    [
+        "exempt",
+        "`[]`",
+        "Values that it takes neither from its app nor by `inherit`, such as `factor`.",
     ],
 ];
 

@@ -5,8 +5,9 @@ use serde_json::{Value as Json, json};
 use sojourn_base::config::{OwnValues, Setting, SettingValues, Value, ValueKey};
 
 use super::with_cases;
+use crate::access::edit::{EditKind, Intent};
+use crate::access::table::Table;
 use crate::settings::LastStart;
-use crate::settings::derived_rules::derive_rules;
 use crate::settings::merge::{Cluster, Merge, merge};
 use crate::settings_store::SettingsRecord;
 
@@ -38,13 +39,18 @@ impl World {
     }
 
     fn change(&mut self, change: &SettingValues) {
-        self.change_with(change, &SettingValues::default());
+        self.change_with(change, Intent::default());
     }
 
-    fn change_with(&mut self, change: &SettingValues, derived: &SettingValues) {
+    fn change_with(&mut self, change: &SettingValues, intent: Intent) {
+        let intent = Intent {
+            entered: change.clone(),
+            format: sojourn_store::state::format::NEWEST,
+            ..intent
+        };
         let before = self.values.clone();
         self.values.apply(change);
-        crate::access::impact::assess(&before, &mut self.values, derived, true)
+        crate::access::impact::assess((&before, &Table::of(&before)), &mut self.values, &intent)
             .expect("assess the change");
         self.record.revision += 1;
         for key in before.differences(&self.values) {
@@ -61,14 +67,21 @@ impl World {
         let cluster = Cluster {
             values: &self.values,
             record: &self.record,
+            table: &Table::of(&self.values),
         };
         let Merge {
             change,
             held,
             start,
         } = merge(own, self.last.as_ref(), cluster);
-        let derived = derive_rules(&own.values, &self.values, &change);
-        self.change_with(&change, &derived);
+        self.change_with(
+            &change,
+            Intent {
+                kind: EditKind::File,
+                file: own.values.clone(),
+                ..Intent::default()
+            },
+        );
         self.last = Some(LastStart {
             revision: self.record.revision,
             ..start

@@ -161,3 +161,46 @@ async fn upstreams_and_acme_wait_for_the_upgrade() {
         assert_eq!(keys.any(|key| key.starts_with("acme.")), is_upgraded);
     }
 }
+
+#[tokio::test]
+async fn status_names_a_copy_that_misses_mfa() {
+    let (identity, log) = Identity::with_in_memory_log();
+    log.set_format(format::OWN_ACCESS - 1);
+    let settings = &identity.settings;
+    settings.found_settings().await.expect("store the settings");
+    let set = async |key: &str, value: serde_json::Value| {
+        let mut values = SettingValues::default();
+        values
+            .enter(key.parse().expect("parse the key"), value)
+            .expect("enter the value");
+        settings
+            .change_settings(Actor::Operator, values.into())
+            .await
+    };
+    set(
+        "apps.wiki",
+        json!({"url": "https://a.x.org", "groups": ["staff"]}),
+    )
+    .await
+    .expect("add the app");
+    set("access.*.x.org", json!({"factor": 2}))
+        .await
+        .expect("require MFA");
+    assert!(set("apps.wiki.factor", json!(2)).await.is_err());
+    log.set_format(format::OWN_ACCESS);
+    let rule = json!({"groups": ["staff"], "inherit": true});
+    let note = format!(
+        "a.x.org is more open than *.x.org (`sojourn settings set 'access.a.x.org={rule}'`)"
+    );
+    assert_eq!(settings.find_disagreements(None).old_copies, [note]);
+    set("access.a.x.org", rule).await.expect("follow the note");
+    assert!(settings.find_disagreements(None).old_copies.is_empty());
+    assert!(
+        settings
+            .show_app("wiki")
+            .await
+            .expect("show the app")
+            .options
+            .second_factor
+    );
+}

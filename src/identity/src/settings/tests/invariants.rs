@@ -1,0 +1,378 @@
+//! The six invariants of access, each after a random sequence of commands.
+
+use std::collections::BTreeMap;
+
+use proptest::prelude::*;
+use proptest::sample::{select, subsequence};
+use serde_json::{Value as Json, json};
+use sojourn_base::config::{Member, SettingValues};
+use sojourn_base::error::{Error, Result};
+use sojourn_store::state::format;
+
+use super::with_cases;
+use crate::Identity;
+use crate::access::{AccessTarget, AudienceView};
+use crate::actor::Actor;
+use crate::settings::{ChosenFile, LastStart, SettingsChange};
+
+/// No two apps have the same URL. Each has a home, and a place to move to.
+const APPS: [(&str, [&str; 2]); 4] = [
+    ("one", ["a.x.org", "t.x.org/one"]),
+    ("two", ["t.x.org/two", "b.x.org"]),
+    ("three", ["t.x.org/three", "b.x.org/three"]),
+    ("inner", ["t.x.org/two/inner", "c.x.org"]),
+];
+const GROUPS: [&str; 3] = ["blue", "green", "red"];
+
+/// By method and page.
+type Answers = BTreeMap<String, AudienceView>;
+
+fn groups() -> impl Strategy<Value = Vec<&'static str>> {
+    subsequence(&GROUPS[..], 1..=2)
+}
+
+/// A change of one app, and its name.
+fn app_change() -> impl Strategy<Value = (&'static str, Json)> {
+    let member = prop_oneof![
+        3 => groups().prop_map(|it| json!({"groups": it})),
+        4 => select(vec![json!({"factor": 2}), json!({"factor": 1}), json!({"keys": true}), json!({"public_networks": ["10.0.0.0/8"]})]),
+    ];
+    (select(&APPS[..]), member).prop_map(|((name, _), table)| (name, of_app(name, &table)))
+}
+
+fn of_app(name: &str, table: &Json) -> Json {
+    json!({format!("apps.{name}"): table})
+}
+
+/// Rules for pages name no group of an app, so they admit none that the app does not.
+fn rule() -> impl Strategy<Value = Json> {
+    prop_oneof![
+        (groups(), 1..=2_u8).prop_map(
+            |(groups, factor)| json!({"access.*.x.org": {"groups": groups, "factor": factor}})
+        ),
+        select(vec![
+            json!({"access.*.x.org": {}}),
+            json!({"access.*.x.org/admin": {"networks": ["10.0.0.0/8"]}}),
+            json!({"access.POST *.x.org": {"groups": ["ops"]}}),
+            json!({"access.a.x.org/admin": {"groups": ["ops"]}}),
+        ]),
+    ]
+}
+
+fn history() -> impl Strategy<Value = Vec<Json>> {
+    let moved = (select(&APPS[..]), 0..2_usize).prop_map(|((name, urls), at)| {
+        of_app(name, &json!({"url": format!("https://{}", urls[at])}))
+    });
+    prop::collection::vec(
+        prop_oneof![rule(), app_change().prop_map(|it| it.1), moved],
+        0..12,
+    )
+}
+
+fn values(changes: &[Json]) -> SettingValues {
+    let mut values = SettingValues::default();
+    for (key, value) in changes.iter().filter_map(Json::as_object).flatten() {
+        values
+            .enter(key.parse().expect("parse the key"), value.clone())
+            .expect("enter the value");
+    }
+    values
+}
+
+struct Office(Identity);
+
+impl Office {
+    async fn found(identity: Identity) -> Self {
+        identity
+            .settings
+            .found_settings()
+            .await
+            .expect("found the settings");
+        identity.settings.follow_settings();
+        Self(identity)
+    }
+
+    async fn after(history: &[Json]) -> Self {
+        let office = Self::found(Identity::with_in_memory_log().0).await;
+        office.play(history).await;
+        office
+    }
+
+    async fn play(&self, history: &[Json]) {
+        self.set(&json!({"access.*.x.org": {}}))
+            .await
+            .expect("add the wildcard");
+        for (name, [url, _]) in APPS {
+            let app = of_app(name, &json!({"url": format!("https://{url}")}));
+            self.set(&app).await.expect("add the app");
+        }
+        for change in history {
+            let before = self.answers();
+            if let Err(error) = self.set(change).await {
+                assert!(!matches!(error, Error::Internal(_)), "{error}");
+                assert_eq!(self.answers(), before, "{error}");
+            }
+        }
+    }
+
+    async fn set(&self, change: &Json) -> Result<SettingsChange> {
+        let edit = values(std::slice::from_ref(change)).into();
+        self.0.settings.change_settings(Actor::Operator, edit).await
+    }
+
+    async fn replace(&self, file: &[Json], is_dry_run: bool) -> SettingsChange {
+        let named = values(file);
+        let file = ChosenFile {
+            values: Some(named.select(|key| named.sets(key))),
+            replaces_all: true,
+            is_dry_run,
+            ..ChosenFile::default()
+        };
+        let last = LastStart::default();
+        self.0
+            .settings
+            .apply_settings_file(&file, &last)
+            .await
+            .expect("apply the file")
+    }
+
+    fn url(&self, name: &str) -> String {
+        let stored = self.0.settings_store.stored_settings();
+        stored.values.text(&Member::AppUrl.of(name)).to_owned()
+    }
+
+    fn ask(&self, url: &str, method: &str) -> AudienceView {
+        let target = AccessTarget::of_url(url)
+            .and_then(|it| it.with_method(method))
+            .expect("parse the URL");
+        self.0
+            .config
+            .load()
+            .access_rules
+            .rule_on(&target)
+            .audience()
+            .to_view()
+    }
+
+    fn pages(&self, url: &str) -> Answers {
+        let requests = [("GET", "/"), ("POST", "/x"), ("GET", "/admin")];
+        requests
+            .map(|(method, path)| {
+                (
+                    format!("{method} {url}{path}"),
+                    self.ask(&format!("{url}{path}"), method),
+                )
+            })
+            .into()
+    }
+
+    fn answers(&self) -> Answers {
+        let places = APPS.iter().flat_map(|it| it.1).chain(["t.x.org"]);
+        places
+            .flat_map(|it| self.pages(&format!("https://{it}")))
+            .collect()
+    }
+}
+
+async fn check_no_history(history: &[Json], mut file: Vec<Json>, groups: &[Vec<&str>]) {
+    let old = Office::after(history).await;
+    for ((name, _), groups) in APPS.iter().zip(groups) {
+        // `--replace` keeps an app's MFA unless the file names it
+        let stored = old.0.settings_store.stored_settings();
+        let factor = stored
+            .values
+            .plain(&Member::AppFactor.of(name))
+            .filter(|it| **it == 2);
+        file.push(of_app(
+            name,
+            &json!({"url": old.url(name), "groups": groups, "factor": factor}),
+        ));
+    }
+    let new = Office::found(Identity::with_in_memory_log().0).await;
+    for office in [&old, &new] {
+        office.replace(&file, false).await;
+        assert_eq!(office.replace(&file, true).await.values, []);
+    }
+    assert_eq!(old.answers(), new.answers());
+}
+
+async fn check_revoking(history: &[Json], name: &str) {
+    let office = Office::after(history).await;
+    let (url, lost) = (office.url(name), GROUPS.map(str::to_owned));
+    office
+        .set(&of_app(name, &json!({"groups": GROUPS})))
+        .await
+        .expect("allow the groups");
+    assert!(office.ask(&url, "GET").admits(&lost));
+    office
+        .set(&of_app(name, &json!({"groups": ["others"]})))
+        .await
+        .expect("revoke the groups");
+    for (page, audience) in office.pages(&url) {
+        assert!(!audience.admits(&lost), "{page}: {audience}");
+    }
+}
+
+async fn check_tightening(history: &[Json]) {
+    let office = Office::after(history).await;
+    let strict = json!({"access.*.x.org": {"groups": ["others"], "factor": 2, "max_age": "5m"}});
+    let warnings = office
+        .set(&strict)
+        .await
+        .expect("tighten the wildcard")
+        .warnings
+        .concat();
+    let stored = office.0.settings_store.stored_settings();
+    for (name, _) in APPS {
+        let url = office.url(name);
+        let audience = office.ask(&url, "GET");
+        if audience.has_no_people() {
+            continue;
+        }
+        assert_eq!(audience.options.max_age.as_deref(), Some("5m"), "{name}");
+        let is_exempt = stored.values.plain(&Member::AppFactor.of(name)) == Some(&json!(1));
+        assert_eq!(audience.options.second_factor, !is_exempt, "{name}");
+        if is_exempt || audience.admits(&GROUPS.map(str::to_owned)) {
+            let target = AccessTarget::of_url(&url).expect("parse the URL");
+            assert!(
+                warnings.contains(name) || warnings.contains(target.host()),
+                "{name}: {warnings}"
+            );
+        }
+    }
+}
+
+async fn check_neighbours(history: &[Json], name: &str, change: &Json) {
+    let office = Office::after(history).await;
+    let others = || APPS.map(|(it, _)| (it != name).then(|| office.pages(&office.url(it))));
+    let before = others();
+    office.set(change).await.expect("change the app");
+    assert_eq!(others(), before);
+}
+
+async fn check_leaving(history: &[Json], name: &str) {
+    let office = Office::after(history).await;
+    let own = json!({"groups": ["ops"], "factor": 2, "networks": ["10.0.0.0/8"]});
+    office
+        .set(&of_app(name, &own))
+        .await
+        .expect("restrict the app");
+    let before = office.answers();
+    let moved = json!({"url": "https://new.x.org", "groups": ["ops"]});
+    office
+        .set(&of_app(name, &moved))
+        .await
+        .expect("move the app");
+    let there = office.pages("https://new.x.org");
+    let options = office.ask("https://new.x.org", "GET").options;
+    assert!(options.second_factor && options.networks == ["10.0.0.0/8"]);
+    for (name, _) in APPS {
+        office
+            .0
+            .settings
+            .delete_app(Actor::Operator, name)
+            .await
+            .expect("remove the app");
+        assert_eq!(office.answers(), before, "{name}");
+        assert_eq!(office.pages("https://new.x.org"), there, "{name}");
+    }
+}
+
+async fn check_upgrade(history: &[Json]) {
+    let (identity, log) = Identity::with_in_memory_log();
+    log.set_format(format::OWN_ACCESS - 1);
+    let office = Office::found(identity).await;
+    office.play(history).await;
+    // so that at least one app has a rule to adopt
+    office
+        .set(&of_app(
+            "last",
+            &json!({"url": "https://last.x.org", "groups": ["red"]}),
+        ))
+        .await
+        .expect("add the app");
+    let stored = office.0.settings_store.stored_settings();
+    assert!(stored.values.differences(&stored.table().rows).is_empty());
+    let before = (office.answers(), office.pages("https://last.x.org"));
+    log.set_format(format::OWN_ACCESS);
+    for app in office.0.settings.show_apps().await.expect("list the apps") {
+        let has_rule = app
+            .decided_by
+            .iter()
+            .any(|it| office.url(&app.name) == format!("https://{it}"));
+        // alone at a path, new groups are meant for its whole host
+        let is_at_its_place = stored
+            .table()
+            .tenancies(&app.name)
+            .iter()
+            .all(|it| it.url.is_whole_site() || stored.table().is_shared(&it.url.site));
+        if let Some(groups) = app.groups.filter(|_| has_rule && is_at_its_place) {
+            office
+                .set(&of_app(&app.name, &json!({"groups": groups})))
+                .await
+                .expect("repeat the groups");
+        }
+        assert_eq!(
+            (office.answers(), office.pages("https://last.x.org")),
+            before,
+            "{}",
+            app.name
+        );
+    }
+    office
+        .set(&json!({"access.*.x.org": {"max_age": "5m"}}))
+        .await
+        .expect("tighten the wildcard");
+    assert!(
+        office
+            .ask("https://last.x.org", "GET")
+            .options
+            .max_age
+            .is_some()
+    );
+}
+
+fn run(test: impl Future<Output = ()>) {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build();
+    runtime.expect("start a runtime").block_on(Box::pin(test));
+}
+
+proptest! {
+    #![proptest_config(with_cases(16))]
+
+    #[test]
+    fn replace_leaves_no_history(
+        history in history(),
+        rules in prop::collection::vec(rule(), 0..4),
+        groups in prop::collection::vec(groups(), APPS.len()),
+    ) {
+        run(check_no_history(&history, rules, &groups));
+    }
+
+    #[test]
+    fn revoked_group_opens_no_page(history in history(), app in select(&APPS[..])) {
+        run(check_revoking(&history, app.0));
+    }
+
+    #[test]
+    fn tightened_wildcard_reaches_or_names_each_app(history in history()) {
+        run(check_tightening(&history));
+    }
+
+    #[test]
+    fn command_for_one_app_changes_no_other(history in history(), change in app_change()) {
+        run(check_neighbours(&history, change.0, &change.1));
+    }
+
+    #[test]
+    fn moved_and_removed_apps_keep_their_decisions(history in history(), app in select(&APPS[..])) {
+        run(check_leaving(&history, app.0));
+    }
+
+    #[test]
+    fn upgrade_and_adoption_change_no_decision(history in history()) {
+        run(check_upgrade(&history));
+    }
+}
