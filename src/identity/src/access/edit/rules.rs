@@ -178,7 +178,7 @@ impl Edit<'_> {
             return None;
         };
         let own = self.earlier.app(name)?.access.for_sign_in();
-        (!own.is_empty() && self.values.contains(&Collection::Apps.of(name))).then_some((name, own))
+        (!own.is_empty() && self.values.contains(&Collection::Apps.of(name))).then_some((name.as_str(), own))
     }
 
     /// A file's rule for the place of an app replaces the values that the file does not give that app, except

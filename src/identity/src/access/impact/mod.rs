@@ -119,7 +119,7 @@ pub fn assess(
     let entered = intent
         .entered
         .rules()
-        .filter(|(target, rule)| before.policy_at(target) != Some(rule));
+        .filter(|(target, rule)| before.policy_at(target) != Some(*rule));
     let written: BTreeSet<&Target> = entered.map(|it| it.0).collect();
     let apps = after.to_apps();
     drop_rules_without_client(after, &apps, &written)?;
