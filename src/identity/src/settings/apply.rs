@@ -11,11 +11,9 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
 use super::Settings;
-
 use super::last_start::{LastStart, digest_all};
 use super::merge::{Cluster, find_replaced_rules};
 use super::views::SettingsChange;
-
 use crate::access::edit::EditKind;
 use crate::access::entries::{find_groups, rule_on_app};
 use crate::actor::Actor;

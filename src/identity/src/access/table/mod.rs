@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use host::Host;
 use sojourn_base::config::{AppConfig, Policy, SettingValues, Site, Target, Value, ValueKey};
-pub use sources::{Sources, describe_sources};
+pub use sources::describe_sources;
 pub use tenants::Tenant;
 
 use super::{AccessRules, AccessTarget};
