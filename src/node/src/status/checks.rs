@@ -46,7 +46,7 @@ const CLUSTER_CHECKS: [Check; 8] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 17] = [
+const NOTE_CHECKS: [Check; 18] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
