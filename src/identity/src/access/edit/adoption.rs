@@ -89,15 +89,9 @@ fn sites_of(app: &AppConfig) -> impl Iterator<Item = Site> {
 
 impl<'a> Adoption<'a> {
     fn may_remove(&self, target: &Target) -> bool {
-        let Intent {
-            old_rules,
-            file,
-            entered,
-            ..
-        } = self.intent;
-        old_rules.contains(target)
-            && file.policy_at(target).is_none()
-            && entered.policy_at(target).is_none()
+        self.intent.old_rules.contains(target)
+            && self.intent.file.policy_at(target).is_none()
+            && self.intent.entered.policy_at(target).is_none()
     }
 
     fn find_candidate(&self, app: &'a AppConfig) -> Option<Candidate<'a>> {
@@ -192,14 +186,7 @@ impl<'a> Adoption<'a> {
             ..
         } in candidates
         {
-            let place = bare
-                .tenancies(&app.name)
-                .into_iter()
-                .find_map(|it| it.place.as_ref());
-            let inherited = place.map_or_else(
-                || bare.access_of(app),
-                |it| OwnAccess::of(&policy_for(it, &bare.rows)),
-            );
+            let inherited = bare.access_at_place(app);
             let mut own = access
                 .options()
                 .without(&inherited)

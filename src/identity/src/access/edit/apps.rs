@@ -1,11 +1,9 @@
 //! Apps: what else changes when a command sets the groups or options of an app.
 
-use sojourn_base::config::{
-    AppConfig, Aspect, Member, OwnAccess, Policy, Site, Target, Value, ValueKey,
-};
+use sojourn_base::config::{AppConfig, Aspect, Member, OwnAccess, Policy, Site, Target, ValueKey};
 
 use super::rules::edit_rule;
-use super::{Edit, give};
+use super::{Edit, give, unset};
 use crate::access::entries::target_of_url;
 use crate::access::table::rows::{list_covering, people_of, policy_for};
 use crate::access::table::{Table, Tenant};
@@ -150,10 +148,7 @@ impl Edit<'_> {
         if emptied.is_empty() {
             return;
         }
-        for aspect in emptied.0.keys() {
-            self.values
-                .set(&aspect.member().of(&app.name), Value::UNSET);
-        }
+        unset(&app.name, &emptied, self.values);
         let table = self.intent.table(self.values);
         let places = table
             .tenancies(&app.name)

@@ -9,7 +9,7 @@ use sojourn_base::text::text;
 use super::{Edit, EditKind, give};
 use crate::access::entries::{audiences, rule_on_app};
 use crate::access::table::Table;
-use crate::access::table::rows::{policy_for, with_conditions_of};
+use crate::access::table::rows::with_conditions_of;
 use crate::access::{AccessTarget, Audience};
 
 impl Edit<'_> {
@@ -156,15 +156,9 @@ impl Edit<'_> {
 
     /// `--replace` keeps the conditions that no file has set, as far as they are stricter than inherited ones.
     pub(super) fn keep_conditions(&mut self) {
-        let apps = self.earlier.apps.iter();
-        let apps: Vec<_> = apps
-            .filter(|app| !app.access.conditions().is_empty())
-            .collect();
-        if apps.is_empty() {
-            return;
-        }
         let table = self.intent.table(self.values);
-        for earlier in apps {
+        let apps = self.earlier.apps.iter();
+        for earlier in apps.filter(|app| !app.access.conditions().is_empty()) {
             let Some(app) = table.app(&earlier.name) else {
                 continue;
             };
@@ -175,14 +169,7 @@ impl Edit<'_> {
                         .offered
                         .contains(&it.member().of(&app.name).to_string())
             });
-            let place = table
-                .tenancies(&app.name)
-                .into_iter()
-                .find_map(|it| it.place.as_ref());
-            let inherited = place.map_or_else(
-                || table.access_of(app),
-                |it| OwnAccess::of(&policy_for(it, &table.rows)),
-            );
+            let inherited = table.access_at_place(app);
             if !inherited.is_empty() {
                 self.keep(&app.name, &find_stricter(&own, &inherited));
             }

@@ -129,6 +129,13 @@ pub fn complete(
     Ok(edit.notes)
 }
 
+/// Lets an app inherit these values again.
+fn unset(app: &str, access: &OwnAccess, values: &mut SettingValues) {
+    for aspect in access.0.keys() {
+        values.set(&aspect.member().of(app), Value::UNSET);
+    }
+}
+
 /// Adds to the values of an app.
 pub fn give(app: &str, access: &OwnAccess, values: &mut SettingValues) {
     for (aspect, value) in &access.0 {

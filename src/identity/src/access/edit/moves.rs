@@ -11,7 +11,7 @@ use sojourn_base::config::{
 };
 
 use super::rules::with_exemptions;
-use super::{Edit, EditKind};
+use super::{Edit, EditKind, unset};
 use crate::access::entries::entries;
 use crate::access::table::rows::{inherited_options, with_conditions_of};
 use crate::access::table::{Table, Tenant};
@@ -59,7 +59,8 @@ impl Edit<'_> {
                 self.arrive(tenant, &table);
             }
             if let Some(app) = table.app(name).filter(|app| entries(app).is_empty()) {
-                self.forget_access(app);
+                let named = self.intent.named(name, &app.access);
+                unset(name, &app.access.without(&named), self.values);
             }
         }
         self.keep_restrictions(&moved);
@@ -71,18 +72,6 @@ impl Edit<'_> {
             }
         }
         moved
-    }
-
-    fn forget_access(&mut self, app: &AppConfig) {
-        for aspect in app
-            .access
-            .without(&self.intent.named(&app.name, &app.access))
-            .0
-            .keys()
-        {
-            self.values
-                .set(&aspect.member().of(&app.name), Value::UNSET);
-        }
     }
 
     fn set_whole_host(&mut self, name: &str, whole_host: Option<bool>) {
@@ -196,23 +185,16 @@ impl Edit<'_> {
                 ..rule.options()
             };
             if old.is_whole_site() {
-                let mut rule = Policy {
-                    inherits: true,
-                    ..rule.clone().with_options(&own)
-                };
+                let mut rule = rule.clone().with_options(&own);
                 if !rule.is_clients_only() {
                     let named = OwnAccess::named_by(&rule);
-                    self.keep(
-                        &tenant.name,
-                        &named.select(|it, _| !tenant.claim.access.has(it)),
-                    );
-                    rule = Policy {
-                        inherits: true,
-                        send_groups: rule.send_groups,
-                        ..Policy::everyone()
-                    };
+                    let lacking = named.select(|it, _| !tenant.claim.access.has(it));
+                    self.keep(&tenant.name, &lacking);
+                    rule = rule.plain().with_permits_of(Policy::everyone());
+                    rule.signs = false;
                 }
-                if rule.plain() != Policy::everyone() {
+                if rule != Policy::everyone() {
+                    rule.inherits = true;
                     self.values.insert_rule(target, rule);
                 }
                 continue;

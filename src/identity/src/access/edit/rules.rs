@@ -5,7 +5,7 @@ use sojourn_base::config::{
 };
 use sojourn_base::error::{Error, Result};
 
-use super::{Edit, EditKind, give};
+use super::{Edit, EditKind, give, unset};
 use crate::access::table::rows::{people_of, tighten};
 use crate::access::table::{Table, Tenant};
 
@@ -120,9 +120,7 @@ impl Edit<'_> {
             return Ok(());
         }
         if let Some((name, own)) = self.find_client(target) {
-            for aspect in own.0.keys() {
-                self.values.set(&aspect.member().of(name), Value::UNSET);
-            }
+            unset(name, &own, self.values);
         } else if self.intent.table(self.values).rows.contains(&key) {
             let message = format!(
                 "the rule for {target} is computed from other rules and apps\nhint: `sojourn settings check` names them; \
@@ -178,7 +176,8 @@ impl Edit<'_> {
             return None;
         };
         let own = self.earlier.app(name)?.access.for_sign_in();
-        (!own.is_empty() && self.values.contains(&Collection::Apps.of(name))).then_some((name.as_str(), own))
+        (!own.is_empty() && self.values.contains(&Collection::Apps.of(name)))
+            .then_some((name.as_str(), own))
     }
 
     /// A file's rule for the place of an app replaces the values that the file does not give that app, except
@@ -204,9 +203,7 @@ impl Edit<'_> {
                 author.store(stays(name, &author.claim.access), self.values);
             }
             if let Some((name, own)) = self.find_client(target) {
-                for aspect in own.without(&stays(name, &own)).0.keys() {
-                    self.values.set(&aspect.member().of(name), Value::UNSET);
-                }
+                unset(name, &own.without(&stays(name, &own)), self.values);
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Path warnings: where rules for paths make a change do less, or more, than its author may think.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use sojourn_base::config::{AppConfig, Site, Target};
 
@@ -13,7 +13,6 @@ use crate::access::table::rows::policy_for;
 pub(super) fn list_all(
     before: &Snapshot<'_>,
     after: &Snapshot<'_>,
-
     changed: &BTreeSet<&Target>,
 ) -> Vec<String> {
     let table = after.table;
@@ -26,7 +25,7 @@ pub(super) fn list_all(
     let mut warnings: Vec<String> = apps
         .filter_map(|app| warn_of_wider_pages(app, table))
         .collect();
-    warnings.extend(warn_of_missed_apps(after, table, changed));
+    warnings.extend(warn_of_missed_apps(after, changed));
     warnings.extend(warn_of_first_paths(before, after, changed));
     warnings
 }
@@ -57,11 +56,8 @@ fn warn_of_wider_pages(app: &AppConfig, table: &Table) -> Option<String> {
 }
 
 /// The rule for a host or a wildcard misses the apps at a path that have values or a rule of their own.
-fn warn_of_missed_apps(
-    after: &Snapshot<'_>,
-    table: &Table,
-    changed: &BTreeSet<&Target>,
-) -> Option<String> {
+fn warn_of_missed_apps(after: &Snapshot<'_>, changed: &BTreeSet<&Target>) -> Option<String> {
+    let table = after.table;
     let mut missed = BTreeSet::new();
     for tenant in table
         .hosts
@@ -99,13 +95,9 @@ fn warn_of_first_paths(
     };
     let with_paths = changed.iter().filter(|target| !target.path.is_empty());
     let sites: BTreeSet<&Site> = with_paths.map(|target| &target.site).collect();
-    let mut tenants: BTreeMap<Site, usize> = BTreeMap::new();
-    for site in before.apps.iter().flat_map(AppConfig::sites) {
-        *tenants.entry(site).or_default() += 1;
-    }
     sites
         .into_iter()
-        .filter(|site| tenants.get(site).is_some_and(|count| *count > 1))
+        .filter(|site| before.table.is_shared(site))
         .filter(|site| !has_paths(before, site) && has_paths(after, site))
         .map(|site| {
             format!(

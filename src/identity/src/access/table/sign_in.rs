@@ -63,6 +63,15 @@ impl Table {
             && !app.connection.callbacks.iter().any(|it| is_on_device(it))
     }
 
+    /// The values in effect where the pages of an app begin, or if it has none, at its sign-in.
+    pub fn access_at_place(&self, app: &AppConfig) -> OwnAccess {
+        let mut tenants = self.tenancies(&app.name).into_iter();
+        match tenants.find_map(|it| it.place.as_ref()) {
+            Some(place) => OwnAccess::of(&policy_for(place, &self.rows)),
+            None => self.access_of(app),
+        }
+    }
+
     /// The values in effect for who enters an app. Empty if it has no entry.
     pub fn access_of(&self, app: &AppConfig) -> OwnAccess {
         let access = rule_on_app(&self.rules_for(app), app).map(|it| it.audience().to_access());
