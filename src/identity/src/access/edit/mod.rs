@@ -59,6 +59,15 @@ impl Intent {
         Table::compute(values, self.format >= format::APP_RULES)
     }
 
+    /// All that its author has written: the command, or the whole file.
+    fn source(&self) -> &SettingValues {
+        if self.kind == EditKind::Command {
+            &self.entered
+        } else {
+            &self.file
+        }
+    }
+
     /// The values of an app that the change names.
     fn named(&self, app: &str, access: &OwnAccess) -> OwnAccess {
         access.select(|it, _| self.entered.sets(&it.member().of(app)))

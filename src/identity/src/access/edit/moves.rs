@@ -12,8 +12,9 @@ use sojourn_base::config::{
 
 use super::rules::with_exemptions;
 use super::{Edit, EditKind, unset};
+use crate::access::Audience;
 use crate::access::entries::entries;
-use crate::access::table::rows::{inherited_options, with_conditions_of};
+use crate::access::table::rows::{inherited_options, list_covering, with_conditions_of};
 use crate::access::table::{Table, Tenant};
 
 impl Edit<'_> {
@@ -64,14 +65,40 @@ impl Edit<'_> {
             }
         }
         self.keep_restrictions(&moved);
-        if !followed.is_empty() {
-            let table = self.intent.table(self.values);
-            for (page, rule) in followed {
-                self.values
-                    .insert_rule(page.clone(), with_exemptions(&page, &rule, &table));
+        let table = self.intent.table(self.values);
+        for (page, rule) in followed {
+            let rule = with_exemptions(&page, &rule, &table);
+            self.values.insert_rule(page, rule);
+        }
+        for tenant in table.hosts.values().flatten() {
+            if self.opens_foreign_host(tenant) {
+                let mut claim = tenant.claim.clone();
+                (claim.access, claim.whole_host) = (OwnAccess::default(), None);
+                self.values.insert(tenant.remnant_key(), json!(claim));
             }
         }
         moved
+    }
+
+    /// Whether an OIDC client would open a host to its groups although nobody has asked for that. An empty
+    /// remnant then keeps it from taking that host.
+    fn opens_foreign_host(&self, tenant: &Tenant) -> bool {
+        let Tenant { name, claim, .. } = tenant;
+        let (Some(host), Some(people)) = (&tenant.place, claim.access.people()) else {
+            return false;
+        };
+        let is_said = |member: Member| self.intent.source().sets(&member.of(name));
+        let is_meant = is_said(Member::AppWholeHost)
+            || is_said(Member::AppGroups) && claim.whole_host.is_none();
+        let is_its_own = self.earlier.owner(host).is_some_and(|it| {
+            it.name == *name || it.is_remnant && !self.values.contains(&it.remnant_key())
+        });
+        if !claim.is_client || tenant.is_remnant || is_meant || is_its_own {
+            return false;
+        }
+        list_covering(host, &self.earlier.rows)
+            .first()
+            .is_some_and(|it| Audience::from(&people).exceeds(&Audience::from(&it.1.people())))
     }
 
     fn set_whole_host(&mut self, name: &str, whole_host: Option<bool>) {
@@ -93,13 +120,19 @@ impl Edit<'_> {
         let is_removed = row
             .and_then(|it| self.intent.entered.get(&it))
             .is_some_and(Value::is_unset);
-        if matters && !is_removed {
+        // it had these pages before it became an OIDC client
+        let has_left = tenant.place.is_none() && self.values.contains(&tenant.remnant_key());
+        if matters && !is_removed && !has_left {
             let mut claim = tenant.claim.clone();
-            claim.has_ceded = self.earlier.tenants(site).iter().any(|it| {
-                it.lends
-                    && !moved.contains(&it.name)
-                    && it.claim.access.people() == claim.access.people()
-            });
+            let others = self.earlier.tenants(site).iter();
+            for other in others.filter(|it| !moved.contains(&it.name)) {
+                let theirs = &other.claim.access;
+                claim.has_ceded |= other.lends && theirs.people() == tenant.claim.access.people();
+                // after a rename, the values must change with the app that stays
+                if !other.is_remnant && other.place == tenant.place && other.lends == tenant.lends {
+                    claim.access = claim.access.without(theirs);
+                }
+            }
             if tenant.place.is_none() {
                 claim.access = OwnAccess::default();
             } else if tenant.has_whole_host() && !self.earlier.is_shared(site) {

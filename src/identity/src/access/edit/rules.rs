@@ -52,10 +52,12 @@ impl Edit<'_> {
         let fits_app = has_groups && !is_split;
         for author in &authors {
             let is_owner = author.place.as_ref() == Some(target);
-            let mut access = author
-                .claim
-                .access
-                .select(|it, _| fits_app || !is_owner && it != Aspect::Groups);
+            // the conditions of a public app still protect its other pages
+            let mut access = author.claim.access.select(|it, _| {
+                fits_app
+                    || !is_owner && it != Aspect::Groups
+                    || policy.is_public() && it.is_condition()
+            });
             access.0.extend(
                 said.select(|it, _| fits_app && (is_owner || it == Aspect::Groups))
                     .0,
@@ -212,11 +214,6 @@ impl Edit<'_> {
     pub(super) fn exempt_pages(&mut self) {
         let intent = self.intent;
         let is_command = intent.kind == EditKind::Command;
-        let source = if is_command {
-            &intent.entered
-        } else {
-            &intent.file
-        };
         for (page, rule) in intent
             .entered
             .rules()
@@ -240,7 +237,7 @@ impl Edit<'_> {
                 let stays =
                     self.values.contains(&key) || self.values.contains(&owner.remnant_key());
                 stays
-                    && !source.contains(&key)
+                    && !intent.source().contains(&key)
                     && unchanged.is_none_or(|it| it.exempt.contains(aspect))
             });
             if !rule.exempt.is_empty() && unchanged.is_none() {

@@ -334,7 +334,6 @@ fn client_behind_a_proxy_keeps_its_hosts_closed() {
         world.rules(),
         [
             "chat.org: guests",
-            "hr.x.org: guests",
             "open.org: ",
             "*.x.org: staff",
             "app:chat: guests"
@@ -574,4 +573,44 @@ fn machine_with_its_own_rule_keeps_a_callback() {
     let mut world = World::with(json!({"apps.wiki": wiki}));
     let removed = world.try_change(json!({"apps.wiki.callbacks": null}));
     assert!(removed.is_err(), "{removed:?}");
+}
+
+#[test]
+fn neighbour_gives_a_client_no_other_host() {
+    let mut world = World::with(json!({
+        "access.b.org": {"groups": ["admins"]},
+        "apps.chat": {"callbacks": ["https://a.org/cb", "https://b.org/cb"], "groups": ["guests"]},
+    }));
+    world.change(json!({"apps.git": {"callbacks": ["https://a.org/git"]}}));
+    assert_eq!(world.rule("a.org"), json!({"groups": ["guests"]}));
+    assert_eq!(world.rule("b.org"), json!({"groups": ["admins"]}));
+}
+
+#[test]
+fn removed_client_leaves_its_former_pages_closed() {
+    let mut world = World::with(json!({"apps.home": {"url": "https://a.org"}}));
+    world.change(json!({"apps.wiki": {"url": "https://a.org/wiki", "groups": ["staff"]}}));
+    world.change(json!({"apps.wiki.callbacks": ["https://a.org/wiki/cb"]}));
+    world.change(json!({"apps.wiki": null}));
+    assert_eq!(world.rule("a.org/wiki"), json!({"groups": ["staff"]}));
+}
+
+#[test]
+fn former_name_of_an_app_keeps_no_opening() {
+    let app = json!({"url": "https://a.org", "groups": ["staff"], "keys": true});
+    let mut world = World::with(json!({"apps.wiki": app, "apps.docs": app}));
+    world.change(json!({"apps.wiki": null}));
+    world.change(json!({"apps.docs.keys": null, "apps.docs.groups": ["ops"]}));
+    assert_eq!(world.rule("a.org"), json!({"groups": ["ops"]}));
+}
+
+#[test]
+fn public_app_keeps_mfa_on_its_other_pages() {
+    let mut world = World::with(json!({
+        "apps.wiki": {"url": "https://a.org", "groups": ["staff"], "factor": 2},
+        "access.a.org/admin": {"groups": ["ops"]},
+    }));
+    world.change(json!({"access.a.org": {"public": true}}));
+    assert_eq!(world.rule("a.org"), json!({"public": true}));
+    assert_eq!(world.rule("a.org/admin")["factor"], 2);
 }

@@ -130,9 +130,15 @@ fn assign_places(host: &Target, tenants: &mut [Tenant], values: &SettingValues) 
     let is_taken = tenants
         .iter()
         .any(|it| !it.claim.is_client && it.url == *host);
+    let remnants = tenants.iter().filter(|it| it.is_remnant);
+    let former: Vec<String> = remnants.map(|it| it.name.clone()).collect();
     for tenant in tenants {
         let claim = &tenant.claim;
-        let wants_host = claim.whole_host.unwrap_or(is_alone && !has_rule)
+        let has_left = former.contains(&tenant.name)
+            && claim.is_client
+            && (!tenant.is_remnant || claim.access.is_empty());
+        let wants_host = !has_left
+            && claim.whole_host.unwrap_or(is_alone && !has_rule)
             && !(claim.is_client && host.site.is_loopback());
         tenant.place = if wants_host && !is_taken {
             Some(host.clone())
