@@ -504,3 +504,16 @@ async fn networks_without_common_address_admit_nobody() {
         &["wiki.example.com/admin is now closed to everyone"],
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn replace_keeps_the_groups_of_a_sign_in() {
+    let file = "[apps.cli]\nnative = true\ncallbacks = ['http://localhost/callback']\n";
+    let node = TestNode::with_file(file, &[PROXY]).await;
+    run(&node, "app set cli --allow ops").await;
+    node.write_file("new.toml", file);
+    run(&node, "settings apply new.toml --replace").await;
+    assert_eq!(
+        value(&node, "access.app:cli").await["groups"],
+        json!(["ops"])
+    );
+}

@@ -187,3 +187,42 @@ async fn groups_in_file_leave_its_own_path_rule_alone() {
     assert_eq!(host["groups"], json!(["ops"]));
     assert_groups(&node, FILES, &["ops", "staff"]).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn status_names_groups_of_a_shorter_path() {
+    let place = "tools.example.com/old/files";
+    let mut node = TestNode::with_file(&file(place, &["staff", "ops"]), &[PROXY]).await;
+    run(&node, "settings allow tools.example.com/old --groups staff").await;
+    restart_with(&mut node, &file(place, &["ops"])).await;
+    let note = r#"apps.files.groups is ["ops"] there, and ["staff"] in the cluster"#;
+    assert_has(&run(&node, "status").await, &[note]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn first_groups_narrow_an_open_path_rule() {
+    let mut node = TestNode::with_file(&file(FILES, &[]), &[PROXY]).await;
+    let place = "tools.example.com/new";
+    run(
+        &node,
+        &format!("settings allow {place} --everyone --factor 2"),
+    )
+    .await;
+    restart_with(&mut node, &file(place, &["ops"])).await;
+    assert_groups(&node, place, &["ops"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn app_keeps_mfa_when_a_file_renames_it() {
+    let named = |name: &str| format!("[apps.{name}]\nurl = 'https://{FILES}'\ngroups = ['ops']\n");
+    for command in [
+        "settings apply new.toml",
+        "settings apply new.toml --replace",
+    ] {
+        let node = TestNode::with_file(&named("files"), &[PROXY]).await;
+        run(&node, "app set files --factor 2").await;
+        node.write_file("new.toml", named("docs"));
+        run(&node, command).await;
+        let docs = json_of(&node, &["app", "show", "docs"]).await;
+        assert_eq!(docs["options"]["second_factor"], true, "{command}");
+    }
+}

@@ -184,7 +184,19 @@ fn plan_removals(
     };
     let kept_clients: Vec<&AppConfig> = table.apps.iter().filter(is_kept).collect();
     let closed_hosts: BTreeSet<Site> = kept_clients.iter().flat_map(|app| app.sites()).collect();
+    // the groups that a command gave to the sign-in of a client stay, like a written rule for it
+    let guards_sign_in = |name: &str| {
+        let row = ValueKey::Rule(Site::App(name.to_owned()).into());
+        table.rows.contains(&row)
+            && !named.contains(&row)
+            && !last.has_offered(&Member::AppGroups.of(name).to_string())
+            && cluster
+                .texts(&Member::AppGroups.of(name))
+                .is_some_and(|it| !it.is_empty())
+            && matches!(named.read_app(name), Ok(Some(app)) if app.is_client())
+    };
     let stays = |key: &ValueKey| match key {
+        ValueKey::Member(Member::AppGroups, name) if guards_sign_in(name) => true,
         // `impact` removes the rule of a client together with it
         ValueKey::Rule(target) if matches!(target.site, Site::App(_)) => true,
         ValueKey::Rule(target) => target.is_whole_site() && closed_hosts.contains(&target.site),

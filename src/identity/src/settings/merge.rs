@@ -24,6 +24,7 @@ use sojourn_base::config::{
 
 use super::last_start::{LastStart, digest, digest_all, digest_implied_rules};
 use crate::access::table::Table;
+use crate::access::table::rows::policy_for;
 use crate::settings_store::SettingsRecord;
 
 /// The settings of the cluster, as a file is compared with them.
@@ -104,6 +105,12 @@ impl Cluster<'_> {
         keys.map(|it| self.record.changed_at(&it))
             .max()
             .unwrap_or_default()
+    }
+
+    /// Whether an app without groups would need no sign-in.
+    fn has_public_host(self, app: &str) -> bool {
+        let mut tenants = self.table.tenancies(app).into_iter();
+        tenants.any(|it| policy_for(&it.url, self.values).is_public())
     }
 
     /// Whether it has this value, or has had it.
@@ -325,6 +332,7 @@ impl Sides<'_> {
                 (ValueKey::Member(Member::AppGroups, name), _) if own.values.contains(&table) => {
                     if present.is_some_and(|it| *it.to_json() == Aspect::Groups.empty())
                         && is_of_file
+                        && !cluster.has_public_host(name)
                     {
                         merge.change.insert(key.clone(), Value::UNSET);
                     } else if present.is_some() {

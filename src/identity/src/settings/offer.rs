@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
-use sojourn_base::config::{SettingValues, ValueKey};
+use sojourn_base::config::{Member, SettingValues, ValueKey};
 use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_store::state::format;
 
@@ -15,7 +15,10 @@ use super::last_start::LastStart;
 use super::merge::{Cluster, Merge, merge, select_or_unset, unit_of};
 use super::old_copies::list_open_copies;
 use super::views::SettingsChange;
+use crate::access::Audience;
 use crate::access::edit::EditKind;
+use crate::access::entries::{rule_on_entry, target_of_url};
+use crate::access::table::rows::policy_for;
 use crate::actor::Actor;
 use crate::settings_store::StoredSettings;
 
@@ -222,13 +225,50 @@ fn compare(start: &LastStart, own: &SettingValues, cluster: Cluster<'_>) -> Disa
         file: key.show(own.get(key)),
         cluster: key.show(cluster.get(key).as_ref()),
     };
+    let mut drift: Vec<Conflict> = drift.into_iter().map(describe).collect();
+    correct_drift_at_paths(own, cluster, &mut drift);
     let vanished = findings.iter().filter(|key| !own.contains(key));
     Disagreements {
         conflicts: conflicts.into_iter().map(describe).collect(),
         refusal: start.refusal.clone(),
         vanished: vanished.map(ValueKey::to_string).collect(),
         absent: absent.collect(),
-        drift: drift.into_iter().map(describe).collect(),
+        drift,
         ..Disagreements::default()
+    }
+}
+
+/// The rule for a path may admit more than the `groups` of its app, or hold them before format 11.
+fn correct_drift_at_paths(own: &SettingValues, cluster: Cluster<'_>, drift: &mut Vec<Conflict>) {
+    for app in own.to_apps().iter().filter(|app| !app.is_client()) {
+        let (Some(wanted), Some(url)) = (&app.wanted, target_of_url(app)) else {
+            continue;
+        };
+        let rules = cluster.table.rules_for(app);
+        let mut deciding = rule_on_entry(&rules, app, &app.url)
+            .rules()
+            .collect::<Vec<_>>();
+        deciding.retain(|it| !it.target.path.is_empty() && own.policy_at(&it.target).is_none());
+        let Some(people) = deciding.first().map(|it| it.policy.people()) else {
+            continue;
+        };
+        let key = Member::AppGroups.of(&app.name);
+        let name = key.to_string();
+        let host = policy_for(&url.site.into(), &cluster.table.rows);
+        if people == *wanted && host.is_clients_only() {
+            drift.retain(|it| it.key != name);
+        } else if Audience::from(&people).exceeds(&Audience::from(wanted))
+            && !people.is_public()
+            && !cluster.differs(own, &key)
+            && !cluster.differs(own, &Member::AppUrl.of(&app.name))
+        {
+            let wider = Conflict {
+                key: name,
+                file: key.show(own.get(&key)),
+                cluster: people.groups().collect(),
+            };
+            // first, because `status` names only a few
+            drift.insert(0, wider);
+        }
     }
 }

@@ -99,7 +99,10 @@ impl<'a> Adoption<'a> {
         let key = Member::AppGroups.of(&app.name);
         let is_file = intent.kind != EditKind::Command;
         let is_named = intent.entered.sets(&key);
-        let is_due = is_file && intent.format >= format::OWN_ACCESS && app.wanted.is_none();
+        // before format 11 nothing adopted is stored, but copies must follow the file's rules
+        let matters =
+            intent.format >= format::OWN_ACCESS || intent.entered.rules().next().is_some();
+        let is_due = is_file && matters && app.wanted.is_none();
         let groups = if is_named {
             intent.entered.plain(&key)
         } else {

@@ -53,7 +53,12 @@ impl Edit<'_> {
                     wanted.groups().any(|it| it == *group)
                         || earlier.restricts() && !earlier.groups().any(|it| it == *group)
                 };
-                let people = Policy::for_groups(rule.groups().filter(stays));
+                let people = if people_of(&rule) == Some(Policy::everyone()) && !earlier.restricts()
+                {
+                    wanted.clone()
+                } else {
+                    Policy::for_groups(rule.groups().filter(stays))
+                };
                 if people.restricts() {
                     let people = people.with_options(&rule.options());
                     self.values.insert_rule(url, rule.with_permits_of(people));

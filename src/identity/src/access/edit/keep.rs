@@ -7,7 +7,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
 use super::{Edit, EditKind, give};
-use crate::access::entries::{audiences, rule_on_app};
+use crate::access::entries::{audiences, rule_on_app, target_of_url};
 use crate::access::table::Table;
 use crate::access::table::rows::with_conditions_of;
 use crate::access::{AccessTarget, Audience};
@@ -44,9 +44,7 @@ impl Edit<'_> {
         let table = self.intent.table(self.values);
         for app in names.iter().filter_map(|name| table.app(name)) {
             let earlier = self.earlier.app(&app.name);
-            if earlier.is_none() && self.intent.kind == EditKind::File
-                || self.is_decided_by_change(app, &table)
-            {
+            if self.is_decided_by_change(app, &table) {
                 continue;
             }
             let (was, now) = (
@@ -64,6 +62,9 @@ impl Edit<'_> {
                     .select(|it, _| it == Aspect::Groups && had_groups)
                     .0,
             );
+            if earlier.is_none() && self.intent.kind == EditKind::File {
+                lost = lost.select(|it, _| self.is_unknown_to_file(it, app));
+            }
             let is_said = |it: Aspect| {
                 self.intent.entered.contains(&it.member().of(&app.name))
                     || earlier.is_some_and(|app| app.access.has(it))
@@ -74,6 +75,14 @@ impl Edit<'_> {
                 &table,
             );
         }
+    }
+
+    /// Whether a new app enters the pages of one that has this value from elsewhere than the file.
+    fn is_unknown_to_file(&self, aspect: Aspect, app: &AppConfig) -> bool {
+        let owner = target_of_url(app).and_then(|url| self.earlier.owner(&url));
+        owner.is_some_and(|it| {
+            it.claim.access.has(aspect) && !self.intent.file.contains(&aspect.member().of(&it.name))
+        })
     }
 
     /// Whether the change also writes the rule for an app's new place.
@@ -159,7 +168,9 @@ impl Edit<'_> {
         let table = self.intent.table(self.values);
         let apps = self.earlier.apps.iter();
         for earlier in apps.filter(|app| !app.access.conditions().is_empty()) {
-            let Some(app) = table.app(&earlier.name) else {
+            let is_renamed = |it: &&AppConfig| !it.url.is_empty() && it.url == earlier.url;
+            let same = table.app(&earlier.name);
+            let Some(app) = same.or_else(|| table.apps.iter().find(is_renamed)) else {
                 continue;
             };
             let own = earlier.access.select(|it, _| {
@@ -167,7 +178,7 @@ impl Edit<'_> {
                     && !self
                         .intent
                         .offered
-                        .contains(&it.member().of(&app.name).to_string())
+                        .contains(&it.member().of(&earlier.name).to_string())
             });
             let inherited = table.access_at_place(app);
             if !inherited.is_empty() {

@@ -614,3 +614,27 @@ fn public_app_keeps_mfa_on_its_other_pages() {
     assert_eq!(world.rule("a.org"), json!({"public": true}));
     assert_eq!(world.rule("a.org/admin")["factor"], 2);
 }
+
+#[test]
+fn file_narrows_copies_before_the_upgrade() {
+    let file = |groups: Json| {
+        json!({
+            "apps.wiki": {"url": "https://a.x.org", "groups": ["staff"]},
+            "access.*.x.org/admin": {"groups": groups},
+        })
+    };
+    let mut world = World::with(file(json!(["dev", "ops"])));
+    let before = world.rows.clone();
+    let file = values(&file(json!(["ops"])));
+    let intent = Intent {
+        kind: EditKind::File,
+        entered: file.select(|key| matches!(key, ValueKey::Rule(_))),
+        file,
+        old_rules: before.rules().map(|it| it.0.clone()).collect(),
+        format: format::OWN_ACCESS - 1,
+        ..Intent::default()
+    };
+    world.rows.apply(&intent.entered);
+    assess((&before, &Table::of(&before)), &mut world.rows, &intent).expect("apply the file");
+    assert_eq!(world.rule("a.x.org/admin"), json!({"groups": ["ops"]}));
+}

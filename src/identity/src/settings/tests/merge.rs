@@ -112,6 +112,14 @@ fn deleted_public_rule_goes_and_its_host_stays_closed() {
 }
 
 #[test]
+fn deleted_empty_groups_make_no_app_public() {
+    let file = |app: Json| json!({"access.*.x.org": {"public": true}, "apps.wiki": app});
+    let mut world = World::founded_by(&file(json!({"url": "https://a.x.org", "groups": []})));
+    world.start(&own(&file(json!({"url": "https://a.x.org"}))));
+    assert_eq!(world.shown()["apps.wiki.groups"], json!([]));
+}
+
+#[test]
 fn methods_that_leave_a_rule_stay_restricted() {
     let admins = json!({"groups": ["admins"]});
     let mut world =
