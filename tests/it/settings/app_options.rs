@@ -517,3 +517,18 @@ async fn replace_keeps_the_groups_of_a_sign_in() {
         json!(["ops"])
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn undo_takes_no_later_restriction_away() {
+    let add = "app add wiki --url https://a.example.com";
+    for commands in [
+        &[add][..],
+        &[add, "app set wiki --url https://b.example.com"],
+    ] {
+        let node = node_with(commands).await;
+        let revision = json_of(&node, &["settings", "show"]).await["revision"].to_string();
+        run(&node, "app set wiki --allow ops").await;
+        let message = node.refused(&["settings", "undo", &revision]).await;
+        assert_has(&message, &["apps.wiki.groups"]);
+    }
+}

@@ -48,20 +48,18 @@ impl Cluster<'_> {
     pub fn stored_keys(self, key: &ValueKey) -> Vec<ValueKey> {
         let mut keys = vec![key.clone()];
         if let ValueKey::Rule(target) = key {
-            for author in self
-                .table
-                .authors(target)
-                .into_iter()
+            let authors = self.table.authors(target).into_iter();
+            let mut apps: Vec<_> = authors
                 .filter(|it| !it.is_remnant)
+                .map(|it| &it.name)
+                .collect();
+            if let Site::App(name) = &target.site
+                && self.table.rows.contains(key)
             {
-                keys.extend(
-                    author
-                        .claim
-                        .access
-                        .0
-                        .keys()
-                        .map(|it| it.member().of(&author.name)),
-                );
+                apps.push(name);
+            }
+            for name in apps {
+                keys.extend(Aspect::ALL.map(|it| it.member().of(name)));
             }
         } else if key.is_own_access()
             && let Some(app) = self.table.app(key.name()).filter(|it| it.access.is_empty())
@@ -261,12 +259,26 @@ impl Sides<'_> {
     fn is_contested(&self, key: &ValueKey) -> bool {
         let mut has_offered = self.last.has_offered(&key.to_string());
         if key.member() == Some(Member::AppGroups) {
+            if self.is_only_adopted(key) {
+                return false;
+            }
             has_offered |= self
                 .implied_rules(key)
                 .iter()
                 .any(|it| self.last.has_offered(&it.0));
         }
         self.cluster.changed_at(key) > self.last.revision || !has_offered && self.cluster.knows(key)
+    }
+
+    /// Whether the last change of these groups has only stored what this node had in its file.
+    fn is_only_adopted(&self, key: &ValueKey) -> bool {
+        let Cluster { values, record, .. } = self.cluster;
+        let (name, at) = (key.to_string(), record.changed_at(key));
+        let changes = record.history.iter().filter(|it| it.revision == at);
+        let mut changed = changes.flat_map(|it| &it.values);
+        changed.any(|it| it.key == name && it.before.is_none())
+            && record.changed_at(&key.table()) <= self.last.revision
+            && values.get(key).map(|it| digest(key, it)).as_ref() == self.last.digests.get(&name)
     }
 
     fn offer_edits(&self, deleted: &BTreeSet<ValueKey>, merge: &mut Merge) {

@@ -383,6 +383,7 @@ fn plan_undo(
             .ok_or_else(changed_again)?;
         undo.insert(key, earlier);
     }
+    check_leaves_no_later_access(before, &undo, change.revision)?;
     let is_last = before
         .record
         .history
@@ -394,6 +395,28 @@ fn plan_undo(
         EditKind::UndoEarlier
     };
     Ok(undo)
+}
+
+/// An undo leaves no remnant, so it must not take an app from a place that it has restricted since that revision.
+fn check_leaves_no_later_access(
+    before: &StoredSettings,
+    undo: &SettingValues,
+    revision: u64,
+) -> Result<()> {
+    let is_moved = |name: &str| {
+        let places = [Member::AppUrl, Member::AppCallbacks].map(|it| it.of(name));
+        undo.contains(&Collection::Apps.of(name)) || places.iter().any(|it| undo.contains(it))
+    };
+    let later = before.values.keys().find(|key| {
+        key.is_own_access()
+            && is_moved(key.name())
+            && !undo.contains(key)
+            && before.record.changed_at(key) > revision
+    });
+    later.map_or(Ok(()), |key| {
+        let message = text!("refusal-settings-changed-again", key = key.to_string());
+        Err(Error::Conflict(message))
+    })
 }
 
 /// Refuses to overwrite what has changed since the author read the settings.

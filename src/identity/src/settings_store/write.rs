@@ -88,7 +88,8 @@ impl SettingsStore {
             for key in &keys {
                 note_pending_members(actor, key, &before, &mut draft);
             }
-            draft.record.fit_to(self.log.format());
+            // the format may have risen since the draft was completed
+            draft.record.fit_to(draft.intent.format);
             self.store_values(&before, &mut draft, &keys, &mut change)
                 .await?;
             let op = Op::CompareAndSetAll(self.prepare_swaps(&before, draft, &keys)?);

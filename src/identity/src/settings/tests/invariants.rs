@@ -13,7 +13,7 @@ use super::with_cases;
 use crate::Identity;
 use crate::access::{AccessTarget, AudienceView};
 use crate::actor::Actor;
-use crate::settings::{ChosenFile, LastStart, SettingsChange};
+use crate::settings::{ChosenFile, LastStart, SettingsChange, SettingsEdit};
 
 /// No two apps have the same URL. Each has a home, and a place to move to.
 const APPS: [(&str, [&str; 2]); 4] = [
@@ -330,6 +330,22 @@ async fn check_upgrade(history: &[Json]) {
             .max_age
             .is_some()
     );
+}
+
+#[tokio::test]
+async fn stale_rule_takes_no_mfa_from_a_client() {
+    let client = json!({"native": true, "device": true, "groups": ["red"]});
+    let office = Office::after(&[of_app("cli", &client)]).await;
+    let edit = SettingsEdit {
+        revision: Some(office.0.settings_store.stored_settings().record.revision),
+        ..values(&[json!({"access.app:cli": {"groups": ["blue"]}})]).into()
+    };
+    office
+        .set(&json!({"apps.cli.factor": 2}))
+        .await
+        .expect("require MFA");
+    let stale = office.0.settings.change_settings(Actor::Operator, edit);
+    assert!(matches!(stale.await, Err(Error::Conflict(_))));
 }
 
 fn run(test: impl Future<Output = ()>) {
