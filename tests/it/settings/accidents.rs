@@ -245,7 +245,10 @@ async fn undone_move_leaves_a_later_neighbour_closed() {
         "app add pay --url https://b.example.com/pay --allow staff",
     )
     .await;
-    run(&node, &format!("settings undo {moved}")).await;
+    let message = node
+        .refused(&["settings", "undo", &moved.to_string()])
+        .await;
+    assert!(message.contains("apps.wiki.whole_host"), "{message}");
     assert!(!may_enter(&guests, &node, "b.example.com/pay").await);
 }
 

@@ -275,8 +275,8 @@ impl Sides<'_> {
         let Cluster { values, record, .. } = self.cluster;
         let (name, at) = (key.to_string(), record.changed_at(key));
         let changes = record.history.iter().filter(|it| it.revision == at);
-        let mut changed = changes.flat_map(|it| &it.values);
-        changed.any(|it| it.key == name && it.before.is_none())
+        let mut written = changes.flat_map(|it| &it.values);
+        written.any(|it| it.key == name && it.before.is_none())
             && record.changed_at(&key.table()) <= self.last.revision
             && values.get(key).map(|it| digest(key, it)).as_ref() == self.last.digests.get(&name)
     }

@@ -10,6 +10,7 @@ use crate::access::table::Table;
 use crate::settings::LastStart;
 use crate::settings::merge::{Cluster, Merge, merge};
 use crate::settings_store::SettingsRecord;
+use crate::settings_store::record::{ChangeWay, RecordedValue, SettingsRevision};
 
 /// A cluster that takes every change, and one node.
 #[derive(Default)]
@@ -117,6 +118,29 @@ fn deleted_empty_groups_make_no_app_public() {
     let mut world = World::founded_by(&file(json!({"url": "https://a.x.org", "groups": []})));
     world.start(&own(&file(json!({"url": "https://a.x.org"}))));
     assert_eq!(world.shown()["apps.wiki.groups"], json!([]));
+}
+
+#[test]
+fn adoption_by_another_node_blocks_no_revocation() {
+    let file = |groups: Json| json!({"apps.wiki": {"url": "https://a.org", "groups": groups}});
+    let mut world = World::founded_by(&file(json!(["dev", "ops"])));
+    let (key, record) = ("apps.wiki.groups", &mut world.record);
+    record.revision += 1;
+    let revision = record.revision;
+    record.slots.entry(key.into()).or_default().revision = revision;
+    record.remember(SettingsRevision {
+        revision,
+        at: 0,
+        way: ChangeWay::File,
+        by: "other".into(),
+        values: vec![RecordedValue {
+            key: key.into(),
+            before: None,
+            after: None,
+        }],
+    });
+    assert_eq!(world.start(&own(&file(json!(["ops"])))), [""; 0]);
+    assert_eq!(world.shown()[key], json!(["ops"]));
 }
 
 #[test]
