@@ -50,7 +50,11 @@ pub(super) fn compare(
     let mut warnings = warn_of_outranking_hosts(after, changed);
     warnings.extend(warn_of_unaffected_clients(after, changed));
     warnings.extend(warn_of_wider_apps(after));
-    AccessReport { changes, warnings }
+    AccessReport {
+        changes,
+        warnings,
+        ..AccessReport::default()
+    }
 }
 
 /// The hosts and wildcards on which these rules can have an effect, each with their paths in lower case.
