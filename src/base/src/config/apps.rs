@@ -114,8 +114,8 @@ impl AppConfig {
 
     /// Whether the built-in proxy serves it at this site. That reads only the rules of the host.
     pub fn is_proxied_at(&self, site: &Site) -> bool {
-        let proxied = self.route.as_ref().map(|route| route.origin.host());
-        matches!(site, Site::Host(host) if proxied == Some(host.as_str()))
+        let place = self.route.as_ref().and_then(ProxyRoute::place);
+        place.is_some_and(|place| place.site == *site)
     }
 
     /// A rule with its `groups` for each of its hosts. The cluster knows more: which other apps are there,
@@ -208,7 +208,7 @@ pub(super) fn read_app(table: &mut TableReader<'_, '_>) -> AppConfig {
         name: table.name.to_owned(),
         title: table.line(Member::AppTitle, limits::APP_TITLE_CHARS_MAX),
         description: table.line(Member::AppDescription, limits::DESCRIPTION_CHARS_MAX),
-        route: read_route(table, &url),
+        route: read_route(table),
         url,
         logo: table.settings.find_logo(&logo),
         connection: read_connection(table),

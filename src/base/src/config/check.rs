@@ -25,7 +25,7 @@ use super::typed::{Config, TlsFiles};
 use super::units::format_duration;
 
 /// The settings with which the first release of 0.2 does not start.
-const SINCE_FIRST_RELEASE: [Setting; 26] = [
+const SINCE_FIRST_RELEASE: [Setting; 27] = [
     Setting::Attributes,
     Setting::Groups,
     Setting::Apps,
@@ -36,6 +36,7 @@ const SINCE_FIRST_RELEASE: [Setting; 26] = [
     Setting::AcmeEmail,
     Setting::AcmeDirectory,
     Setting::ProxyNetworks,
+    Setting::ProxyLogRequests,
     Setting::ClusterName,
     Setting::RedisSentinelListen,
     Setting::RedisAdvertise,

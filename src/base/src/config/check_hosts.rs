@@ -3,7 +3,7 @@
 //! These are the host of `public_url` and those of apps with an upstream. With `web.acme`, each of them
 //! needs a name that a certificate authority can validate.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::apps::AppConfig;
 use super::origin::Origin;
@@ -28,7 +28,9 @@ impl Config {
     fn certifiable_hosts(&self) -> impl Iterator<Item = &str> {
         let of_apps = self.proxied_apps().map(|(_, route)| &route.origin);
         let origins = std::iter::once(&self.public_url).chain(of_apps);
-        origins.filter(|it| it.has_dns_name()).map(Origin::host)
+        let hosts = origins.filter(|it| it.has_dns_name()).map(Origin::host);
+        let mut seen = BTreeSet::new();
+        hosts.filter(move |host| seen.insert(*host))
     }
 }
 
@@ -37,24 +39,27 @@ fn routes(config: &Config) -> impl Iterator<Item = (&AppConfig, &ProxyRoute)> {
     apps.filter_map(|app| Some((app, app.route.as_ref()?)))
 }
 
-/// Each app with an upstream needs a host of its own.
+/// Each app with an upstream needs a host or a path of its own, and none may share the host of `public_url`.
 pub(super) fn check_proxied_hosts(config: &Config) -> Vec<SettingsProblem> {
     let mut problems = Vec::new();
-    let mut owners = BTreeMap::from([(config.public_url.host(), "public_url".to_owned())]);
+    let mut owners = BTreeMap::new();
     for (app, route) in routes(config) {
-        let key = Member::AppUrl.of(&app.name).to_string();
-        let host = route.origin.host();
-        let Some(owner) = owners.get(host) else {
-            owners.insert(host, key);
-            continue;
-        };
-        let hint = if route.origin.is_local() {
-            "an app with an upstream needs a host of its own, such as wiki.localhost; another port is not enough"
-        } else {
-            "an app with an upstream needs a host of its own; another port is not enough"
-        };
-        let message = format!("{key} and {owner} have the same host, {host}");
-        problems.push(SettingsProblem::new(message, hint));
+        let key = Member::AppUrl.of(&app.name);
+        let (host, path) = (route.origin.host(), &route.path);
+        if host == config.public_url.host() {
+            let hint = if route.origin.is_local() {
+                "an app with an upstream needs another host, such as wiki.localhost; another port or path is not enough"
+            } else {
+                "an app with an upstream needs another host; another port or path is not enough"
+            };
+            let message = format!("{key} and public_url have the same host, {host}");
+            problems.push(SettingsProblem::new(message, hint));
+        } else if let Some(owner) = owners.insert((host, path.to_ascii_lowercase()), key.clone()) {
+            problems.push(SettingsProblem::new(
+                format!("{key} and {owner} have the same host and path, {host}{path}"),
+                "an app with an upstream needs a host or a path of its own; another port is not enough",
+            ));
+        }
     }
     problems
 }
@@ -126,15 +131,15 @@ pub(super) fn warn_of_hosts(config: &Config) -> Vec<SettingsProblem> {
     let networks = config.proxy.networks.iter();
     warnings.extend(networks.filter_map(|it| it.check_not_mapped("proxy.networks")));
     for (app, ProxyRoute { origin, .. }) in config.proxied_apps() {
-        let key = Member::AppUrl.of(&app.name);
+        let (key, url) = (Member::AppUrl.of(&app.name), &app.url);
         if config.web.has_tls() && !origin.is_https() {
             warnings.push(SettingsProblem::new(
-                format!("{key} = \"{origin}\" is http, but this node serves only https"),
+                format!("{key} = \"{url}\" is http, but this node serves only https"),
                 "change it to https",
             ));
         } else if config.web.acme && !origin.has_dns_name() {
             warnings.push(SettingsProblem::new(
-                format!("{key} = \"{origin}\" has no DNS name, so it gets no certificate"),
+                format!("{key} = \"{url}\" has no DNS name, so it gets no certificate"),
                 "give the app a host such as wiki.example.com",
             ));
         }

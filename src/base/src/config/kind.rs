@@ -24,6 +24,8 @@ pub enum ValueKind {
     Text,
     /// Texts, separated by commas or line ends.
     List,
+    /// Like `List`, but a single text needs no brackets.
+    TextOrList,
     /// Texts that may contain commas, one on each line.
     Lines,
     Path,
@@ -120,6 +122,7 @@ impl ValueKind {
         matches!(
             self,
             Self::List
+                | Self::TextOrList
                 | Self::Secrets
                 | Self::Hosts
                 | Self::HostPorts
@@ -135,6 +138,7 @@ impl ValueKind {
         match self {
             Self::Text | Self::ClientSecret | Self::AppSecret => "text".into(),
             Self::List | Self::Lines => "a list of texts".into(),
+            Self::TextOrList => "text, or a list of texts".into(),
             Self::Path | Self::Logo => "the path of a file or directory".into(),
             Self::Secret => format!("a secret of at least {} bytes", limits::SECRET_BYTES_MIN),
             Self::Secrets => format!(

@@ -3,34 +3,60 @@
 //! An app's `upstream` is cluster-wide. Only a node's own `proxy.networks` says where upstreams may
 //! be, so that an admin cannot publish any internal server.
 
+use hyper::http::uri::PathAndQuery;
+use percent_encoding::percent_decode_str;
+use serde_json::Value as Json;
+
+use super::fingerprint::Fingerprint;
 use super::network::Network;
-use super::origin::{Origin, parse_origin};
+use super::origin::{Origin, parse_origin, web_origin};
+use super::problem::SettingsProblem;
 use super::read::SettingsReader;
 use super::schema::{Member, Setting};
 use super::table_reader::TableReader;
-use crate::limits;
+use super::target::{Site, Target, is_at_or_below, parse_path};
+use super::value::as_items;
+use crate::limits::APP_URL_BYTES_MAX;
+use crate::limits::proxy::{FINGERPRINTS_MAX, UPSTREAMS_MAX};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProxyConfig {
     /// Where upstreams may be; empty: the proxy is off.
     pub networks: Vec<Network>,
+    pub logs_requests: bool,
 }
 
 /// The two ends of an app behind the built-in proxy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProxyRoute {
-    /// The app's `url`. Its host selects the app, whatever the port is.
+    /// Of the app's `url`. Its host selects the app, whatever the port is.
     pub origin: Origin,
-    pub upstream: Origin,
+    /// Of the app's `url`, as in a [`Target`]; empty: the whole host.
+    pub path: String,
+    /// At least one, and all different.
+    pub upstreams: Vec<Origin>,
+    /// `None`: an upstream is healthy if it accepts a connection.
+    pub health: Option<PathAndQuery>,
+    /// The only certificates that the upstreams may have; empty: any that a trusted CA has issued.
+    pub fingerprints: Vec<Fingerprint>,
 }
 
 impl ProxyRoute {
-    /// `None` unless both are origins.
-    pub fn parse(url: &str, upstream: &str) -> Option<Self> {
-        Some(Self {
-            origin: parse_origin(url).ok()?,
-            upstream: parse_origin(upstream).ok()?,
+    /// The route in the table of an app. `None` if it has no upstream, or is invalid.
+    pub fn from_table<'a>(get: impl Fn(Member) -> Option<&'a Json>) -> Option<Self> {
+        parse_route(get).ok().flatten()
+    }
+
+    /// Its host and path, as access rules name them.
+    pub fn place(&self) -> Option<Target> {
+        Some(Target {
+            path: self.path.clone(),
+            ..Site::parse(self.origin.host()).ok()?.into()
         })
+    }
+
+    pub fn has_same_place(&self, other: &Self) -> bool {
+        self.origin.host() == other.origin.host() && self.path.eq_ignore_ascii_case(&other.path)
     }
 }
 
@@ -38,29 +64,130 @@ pub(super) fn read_proxy(read: &mut SettingsReader<'_>) -> ProxyConfig {
     let parse = |text: &str| Network::parse(text).map_err(|hint| format!("\"{text}\": {hint}"));
     ProxyConfig {
         networks: read.list(Setting::ProxyNetworks, parse),
+        logs_requests: read.flag(Setting::ProxyLogRequests),
     }
 }
 
-/// Reads the `upstream` of the app with this `url`.
-pub(super) fn read_route(table: &mut TableReader<'_, '_>, url: &str) -> Option<ProxyRoute> {
-    let text = table.line(Member::AppUpstream, limits::APP_URL_BYTES_MAX);
-    if text.is_empty() {
-        return None;
+pub(super) fn read_route(table: &mut TableReader<'_, '_>) -> Option<ProxyRoute> {
+    let route = parse_route(|member| table.get(member));
+    route.unwrap_or_else(|(member, problem)| {
+        table.refuse(member, &problem.message, problem.hint);
+        None
+    })
+}
+
+/// A problem's message continues the key of its member. It quotes no URL, which may contain a password.
+fn parse_route<'a>(
+    get: impl Fn(Member) -> Option<&'a Json>,
+) -> Result<Option<ProxyRoute>, (Member, SettingsProblem)> {
+    use Member::{AppHealth, AppUpstream, AppUpstreamCert, AppUrl};
+    let upstreams = get(AppUpstream).map_or(Ok(Vec::new()), parse_upstreams);
+    let upstreams = upstreams.map_err(|problem| (AppUpstream, problem))?;
+    let health = get(AppHealth).filter(|it| **it != "").map(parse_health);
+    let health = health.transpose().map_err(|problem| (AppHealth, problem))?;
+    let fingerprints = get(AppUpstreamCert).map_or(Ok(Vec::new()), parse_fingerprints);
+    let fingerprints = fingerprints.map_err(|problem| (AppUpstreamCert, problem))?;
+    if upstreams.is_empty() {
+        return Ok(None);
     }
-    if parse_origin(&text).is_err() {
-        // the hints of `parse_origin` quote the URL, which may contain a password
-        let hint =
-            "write scheme, host and port, without a path or a user name: http://10.0.0.5:8080";
-        table.refuse(Member::AppUpstream, "is not an http or https origin", hint);
+    if !fingerprints.is_empty() && !upstreams.iter().any(Origin::is_https) {
+        let hint = "change the upstream to https, or remove upstream_cert";
+        let problem = SettingsProblem::new("has no effect, because no upstream is https", hint);
+        return Err((AppUpstreamCert, problem));
     }
-    if url.is_empty() {
-        let hint = "set url to where people open the app, such as https://wiki.example.com";
-        table.refuse(Member::AppUrl, "is missing, but upstream needs it", hint);
-    } else if parse_origin(url).is_err() {
-        let hint =
-            "the built-in proxy passes on a whole host: write it as https://wiki.example.com";
-        let why = "must be an origin without a path, because the app has an upstream";
-        table.refuse(Member::AppUrl, why, hint);
+    let url = get(AppUrl).and_then(Json::as_str).unwrap_or_default();
+    let (origin, path) = parse_url(url).map_err(|problem| (AppUrl, problem))?;
+    Ok(Some(ProxyRoute {
+        origin,
+        path,
+        upstreams,
+        health,
+        fingerprints,
+    }))
+}
+
+fn parse_upstreams(value: &Json) -> Result<Vec<Origin>, SettingsProblem> {
+    let parse = |text: &str| {
+        parse_origin(text)
+            .ok()
+            .filter(|_| text.len() <= APP_URL_BYTES_MAX)
+    };
+    let upstreams: Option<Vec<Origin>> =
+        as_items(value).and_then(|all| all.into_iter().map(parse).collect());
+    let hint = "write scheme, host and port, without a path or a user name: http://10.0.0.5:8080";
+    let upstreams =
+        upstreams.ok_or_else(|| SettingsProblem::new("is not an http or https origin", hint))?;
+    if upstreams.len() > UPSTREAMS_MAX {
+        let hint = format!("list at most {UPSTREAMS_MAX}, or put a load balancer in front of them");
+        return Err(SettingsProblem::new("has too many servers", hint));
     }
-    ProxyRoute::parse(url, &text)
+    if (1..upstreams.len()).any(|at| upstreams[..at].contains(&upstreams[at])) {
+        return Err(SettingsProblem::new(
+            "names a server twice",
+            "list each server once",
+        ));
+    }
+    Ok(upstreams)
+}
+
+fn parse_health(value: &Json) -> Result<PathAndQuery, SettingsProblem> {
+    let is_path = |text: &&str| {
+        text.starts_with('/')
+            && text.is_ascii()
+            && !text.contains('#')
+            && text.len() <= APP_URL_BYTES_MAX
+    };
+    let path = value
+        .as_str()
+        .filter(is_path)
+        .and_then(|it| it.parse().ok());
+    let hint = "write the whole path as the upstream receives it, such as /users/healthz";
+    path.ok_or_else(|| SettingsProblem::new("is not a path", hint))
+}
+
+fn parse_fingerprints(value: &Json) -> Result<Vec<Fingerprint>, SettingsProblem> {
+    let texts = as_items(value).filter(|all| all.len() <= FINGERPRINTS_MAX);
+    let parsed: Option<Vec<Fingerprint>> =
+        texts.and_then(|all| all.into_iter().map(Fingerprint::parse).collect());
+    parsed.ok_or_else(|| {
+        let why = format!("is not a SHA-256 fingerprint, or a list of up to {FINGERPRINTS_MAX}");
+        let hint = "paste the output of `openssl x509 -noout -fingerprint -sha256 -in FILE`";
+        SettingsProblem::new(why, hint)
+    })
+}
+
+fn parse_url(url: &str) -> Result<(Origin, String), SettingsProblem> {
+    if let Ok(origin) = parse_origin(url) {
+        return Ok((origin, String::new()));
+    }
+    let (why, hint) = match split_url(url) {
+        Some((_, path)) if is_at_or_below(&path, "/.sojourn") => (
+            "has the path /.sojourn, which Sojourn needs on every host",
+            "choose another path",
+        ),
+        Some(parts) => return Ok(parts),
+        None if url.is_empty() => (
+            "is missing, but upstream needs it",
+            "set url to where people open the app, such as https://wiki.example.com",
+        ),
+        None => (
+            "must be an origin with at most a plain path, because the app has an upstream",
+            "write it as https://app.example.com/users, without ?, #, ;, *, %2F, // and dot segments",
+        ),
+    };
+    Err(SettingsProblem::new(why, hint))
+}
+
+/// The origin and the decoded path. `None` if requests for that path would be ambiguous.
+fn split_url(url: &str) -> Option<(Origin, String)> {
+    let origin = web_origin(url)?;
+    let raw = url.strip_prefix(origin)?;
+    let path = percent_decode_str(raw).decode_utf8().ok()?;
+    let is_trimmed = |end: char| end == '.' || end.is_whitespace();
+    let is_plain = url.is_ascii()
+        && !url.contains('#')
+        && path.matches('/').count() == raw.matches('/').count()
+        && !path.split('/').any(|segment| segment.ends_with(is_trimmed));
+    let path = parse_path(&path).ok().filter(|_| is_plain)?;
+    Some((parse_origin(origin).ok()?, path))
 }

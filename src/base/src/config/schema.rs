@@ -110,7 +110,8 @@ schema! {
         "user groups: [groups.NAME] with description, members";
     Apps = "apps" in Cluster: Tables(Collection::Apps), {},
         "apps: [apps.NAME] with title, description, url, logo, and groups (who has access); for the built-in \
-         proxy: upstream; for OIDC: callbacks, logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens; for the \
+         proxy: upstream, health, upstream_cert; \
+         for OIDC: callbacks, logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens; for the \
          Redis port: prefixes, may_sign_in, share; for both: secret or secret_file";
     Texts = "texts" in Cluster: Tables(Collection::Texts), {},
         "your own wording for single texts of pages and emails: [texts.NAME] with a key for each language, such as \
@@ -145,6 +146,8 @@ schema! {
         "URL of the ACME directory of the certificate authority; by default, Let's Encrypt";
     ProxyNetworks = "proxy.networks" in Machine: Networks, [],
         "networks in which the upstreams of apps may be; empty: the built-in reverse proxy is off";
+    ProxyLogRequests = "proxy.log_requests" in Machine: Boolean, false,
+        "whether the built-in reverse proxy logs each request, like an access log";
     ClusterListen = "cluster.listen" in Machine: AddressOrOff, "127.0.0.1:3001",
         "listen address for traffic between nodes; empty: off, for a single node";
     ClusterAdvertise = "cluster.advertise" in Machine: HostPortOrNone, "",
@@ -316,8 +319,13 @@ schema! {
     AppTitle = "title" in Apps: Text, "", "display name of the app";
     AppDescription = "description" in Apps: Text, "", "one-line description, shown below the display name";
     AppUrl = "url" in Apps: Text, "", "URL at which users open the app";
-    AppUpstream = "upstream" in Apps: Text, "",
-        "server to which the built-in reverse proxy passes allowed requests, such as http://10.0.0.5:8080; empty: none";
+    AppUpstream = "upstream" in Apps: TextOrList, "",
+        "server to which the built-in reverse proxy passes allowed requests, such as http://10.0.0.5:8080, or a list \
+         of its instances; empty: none";
+    AppHealth = "health" in Apps: Text, "",
+        "path that answers 2xx or 3xx when an upstream is ready, such as /healthz; empty: connecting is enough";
+    AppUpstreamCert = "upstream_cert" in Apps: TextOrList, [],
+        "SHA-256 fingerprints of the only certificates that https upstreams may have; empty: any from a trusted CA";
     AppLogo = "logo" in Apps: Logo, "", "an SVG, PNG, WebP or JPEG file";
     AppCallbacks = "callbacks" in Apps: Lines, [],
         "OIDC redirect URIs, where the browser returns after sign-in";

@@ -53,6 +53,7 @@ pub(super) fn parse_text_value(kind: ValueKind, text: &str) -> Json {
     let is_item = |item: &&str| !item.is_empty();
     match (kind, text) {
         (ValueKind::Lines, _) => text.lines().map(str::trim).filter(is_item).collect(),
+        (ValueKind::TextOrList, _) if !text.contains([',', '\n']) => text.into(),
         _ if kind.is_list() => {
             let items = text.split([',', '\n']);
             items.map(str::trim).filter(is_item).collect()
@@ -78,6 +79,15 @@ pub(super) fn to_toml(value: &Json) -> String {
             format!("[{}]", items.join(", "))
         }
         other => other.to_string().replace('\u{7f}', "\\u007f"),
+    }
+}
+
+/// The items of a [`ValueKind::TextOrList`]; `None` for any other value.
+pub(super) fn as_items(value: &Json) -> Option<Vec<&str>> {
+    match value.as_str() {
+        Some("") => Some(Vec::new()),
+        Some(text) => Some(vec![text]),
+        None => as_texts(value),
     }
 }
 

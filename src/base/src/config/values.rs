@@ -11,13 +11,14 @@ use serde_json::Value as Json;
 
 use super::access::{AccessRule, parse_policy};
 use super::branding::Logo;
+use super::fingerprint::Fingerprint;
 use super::kind::ValueKind;
 use super::policy::Policy;
 use super::problem::{HIDDEN_VALUE, SettingsProblem};
 use super::schema::{Member, Setting};
 use super::secret::{digest_secret, is_valid_app_secret};
 use super::target::{Site, Target};
-use super::value::{Value, as_texts};
+use super::value::{Value, as_items, as_texts};
 use super::value_key::ValueKey;
 
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -243,6 +244,15 @@ impl SettingValues {
                 groups.dedup();
                 groups.into()
             }
+            // nodes of format 10 read one upstream only as text
+            (ValueKey::Member(Member::AppUpstream, _), Json::Array(mut all))
+                if matches!(all.as_slice(), [] | [Json::String(_)]) =>
+            {
+                Value::Plain(all.pop().unwrap_or_else(|| "".into()))
+            }
+            (ValueKey::Member(Member::AppUpstreamCert, _), value) => {
+                Value::Plain(normalize_fingerprints(&value).unwrap_or(value))
+            }
             (_, value) => value.into(),
         };
         self.insert(key, value);
@@ -310,6 +320,14 @@ impl SettingValues {
             self.insert(key.clone(), value);
         }
     }
+}
+
+/// One spelling, so that a file and a command agree. `None` if any is invalid.
+fn normalize_fingerprints(value: &Json) -> Option<Json> {
+    let texts = as_items(value)?.into_iter();
+    texts
+        .map(|text| Some(Fingerprint::parse(text)?.to_string()))
+        .collect()
 }
 
 fn as_rule<'a>((key, value): (&'a ValueKey, &'a Value)) -> Option<(&'a Target, &'a Policy)> {

@@ -41,9 +41,9 @@ fn upstream_must_be_an_origin() {
 }
 
 #[test]
-fn proxied_app_needs_its_own_whole_host() {
+fn proxied_app_needs_a_place_of_its_own() {
     assert_refused(&wiki(""), "is missing, but upstream needs it");
-    assert_refused(&wiki("https://a.example/wiki"), "without a path");
+    assert_refused(&wiki("https://a.example/wiki?a"), "a plain path");
     assert_refused(&wiki("http://localhost:4000"), "such as wiki.localhost");
     assert_refused(
         &(ACME.to_owned() + &wiki("https://ID.example.com:8443")),
@@ -136,4 +136,73 @@ fn proxied_client_keeps_the_rule_of_a_shared_host() {
     let rules = settings_fixture(&file).load().access;
     let groups = rules.iter().flat_map(|rule| rule.policy.groups());
     assert_eq!(Vec::from_iter(groups), ["staff"]);
+}
+
+#[test]
+fn path_of_a_proxied_app_is_plain_and_unique() {
+    for path in [
+        "/a?b", "/a#b", "/a;b", "/a%2Fb", "//a", "/a/../b", "/a.", "/%2561", "/a/*", "//",
+    ] {
+        assert_refused(&wiki(&format!("https://a.example{path}")), "a plain path");
+    }
+    assert_refused(&wiki("https://a.example/%2ESojourn/a"), "/.sojourn");
+    assert_refused(&wiki("http://localhost/wiki"), "and public_url");
+    let docs = app("docs", "https://a.example/docs", "http://10.0.0.6");
+    assert_refused(
+        &(docs + &wiki("https://a.example/%44ocs/")),
+        "the same host and path",
+    );
+}
+
+#[test]
+fn shared_host_gets_one_certificate() {
+    let docs = app("docs", "https://a.example/docs", "http://10.0.0.6");
+    let config = settings_fixture(&[ACME, &docs, &wiki("https://a.example")].concat()).load();
+    assert_eq!(config.certificate_hosts(), ["id.example.com", "a.example"]);
+}
+
+#[test]
+fn invalid_members_of_a_route_are_refused() {
+    let many = Vec::from_iter((1..=17).map(|port| format!("http://a:{port}")));
+    let pin = |bytes| {
+        format!(
+            "upstream = 'http://a'\nupstream_cert = '{}'",
+            "ab".repeat(bytes)
+        )
+    };
+    for (lines, expected) in [
+        (format!("upstream = {many:?}").as_str(), "too many"),
+        ("upstream = ['http://a', 'http://A:80/']", "twice"),
+        ("upstream = ['http://a', 1]", "not an http or https origin"),
+        ("health = 'http://a/healthz'", "is not a path"),
+        ("health = '/a b'", "is not a path"),
+        (pin(20).as_str(), "not a SHA-256 fingerprint"),
+        (pin(32).as_str(), "no upstream is https"),
+    ] {
+        assert_refused(
+            &format!("[apps.wiki]\nurl = 'https://a.example'\n{lines}"),
+            expected,
+        );
+    }
+}
+
+#[test]
+fn fingerprints_are_read_as_people_paste_them() {
+    let (plain, pairs) = ("ab".repeat(32), ["AB"; 32].join(":"));
+    let pasted = [
+        format!("sha256:{plain}"),
+        format!("sha256 Fingerprint={pairs}"),
+        format!("SHA-256 {}", pairs.replace(':', " ")),
+        plain,
+        pairs,
+    ];
+    let toml = format!(
+        "[apps.wiki]\nurl = 'https://a.example'\nupstream = 'https://a'\nupstream_cert = {pasted:?}"
+    );
+    let config = settings_fixture(&toml).load();
+    let route = config.apps[0].route.as_ref().expect("read the route");
+    assert_eq!(
+        route.fingerprints,
+        [crate::config::Fingerprint([0xab; 32]); 5]
+    );
 }
