@@ -58,6 +58,7 @@ use site_rules::{PathMatch, SiteRules};
 use sojourn_base::config::{AccessRule, Site, Who};
 use sojourn_base::limits;
 pub use subject::{Credential, Subject};
+pub use table::routes::{RoutedApp, Routes, Routing};
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::User;

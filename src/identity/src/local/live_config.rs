@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use arc_swap::{ArcSwap, Guard};
-use sojourn_base::config::{Config, MfaPolicy, ProxyRoute, SettingsProblem};
+use sojourn_base::config::{Config, MfaPolicy, SettingsProblem};
 use sojourn_base::random;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{Key, ProviderAccount, State, User, format};
 
-use crate::access::AccessRules;
+use crate::access::{AccessRules, Routes};
 use crate::authentication::providers::list::ProviderList;
 use crate::local::cookie::Signer;
 use crate::local::http_client::HttpClient;
@@ -22,6 +22,7 @@ pub(crate) struct ActiveSettings {
     pub config: Arc<Config>,
     pub signer: Signer,
     pub access_rules: AccessRules,
+    pub routes: Arc<Routes>,
     pub providers: ProviderList,
     /// `None` while this node uses its local configuration.
     pub source: Option<Arc<StoredSettings>>,
@@ -44,6 +45,7 @@ impl ActiveSettings {
         Self {
             signer: Signer::new(&secrets),
             access_rules: AccessRules::new(&config.access),
+            routes: Arc::new(Routes::local(&config.apps)),
             providers: ProviderList::new(&config.providers, known_providers, http),
             config: Arc::new(config),
             source: None,
@@ -85,11 +87,14 @@ impl LiveConfig {
         self.load().config.clone()
     }
 
-    /// Whether the app with this name is behind the built-in proxy, with this host and upstream.
-    pub fn has_route(&self, app: &str, route: &ProxyRoute) -> bool {
-        let apps = &self.load().apps;
-        let found = apps.binary_search_by_key(&app, |it| it.name.as_str());
-        found.is_ok_and(|at| apps[at].route.as_ref() == Some(route))
+    /// The routes of the built-in proxy.
+    pub fn routes(&self) -> Arc<Routes> {
+        self.load().routes.clone()
+    }
+
+    /// Whether no setting has changed since [`routes`](Self::routes) returned these.
+    pub fn has_routes(&self, routes: &Arc<Routes>) -> bool {
+        Arc::ptr_eq(&self.load().routes, routes)
     }
 
     pub(crate) fn session_key(&self, sid: &str) -> Key {

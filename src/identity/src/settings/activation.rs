@@ -13,6 +13,7 @@ use sojourn_base::error::Result;
 use sojourn_store::state::{Effect, Entries, Key, Notification, NotificationReceiver, Record};
 
 use super::Settings;
+use crate::access::Routes;
 use crate::local::live_config::ActiveSettings;
 use crate::settings_store::{has_redis_app, settings_key};
 
@@ -100,6 +101,7 @@ impl Settings {
         }
         let (config, problems) = self.own_config.with_shared(&stored.table().rows);
         let active = Arc::new(ActiveSettings {
+            routes: Arc::new(Routes::new(&config.apps, &stored.table().hosts)),
             source: Some(stored),
             problems,
             ..ActiveSettings::new(config, Some(&current), &self.state, &self.http_client)

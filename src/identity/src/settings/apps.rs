@@ -65,7 +65,17 @@ impl AppView {
 
     /// `None` unless it is behind the built-in proxy.
     pub fn route(&self) -> Option<ProxyRoute> {
-        ProxyRoute::parse(self.text(Member::AppUrl), self.text(Member::AppUpstream))
+        ProxyRoute::from_table(|member| self.settings.get(member.name()))
+    }
+
+    /// Its upstreams, separated by commas.
+    pub fn describe_upstreams(&self) -> String {
+        let value = self.settings.get(Member::AppUpstream.name());
+        let Some(list) = value.and_then(Json::as_array) else {
+            return self.text(Member::AppUpstream).to_owned();
+        };
+        let texts: Vec<&str> = list.iter().filter_map(Json::as_str).collect();
+        texts.join(", ")
     }
 
     /// Whether access rules apply to it.

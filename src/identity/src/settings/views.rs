@@ -171,13 +171,19 @@ impl SettingsView {
 }
 
 impl SettingsChange {
-    /// The names of the apps that got an upstream, or another one.
+    /// The names of the apps that got an upstream or another one, or check theirs in a new way.
     pub fn apps_with_new_upstream(&self) -> Vec<String> {
-        let has_text = |value: &&ValueChange| value.after.as_str().is_some_and(|it| !it.is_empty());
-        let values = self.values.iter().filter(has_text);
+        let members = [
+            Member::AppUpstream,
+            Member::AppHealth,
+            Member::AppUpstreamCert,
+        ];
+        let values = self.values.iter().filter(|value| value.after != "");
         let keys = values.filter_map(|value| value.key.parse::<ValueKey>().ok());
-        let upstreams = keys.filter(|key| key.member() == Some(Member::AppUpstream));
-        upstreams.map(|key| key.name().to_owned()).collect()
+        let keys = keys.filter(|key| key.member().is_some_and(|it| members.contains(&it)));
+        let mut names: Vec<String> = keys.map(|key| key.name().to_owned()).collect();
+        names.dedup();
+        names
     }
 
     pub(super) fn of_draft(

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use sojourn_base::config::{Member, Setting, SettingValues, Value, ValueKey};
+use sojourn_base::config::{Member, ProxyRoute, Setting, SettingValues, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_base::{limits, random};
@@ -247,6 +247,14 @@ pub(crate) fn since_format(key: &ValueKey, values: &SettingValues) -> u32 {
         (ValueKey::Setting(Setting::LanguagesDefault | Setting::LanguagesOffered), Some(_)) => {
             format::LANGUAGES
         }
+        (ValueKey::Member(Member::AppHealth | Member::AppUpstreamCert, _), Some(_)) => {
+            format::ROUTES
+        }
+        (ValueKey::Member(Member::AppUrl | Member::AppUpstream, app), Some(_))
+            if has_path_or_several_upstreams(app, values) =>
+        {
+            format::ROUTES
+        }
         (ValueKey::Member(Member::AppUpstream, _), Some(_)) => format::UPSTREAMS,
         (ValueKey::Member(Member::AppMachine | Member::AppDevice, _), Some(_)) => format::MACHINES,
         (
@@ -259,6 +267,11 @@ pub(crate) fn since_format(key: &ValueKey, values: &SettingValues) -> u32 {
         (key, Some(_)) if key.setting() == Setting::Texts => format::LANGUAGES,
         _ => format::SETTINGS,
     }
+}
+
+fn has_path_or_several_upstreams(app: &str, values: &SettingValues) -> bool {
+    let route = ProxyRoute::from_table(|member| values.plain(&member.of(app)));
+    route.is_some_and(|route| !route.path.is_empty() || route.upstreams.len() > 1)
 }
 
 pub(crate) fn has_redis_app(values: &SettingValues) -> bool {

@@ -122,7 +122,7 @@ impl Edit<'_> {
             .is_some_and(Value::is_unset);
         // it had these pages before it became an OIDC client
         let has_left = tenant.place.is_none() && self.values.contains(&tenant.remnant_key());
-        if matters && !is_removed && !has_left {
+        if (matters || tenant.claim.is_routed_by_path) && !is_removed && !has_left {
             let mut claim = tenant.claim.clone();
             let others = self.earlier.tenants(site).iter();
             for other in others.filter(|it| !moved.contains(&it.name)) {

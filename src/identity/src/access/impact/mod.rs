@@ -38,7 +38,7 @@ use sojourn_store::state::format;
 use crate::access::edit::{self, EditKind, Intent};
 use crate::access::entries::audiences;
 use crate::access::table::Table;
-use crate::access::{AccessRules, Audience};
+use crate::access::{AccessRules, Audience, Routes};
 
 /// What a change does to access.
 #[derive(Debug, Clone, Default)]
@@ -55,6 +55,7 @@ struct Snapshot<'a> {
     table: &'a Table,
     values: &'a SettingValues,
     rules: AccessRules,
+    routes: Routes,
     /// Sorted by name.
     apps: &'a [AppConfig],
 }
@@ -67,6 +68,7 @@ impl<'a> Snapshot<'a> {
             table,
             values,
             rules,
+            routes: Routes::new(apps, &table.hosts),
             apps,
         }
     }
@@ -152,7 +154,10 @@ fn assess_rules(
     written: &BTreeSet<&Target>,
 ) -> Result<AccessReport> {
     let keys = earlier.rows.differences(&table.rows);
-    if !keys.iter().any(affects_access) && !intent.entered.keys().any(ValueKey::is_own_access) {
+    if !keys.iter().any(affects_access)
+        && !intent.entered.keys().any(ValueKey::is_own_access)
+        && upstreams::list_blocked(earlier).eq(upstreams::list_blocked(table))
+    {
         return Ok(AccessReport::default());
     }
     // only the groups that this change names are its author's consent

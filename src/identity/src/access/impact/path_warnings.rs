@@ -6,6 +6,7 @@ use sojourn_base::config::{AppConfig, Site, Target};
 
 use super::Snapshot;
 use super::report::list;
+use super::upstreams::list_blocked;
 use crate::access::Audience;
 use crate::access::table::Table;
 use crate::access::table::rows::policy_for;
@@ -27,6 +28,41 @@ pub(super) fn list_all(
         .collect();
     warnings.extend(warn_of_missed_apps(after, changed));
     warnings.extend(warn_of_first_paths(before, after, changed));
+    warnings.extend(warn_of_shared_origins(before, after));
+    warnings.extend(warn_of_blocked_paths(before.table, table));
+    warnings
+}
+
+/// The path that an app leaves does not return to the enclosing app by itself.
+fn warn_of_blocked_paths(before: &Table, after: &Table) -> Vec<String> {
+    list_blocked(after)
+        .filter(|place| !list_blocked(before).any(|it| it == *place))
+        .map(|place| {
+            format!(
+                "{place} now reaches no upstream\n  hint: `sojourn settings unset access.{place}` gives it to the \
+                 enclosing app"
+            )
+        })
+        .collect()
+}
+
+/// Browsers do not keep apps apart by their paths.
+fn warn_of_shared_origins(before: &Snapshot<'_>, after: &Snapshot<'_>) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for host in after.table.hosts.keys().map(Site::to_string) {
+        let [earlier, apps] = [&before.routes, &after.routes].map(|routes| {
+            let apps = routes.tenants(&host).iter().filter(|it| !it.is_remnant);
+            apps.map(|it| it.name.clone()).collect::<BTreeSet<_>>()
+        });
+        if apps.len() > 1 && !apps.is_subset(&earlier) {
+            warnings.push(format!(
+                "the apps {} share the origin of {host}, its cookies and the audience of Remote-Jwt, so the scripts \
+                 of one can call the others as the user\n  hint: give an app a host of its own if you trust it less, \
+                 or if it needs paths with %2F or //",
+                list(&apps)
+            ));
+        }
+    }
     warnings
 }
 

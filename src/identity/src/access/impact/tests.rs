@@ -502,6 +502,50 @@ fn host_of_a_proxied_client_is_as_strict_as_its_own_rule() {
 }
 
 #[test]
+fn upstreams_are_compared_within_their_paths() {
+    let site = json!({"url": "https://a.org", "upstream": "http://site", "groups": ["staff"]});
+    let mut world = World::with(json!({"apps.site": site, "access.a.org/open": {"public": true}}));
+    let users = json!({"url": "https://a.org/users", "upstream": "http://one", "groups": ["ops"]});
+    let lines = world.change(json!({"apps.users": users}));
+    assert!(
+        lines
+            .iter()
+            .any(|it| it.contains("share the origin of a.org")),
+        "{lines:?}"
+    );
+    assert_eq!(
+        world.change(json!({"apps.users.upstream": ["http://one", "http://site"]})),
+        ["the upstream http://site/users is now open to members of ops (before: nobody)"]
+    );
+    assert!(
+        world
+            .change(json!({"apps.users.upstream": "http://one"}))
+            .is_empty()
+    );
+    assert_eq!(
+        world.change(json!({"apps.users.upstream": null})),
+        ["the upstream http://site/users is now open to members of ops (before: nobody)"]
+    );
+}
+
+#[test]
+fn released_path_is_a_gain_without_any_rule() {
+    let mut world = World::with(json!({
+        "apps.site": {"url": "https://a.org", "upstream": "http://site"},
+        "apps.users": {"url": "https://a.org/users", "upstream": "http://users"},
+    }));
+    let said = world.change(json!({"apps.users": null})).concat();
+    assert!(
+        said.contains("a.org/users now reaches no upstream") && !said.contains("open to"),
+        "{said}"
+    );
+    assert_eq!(
+        world.change(json!({"access.a.org/users": null})),
+        ["the upstream http://site/users is now open to every approved user (before: nobody)"]
+    );
+}
+
+#[test]
 fn shared_upstream_reports_gains_at_other_app() {
     let mut world = World::with(json!({
         "apps.wiki": {"url": "https://a.org", "upstream": "http://127.0.0.1:81", "groups": ["staff"]},

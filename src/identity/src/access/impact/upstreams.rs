@@ -2,59 +2,87 @@
 //!
 //! A new upstream publishes a server that nobody could reach through Sojourn. If another app has the same
 //! upstream, the server may not tell their hosts apart, so the wider rules of the two open both apps.
+//! Each upstream is compared within the paths that reach it, so one that takes over a path gains its users.
 
 use std::collections::BTreeSet;
 
-use sojourn_base::config::{AppConfig, Origin, ProxyRoute, Site, is_at_or_below};
+use sojourn_base::config::{AppConfig, Origin, ProxyRoute, Site, Target, is_at_or_below};
 use sojourn_base::error::{Error, Result};
 
 use super::Snapshot;
 use super::comparison::{AccessChange, UPSTREAM_PREFIX};
+use crate::access::table::Table;
 use crate::access::table::rows::with_conditions_of;
-use crate::access::{AccessTarget, Audience, OTHER_METHOD};
+use crate::access::{AccessTarget, Audience, OTHER_METHOD, Routing};
 
 /// Who may send a method to a path at the host of an app, if that is more people than before.
 struct Gain<'a> {
     path: &'a str,
     method: &'a str,
     audience: Audience,
+    /// Whether the path did not reach the upstream before.
+    is_new: bool,
 }
 
 /// The gains at new and changed upstreams, and at the apps that share an upstream with another one.
 pub(super) fn compare<'a>(before: &'a Snapshot<'a>, after: &'a Snapshot<'a>) -> Vec<AccessChange> {
     let with_route = |app: &'a AppConfig| Some((app, app.route.as_ref()?));
     let proxied: Vec<_> = after.apps.iter().filter_map(with_route).collect();
-    let mut changes = Vec::new();
-    for (app, route) in &proxied {
-        let earlier = before.app(&app.name).and_then(|it| it.route.as_ref());
-        let earlier = earlier.filter(|it| is_same_server(&it.upstream, &route.upstream));
-        let find = |hosts: &[&str]| find_gains((earlier, before), (route, after), hosts);
-        let own_gains = find(&[route.origin.host()]);
-        if own_gains.is_empty() {
-            continue;
-        }
-        if earlier.is_none() {
-            let name = |gain: &Gain<'_>| {
-                let place = gain.place_at(&route.upstream.to_string());
-                format!("{UPSTREAM_PREFIX}{place}")
+    let mut changes: Vec<AccessChange> = Vec::new();
+    for &(app, route) in &proxied {
+        for upstream in &route.upstreams {
+            let earlier = before.app(&app.name).and_then(|it| it.route.as_ref());
+            let earlier = earlier.filter(|it| has_server(it, upstream));
+            let find = |beside: &ProxyRoute| {
+                find_gains(&app.name, (earlier, before), (route, after), beside)
             };
-            changes.extend(describe(&own_gains, name, |_| Audience::nobody()));
-        }
-        for (other, other_route) in &proxied {
-            if other.name == app.name || !is_same_server(&other_route.upstream, &route.upstream) {
+            let mut own_gains = find(route);
+            if own_gains.is_empty() {
                 continue;
             }
-            let host = other_route.origin.host();
-            let gains = find(&[route.origin.host(), host]);
-            let name = |gain: &Gain<'_>| match (gain.path, gain.method) {
-                ("", OTHER_METHOD) => format!("app:{}", other.name),
-                _ => gain.place_at(host),
+            own_gains.retain(|gain| gain.is_new);
+            let name = |gain: &Gain<'_>| {
+                format!("{UPSTREAM_PREFIX}{}", gain.place_at(&upstream.to_string()))
             };
-            let admitted = |gain: &Gain<'_>| audience_at(after, host, gain.path, gain.method);
-            changes.extend(describe(&gains, name, admitted));
+            changes.extend(describe(&own_gains, name, |_| Audience::nobody()));
+            for &(other, other_route) in &proxied {
+                if other.name != app.name && has_server(other_route, upstream) {
+                    let mut shared =
+                        describe_shared(find(other_route), &other.name, other_route, after);
+                    shared.retain(|change| !changes.contains(change));
+                    changes.extend(shared);
+                }
+            }
         }
     }
     changes
+}
+
+/// The gains at the pages of an `app` whose server another app reaches, too.
+fn describe_shared(
+    mut gains: Vec<Gain<'_>>,
+    app: &str,
+    route: &ProxyRoute,
+    after: &Snapshot<'_>,
+) -> Vec<AccessChange> {
+    let host = host_of(route);
+    gains.retain(|gain| reaches(after, &host, gain.path, app));
+    let name = |gain: &Gain<'_>| {
+        if gain.path == route.path && gain.method == OTHER_METHOD {
+            format!("app:{app}")
+        } else {
+            gain.place_at(&host)
+        }
+    };
+    describe(&gains, name, |gain| {
+        audience_at(after, &host, gain.path, gain.method)
+    })
+}
+
+/// The places that remnants keep from the enclosing upstreams. They need not have a row.
+pub(super) fn list_blocked(table: &Table) -> impl Iterator<Item = &Target> {
+    let tenants = table.hosts.values().flatten();
+    tenants.filter(|it| it.blocks_path()).map(|it| &it.url)
 }
 
 /// Refuses a change after which an OIDC client's own rule would only seem to protect its upstream.
@@ -63,17 +91,17 @@ pub(super) fn check_own_rule(
     before: &Snapshot<'_>,
     after: &Snapshot<'_>,
 ) -> Result<()> {
-    let Some(host) = find_laxer_host(app, after) else {
+    let Some(place) = find_laxer_place(app, after) else {
         return Ok(());
     };
     let earlier = before.app(&app.name);
-    if earlier.and_then(|it| find_laxer_host(it, before)) == Some(host) {
+    if earlier.and_then(|it| find_laxer_place(it, before)).as_ref() == Some(&place) {
         return Ok(());
     }
     let name = &app.name;
     let message = format!(
-        "the built-in proxy reads only the rule for {host}, which would admit more than the rule \
-         app:{name}\nhint: give the rule for {host} the same groups and conditions, or make it public \
+        "the built-in proxy reads only the rule for {place}, which would admit more than the rule \
+         app:{name}\nhint: give the rule for {place} the same groups and conditions, or make it public \
          if the app's own sign-in protects all its pages"
     );
     Err(Error::Invalid {
@@ -82,49 +110,77 @@ pub(super) fn check_own_rule(
     })
 }
 
-/// The proxied host of an app, if its start page lacks a restriction of the app's own rule. A public one
+/// The proxied place of an app, if its start page lacks a restriction of the app's own rule. A public one
 /// leaves the sign-in to the app.
-fn find_laxer_host<'a>(app: &'a AppConfig, snapshot: &Snapshot<'_>) -> Option<&'a str> {
-    let host = app.route.as_ref()?.origin.host();
+fn find_laxer_place(app: &AppConfig, snapshot: &Snapshot<'_>) -> Option<Target> {
+    let place = app.route.as_ref()?.place()?;
     let own = snapshot
         .values
         .policy_at(&Site::of_app(&app.name)?.into())?;
-    let admitted = audience_at(snapshot, host, "", OTHER_METHOD);
+    let admitted = audience_at(snapshot, &place.site.to_string(), &place.path, OTHER_METHOD);
     let options = admitted.options()?;
     let lacks_conditions = with_conditions_of(options.clone(), &own.options()) != options;
     let admits_others = admitted.people().exceeds(&Audience::from(&own.people()));
     let is_guarded = !admitted.to_view().public && admitted.people() != Audience::nobody();
-    (is_guarded && (admits_others || lacks_conditions)).then_some(host)
+    (is_guarded && (admits_others || lacks_conditions)).then_some(place)
 }
 
-/// Probes the host of `route` at each path and method that a rule for one of the `hosts` names.
+/// Probes an app at each path and method that a rule or a route names, at its host or at that of `beside`.
 fn find_gains<'a>(
+    app: &str,
     (earlier, before): (Option<&ProxyRoute>, &'a Snapshot<'a>),
     (route, after): (&ProxyRoute, &'a Snapshot<'a>),
-    hosts: &[&str],
+    beside: &ProxyRoute,
 ) -> Vec<Gain<'a>> {
-    let (mut paths, mut methods) = (BTreeSet::from([""]), BTreeSet::from([OTHER_METHOD]));
-    for host in hosts {
-        before.rules.list_named(host, &mut paths, &mut methods);
-        after.rules.list_named(host, &mut paths, &mut methods);
+    let (mut paths, mut methods) = (BTreeSet::new(), BTreeSet::from([OTHER_METHOD]));
+    for host in [route, beside].into_iter().chain(earlier).map(host_of) {
+        for snapshot in [before, after] {
+            snapshot.rules.list_named(&host, &mut paths, &mut methods);
+            paths.extend(
+                snapshot
+                    .routes
+                    .tenants(&host)
+                    .iter()
+                    .map(|it| it.url.path.as_str()),
+            );
+        }
     }
+    let host = host_of(route);
+    paths.retain(|path| reaches(after, &host, path, app));
     let mut gains = Vec::new();
     for path in paths {
+        let old_host = earlier
+            .map(host_of)
+            .filter(|it| reaches(before, it, path, app));
         for &method in &methods {
-            let audience = audience_at(after, route.origin.host(), path, method);
-            let admitted = earlier.map_or_else(Audience::nobody, |earlier| {
-                audience_at(before, earlier.origin.host(), path, method)
-            });
+            let audience = audience_at(after, &host, path, method);
+            let admitted = old_host
+                .as_ref()
+                .map_or_else(Audience::nobody, |it| audience_at(before, it, path, method));
             if audience.exceeds(&admitted) {
                 gains.push(Gain {
                     path,
                     method,
                     audience,
+                    is_new: old_host.is_none(),
                 });
             }
         }
     }
     gains
+}
+
+/// As rules name it.
+fn host_of(route: &ProxyRoute) -> String {
+    route
+        .place()
+        .map(|it| it.site.to_string())
+        .unwrap_or_default()
+}
+
+fn reaches(snapshot: &Snapshot<'_>, host: &str, path: &str, app: &str) -> bool {
+    let probe = AccessTarget::probe(host, path, OTHER_METHOD);
+    matches!(snapshot.routes.find(&probe), Routing::App(it) if it.name == app)
 }
 
 fn audience_at(snapshot: &Snapshot<'_>, host: &str, path: &str, method: &str) -> Audience {
@@ -159,8 +215,12 @@ fn describe(
 }
 
 /// `localhost` and `127.0.0.1` are one server. Other names would need DNS, which differs between nodes.
-fn is_same_server(one: &Origin, other: &Origin) -> bool {
-    one.port() == other.port() && (one.host() == other.host() || one.is_local() && other.is_local())
+fn has_server(route: &ProxyRoute, server: &Origin) -> bool {
+    let mut on_port = route
+        .upstreams
+        .iter()
+        .filter(|it| it.port() == server.port());
+    on_port.any(|it| it.host() == server.host() || it.is_local() && server.is_local())
 }
 
 impl Gain<'_> {

@@ -7,8 +7,10 @@
 //! 4. A rule for a page decides who may open it, and the app's conditions apply there too.
 //!
 //! `sign_in` adds the rows of OIDC clients, and `sources` says where the values of a row come from.
+//! `routes` finds the app for a request of the built-in proxy.
 
 mod host;
+pub(crate) mod routes;
 pub(crate) mod rows;
 mod sign_in;
 mod sources;
@@ -139,14 +141,7 @@ impl Table {
 
     /// The app or the remnant that has a page.
     pub fn owner(&self, page: &Target) -> Option<&Tenant> {
-        let places = self
-            .tenants(&page.site)
-            .iter()
-            .filter_map(|it| Some((it.place.as_ref()?, it)));
-        let covering = places.filter(|(place, _)| place.includes(page));
-        covering
-            .max_by_key(|(place, it)| (place.path.len(), it.claim.access.0.len()))
-            .map(|it| it.1)
+        tenants::find_owner(self.tenants(&page.site).iter(), &page.path)
     }
 
     /// The tenants whose values make up the row for their place, or for the rest of their host.

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sojourn_base::config::{
-    AppConfig, Aspect, OwnAccess, Setting, SettingValues, Site, Target, Value, ValueKey,
+    AppConfig, Aspect, OwnAccess, ProxyRoute, Setting, SettingValues, Site, Target, Value,
+    ValueKey, is_at_or_below,
 };
 
 use super::rows::people_of;
@@ -33,6 +34,9 @@ pub struct Claim {
     pub is_client: bool,
     /// Whether it has left the rest of the host to apps with the same groups.
     pub has_ceded: bool,
+    /// Whether it has an upstream, and a path in its URL.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_routed_by_path: bool,
 }
 
 impl Tenant {
@@ -42,6 +46,11 @@ impl Tenant {
 
     pub fn has_whole_host(&self) -> bool {
         self.place.as_ref().is_some_and(Target::is_whole_site)
+    }
+
+    /// Whether the built-in proxy answers 404 below its URL.
+    pub fn blocks_path(&self) -> bool {
+        self.is_remnant && self.claim.is_routed_by_path
     }
 
     pub fn remnant_key(&self) -> ValueKey {
@@ -83,6 +92,18 @@ impl Tenant {
     }
 }
 
+/// The one of these tenants of a host that has the page at a path.
+pub(super) fn find_owner<'t>(
+    tenants: impl Iterator<Item = &'t Tenant>,
+    path: &str,
+) -> Option<&'t Tenant> {
+    let places = tenants.filter_map(|it| Some((it.place.as_ref()?, it)));
+    places
+        .filter(|(place, _)| is_at_or_below(path, &place.path))
+        .max_by_key(|(place, it)| (place.path.len(), it.claim.access.0.len()))
+        .map(|it| it.1)
+}
+
 pub(super) fn list_tenants(
     values: &SettingValues,
     apps: &[AppConfig],
@@ -101,7 +122,11 @@ pub(super) fn list_tenants(
     for app in apps {
         let has_sign_in = has_app_rules && app.has_callbacks() && Site::of_app(&app.name).is_some();
         for site in app.sites() {
-            let url = target_of_url(app).filter(|it| it.site == site);
+            let routed = app.route.as_ref().and_then(ProxyRoute::place);
+            let url = routed
+                .or_else(|| target_of_url(app))
+                .filter(|it| it.site == site);
+            let has_path = url.as_ref().is_some_and(|it| !it.is_whole_site());
             let tenant = Tenant {
                 name: app.name.clone(),
                 is_remnant: false,
@@ -110,6 +135,7 @@ pub(super) fn list_tenants(
                     access: app.access.clone(),
                     whole_host: app.whole_host,
                     has_ceded: false,
+                    is_routed_by_path: has_path && app.route.is_some(),
                     is_client: has_sign_in && !app.is_proxied_at(&site),
                 },
                 place: None,
@@ -132,15 +158,20 @@ fn assign_places(host: &Target, tenants: &mut [Tenant], values: &SettingValues) 
         .any(|it| !it.claim.is_client && it.url == *host);
     let remnants = tenants.iter().filter(|it| it.is_remnant);
     let former: Vec<String> = remnants.map(|it| it.name.clone()).collect();
+    let with_pages = tenants.iter().filter(|it| !it.claim.is_client);
+    let urls: Vec<Target> = with_pages.map(|it| it.url.clone()).collect();
     for tenant in tenants {
         let claim = &tenant.claim;
+        // if it took the host, the enclosing app would decide about the requests for its upstream
+        let is_nested = claim.is_routed_by_path
+            && urls.iter().filter(|it| it.includes(&tenant.url)).count() > 1;
         let has_left = former.contains(&tenant.name)
             && claim.is_client
             && (!tenant.is_remnant || claim.access.is_empty());
         let wants_host = !has_left
             && claim.whole_host.unwrap_or(is_alone && !has_rule)
             && !(claim.is_client && host.site.is_loopback());
-        tenant.place = if wants_host && !is_taken {
+        tenant.place = if wants_host && !is_taken && !is_nested {
             Some(host.clone())
         } else {
             (!claim.is_client).then(|| tenant.url.clone())

@@ -204,3 +204,41 @@ async fn status_names_a_copy_that_misses_mfa() {
             .second_factor
     );
 }
+
+#[tokio::test]
+async fn paths_and_several_upstreams_wait_for_the_upgrade() {
+    let (identity, log) = Identity::with_in_memory_log();
+    log.set_format(format::ROUTES - 1);
+    let settings = &identity.settings;
+    settings.found_settings().await.expect("store the settings");
+    let change = |key: &str, value: serde_json::Value| {
+        let mut values = SettingValues::default();
+        values
+            .enter(key.parse().expect("parse the key"), value)
+            .expect("enter the value");
+        settings.change_settings(Actor::Operator, values.into())
+    };
+    let wiki = json!({"url": "https://a.example", "upstream": ["https://a"], "health": "", "upstream_cert": ""});
+    change("apps.wiki", wiki).await.expect("add the wiki");
+    change("apps.docs.url", json!("https://b.example/docs"))
+        .await
+        .expect("add the docs");
+    let changes = [
+        ("apps.wiki.url", json!("https://a.example/wiki")),
+        ("apps.wiki.upstream", json!(["https://a", "https://b"])),
+        ("apps.wiki.health", json!("/healthz")),
+        ("apps.wiki.upstream_cert", json!("ab".repeat(32))),
+        ("apps.docs.upstream", json!("http://c")),
+    ];
+    for (key, value) in changes.clone() {
+        let error = change(key, value).await.expect_err(key).to_string();
+        assert!(
+            error.contains("every node runs the new version"),
+            "{key}: {error}"
+        );
+    }
+    log.set_format(format::ROUTES);
+    for (key, value) in changes {
+        change(key, value).await.expect(key);
+    }
+}

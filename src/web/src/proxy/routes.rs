@@ -1,0 +1,72 @@
+//! Routes: finds the app for a request in the revision of the settings that has allowed it.
+//!
+//! Otherwise a request that the rules of one app allow could reach another app that has just taken its path.
+
+use std::sync::Arc;
+
+use hyper::{StatusCode, header};
+use sojourn_base::error::Result;
+use sojourn_base::text::text;
+use sojourn_identity::access::{AccessTarget, RoutedApp, Routing};
+
+use crate::authz::built_in::{Admission, ProxiedRequest};
+use crate::authz::denied_page;
+use crate::{HttpResponse, ProblemDetails, WebContext};
+
+/// The result of an access check.
+pub(super) trait CheckOutcome {
+    fn is_allowed(&self) -> bool;
+}
+
+impl CheckOutcome for Result<Admission> {
+    fn is_allowed(&self) -> bool {
+        matches!(self, Ok(Admission::Allowed(..)))
+    }
+}
+
+impl CheckOutcome for Result<bool> {
+    fn is_allowed(&self) -> bool {
+        matches!(self, Ok(true))
+    }
+}
+
+/// Runs an access check, and routes the request. Checks again if the settings have changed meanwhile.
+pub(super) async fn check_and_route<F: Future<Output: CheckOutcome>>(
+    context: &WebContext,
+    request: &ProxiedRequest,
+    check: impl Fn() -> F,
+) -> (F::Output, Routing) {
+    let config = &context.identity.config;
+    loop {
+        let routes = config.routes();
+        let outcome = check().await;
+        // an answer of Sojourn itself may have used up a ticket
+        if !outcome.is_allowed() || config.has_routes(&routes) {
+            let host = request.head.header(header::HOST).unwrap_or_default();
+            let target = AccessTarget::parse(host, request.target.path(), None);
+            return (
+                outcome,
+                target.map_or(Routing::Ambiguous, |it| routes.find(&it)),
+            );
+        }
+    }
+}
+
+/// The app for an allowed request, or else the response to it.
+pub(super) fn require_app(
+    context: &WebContext,
+    request: &ProxiedRequest,
+    routing: Routing,
+) -> Result<Arc<RoutedApp>, Box<HttpResponse>> {
+    let problem = match routing {
+        Routing::App(app) => return Ok(app),
+        Routing::Ambiguous => return Err(Box::new(request.refuse_ambiguous_path(context))),
+        Routing::NotFound => ProblemDetails::new(StatusCode::NOT_FOUND, text!("error-no-page")),
+    };
+    let (head, settings) = (&request.head, &context.settings);
+    Err(Box::new(if head.wants_html() {
+        denied_page::problem_response(settings, head.language(settings, None), &problem)
+    } else {
+        problem.to_json()
+    }))
+}
