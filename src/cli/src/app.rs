@@ -423,7 +423,7 @@ fn print_app_behind_proxy(
         return Ok(output::print_json(out, &added.app)?);
     }
     print_change(&added.change, out)?;
-    if !added.app.text(Member::AppUpstream).is_empty() {
+    if added.app.route().is_some() {
         print_dns_hint(added);
         return Ok(());
     }
@@ -630,8 +630,11 @@ struct AppInList {
     name: Option<String>,
     title: String,
     url: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    upstream: String,
+    /// Text for one, and a list for several.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    upstream: Option<serde_json::Value>,
+    #[serde(skip)]
+    upstream_text: String,
     #[serde(skip)]
     entry: String,
 }
@@ -639,12 +642,14 @@ struct AppInList {
 impl AppInList {
     fn new(details: Option<AppDetails>, view: Option<&AppView>) -> Self {
         let text = |member| view.map_or("", |view| view.text(member)).to_owned();
+        let upstream = view.and_then(|view| view.settings.get(Member::AppUpstream.name()));
         Self {
             name: view.filter(|_| details.is_none()).map(|it| it.name.clone()),
             details,
             title: text(Member::AppTitle),
             url: text(Member::AppUrl),
-            upstream: text(Member::AppUpstream),
+            upstream: upstream.filter(|it| **it != "").cloned(),
+            upstream_text: view.map(AppView::describe_upstreams).unwrap_or_default(),
             entry: view.map(describe_entry).unwrap_or_default(),
         }
     }
@@ -659,11 +664,11 @@ impl AppInList {
             },
             app_row,
         );
-        if let Some(remarks) = row.last_mut().filter(|_| !self.upstream.is_empty()) {
+        if let Some(remarks) = row.last_mut().filter(|_| !self.upstream_text.is_empty()) {
             if !remarks.is_empty() {
                 remarks.push_str(", ");
             }
-            *remarks += &format!("upstream {}", self.upstream);
+            *remarks += &format!("upstream {}", self.upstream_text);
         }
         row.splice(6..6, [self.url, self.entry]);
         row

@@ -14,9 +14,11 @@ use super::setting_input::enter_text;
 use super::{CommonArgs, Failure};
 
 /// The names of the options here besides those of a rule, for the rules of clap.
-pub(super) const OPTIONS: [&str; 7] = [
+pub(super) const OPTIONS: [&str; 9] = [
     "url",
     "upstream",
+    "health",
+    "upstream_cert",
     "title",
     "description",
     "logo",
@@ -29,9 +31,15 @@ pub(super) struct AppProfileArgs {
     /// URL at which users open the app
     #[arg(long, value_name = "URL")]
     url: Option<String>,
-    /// Server to which the built-in reverse proxy passes allowed requests; '' for none
+    /// Server to which the built-in reverse proxy passes allowed requests; repeat it for each instance; '' for none
     #[arg(long, value_name = "URL")]
-    upstream: Option<String>,
+    upstream: Option<Vec<String>>,
+    /// Path that answers 2xx or 3xx when an upstream is ready; '' if connecting is enough
+    #[arg(long, value_name = "PATH")]
+    health: Option<String>,
+    /// Accept only the upstream certificate with this SHA-256 fingerprint; can be repeated; '' for any from a trusted CA
+    #[arg(long, value_name = "FINGERPRINT")]
+    upstream_cert: Option<Vec<String>>,
     /// Display name of the app
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
@@ -63,9 +71,13 @@ impl AppProfileArgs {
         members: impl IntoIterator<Item = (Member, Option<Json>)>,
     ) -> Result<AppChange, Failure> {
         let mut values = SettingValues::default();
+        let upstreams = self.upstream.as_ref().map(|all| all.join(","));
+        let fingerprints = self.upstream_cert.as_ref().map(|all| all.join(","));
         let texts = [
             (Member::AppUrl, &self.url),
-            (Member::AppUpstream, &self.upstream),
+            (Member::AppUpstream, &upstreams),
+            (Member::AppHealth, &self.health),
+            (Member::AppUpstreamCert, &fingerprints),
             (Member::AppTitle, &self.title),
             (Member::AppDescription, &self.description),
             (Member::AppLogo, &self.logo),

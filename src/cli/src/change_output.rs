@@ -100,14 +100,14 @@ pub(super) fn print_dns_hint(ChangedApp { app, change, .. }: &ChangedApp) {
         let key = member.of(&app.name).to_string();
         change.values.iter().find(|value| value.key == key)
     };
-    let had_none = |it: &ValueChange| it.before.as_str().is_none_or(str::is_empty);
+    let had_none = |it: &ValueChange| it.before.is_null() || it.before == "";
     let is_new = find(Member::AppUpstream).is_some_and(had_none) || find(Member::AppUrl).is_some();
     let Some(route) = app.route().filter(|_| is_new) else {
         return;
     };
-    let url = &route.origin;
+    let url = format!("{}{}", route.origin, route.path);
     let host = route.origin.host();
-    if url.has_dns_name() {
+    if route.origin.has_dns_name() {
         eprintln!("  hint: point the DNS records of {host} at Sojourn, then open {url}");
     } else {
         eprintln!("  hint: open {url}");

@@ -41,8 +41,14 @@ async fn commands_set_show_and_remove_an_upstream() {
     }
     assert_has(&run(&node, "status").await, &["all is well"]);
 
-    let path = ["app", "set", "wiki", "--url", "https://wiki.example.com/a"];
-    assert_has(&node.refused(&path).await, &["without a path"]);
+    let path = [
+        "app",
+        "set",
+        "wiki",
+        "--url",
+        "https://wiki.example.com/a?b",
+    ];
+    assert_has(&node.refused(&path).await, &["a plain path"]);
     let networks = ["settings", "set", "proxy.networks=10.0.0.0/8"];
     assert_has(&node.refused(&networks).await, &["proxy.networks"]);
     node.done(&["app", "set", "wiki", "--upstream", ""]).await;
@@ -177,4 +183,45 @@ async fn certificate_commands_explain_that_acme_is_off() {
     assert_has(&warnings_of(&node, "certificate list").await, &["web.acme"]);
     let refusal = node.refused(&["certificate", "renew", WIKI]).await;
     assert_has(&refusal, &["no running node has web.acme"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn commands_and_console_set_several_upstreams() {
+    let node = TestNode::start().await;
+    let ((_first, first), (_second, second)) = (service(), service());
+    let second = second.replace("http:", "https:");
+    let flags = format!(
+        "--upstream {second} --health /healthz --upstream-cert {}",
+        ["AB"; 32].join(":")
+    );
+    run(&node, &format!("{} {flags}", add_wiki(&first))).await;
+    assert_eq!(
+        json_of(&node, &["app", "list"]).await[0]["upstream"],
+        json!([first, second])
+    );
+    let (both, pinned) = (
+        format!("{first}, {second}"),
+        format!("sha256:{}", "ab".repeat(32)),
+    );
+    assert_has(&run(&node, "app list").await, &[&both]);
+    let mut admin = admin(&node).await;
+    let page = read(&mut admin, "/admin/app?name=wiki&tab=connection").await;
+    assert_has(&page, &["Health check path", "Pinned certificates"]);
+    assert_eq!(
+        value(&node, "apps.wiki.upstream_cert").await,
+        json!([pinned])
+    );
+
+    let change = [("name", "wiki"), ("upstream_cert", "AB:CD")];
+    let page = refused(&mut admin, "/admin/app/connection", &change).await;
+    assert_has(&page, &[r#"id="connection-upstream_cert-error""#]);
+    let only_second = format!("{second},");
+    let change = [
+        ("name", "wiki"),
+        ("upstream", &only_second),
+        ("health", "/ready"),
+    ];
+    save(&mut admin, "/admin/app/connection", &change).await;
+    assert_eq!(value(&node, "apps.wiki.upstream").await, second);
+    assert_eq!(value(&node, "apps.wiki.health").await, "/ready");
 }

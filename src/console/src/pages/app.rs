@@ -253,7 +253,7 @@ impl AppSummary {
             host: app.hosts.first().cloned().unwrap_or_default(),
             logo: tile.and_then(|tile| Some(tile.logo.as_ref()?.app_logo_href())),
             kind: AppKind::of(|member| app.has_any(member) || app.is_on(member)),
-            upstream: app.text(Member::AppUpstream).to_owned(),
+            upstream: app.describe_upstreams(),
             has_entry: app.has_entry(),
             groups: app.groups.clone(),
             options: app.options.suffix(),
