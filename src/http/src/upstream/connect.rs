@@ -1,14 +1,15 @@
 //! Connect: opens a connection to an upstream, at an address that this node allows.
 //!
 //! An `https` upstream needs a certificate for its own host, from a public certificate authority or
-//! one in `outbound.ca_file`.
+//! one in `outbound.ca_file`. If its app pins certificates, it needs one of those instead.
 
 use std::fmt::Display;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
-use sojourn_base::config::{Config, Origin};
-use sojourn_base::limits::proxy::CONNECT_TIMEOUT;
+use sojourn_base::config::{Config, Fingerprint, Origin};
+use sojourn_base::outbound::pinning::UntrustedCertificate;
 use sojourn_base::outbound::tls;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, lookup_host};
@@ -31,8 +32,19 @@ pub struct Connector {
     origin: Origin,
     policy: AddressPolicy,
     ca_file: Option<PathBuf>,
+    pins: Vec<Fingerprint>,
     /// Built for the first connection with TLS.
     tls: OnceLock<Arc<ClientConfig>>,
+}
+
+/// Equal connectors accept the same connections, and so can share a pool.
+impl PartialEq for Connector {
+    fn eq(&self, other: &Self) -> bool {
+        self.origin == other.origin
+            && self.policy == other.policy
+            && self.ca_file == other.ca_file
+            && self.pins == other.pins
+    }
 }
 
 impl Connector {
@@ -41,7 +53,18 @@ impl Connector {
             origin: upstream.clone(),
             policy: AddressPolicy::new(config),
             ca_file: config.outbound_ca.clone(),
+            pins: Vec::new(),
             tls: OnceLock::new(),
+        }
+    }
+
+    /// Accepts exactly these certificates, unless the list is empty.
+    #[must_use]
+    pub fn pinned(self, pins: &[Fingerprint]) -> Self {
+        Self {
+            pins: pins.to_vec(),
+            tls: OnceLock::new(),
+            ..self
         }
     }
 
@@ -49,10 +72,10 @@ impl Connector {
         &self.origin
     }
 
-    pub(super) async fn connect(&self) -> Result<Box<dyn Stream>, UpstreamError> {
-        let connected = timeout(CONNECT_TIMEOUT, self.open_stream()).await;
+    pub(super) async fn connect(&self, limit: Duration) -> Result<Box<dyn Stream>, UpstreamError> {
+        let connected = timeout(limit, self.open_stream()).await;
         connected.unwrap_or_else(|_| {
-            let secs = CONNECT_TIMEOUT.as_secs();
+            let secs = limit.as_secs();
             Err(failed(
                 "cannot connect",
                 format!("no answer within {secs} s"),
@@ -76,10 +99,13 @@ impl Connector {
             .map_err(|e| failed("no certificate can name the host", e))?;
         let config = self
             .tls
-            .get_or_init(|| tls::client_config(self.ca_file.as_deref()))
+            .get_or_init(|| tls::pinning_client_config(self.ca_file.as_deref(), &self.pins))
             .clone();
         let handshake = TlsConnector::from(config).connect(name, stream).await;
-        let stream = handshake.map_err(|e| failed("the TLS handshake failed", e))?;
+        let stream = handshake.map_err(|e| match UntrustedCertificate::find_in(&e) {
+            Some(untrusted) => UpstreamError::Untrusted(untrusted.to_string()),
+            None => failed("the TLS handshake failed", &e),
+        })?;
         Ok(Box::new(stream))
     }
 }

@@ -6,7 +6,7 @@ use std::error::Error as _;
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 
-/// Why a node has no connection to an upstream.
+/// Why a node cannot use an upstream.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum UpstreamError {
     /// `proxy.networks` is empty.
@@ -17,12 +17,19 @@ pub enum UpstreamError {
     OwnPort(SocketAddr),
     /// The node may connect, but cannot. Has the cause.
     Unreachable(String),
+    /// The certificate is refused. Has its fingerprint and the cause.
+    Untrusted(String),
+    /// The health check gets neither 2xx nor 3xx. Has the cause.
+    Unhealthy(String),
 }
 
 impl UpstreamError {
     /// Whether the node does not even try to connect.
     pub fn is_refusal(&self) -> bool {
-        !matches!(self, Self::Unreachable(_))
+        !matches!(
+            self,
+            Self::Unreachable(_) | Self::Untrusted(_) | Self::Unhealthy(_)
+        )
     }
 
     /// What the operator can do.
@@ -36,6 +43,10 @@ impl UpstreamError {
             Self::Unreachable(_) => {
                 "start the service, and check the scheme, host and port of the upstream"
             }
+            Self::Untrusted(_) => {
+                "if this is the fingerprint of the service's certificate, pin it with `sojourn app set NAME --upstream-cert FINGERPRINT`"
+            }
+            Self::Unhealthy(_) => "read the upstream's log, and check the app's health path",
         }
     }
 }
@@ -47,7 +58,9 @@ impl fmt::Display for UpstreamError {
             Self::OutsideNetworks(ip) => write!(f, "{ip} is not in proxy.networks"),
             Self::ReservedAddress(ip) => write!(f, "{ip} is a link-local or unspecified address"),
             Self::OwnPort(address) => write!(f, "{address} is a port of Sojourn itself"),
-            Self::Unreachable(cause) => f.write_str(cause),
+            Self::Unreachable(cause) | Self::Untrusted(cause) | Self::Unhealthy(cause) => {
+                f.write_str(cause)
+            }
         }
     }
 }
@@ -73,15 +86,10 @@ impl From<UpstreamError> for ForwardError {
     }
 }
 
-impl From<hyper::Error> for ForwardError {
-    fn from(error: hyper::Error) -> Self {
-        // for hyper, the user is whoever supplies the request and its body
-        if error.is_user() {
-            return Self::BadRequestBody;
-        }
-        Self::BadResponse(match error.source() {
-            Some(source) => format!("{error}: {source}"),
-            None => error.to_string(),
-        })
+/// The message of an error together with its cause.
+pub(super) fn describe(error: &hyper::Error) -> String {
+    match error.source() {
+        Some(source) => format!("{error}: {source}"),
+        None => error.to_string(),
     }
 }

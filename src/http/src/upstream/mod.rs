@@ -1,34 +1,48 @@
 //! Upstream: sends a request to a service over HTTP/1.1, and streams its response back.
 //!
-//! `address` decides where a connection may lead, `connect` opens it, and `pool` keeps it for the next
-//! request. `upload` and `download` are the two bodies, which pass chunk by chunk and without trailers.
+//! `address` decides where a connection may lead, `connect` opens it, `connection` speaks HTTP on it, and
+//! `pool` keeps it for the next request. Client and service get the same result whoever used it before.
+//! `upload` and `download` are the two bodies, which pass chunk by chunk and without trailers.
 //! After a WebSocket handshake, `tunnel` copies bytes instead. `recheck` ends all of them when access is
 //! revoked. The caller chooses the headers, except those that frame a body or upgrade a connection.
 
 mod address;
 mod connect;
+mod connection;
 mod download;
 mod error;
+mod lease;
+mod outgoing;
 mod pool;
+mod probe;
 mod recheck;
+mod socket;
+mod spelling;
 mod tunnel;
 mod upload;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use hyper::body::Incoming;
-use hyper::{Request, Response, StatusCode, Version};
-use sojourn_base::config::{Config, Origin};
+use hyper::{Response, StatusCode, Version};
+use sojourn_base::config::{Config, Fingerprint, Origin};
+use sojourn_base::limits::proxy::CONNECT_TIMEOUT;
+use tokio::time::Instant;
 
 pub use connect::Connector;
+use connection::Connection;
+use error::describe;
 pub use error::{ForwardError, UpstreamError};
-use pool::{Connection, Pool};
-pub use recheck::Access;
+use lease::Lease;
+pub use outgoing::{Outgoing, SendError};
+use pool::Pool;
 use recheck::Recheck;
+pub use recheck::{Access, ExchangeState};
 pub(crate) use tunnel::Tunnel;
 pub use tunnel::asks_for_websocket;
-use upload::Upload;
+use upload::UploadProgress;
 
 use crate::ResponseBody;
 
@@ -39,9 +53,16 @@ use crate::ResponseBody;
 pub fn check_upstream(
     config: &Config,
     upstream: &Origin,
+    pins: &[Fingerprint],
 ) -> BoxFuture<'static, Result<(), UpstreamError>> {
-    let connector = Connector::new(config, upstream);
-    Box::pin(async move { connector.connect().await.map(drop) })
+    let connector = Connector::new(config, upstream).pinned(pins);
+    connector.probe(None, CONNECT_TIMEOUT)
+}
+
+#[derive(Debug, Clone, Copy)]
+pub struct SendOptions {
+    pub connect_timeout: Duration,
+    pub needs_new_connection: bool,
 }
 
 /// A service, and the connections to it.
@@ -62,59 +83,98 @@ impl Upstream {
         &self.connector
     }
 
-    /// Sends the request at most once. With `is_websocket`, the upstream may switch to that protocol.
-    /// `access` is kept, and asked again, until the exchange ends.
-    #[inline(never)] // keeps its code in this crate; see docs/project/architecture.md
-    pub fn forward(
+    /// Sends the request at most once. `access` is kept, and asked again, until the exchange ends.
+    async fn send(
         &self,
-        request: Request<Incoming>,
-        is_websocket: bool,
+        mut outgoing: Outgoing,
+        options: SendOptions,
         access: Arc<dyn Access>,
-    ) -> BoxFuture<'_, Result<Response<ResponseBody>, ForwardError>> {
-        Box::pin(self.exchange(request, is_websocket, access))
-    }
-
-    async fn exchange(
-        &self,
-        mut request: Request<Incoming>,
-        is_websocket: bool,
-        access: Arc<dyn Access>,
-    ) -> Result<Response<ResponseBody>, ForwardError> {
-        let client = is_websocket.then(|| tunnel::offer(&mut request));
-        let (request, progress) = upload::prepare(request);
-        let mut recheck = Recheck::new(access);
+    ) -> Result<Response<ResponseBody>, SendError> {
+        if outgoing.headers().keys().any(spelling::is_irregular) {
+            let extensions = Box::pin(spelling::extensions()).await;
+            *outgoing.request.extensions_mut() = extensions;
+        }
+        let is_private = outgoing.authenticates_connection();
+        let method = outgoing.method().clone();
+        let client = outgoing.client.clone();
+        let progress = outgoing.request.body().progress();
+        let started = Instant::now();
+        let mut recheck = Recheck::new(access.clone());
         let (mut response, connection) = tokio::select! {
             biased;
-            sent = self.send(request) => sent?,
-            () = recheck.revoked() => return Err(ForwardError::Revoked),
-            () = progress.timed_out() => return Err(ForwardError::NoResponse),
+            sent = self.transmit(outgoing, options, &progress) => sent?,
+            () = recheck.revoked() => return Err(SendError::Failed(ForwardError::Revoked)),
+            () = progress.timed_out(started) => return Err(SendError::Failed(ForwardError::NoResponse)),
         };
+        // after a response in HTTP/1.0, hyper would use that version too, which has no chunked bodies
+        let is_reusable = !is_private && response.version() == Version::HTTP_11;
         *response.version_mut() = Version::HTTP_11;
         if response.status() == StatusCode::SWITCHING_PROTOCOLS {
-            return tunnel::accept(response, client, connection, recheck);
+            return tunnel::accept(response, client, recheck).map_err(SendError::Failed);
         }
-        let lease = self.pool.lease(connection, progress);
+        let lease = if progress.is_complete() && connection.traffic.is_flushed() {
+            Lease::Sent(connection, is_reusable.then(|| self.pool.clone()))
+        } else {
+            let of_upload = std::mem::replace(&mut recheck, Recheck::new(access));
+            Lease::uploading(connection, progress, of_upload)
+        };
+        recheck.note_response(&method, response.headers());
         Ok(download::prepare(response, lease, recheck))
     }
 
-    async fn send(
+    /// Finds a connection that takes the request, and waits for the head of the response.
+    async fn transmit(
         &self,
-        mut request: Request<Upload>,
-    ) -> Result<(Response<Incoming>, Connection), ForwardError> {
-        while let Some(mut connection) = self.pool.take() {
-            match connection.sender.try_send_request(request).await {
-                Ok(response) => return Ok((response, connection)),
-                // hyper returns the request only if it has not begun to send it
-                Err(mut error) => match error.take_message() {
-                    Some(unsent) => request = unsent,
-                    None => return Err(error.into_error().into()),
+        mut outgoing: Outgoing,
+        options: SendOptions,
+        progress: &UploadProgress,
+    ) -> Result<(Response<Incoming>, Connection), SendError> {
+        loop {
+            let pooled = if options.needs_new_connection {
+                None
+            } else {
+                self.pool.take()
+            };
+            let is_new = pooled.is_none();
+            let mut connection = match pooled {
+                Some(connection) => connection,
+                // boxed, so that requests on open connections do not pay for its size
+                None => match Box::pin(self.open(options.connect_timeout)).await {
+                    Ok(connection) => connection,
+                    Err(error) => return Err(SendError::Unsent(Box::new(outgoing), error)),
                 },
+            };
+            let sent = connection.send(outgoing.request).await;
+            let mut error = match sent {
+                Ok(response) => return Ok((response, connection)),
+                Err(error) => error,
+            };
+            let Some(unsent) = error.take_message() else {
+                return Err(classify(&error.into_error(), &connection, progress));
+            };
+            outgoing.request = unsent;
+            if is_new {
+                let error = UpstreamError::Unreachable(describe(&error.into_error()));
+                return Err(SendError::Unsent(Box::new(outgoing), error));
             }
         }
-        // boxed, so that requests on open connections do not pay for its size
-        let stream = Box::pin(self.connector.connect()).await?;
-        let mut connection = Box::pin(Connection::open(stream)).await?;
-        let response = connection.sender.send_request(request).await?;
-        Ok((response, connection))
+    }
+
+    async fn open(&self, limit: Duration) -> Result<Connection, UpstreamError> {
+        let stream = self.connector.connect(limit).await?;
+        let opened = Connection::open(stream).await;
+        opened.map_err(|e| UpstreamError::Unreachable(describe(&e)))
+    }
+}
+
+/// The failure of a request that the upstream may have received.
+fn classify(error: &hyper::Error, connection: &Connection, progress: &UploadProgress) -> SendError {
+    // for hyper, the user is whoever supplies the request and its body
+    if error.is_body_write_aborted() || (error.is_user() && !progress.is_complete()) {
+        SendError::Failed(ForwardError::BadRequestBody)
+    } else if connection.traffic.has_read() {
+        SendError::Failed(ForwardError::BadResponse(describe(error)))
+    } else {
+        SendError::Closed(describe(error))
     }
 }

@@ -2,26 +2,38 @@
 //!
 //! The headers that frame it are derived from the body as hyper has read it, never copied from the
 //! client. So the upstream cannot disagree about where the request ends.
+//!
+//! What no upstream takes is read and discarded for a while. Closing a connection with unread bytes resets
+//! it, and the client could lose the response.
 
+use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use bytes::Bytes;
+use http_body_util::BodyExt as _;
 use hyper::body::{Body, Frame, Incoming, SizeHint};
 use hyper::header::{self, HeaderValue};
 use hyper::{Method, Request, Version};
 use parking_lot::Mutex;
-use sojourn_base::limits::proxy::RESPONSE_TIMEOUT;
-use tokio::time::{Instant, sleep, sleep_until};
+use sojourn_base::limits::proxy::{LINGER_TIMEOUT, RECHECK_INTERVAL, RESPONSE_TIMEOUT};
+use tokio::runtime::Handle;
+use tokio::time::{Instant, sleep_until, timeout};
 
+/// The default is an empty body.
+#[derive(Default)]
 pub(super) struct Upload {
-    body: Incoming,
+    /// `None` after its end.
+    body: Option<Incoming>,
+    /// Whether the client uses HTTP/1, which cannot cancel a body without closing the connection.
+    is_http1: bool,
     progress: UploadProgress,
 }
 
 /// How far an upload is. `None` for a request without a body.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(super) struct UploadProgress(Option<Arc<Mutex<LastChunk>>>);
 
 struct LastChunk {
@@ -30,8 +42,9 @@ struct LastChunk {
 }
 
 /// Turns a client's request into one for HTTP/1.1.
-pub(super) fn prepare(request: Request<Incoming>) -> (Request<Upload>, UploadProgress) {
+pub(super) fn prepare(request: Request<Incoming>) -> Request<Upload> {
     let (mut head, body) = request.into_parts();
+    let is_http1 = head.version < Version::HTTP_2;
     head.version = Version::HTTP_11;
     let headers = &mut head.headers;
     let had_length = headers.remove(header::CONTENT_LENGTH).is_some();
@@ -60,10 +73,11 @@ pub(super) fn prepare(request: Request<Incoming>) -> (Request<Upload>, UploadPro
         }))
     }));
     let upload = Upload {
-        body,
-        progress: progress.clone(),
+        body: has_body.then_some(body),
+        is_http1,
+        progress,
     };
-    (Request::from_parts(head, upload), progress)
+    Request::from_parts(head, upload)
 }
 
 const CHUNKED: HeaderValue = HeaderValue::from_static("chunked");
@@ -74,12 +88,26 @@ impl UploadProgress {
     }
 
     /// Ready when [`RESPONSE_TIMEOUT`] has passed since the last part of the request.
-    pub async fn timed_out(&self) {
-        let Some(last) = &self.0 else {
-            return sleep(RESPONSE_TIMEOUT).await;
-        };
+    ///
+    /// Poll it beside a `Recheck` that was created after `started`. It relies on that for its first wake-up,
+    /// which saves short requests a timer.
+    pub async fn timed_out(&self, started: Instant) {
+        poll_fn(|_| {
+            if started.elapsed() < RECHECK_INTERVAL {
+                return Poll::Pending;
+            }
+            Poll::Ready(())
+        })
+        .await;
+        sleep_until(started + RESPONSE_TIMEOUT).await;
+        self.stalled_for(RESPONSE_TIMEOUT).await;
+    }
+
+    /// Ready when no chunk has passed for so long; at once for a request without a body.
+    pub async fn stalled_for(&self, limit: Duration) {
+        let Some(last) = &self.0 else { return };
         loop {
-            let deadline = last.lock().at + RESPONSE_TIMEOUT;
+            let deadline = last.lock().at + limit;
             if deadline <= Instant::now() {
                 return;
             }
@@ -95,6 +123,25 @@ impl UploadProgress {
     }
 }
 
+impl Upload {
+    pub fn progress(&self) -> UploadProgress {
+        self.progress.clone()
+    }
+}
+
+impl Drop for Upload {
+    fn drop(&mut self) {
+        if self.is_http1
+            && let Some(mut body) = self.body.take()
+            && let Ok(runtime) = Handle::try_current()
+        {
+            // it also ends with the client's connection, which has one body at a time
+            let discard = async move { while let Some(Ok(_)) = body.frame().await {} };
+            runtime.spawn(timeout(LINGER_TIMEOUT, discard));
+        }
+    }
+}
+
 impl Body for Upload {
     type Data = Bytes;
     type Error = hyper::Error;
@@ -103,19 +150,26 @@ impl Body for Upload {
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
     ) -> Poll<Option<hyper::Result<Frame<Bytes>>>> {
-        let frame = ready!(Pin::new(&mut self.body).poll_frame(cx)).transpose()?;
+        let Some(body) = &mut self.body else {
+            return Poll::Ready(None);
+        };
+        let frame = ready!(Pin::new(&mut *body).poll_frame(cx)).transpose()?;
         // trailers end the body and are dropped: some servers add them to the headers
         let frame = frame.filter(Frame::is_data);
-        self.progress
-            .record(frame.is_none() || self.body.is_end_stream());
+        if frame.is_none() || body.is_end_stream() {
+            self.body = None;
+        }
+        self.progress.record(self.body.is_none());
         Poll::Ready(frame.map(Ok))
     }
 
     fn is_end_stream(&self) -> bool {
-        self.body.is_end_stream()
+        self.body.is_none()
     }
 
     fn size_hint(&self) -> SizeHint {
-        self.body.size_hint()
+        self.body
+            .as_ref()
+            .map_or_else(|| SizeHint::with_exact(0), Body::size_hint)
     }
 }
