@@ -116,12 +116,15 @@ fn list_connection_options(headers: &HeaderMap) -> Vec<HeaderName> {
 /// The service's cookies in one header; HTTP/2 may send several (RFC 9113, section 8.2.3).
 fn join_cookies(request: &Request, settings: &WebSettings) -> Option<HeaderValue> {
     let lines = request.headers.get_all(header::COOKIE).iter();
-    let mut joined = Vec::with_capacity(lines.map(HeaderValue::len).sum());
+    let capacity: usize = lines.map(HeaderValue::len).sum();
+    let mut joined = Vec::new();
     for pair in request.cookie_pairs() {
         if pair.is_empty() || is_own_cookie(cookie_name(pair), settings) {
             continue;
         }
-        if !joined.is_empty() {
+        if joined.is_empty() {
+            joined.reserve(capacity);
+        } else {
             joined.extend_from_slice(b"; ");
         }
         joined.extend_from_slice(pair);
@@ -138,10 +141,10 @@ fn cookie_name(pair: &[u8]) -> &[u8] {
 
 /// Removes the hop-by-hop headers of an upstream's response, and its attempts to set our cookies.
 pub(super) fn clean_response(headers: &mut HeaderMap, settings: &WebSettings) {
-    let mut removed = list_connection_options(headers);
-    let is_hop_by_hop = |name: &&HeaderName| HOP_BY_HOP.contains(&name.as_str());
-    removed.extend(headers.keys().filter(is_hop_by_hop).cloned());
-    for name in removed {
+    for name in list_connection_options(headers) {
+        headers.remove(name);
+    }
+    while let Some(name) = find_hop_by_hop(headers) {
         headers.remove(name);
     }
     let is_own = |line: &HeaderValue| is_own_cookie(cookie_name(line.as_bytes()), settings);
@@ -153,6 +156,13 @@ pub(super) fn clean_response(headers: &mut HeaderMap, settings: &WebSettings) {
             headers.append(header::SET_COOKIE, line);
         }
     }
+}
+
+fn find_hop_by_hop(headers: &HeaderMap) -> Option<HeaderName> {
+    let mut names = headers.keys();
+    names
+        .find(|name| HOP_BY_HOP.contains(&name.as_str()))
+        .cloned()
 }
 
 #[cfg(test)]
