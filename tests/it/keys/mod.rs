@@ -205,6 +205,29 @@ async fn thunderbird_is_asked_for_its_key() {
 }
 
 #[tokio::test]
+async fn browser_without_fetch_metadata_is_not_asked() {
+    let node = node().await;
+    for (product, has_language, is_asked) in [
+        ("Gecko/20100101 Firefox/153.0", true, false),
+        ("AppleWebKit/537.36 Chrome/156.0.0.0", true, false),
+        ("AppleWebKit/537.36 Chrome/156.0.0.0", false, true),
+        ("Gecko/20100101 Thunderbird/153.0", true, true),
+        ("mirall/3.16.0", true, true),
+    ] {
+        let mut request = check(&node.visitor(), &format!("{PHOTOS}/api"))
+            .header("user-agent", format!("Mozilla/5.0 (Linux) {product}"));
+        if has_language {
+            request = request.header("accept-language", "en");
+        }
+        let response = send(request).await;
+        assert_eq!(response.status(), 401);
+        let challenge = response.headers().get(WWW_AUTHENTICATE);
+        let has_challenge = challenge.is_some_and(|it| it.as_bytes().starts_with(b"Basic "));
+        assert_eq!(has_challenge, is_asked, "{product}");
+    }
+}
+
+#[tokio::test]
 async fn key_opens_websockets_only_where_it_writes() {
     let node = node().await;
     let reads = ["--only", "GET,PROPFIND photos.example.com"];

@@ -101,15 +101,19 @@ pub(super) fn is_browser(request: &Request) -> bool {
 /// Whether a program sends the request, and no browser. `method` is that of the original request.
 ///
 /// Browsers send `Sec-Fetch-Site`, but so do mail programs that are built on a browser's engine.
+/// Over plain HTTP, neither sends it.
 pub(super) fn is_program(request: &Request, method: Option<&str>) -> bool {
+    let agent = request.header(header::USER_AGENT).unwrap_or_default();
+    // it fetches feeds and published calendars by `GET`
+    let is_thunderbird = agent.contains(" Thunderbird/");
     if !request.headers.contains_key(FETCH_SITE) {
-        return true;
+        // many programs call themselves Mozilla, but few name both an engine and a language
+        let has_engine = agent.contains(" AppleWebKit/") || agent.contains(" Gecko/");
+        let has_language = request.headers.contains_key(header::ACCEPT_LANGUAGE);
+        return is_thunderbird || !has_engine || !has_language;
     }
     // the Fetch standard allows a page only these methods in that mode
     let is_beyond_pages = request.header(FETCH_MODE) == Some("no-cors")
         && !matches!(method, None | Some("GET" | "HEAD" | "POST"));
-    // it fetches feeds and published calendars by `GET`
-    let agent = request.header(header::USER_AGENT).unwrap_or_default();
-    let is_thunderbird = agent.contains(" Thunderbird/");
     request.header(FETCH_DEST) == Some("empty") && (is_beyond_pages || is_thunderbird)
 }
