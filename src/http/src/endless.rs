@@ -29,7 +29,8 @@ pub fn end_at_stop(
     })
 }
 
-fn is_endless(headers: &HeaderMap) -> bool {
+/// Whether a response to a GET with these headers never finishes by itself.
+pub fn is_endless(headers: &HeaderMap) -> bool {
     let content_type = headers.get(header::CONTENT_TYPE);
     let media_type = content_type.and_then(|value| value.to_str().ok()?.split(';').next());
     let media_type = media_type.unwrap_or_default().trim();

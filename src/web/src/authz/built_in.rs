@@ -99,13 +99,19 @@ impl ProxiedRequest {
     }
 
     /// Whether the request would still pass, and as the user whom the upstream was told of. Records
-    /// no visit, and does not extend the session.
+    /// no visit, and extends the session only if the client `is_active`.
     ///
     /// # Errors
     /// As for [`admit`](Self::admit).
-    pub async fn recheck(&self, context: &WebContext, admitted: &Admitted) -> Result<bool> {
+    pub async fn recheck(
+        &self,
+        context: &WebContext,
+        admitted: &Admitted,
+        is_active: bool,
+    ) -> Result<bool> {
         let occasion = Occasion::Recheck {
             asked_at: admitted.at,
+            is_active,
         };
         let Ok(check) = self.prepare_check(context, occasion) else {
             return Ok(false);

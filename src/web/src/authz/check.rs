@@ -23,11 +23,22 @@ pub(super) struct Check<'a> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Occasion {
     Request,
-    /// The response is still open. The session is not extended, and `max_age` and the expiry of a
-    /// machine's token apply to the time of the request.
+    /// The response is still open. `max_age` and the expiry of a machine's token apply to the time
+    /// of the request.
     Recheck {
         asked_at: Millis,
+        /// The client has sent a WebSocket message since the last check.
+        is_active: bool,
     },
+}
+
+impl Occasion {
+    pub fn extends_session(self) -> bool {
+        match self {
+            Self::Request => true,
+            Self::Recheck { is_active, .. } => is_active,
+        }
+    }
 }
 
 impl Check<'_> {
@@ -46,7 +57,7 @@ impl Check<'_> {
     pub fn asked_at(&self) -> Millis {
         match self.occasion {
             Occasion::Request => self.context.identity.now(),
-            Occasion::Recheck { asked_at } => asked_at,
+            Occasion::Recheck { asked_at, .. } => asked_at,
         }
     }
 

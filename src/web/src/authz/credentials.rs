@@ -165,7 +165,7 @@ pub(super) async fn identify_person(
                 ))
                 .await?
             }
-            _ if occasion != Occasion::Request => {
+            _ if !occasion.extends_session() => {
                 let cookies = request.cookies(&context.settings);
                 Box::pin(context.identity.sessions.peek_visitor(&cookies)).await?
             }

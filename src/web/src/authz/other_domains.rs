@@ -90,9 +90,10 @@ pub(super) async fn identify_visitor(
         session: session_cookies.iter().map(String::as_str).collect(),
         ..Cookies::default()
     };
-    match occasion {
-        Occasion::Request => identity.sessions.identify_visitor(&cookies).await,
-        Occasion::Recheck { .. } => identity.sessions.peek_visitor(&cookies).await,
+    if occasion.extends_session() {
+        identity.sessions.identify_visitor(&cookies).await
+    } else {
+        identity.sessions.peek_visitor(&cookies).await
     }
 }
 
