@@ -119,7 +119,9 @@ pub const CONNECTIONS_PER_ADDRESS_MAX: usize = CONNECTIONS_MAX / 4;
 pub const UNSENT_BYTES_MAX: usize = 128 << 20;
 /// Most concurrent streams of one HTTP/2 connection.
 pub const STREAMS_MAX: u32 = 100;
-/// Interval of HTTP/2 pings on a silent connection, and the time to answer one.
+/// Most unread bytes of a request body over HTTP/2. It allows 10 MB/s with a round trip of 50 ms.
+pub const STREAM_WINDOW_BYTES: u32 = 512 << 10;
+/// Interval of HTTP/2 pings on a silent connection.
 pub const PING_INTERVAL: Duration = Duration::from_secs(20);
 /// Time for a request body to arrive. Then the answer is 408.
 pub const BODY_TIMEOUT: Duration = Duration::from_secs(15);

@@ -20,7 +20,7 @@ use hyper::body::Incoming;
 use hyper::header::{self, HeaderValue};
 use hyper::service::{Service, service_fn};
 use hyper::{Request, Response, Version};
-use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
 use ipnet::IpNet;
 use metrics::Gauge;
@@ -38,6 +38,7 @@ use super::http_limits::HttpLimits;
 use super::idle_timeout::{
     ConnectionActivity, HttpConnections, IdleTimeout, TrackedBody, TrackedStream,
 };
+use super::stalled_streams::StreamExecutor;
 use super::upstream::Tunnel;
 use super::{Handler, HandlerFactory, ResponseBody, endless};
 
@@ -141,7 +142,7 @@ async fn accept_until_stop(
         per_address_limit,
         open_connections,
         is_draining,
-        builder: Arc::new(new_http_builder()),
+        builder: Arc::new(new_http_builder(limits)),
         stopped,
     };
     let mut tasks = JoinSet::new();
@@ -207,7 +208,7 @@ struct ConnectionServer {
     per_address_limit: Arc<PerAddressLimit>,
     open_connections: Gauge,
     is_draining: Arc<AtomicBool>,
-    builder: Arc<Builder<TokioExecutor>>,
+    builder: Arc<Builder<StreamExecutor>>,
     /// Closed when the listener stops.
     stopped: watch::Receiver<()>,
 }
@@ -252,7 +253,7 @@ impl ConnectionServer {
                 return serve_connection(stream, &builder, service, triggers).await;
             };
             let handshake = tokio::select! {
-                handshake = timeout(limits.handshake_timeout, tls.accept(stream)) => handshake,
+                handshake = timeout(limits.handshake_timeout, Box::pin(tls.accept(stream))) => handshake,
                 () = triggers.activity.wait_until_evicted() => return,
             };
             match handshake {
@@ -297,7 +298,8 @@ fn connection_service(
 ) -> impl Service<Request<Incoming>, Response = TrackedResponse, Error = Infallible, Future: Send>
 + Send
 + 'static {
-    service_fn(move |request: Request<Incoming>| {
+    service_fn(move |mut request: Request<Incoming>| {
+        Tunnel::detach_head(&mut request);
         let active_request = activity.start_request(request.version());
         let is_http1 = request.version() < Version::HTTP_2;
         let ending = ending.clone();
@@ -346,8 +348,14 @@ impl Drop for OpenHttpConnection {
 }
 
 /// HTTP/1.1 and HTTP/2, with the limits that hyper enforces.
-fn new_http_builder() -> Builder<TokioExecutor> {
-    let mut builder = Builder::new(TokioExecutor::new());
+fn new_http_builder(
+    HttpLimits {
+        stall_timeout,
+        idle_timeout,
+        ..
+    }: HttpLimits,
+) -> Builder<StreamExecutor> {
+    let mut builder = Builder::new(StreamExecutor { stall_timeout });
     // `idle_timeout` limits the time for a head: hyper would arm a new timer for every request
     builder
         .http1()
@@ -359,10 +367,15 @@ fn new_http_builder() -> Builder<TokioExecutor> {
         .http2()
         .timer(TokioTimer::new())
         .max_concurrent_streams(limits::STREAMS_MAX)
+        .initial_stream_window_size(limits::STREAM_WINDOW_BYTES)
+        // room for every stream, so that stalled uploads cannot block the others
+        .initial_connection_window_size(limits::STREAMS_MAX * limits::STREAM_WINDOW_BYTES)
         .max_header_list_size(limits::HEADER_BYTES_MAX as u32)
         .max_send_buf_size(limits::proxy::BUFFER_BYTES_MAX)
         .keep_alive_interval(limits::PING_INTERVAL)
-        .keep_alive_timeout(limits::PING_INTERVAL);
+        // a ping waits behind all that a slow client has yet to read. If the client has vanished,
+        // `TCP_USER_TIMEOUT` closes the connection sooner
+        .keep_alive_timeout(idle_timeout);
     builder
 }
 
@@ -377,7 +390,7 @@ struct CloseTriggers {
 /// Serves one connection until it ends, exceeds a limit, or the listener stops.
 async fn serve_connection<IO, S>(
     stream: IO,
-    builder: &Builder<TokioExecutor>,
+    builder: &Builder<StreamExecutor>,
     service: S,
     CloseTriggers {
         activity,
@@ -392,7 +405,8 @@ async fn serve_connection<IO, S>(
         + 'static,
 {
     let io = TokioIo::new(TrackedStream::new(stream, activity.clone()));
-    let mut connection = pin!(builder.serve_connection_with_upgrades(io, service));
+    // boxed, so that a tunnel does not keep its memory
+    let mut connection = Box::pin(builder.serve_connection_with_upgrades(io, service));
     let mut idle_timeout = pin!(IdleTimeout::new(activity.clone(), limits));
     let stop_signal = stopped.clone();
     let stopped = async {
@@ -427,6 +441,7 @@ async fn serve_connection<IO, S>(
         idle_timeout.as_mut().poll(cx).map(|()| false)
     })
     .await;
+    drop(connection);
     let tunnel = ending.tunnel.lock().take();
     if is_finished
         && !is_closing

@@ -1,5 +1,4 @@
-//! Idle timeout: closes connections that are idle, slow to send a request head, or stuck with an
-//! unread response.
+//! Idle timeout: closes connections that are idle or slow to send a request head.
 //!
 //! A connection is in one of three phases: a request is in flight (it has its own time limits),
 //! bytes arrived but no complete head, or nothing. The timer is moved only when it fires or must
@@ -7,10 +6,9 @@
 //! requests, so only requests count there.
 //!
 //! A request is in flight until its response is sent completely, because event streams last as long
-//! as their client reads. An HTTP/2 client can request something and then accept no data. Therefore
-//! a connection is closed when one of its responses makes no progress; earlier if the unsent
-//! responses of all connections use too much memory, or if another client needs the connection. A
-//! response that waits for its own next chunk has not stalled. A tunnel is idle while no byte passes.
+//! as their client reads. A stalled response ends alone (`stalled_streams`). A connection with
+//! requests is closed only if the unsent responses of all connections use too much memory, or if
+//! another client needs the connection. A tunnel is idle while no byte passes.
 
 mod tracked_body;
 
@@ -49,10 +47,8 @@ pub struct ConnectionActivity {
     is_tunnel: AtomicBool,
     /// Since when no request is in flight, according to the last poll of the timer.
     idle_since: Mutex<Option<Instant>>,
-    /// Unfinished responses by the period of their last progress: the current period and the one
-    /// before.
-    unfinished_responses: [AtomicUsize; 2],
-    progress_period: AtomicUsize,
+    /// Responses that wait for the client, and not for their own next chunk.
+    unread_responses: AtomicUsize,
     /// Total of response chunks that were sent, and of reads and writes in a tunnel.
     chunks_sent: AtomicUsize,
     /// `chunks_sent` when [`HttpConnections`] last saw it change, and the time of that.
@@ -103,7 +99,8 @@ impl HttpConnections {
     }
 
     /// Closes the connection that is idle for longest, except the newest, which has just arrived.
-    /// If none is idle, this closes the one whose responses made no progress for longest.
+    /// If none is idle, this closes the one whose responses made no progress for longest. Those
+    /// that wait only for their client go before silent WebSockets and slow upstreams.
     pub fn evict_idle_or_stalled(&self) {
         let older = self
             .activities
@@ -120,7 +117,8 @@ impl HttpConnections {
         let now = Instant::now();
         let stalled = older().map(|activity| (activity.last_progress(now), activity));
         let stalled = stalled.filter(|(since, _)| now - *since >= STALLED_AFTER);
-        if let Some((_, activity)) = stalled.min_by_key(|(since, _)| *since) {
+        let first = stalled.min_by_key(|(since, it)| (!it.waits_only_for_client(), *since));
+        if let Some((_, activity)) = first {
             activity.close();
         }
     }
@@ -193,16 +191,9 @@ impl ConnectionActivity {
         }
     }
 
-    /// Whether an HTTP/2 response made no progress since the last period. If not, starts the next
-    /// period.
-    fn has_stalled(&self) -> bool {
-        let next = self.progress_period.load(Relaxed) + 1;
-        let has_stalled =
-            self.is_http2.load(Relaxed) && self.unfinished_responses[next % 2].load(Relaxed) > 0;
-        if !has_stalled {
-            self.progress_period.store(next, Relaxed);
-        }
-        has_stalled
+    fn waits_only_for_client(&self) -> bool {
+        let unread = self.unread_responses.load(Relaxed);
+        unread > 0 && unread >= self.requests_in_flight.load(Relaxed)
     }
 
     fn evict(&self) {
@@ -299,7 +290,7 @@ impl IdleTimeout {
         }
     }
 
-    /// When the current phase has lasted too long, or a request is due to be checked for progress.
+    /// When the current phase has lasted too long, or it is time to look whether requests have ended.
     fn deadline(&self) -> Instant {
         match self.phase {
             ActivityPhase::ReadingHead { .. } => self.phase_since + self.limits.head_timeout,
@@ -337,9 +328,7 @@ impl Future for IdleTimeout {
             let now = Instant::now();
             let deadline = self.deadline();
             match self.phase {
-                ActivityPhase::HandlingRequest { .. } if self.activity.has_stalled() => {
-                    return Poll::Ready(());
-                }
+                // an HTTP/2 request can end in its own task without waking this one
                 ActivityPhase::HandlingRequest { .. } => {
                     let next_check = now + self.limits.stall_timeout;
                     self.timer.as_mut().reset(next_check);

@@ -11,6 +11,7 @@ mod accept;
 mod endless;
 mod http_limits;
 mod idle_timeout;
+mod stalled_streams;
 pub mod upstream;
 
 use bytes::Bytes;

@@ -5,6 +5,7 @@ use bytes::Bytes;
 use futures_util::stream::{self, Stream, StreamExt as _};
 use http_body_util::{BodyExt as _, Either, StreamBody};
 use hyper::body::Frame;
+use hyper_util::rt::TokioExecutor;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
@@ -15,7 +16,8 @@ use crate::complete_body;
 
 /// A listener that answers every request with `hello`: `/slow` after a minute, `/panic` never.
 /// `/dots` sends a dot per minute, ten times, and `/flood` an endless body. `/events` is an event
-/// stream that stays silent, and `/large` is larger than the first window of HTTP/2.
+/// stream that stays silent, and `/large` is larger than the first window of HTTP/2. `/read` reads
+/// the request's body first, and `/stuck` neither reads nor answers.
 struct HttpTestListener {
     address: SocketAddr,
     stop: Option<oneshot::Sender<()>>,
@@ -49,9 +51,13 @@ async fn test_listener(limits: HttpLimits) -> HttpTestListener {
     }
 }
 
-async fn respond(request: Request<Incoming>) -> Response<ResponseBody> {
+async fn respond(mut request: Request<Incoming>) -> Response<ResponseBody> {
+    if request.uri().path() == "/read" {
+        while request.body_mut().frame().await.is_some() {}
+    }
     match request.uri().path() {
         "/slow" => tokio::time::sleep(Duration::from_secs(60)).await,
+        "/stuck" => std::future::pending::<()>().await,
         "/panic" => panic!("on purpose"),
         "/large" => return Response::new(complete_body(Bytes::from(vec![0; 100_000]))),
         "/events" => {
@@ -436,6 +442,32 @@ fn endless_patience() -> HttpLimits {
         head_timeout: hour,
         ..HttpLimits::default()
     }
+}
+
+#[tokio::test]
+async fn stalled_uploads_do_not_block_other_streams() {
+    let test_listener = test_listener(endless_patience()).await;
+    let io = TokioIo::new(test_listener.connect().await);
+    let builder = hyper::client::conn::http2::Builder::new(TokioExecutor::new());
+    let (mut sender, connection) = builder.handshake::<_, String>(io).await.unwrap();
+    tokio::spawn(connection);
+    let post = |url: &str| Request::post(url).body("x".repeat(2 << 20)).unwrap();
+    for _ in 0..8 {
+        tokio::spawn(sender.send_request(post("http://a/stuck")));
+    }
+    let busy = sender.send_request(post("http://a/read"));
+    let response = timeout(Duration::from_secs(60), busy).await.unwrap();
+    assert_eq!(response.unwrap().status(), 200);
+}
+
+#[tokio::test(start_paused = true)]
+async fn late_answer_to_ping_ends_no_request() {
+    let test_listener = test_listener(HttpLimits::default()).await;
+    // the preface, empty settings, and the headers of `GET http://a/slow`
+    let request = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0\
+                    \0\0\x0c\x01\x05\0\0\0\x01\x82\x86\x04\x05/slow\x01\x01a";
+    let (received, _) = closed_after(test_listener.connect().await, request).await;
+    assert!(received.contains("hello"), "{received:?}");
 }
 
 #[tokio::test]

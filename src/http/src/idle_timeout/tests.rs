@@ -4,58 +4,45 @@ use bytes::Bytes;
 use futures_util::{FutureExt as _, stream};
 use http_body_util::{BodyExt as _, Full, StreamBody};
 use hyper::body::Frame;
+use hyper::rt::Executor as _;
 use tokio::io::AsyncWriteExt as _;
+use tokio::sync::oneshot;
 
 use super::*;
+use crate::stalled_streams::StreamExecutor;
 
 const IDLE: Duration = Duration::from_secs(75);
 
 #[tokio::test(start_paused = true)]
-async fn stalled_response_closes_its_connection() {
+async fn response_ends_only_when_its_client_stalls() {
     let activity = Arc::new(ConnectionActivity::default());
-    let endless_response = || {
-        let chunks =
-            stream::repeat_with(|| Ok::<_, io::Error>(Frame::data(Bytes::from_static(b"."))));
-        TrackedBody::new(
-            StreamBody::new(chunks),
-            activity.start_request(Version::HTTP_2),
-        )
-    };
-    let limits = HttpLimits {
-        head_timeout: IDLE,
+    let chunks = stream::unfold((), |()| async {
+        tokio::time::sleep(IDLE * 2).await;
+        Some((
+            Ok::<_, io::Error>(Frame::data(Bytes::from_static(b"."))),
+            (),
+        ))
+    });
+    let request = activity.start_request(Version::HTTP_2);
+    let mut body = TrackedBody::new(StreamBody::new(chunks).boxed_unsync(), request);
+    let (is_running, ended) = oneshot::channel::<()>();
+    let started_at = Instant::now();
+    let executor = StreamExecutor {
         stall_timeout: IDLE,
-        ..HttpLimits::default()
     };
-    let mut idle_timeout = Box::pin(IdleTimeout::new(activity.clone(), limits));
-    let mut read = endless_response();
-    for _ in 0..10 {
-        assert!(
-            tokio::time::timeout(IDLE / 2, &mut idle_timeout)
-                .await
-                .is_err(),
-            "the client reads the response"
-        );
-        read.frame()
-            .await
-            .expect("get a chunk")
-            .expect("read the chunk");
-    }
-    let _unread = endless_response();
-    let reading = async {
-        loop {
-            tokio::time::sleep(IDLE / 2).await;
-            read.frame()
-                .await
-                .expect("get a chunk")
-                .expect("read the chunk");
+    executor.execute(async move {
+        let _is_running = is_running;
+        for pause in [IDLE / 3, IDLE * 2 / 3, IDLE * 100] {
+            assert!(body.frame().await.is_some());
+            tokio::time::sleep(pause).await;
         }
-    };
-    let closed = async {
-        tokio::time::timeout(IDLE * 4, &mut idle_timeout)
-            .await
-            .expect("close the connection")
-    };
-    tokio::select! { () = closed => {}, () = reading => {} }
+    });
+    tokio::select! {
+        _ = ended => {}
+        () = IdleTimeout::new(activity, HttpLimits::default()) => panic!("the connection closed"),
+    }
+    // three slow chunks, two pauses of the client, and the stall
+    assert_eq!(started_at.elapsed().as_secs(), IDLE.as_secs() * (6 + 1 + 1));
 }
 
 #[tokio::test(start_paused = true)]
@@ -143,4 +130,24 @@ async fn stalled_connection_is_evicted_when_none_is_idle() {
         [&stalled, &reading, &new].map(|activity| is_closed(activity)),
         [true, false, false]
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn stalled_client_is_evicted_before_silent_exchanges() {
+    let mut connections = HttpConnections::default();
+    let all = [(); 4].map(|()| connections.add());
+    for activity in &all {
+        *activity.idle_since.lock() = None;
+    }
+    let [tunnel, waiting, stalled, _new] = &all;
+    tunnel.start_tunnel();
+    let _unanswered = waiting.start_request(Version::HTTP_2);
+    let mut unread = [response(waiting, 1), response(stalled, 1)];
+    for body in &mut unread {
+        assert!(body.frame().await.is_some());
+    }
+    connections.evict_idle_or_stalled();
+    tokio::time::sleep(STALLED_AFTER).await;
+    connections.evict_idle_or_stalled();
+    assert_eq!(all.map(|it| is_closed(&it)), [false, false, true, false]);
 }

@@ -11,17 +11,19 @@ use hyper::body::{Body, Frame, SizeHint};
 use sojourn_base::limits::UNSENT_BYTES_MAX;
 
 use super::{ActiveRequest, ConnectionActivity};
+use crate::stalled_streams::{self, Awaited};
 
 /// Approximate memory of an unfinished HTTP/2 response besides its body.
 const RESPONSE_OVERHEAD_BYTES: usize = 4 << 10;
 /// Smaller chunks are not counted: the overhead covers them.
 const COUNTED_CHUNK_BYTES_MIN: usize = 1 << 10;
+/// Smaller HTTP/1 responses are not counted, which saves an allocation: a connection sends one at a time.
+const COUNTED_HTTP1_BYTES_MIN: usize = 8 << 10;
 
 /// The body of a response. Its request stays in flight until the body is sent.
 pub struct TrackedBody<B> {
     body: B,
-    /// `None` while the body has no chunk to send, which is not the client's fault.
-    progress: Option<ResponseProgress>,
+    awaited: Awaited,
     reservation: UnsentReservation,
     _active_request: ActiveRequest,
 }
@@ -86,30 +88,21 @@ impl AsRef<[u8]> for CountedChunk {
     }
 }
 
-/// The period in which a response last made progress.
-struct ResponseProgress {
-    activity: Arc<ConnectionActivity>,
-    period: usize,
-}
-
-impl ResponseProgress {
-    fn new(activity: Arc<ConnectionActivity>) -> Self {
-        let period = activity.progress_period.load(Relaxed);
-        activity.unfinished_responses[period % 2].fetch_add(1, Relaxed);
-        Self { activity, period }
-    }
-
-    fn record_chunk(&mut self) {
-        self.activity.chunks_sent.fetch_add(1, Relaxed);
-        if self.period != self.activity.progress_period.load(Relaxed) {
-            *self = Self::new(self.activity.clone());
+impl<B> TrackedBody<B> {
+    fn set_awaited(&mut self, awaited: Awaited) {
+        if std::mem::replace(&mut self.awaited, awaited) != awaited {
+            let unread = &self.reservation.activity.unread_responses;
+            match awaited {
+                Awaited::Client => unread.fetch_add(1, Relaxed),
+                Awaited::Body => unread.fetch_sub(1, Relaxed),
+            };
         }
     }
 }
 
-impl Drop for ResponseProgress {
+impl<B> Drop for TrackedBody<B> {
     fn drop(&mut self) {
-        self.activity.unfinished_responses[self.period % 2].fetch_sub(1, Relaxed);
+        self.set_awaited(Awaited::Body);
     }
 }
 
@@ -117,20 +110,19 @@ impl<B: Body> TrackedBody<B> {
     pub fn new(body: B, active_request: ActiveRequest) -> Self {
         let activity = &active_request.0;
         let size = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
-        // an HTTP/1 connection has one response at a time
-        let overhead = if activity.is_http2.load(Relaxed) {
-            RESPONSE_OVERHEAD_BYTES
+        let (overhead, counted_min) = if activity.is_http2.load(Relaxed) {
+            (RESPONSE_OVERHEAD_BYTES, COUNTED_CHUNK_BYTES_MIN)
         } else {
-            0
+            (0, COUNTED_HTTP1_BYTES_MIN)
         };
-        let bytes = if size >= COUNTED_CHUNK_BYTES_MIN {
+        let bytes = if size >= counted_min {
             overhead + size
         } else {
             overhead
         };
         Self {
             body,
-            progress: Some(ResponseProgress::new(activity.clone())),
+            awaited: Awaited::Body,
             reservation: UnsentReservation::new(activity.clone(), bytes),
             _active_request: active_request,
         }
@@ -146,19 +138,17 @@ impl<B: Body<Data = Bytes> + Unpin> Body for TrackedBody<B> {
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, B::Error>>> {
         let Poll::Ready(frame) = Pin::new(&mut self.body).poll_frame(cx) else {
-            self.progress = None;
+            self.set_awaited(Awaited::Body);
+            stalled_streams::report(Awaited::Body);
             return Poll::Pending;
         };
-        let Self {
-            progress,
-            reservation,
-            ..
-        } = &mut *self;
-        progress
-            .get_or_insert_with(|| ResponseProgress::new(reservation.activity.clone()))
-            .record_chunk();
+        self.set_awaited(Awaited::Client);
+        stalled_streams::report(Awaited::Client);
+        let reservation = &mut self.reservation;
+        reservation.activity.chunks_sent.fetch_add(1, Relaxed);
+        let is_counted = reservation.bytes > 0 || reservation.activity.is_http2.load(Relaxed);
         let count = |data: Bytes| {
-            if data.len() < COUNTED_CHUNK_BYTES_MIN {
+            if !is_counted || data.len() < COUNTED_CHUNK_BYTES_MIN {
                 return data;
             }
             reservation.activity.unsent_chunks.fetch_add(1, Relaxed);

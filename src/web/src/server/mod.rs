@@ -354,6 +354,9 @@ impl ConnectionContext {
                 return render_problem(context, request, route.kind, problem).await;
             }
             self.server.log_untrusted_proxy(request);
+        } else {
+            // HTTP/2 would buffer it for as long as the handler runs
+            drop(body);
         }
         if read_your_writes::may_miss_write(context, request)
             && let Err(error) = Box::pin(context.identity.replica.catch_up()).await
