@@ -209,7 +209,7 @@ async fn mcp_clients_work_behind_the_built_in_proxy() {
 }
 
 /// The memory that the node has allocated and used, without the pages of its program.
-fn anonymous_kib(node: &NodeProcess) -> u64 {
+pub fn anonymous_kib(node: &NodeProcess) -> u64 {
     let status = std::fs::read_to_string(format!("/proc/{}/status", node.id()));
     let status = status.expect("read the status of the process");
     let line = status.lines().find_map(|it| it.strip_prefix("RssAnon:"));

@@ -1,5 +1,6 @@
 //! Built-in: Sojourn's own proxy as a process, with `sojourn doctor`, Chromium and large bodies.
 
+use std::io::Write as _;
 use std::time::Duration;
 
 use base64::Engine as _;
@@ -8,6 +9,7 @@ use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use tokio::io::{AsyncReadExt as _, copy, repeat, sink};
 
 use super::super::cluster::{free_address, place};
+use super::agents::anonymous_kib;
 use crate::browser::SUBMIT;
 use crate::browser::chromium::Chromium;
 use crate::harness::{PASSWORD, eventually};
@@ -118,6 +120,57 @@ async fn large_bodies_and_slow_readers_leave_memory_flat() {
     let growth = peak_kib(&node) - before;
     println!("memory grew by {growth} KiB");
     assert!(growth < 16 << 10, "memory grew by {growth} KiB");
+}
+
+#[tokio::test]
+#[ignore = "needs 20,000 open files (tests/all)"]
+async fn five_thousand_idle_websockets_leave_pages_working() {
+    const SOCKETS: u64 = 5_000;
+    const UPGRADE: &str = "Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n";
+    let service = ManualService::start().await;
+    let (setup, node, _) = start(place(), "app.localhost", &service.url, "");
+    let email = "ada@example.com";
+    let added = setup.run_with(
+        &["user", "add", email, "--password-stdin"],
+        PASSWORD.as_bytes(),
+    );
+    assert_eq!(added.status, 0, "{}", added.err);
+    let mut ada = node.visitor();
+    assert!(ada.sign_in(email, PASSWORD).await.status().is_success());
+    let cookies = ada.a_while_later().cookie_header();
+    let head = format!("GET / HTTP/1.1\r\nHost: app.localhost\r\nCookie: {cookies}\r\n");
+    let exchange = async |status: &str, last_lines: &str| {
+        let mut client = Wire::connect(&node.url).await;
+        client.write(format!("{head}{last_lines}")).await;
+        let (mut upstream, _) = tokio::select! {
+            request = service.request() => request,
+            refusal = client.head() => panic!("{refusal:?}"),
+        };
+        upstream
+            .write(format!("HTTP/1.1 {status} OK\r\n{last_lines}"))
+            .await;
+        assert_eq!(client.head().await.subject(), status);
+        (client, upstream)
+    };
+    // the first thousand reuse the memory of the password hash
+    let (mut open, mut before, warm_up) = (Vec::new(), 0, 1_000);
+    for index in 0..SOCKETS {
+        if index == warm_up {
+            before = anonymous_kib(&node);
+        }
+        open.push(exchange("101", UPGRADE).await);
+    }
+    exchange("204", "\r\n").await;
+    for (client, upstream) in &mut open {
+        upstream.write("hello").await;
+        client.expect("hello").await;
+    }
+    let after = anonymous_kib(&node);
+    let each = after.saturating_sub(before) * 1024 / (SOCKETS - warm_up);
+    let report = format!("{each} bytes for each idle WebSocket, {after} KiB for the whole node");
+    // the harness captures only the print macros
+    writeln!(std::io::stderr(), "{report}").expect("print the result");
+    assert!(each < 24 << 10, "{report}");
 }
 
 const PAGE: &str = "<link rel=icon href=data:,><p id=state>connecting</p><script>\
