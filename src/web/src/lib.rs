@@ -110,6 +110,7 @@ use sojourn_base::config::{AttributeConfig, Config, DemoPolicy, SignupPolicy};
 use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_base::logging::LogLimit;
+use sojourn_http::upstream::UpstreamGroups;
 pub use sojourn_http::upstream::{UpstreamError, check_upstream};
 use sojourn_identity::{Event, Identity, Visitor};
 use sojourn_languages::Languages;
@@ -162,6 +163,11 @@ impl WebContext {
             proxied_apps: self.proxied_apps.with_settings(&settings.proxied_apps),
             ..Self::new(self.identity.clone(), settings)
         }
+    }
+
+    /// The upstreams of the built-in proxy. They follow the settings of the server with this context.
+    pub fn upstream_groups(&self) -> Arc<UpstreamGroups> {
+        self.proxied_apps.groups.clone()
     }
 
     /// Every route of the web listener.

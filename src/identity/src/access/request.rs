@@ -71,7 +71,8 @@ impl<'a> ServiceRequest<'a> {
         std::iter::once(&self.target).chain(&self.implied)
     }
 
-    pub(super) fn implies_others(&self) -> bool {
+    /// Whether it has a method override or a `Destination`.
+    pub fn implies_others(&self) -> bool {
         !self.implied.is_empty()
     }
 }

@@ -34,6 +34,7 @@ pub mod original_request;
 pub(crate) mod other_domains;
 pub(crate) mod proxy_headers;
 mod referral;
+pub(crate) mod requester;
 pub(crate) mod secrets;
 mod signed_identity;
 mod verdict;
@@ -46,6 +47,7 @@ pub use doctor_log::DoctorLog;
 use hyper::{Method, StatusCode};
 use original_request::OriginalRequest;
 use proxy_headers::AmbiguousRequest;
+use requester::Requester;
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::apps::TryOutcome;
 use verdict::Verdict;
@@ -185,7 +187,7 @@ async fn check_access(
         dialect,
         occasion: Occasion::Request,
     };
-    let mut response = answer_check(&check).await?;
+    let (mut response, _) = answer_check(&check).await?;
     if response.status().is_success() {
         secrets::copy_authorization(context, request, &mut response);
     }
@@ -193,27 +195,29 @@ async fn check_access(
 }
 
 /// The answer to a check. Only one that lets the request pass has a status of 2xx.
-async fn answer_check(check: &Check<'_>) -> Result<HttpResponse> {
+async fn answer_check(check: &Check<'_>) -> Result<(HttpResponse, Requester)> {
     if check.original.target().path() == Some(arrival_url::ARRIVAL_PATH) {
-        return Box::pin(arrival::receive(check)).await;
+        let response = Box::pin(arrival::receive(check)).await?;
+        return Ok((response, Requester::Anonymous));
     }
     let sender = match credentials::identify(check).await {
         Err(Error::BadRequest(why) | Error::Forbidden(why)) => {
             let ambiguous = AmbiguousRequest::new(why);
-            return Ok(refuse_ambiguous(check.context, check.request, ambiguous));
+            let refusal = refuse_ambiguous(check.context, check.request, ambiguous);
+            return Ok((refusal, Requester::Anonymous));
         }
         sender => sender?,
     };
     let verdict = Verdict::reach(check, sender).await?;
     if let Some(answer) = app_tries::answer_verdict(check, &verdict) {
-        return answer;
+        return Ok((answer?, Requester::of(verdict.sender)));
     }
     let mut response = answer::write(check, &verdict).await?;
     verdict.record(check);
     if response.status() == StatusCode::UNAUTHORIZED {
         challenge::add(check, &mut response);
     }
-    Ok(response)
+    Ok((response, Requester::of(verdict.sender)))
 }
 
 /// Refuses a client that is no trusted proxy, and warns the operator once.

@@ -1,44 +1,40 @@
-//! Apps: those behind the built-in proxy by their hosts, each with its connections and its limit.
+//! Apps: those behind the built-in proxy, each with its upstreams and its limits.
 //!
 //! The table is built again after each change of the settings. Requests that are open then keep
 //! counting against the limits.
 
 use std::borrow::Cow;
+use std::cmp::Reverse;
 use std::collections::HashMap;
-use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use hyper::http::uri::Authority;
 use hyper::{StatusCode, header};
 use metrics::Counter;
-use sojourn_base::config::{Config, ProxyRoute};
-use sojourn_base::limits::proxy::{
-    ANONYMOUS_REQUESTS_PER_ADDRESS_MAX, CONNECTIONS_SHARE_PERCENT, REQUESTS_PER_APP_MAX,
-};
-use sojourn_base::listen::{AddressPermit, PerAddressLimit};
+use sojourn_base::config::Config;
 use sojourn_base::logging::LogLimit;
 use sojourn_http::HttpLimits;
-use sojourn_http::upstream::{Connector, Upstream};
-use sojourn_identity::access::parse_host;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use sojourn_http::upstream::{GroupSettings, UpstreamGroup, UpstreamGroups};
+use sojourn_identity::access::{RoutedApp, parse_host};
 
-use crate::WebContext;
+use super::permits::{AppLimits, NodeLimits};
 use crate::server::metrics::{PROXY_REQUESTS, STATUS_CLASSES, install_recorder, status_class};
 
+/// How long a request waits before it looks for its app again; see [`ProxiedApps::find_current`].
+pub(super) const TABLE_LAG: Duration = Duration::from_millis(1);
 /// How often the failures of one app are logged.
 const FAILURE_LOG_INTERVAL: Duration = Duration::from_secs(10);
 
 /// What the settings say about an app with an upstream.
 #[derive(Debug, Clone)]
 pub(crate) struct ProxiedAppSettings {
-    pub name: String,
     /// Its title, or else its name.
     pub title: String,
     /// As access rules name it.
     pub host: String,
-    route: ProxyRoute,
-    connector: Connector,
+    pub logs_requests: bool,
+    upstreams: GroupSettings,
 }
 
 impl ProxiedAppSettings {
@@ -46,11 +42,10 @@ impl ProxiedAppSettings {
         let apps = config.proxied_apps().filter_map(|(app, route)| {
             let title = Some(&app.title).filter(|title| !title.is_empty());
             Some(Self {
-                name: app.name.clone(),
                 title: title.unwrap_or(&app.name).clone(),
                 host: parse_host(route.origin.host())?.into_owned(),
-                route: route.clone(),
-                connector: Connector::new(config, &route.upstream),
+                logs_requests: config.proxy.logs_requests,
+                upstreams: GroupSettings::new(config, &app.name, route),
             })
         });
         apps.collect()
@@ -59,61 +54,15 @@ impl ProxiedAppSettings {
 
 pub(crate) struct ProxiedApp {
     pub(super) settings: ProxiedAppSettings,
-    pub(super) upstream: Upstream,
+    pub(super) upstreams: Arc<UpstreamGroup>,
     pub(super) failure_log_limit: LogLimit,
-    limits: AppLimits,
-    /// Shared by all apps.
-    node_permits: Arc<Semaphore>,
+    pub(super) limits: Arc<AppLimits>,
     responses_by_class: [OnceLock<Counter>; STATUS_CLASSES.len()],
 }
 
-#[derive(Clone)]
-struct AppLimits {
-    requests: Arc<Semaphore>,
-    anonymous_requests: Arc<PerAddressLimit>,
-}
-
-impl Default for AppLimits {
-    fn default() -> Self {
-        let hint = "if it is a proxy, add it to web.trusted_proxies";
-        Self {
-            requests: Arc::new(Semaphore::new(REQUESTS_PER_APP_MAX)),
-            anonymous_requests: PerAddressLimit::new(
-                ANONYMOUS_REQUESTS_PER_ADDRESS_MAX,
-                Vec::new(),
-                hint,
-            ),
-        }
-    }
-}
-
-/// An open request holds these against the limits.
-pub(super) struct RequestPermits {
-    _of_address: Option<AddressPermit>,
-    _of_app: OwnedSemaphorePermit,
-    _of_node: OwnedSemaphorePermit,
-}
-
 impl ProxiedApp {
-    /// `None` if the app or the node has too many open requests, or the `stranger` at this IP address.
-    pub(super) fn reserve(&self, stranger: Option<IpAddr>) -> Option<RequestPermits> {
-        let of_address = match stranger {
-            Some(address) => Some(self.limits.anonymous_requests.acquire(address)?),
-            None => None,
-        };
-        Some(RequestPermits {
-            _of_address: of_address,
-            _of_app: self.limits.requests.clone().try_acquire_owned().ok()?,
-            _of_node: self.node_permits.clone().try_acquire_owned().ok()?,
-        })
-    }
-
-    /// Whether the app still has this host and upstream. Ask after an access check: a host that has lost
-    /// its app may have lost its rules too, and be open to every user.
-    pub(super) fn is_current(&self, context: &WebContext) -> bool {
-        // the table of apps is replaced later than the rules
-        let config = &context.identity.config;
-        config.has_route(&self.settings.name, &self.settings.route)
+    pub(super) fn name(&self) -> &str {
+        &self.settings.upstreams.app
     }
 
     pub(super) fn count_response(&self, status: StatusCode) {
@@ -122,7 +71,7 @@ impl ProxiedApp {
         };
         let counter = self.responses_by_class[class].get_or_init(|| {
             install_recorder();
-            let app = self.settings.name.clone();
+            let app = self.name().to_owned();
             metrics::counter!(PROXY_REQUESTS, "app" => app, "status" => STATUS_CLASSES[class])
         });
         counter.increment(1);
@@ -130,46 +79,62 @@ impl ProxiedApp {
 }
 
 pub(crate) struct ProxiedApps {
+    pub groups: Arc<UpstreamGroups>,
+    by_name: HashMap<String, Arc<ProxiedApp>>,
+    /// The app with the shortest path.
     by_host: HashMap<String, Arc<ProxiedApp>>,
-    node_permits: Arc<Semaphore>,
+    limits: Arc<NodeLimits>,
 }
 
 impl Default for ProxiedApps {
     fn default() -> Self {
-        let connections_max = HttpLimits::default().connections_max;
-        Self::limited_to((connections_max * CONNECTIONS_SHARE_PERCENT).div_ceil(100))
+        Self {
+            groups: Arc::default(),
+            by_name: HashMap::new(),
+            by_host: HashMap::new(),
+            limits: NodeLimits::new(HttpLimits::default().connections_max),
+        }
     }
 }
 
 impl ProxiedApps {
-    fn limited_to(requests_max: usize) -> Self {
-        Self {
-            by_host: HashMap::new(),
-            node_permits: Arc::new(Semaphore::new(requests_max)),
-        }
-    }
-
-    /// The table of these apps, with the limits of this one.
+    /// The table that must replace this one. It takes over the limits and the upstreams.
     pub fn with_settings(&self, apps: &[ProxiedAppSettings]) -> Self {
-        let by_host = apps.iter().map(|settings| {
-            let earlier = self.by_host.get(&settings.host);
-            let app = ProxiedApp {
+        let upstreams: Vec<&GroupSettings> = apps.iter().map(|it| &it.upstreams).collect();
+        let groups = self.groups.update(&upstreams);
+        let apps = apps.iter().zip(groups).map(|(settings, upstreams)| {
+            let earlier = self.by_name.get(&settings.upstreams.app);
+            Arc::new(ProxiedApp {
                 settings: settings.clone(),
-                upstream: Upstream::new(settings.connector.clone()),
+                upstreams,
                 failure_log_limit: LogLimit::new(FAILURE_LOG_INTERVAL),
-                limits: earlier.map(|it| it.limits.clone()).unwrap_or_default(),
-                node_permits: self.node_permits.clone(),
+                limits: earlier
+                    .map_or_else(|| AppLimits::new(&self.limits), |it| it.limits.clone()),
                 responses_by_class: Default::default(),
-            };
-            (settings.host.clone(), Arc::new(app))
+            })
         });
+        let mut apps: Vec<Arc<ProxiedApp>> = apps.collect();
+        apps.sort_by_key(|it| Reverse(it.settings.upstreams.route.path.len()));
+        let by_name = apps.iter().map(|it| (it.name().to_owned(), it.clone()));
+        let by_host = apps.iter().map(|it| (it.settings.host.clone(), it.clone()));
         Self {
+            groups: self.groups.clone(),
+            by_name: by_name.collect(),
             by_host: by_host.collect(),
-            node_permits: self.node_permits.clone(),
+            limits: self.limits.clone(),
         }
     }
 
-    /// The app whose host the request names anywhere.
+    /// The app with the upstreams that belong to the rules. `None` for a moment after a change, because
+    /// this table is replaced later than they are.
+    pub(super) fn find_current(&self, routed: &RoutedApp) -> Option<Arc<ProxiedApp>> {
+        let app = self.by_name.get(&routed.name)?;
+        let is_current =
+            app.settings.upstreams.route == routed.route && !app.upstreams.is_replaced();
+        is_current.then(|| app.clone())
+    }
+
+    /// The outermost app of a host that the request names anywhere.
     pub fn find<B>(&self, request: &hyper::Request<B>) -> Option<&Arc<ProxiedApp>> {
         if self.by_host.is_empty() {
             return None;

@@ -6,35 +6,54 @@ use hyper::StatusCode;
 use sojourn_base::error::Error;
 use sojourn_base::limits::proxy::RESPONSE_TIMEOUT;
 use sojourn_base::text::text;
-use sojourn_http::upstream::ForwardError;
+use sojourn_http::upstream::{ForwardError, Instance};
 
 use super::apps::ProxiedApp;
 use crate::authz::denied_page;
 use crate::{HttpResponse, ProblemDetails, Request, WebContext};
 
 pub(super) enum Failure {
-    /// This node cannot decide about the request.
-    Check(Error),
     /// The app or the node has too many open requests.
     Busy,
     Forwarding(ForwardError),
 }
 
+/// The response if this node cannot decide about the request.
+pub(super) fn report_failed_check(
+    context: &WebContext,
+    request: &Request,
+    error: Error,
+) -> HttpResponse {
+    show(
+        context,
+        request,
+        &ProblemDetails::from_error(error, "proxy"),
+    )
+}
+
+fn show(context: &WebContext, request: &Request, problem: &ProblemDetails) -> HttpResponse {
+    if !request.wants_html() {
+        return problem.to_json();
+    }
+    let settings = &context.settings;
+    denied_page::problem_response(settings, request.language(settings, None), problem)
+}
+
 impl Failure {
     /// Logs what the operator must know, and returns the response for the client.
-    pub fn report(self, context: &WebContext, app: &ProxiedApp, request: &Request) -> HttpResponse {
-        self.log(app);
-        let problem = self.into_problem(&app.settings.title);
-        if !request.wants_html() {
-            return problem.to_json();
-        }
-        let settings = &context.settings;
-        denied_page::problem_response(settings, request.language(settings, None), &problem)
+    pub fn report(
+        self,
+        context: &WebContext,
+        app: &ProxiedApp,
+        upstream: Option<&Instance>,
+        request: &Request,
+    ) -> HttpResponse {
+        self.log(app, upstream);
+        show(context, request, &self.into_problem(&app.settings.title))
     }
 
     fn into_problem(self, app: &str) -> ProblemDetails {
         match self {
-            Self::Check(error) => ProblemDetails::from_error(error, "proxy"),
             Self::Busy => ProblemDetails::unavailable(text!("proxy-upstream-busy", app = app)),
             Self::Forwarding(ForwardError::NotConnected(_) | ForwardError::BadResponse(_)) => {
                 let detail = text!("proxy-upstream-down", app = app);
@@ -55,10 +74,10 @@ impl Failure {
         }
     }
 
-    fn log(&self, app: &ProxiedApp) {
+    fn log(&self, app: &ProxiedApp, upstream: Option<&Instance>) {
         let (cause, hint) = match self {
             Self::Busy => (
-                "too many requests are open".to_owned(),
+                "too many requests or WebSockets are open".to_owned(),
                 "check whether the upstream is slow, or add nodes",
             ),
             Self::Forwarding(ForwardError::NotConnected(error)) => {
@@ -72,13 +91,12 @@ impl Failure {
                 format!("no response within {} s", RESPONSE_TIMEOUT.as_secs()),
                 "read the upstream's log",
             ),
-            Self::Check(_)
-            | Self::Forwarding(ForwardError::BadRequestBody | ForwardError::Revoked) => return,
+            Self::Forwarding(ForwardError::BadRequestBody | ForwardError::Revoked) => return,
         };
         if let Some(left_out) = app.failure_log_limit.allow() {
             tracing::warn!(
-                app = app.settings.name,
-                upstream = %app.upstream.connector().origin(),
+                app = app.name(),
+                upstream = upstream.map(|it| it.origin.as_str()),
                 cause,
                 left_out,
                 "a request to an upstream failed; hint: {hint}"

@@ -1,20 +1,23 @@
 //! Proxy: the built-in reverse proxy. It serves every request for the host of an app with an upstream.
 //!
-//! `apps` selects the app by the host, before any routing: on that host, the app's scripts would share
-//! an origin with our pages. `authz/built_in` decides like forward auth. `headers` cleans the request,
-//! `sojourn_http::upstream` sends it, and `failure` explains a missing response. While the response or a
-//! WebSocket is open, `visit` holds its permits and checks it again.
+//! `apps` claims the whole host: there, an app's scripts would share an origin with our pages.
+//! `authz/built_in` decides like forward auth, and `routes` selects the app. `headers` cleans the request,
+//! `sojourn_http::upstream` sends it, `failure` explains a missing response, and `record` logs it. While
+//! the response or a WebSocket is open, `visit` holds its `permits` and checks it again.
 //!
 //! The limits and the security headers of our own routes do not apply to what is passed on.
 
 mod apps;
 mod failure;
 mod headers;
+mod permits;
+mod record;
+mod routes;
 mod visit;
 
 use std::sync::Arc;
 
-use apps::RequestPermits;
+use apps::TABLE_LAG;
 pub(crate) use apps::{ProxiedApp, ProxiedAppSettings, ProxiedApps, requested_hosts};
 use failure::Failure;
 use futures_util::future::BoxFuture;
@@ -23,12 +26,15 @@ use hyper::body::{Body as _, Incoming};
 use hyper::header::{self, HeaderMap};
 use hyper::http::uri::PathAndQuery;
 use hyper::{Method, StatusCode};
+use permits::RequestPermits;
+use record::RequestRecord;
+use routes::{check_and_route, require_app};
 use sojourn_base::error::Error;
 use sojourn_base::limits;
-use sojourn_http::upstream::asks_for_websocket;
+use sojourn_http::upstream::{Outgoing, asks_for_websocket};
 use sojourn_http::{ResponseBody, complete_body};
-use sojourn_identity::access::is_same_host;
-use tokio::time::timeout;
+use sojourn_identity::access::{Routing, is_same_host};
+use tokio::time::{sleep, timeout};
 use visit::Visit;
 
 use crate::authz::built_in::{Admission, Admitted, ProxiedRequest};
@@ -38,23 +44,32 @@ use crate::{HttpResponse, ProblemDetails, Request, WebContext};
 
 type ProxyResponse = hyper::Response<ResponseBody>;
 
-/// Responds to a request for the host of `app`.
+/// A request that may pass.
+struct Permitted {
+    app: Arc<ProxiedApp>,
+    identity: HeaderMap,
+    admitted: Admitted,
+    permits: RequestPermits,
+}
+
+/// Responds to a request for the host of `outer_app`. A malformed one is counted for that app.
 pub(crate) fn respond(
     connection: Arc<ConnectionContext>,
-    app: Arc<ProxiedApp>,
+    outer_app: Arc<ProxiedApp>,
     raw_request: RawHttpRequest,
 ) -> BoxFuture<'static, ProxyResponse> {
     Box::pin(async move {
-        let response = check_and_forward(connection, &app, raw_request).await;
-        app.count_response(response.status());
+        let mut record = RequestRecord::new(outer_app);
+        let response = check_and_forward(connection, raw_request, &mut record).await;
+        record.finish(response.status());
         response
     })
 }
 
 async fn check_and_forward(
     connection: Arc<ConnectionContext>,
-    app: &Arc<ProxiedApp>,
     mut raw_request: RawHttpRequest,
+    record: &mut RequestRecord,
 ) -> ProxyResponse {
     let malformed = check_form(&raw_request).err();
     let is_websocket = asks_for_websocket(&raw_request);
@@ -67,6 +82,7 @@ async fn check_and_forward(
             .remove(header::STRICT_TRANSPORT_SECURITY);
         return refusal.map(complete_body);
     };
+    record.set_request(&head);
     let target = raw_request.uri().path_and_query().cloned();
     let request = ProxiedRequest {
         head,
@@ -77,9 +93,22 @@ async fn check_and_forward(
     let problem = malformed.or_else(|| refuse_forward_auth(&connection, &request));
     let permitted = match problem {
         Some(problem) => Err(problem.to_json()),
-        None => admit(&context, app, &request).await,
+        None => {
+            let admission = admit(&connection, &context, &request, record);
+            if let Ok(permitted) = timeout(limits::REQUEST_TIMEOUT, admission).await {
+                permitted
+            } else {
+                let error = Error::Unavailable("the access check takes too long".into());
+                Err(failure::report_failed_check(&context, &request.head, error))
+            }
+        }
     };
-    let (identity, admitted, permits) = match permitted {
+    let Permitted {
+        app,
+        identity,
+        admitted,
+        permits,
+    } = match permitted {
         Ok(permitted) => permitted,
         Err(answer) => {
             Box::pin(discard_body(&request.head, raw_request.into_body())).await;
@@ -92,14 +121,14 @@ async fn check_and_forward(
     drop(context);
     let visit = Arc::new(Visit {
         connection,
-        app: app.clone(),
+        app,
         request,
         admitted,
         _permits: permits,
     });
-    let forwarded = app
-        .upstream
-        .forward(raw_request, is_websocket, visit.clone());
+    let outgoing = Outgoing::new(raw_request, is_websocket);
+    let upstreams = visit.app.upstreams.clone();
+    let forwarded = upstreams.forward(outgoing, visit.clone(), &mut record.upstream);
     let forwarded = forwarded.await;
     let (context, head) = (visit.connection.context(), &visit.request.head);
     match forwarded {
@@ -108,7 +137,8 @@ async fn check_and_forward(
             response
         }
         Err(error) => {
-            let answer = Failure::Forwarding(error).report(&context, app, head);
+            let upstream = record.upstream.as_deref();
+            let answer = Failure::Forwarding(error).report(&context, &visit.app, upstream, head);
             finish_own(&context, head, answer)
         }
     }
@@ -148,33 +178,49 @@ fn refuse_forward_auth(
     is_check.then(|| ProblemDetails::new(StatusCode::FORBIDDEN, detail))
 }
 
-/// The identity headers and the permits of a request that may pass, or else the response to it.
+/// Checks and routes a request. Returns the response if it may not pass.
 async fn admit(
+    connection: &ConnectionContext,
     context: &WebContext,
-    app: &ProxiedApp,
     request: &ProxiedRequest,
-) -> Result<(HeaderMap, Admitted, RequestPermits), HttpResponse> {
+    record: &mut RequestRecord,
+) -> Result<Permitted, HttpResponse> {
     let head = &request.head;
     if let Some(metadata) = answer_on_proxied_host(context, head) {
         return Err(metadata);
     }
-    let unavailable = |why: &str| Failure::Check(Error::Unavailable(why.into()));
-    let failure = match timeout(limits::REQUEST_TIMEOUT, request.admit(context)).await {
-        Ok(Ok(Admission::Allowed(..))) if !app.is_current(context) => {
-            unavailable("the settings of the app have just changed")
-        }
-        Ok(Ok(Admission::Allowed(identity, admitted))) => {
-            let stranger = admitted.is_anonymous().then_some(head.client_address);
-            match app.reserve(stranger) {
-                Some(permits) => return Ok((identity, admitted, permits)),
-                None => Failure::Busy,
+    loop {
+        let (admission, routing) =
+            check_and_route(context, request, || request.admit(context)).await;
+        record.app = match &routing {
+            Routing::App(routed) => connection.context().proxied_apps.find_current(routed),
+            Routing::NotFound => None,
+            Routing::Ambiguous => record.app.take(),
+        };
+        let (identity, admitted) = match admission {
+            Ok(Admission::Allowed(identity, admitted)) => (identity, admitted),
+            Ok(Admission::Answered(response, requester)) => {
+                record.set_requester(&requester);
+                return Err(response);
             }
+            Err(error) => return Err(failure::report_failed_check(context, head, error)),
+        };
+        record.set_requester(&admitted.requester);
+        require_app(context, request, routing).map_err(|refusal| *refusal)?;
+        if let Some(app) = record.app.clone() {
+            let stranger = admitted.is_anonymous().then_some(head.client_address);
+            let Some(permits) = app.limits.reserve(request.is_websocket, stranger) else {
+                return Err(Failure::Busy.report(context, &app, None, head));
+            };
+            return Ok(Permitted {
+                app,
+                identity,
+                admitted,
+                permits,
+            });
         }
-        Ok(Ok(Admission::Answered(response))) => return Err(response),
-        Ok(Err(error)) => Failure::Check(error),
-        Err(_) => unavailable("the access check takes too long"),
-    };
-    Err(failure.report(context, app, head))
+        sleep(TABLE_LAG).await;
+    }
 }
 
 /// Reads the body of a refused request for a moment. Closing a connection with unread bytes resets it,
