@@ -14,6 +14,7 @@ use sojourn_control::protocol::{
 };
 
 use super::app_profile::{AppProfileArgs, OPTIONS, are_in_cluster, list_views};
+use super::app_upstreams::wait_for_deploy;
 use super::change_output::{print_change, print_dns_hint, print_warnings, session_access_warning};
 use super::output::replace_control_chars;
 use super::rule_flags::RULE_FLAGS;
@@ -72,11 +73,15 @@ pub(super) struct AppSetArgs {
     device: Option<bool>,
     #[command(flatten)]
     profile: AppProfileArgs,
+    /// Wait until all upstreams are up on every node, and the removed ones may stop; fail after 5 minutes
+    #[arg(long, requires = "upstream")]
+    wait: bool,
 }
 
 impl AppSetArgs {
     pub(super) fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
         let name = self.name.clone();
+        let waits = self.wait;
         let before = find_app(common, &name)?;
         let view = list_views(common)?.into_iter().find(|app| app.name == name);
         // only a change of the settings reports what a new callback does to access
@@ -102,6 +107,10 @@ impl AppSetArgs {
             }
             if let Some(secret) = changed.secret {
                 writeln!(out, "secret: {secret}")?;
+            }
+            if waits {
+                out.flush()?;
+                wait_for_deploy(common, &changed.app, out)?;
             }
         } else {
             common.call_node::<()>(self.into_request())?;

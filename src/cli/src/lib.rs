@@ -48,6 +48,7 @@ mod activity;
 mod app;
 mod app_profile;
 mod app_set;
+mod app_upstreams;
 mod backup;
 mod certificate;
 mod change_output;

@@ -312,7 +312,9 @@ impl StubCommandHandler {
         match request {
             AppRequest::Issuer => Response::Issuer("https://id.example.com".into()),
             AppRequest::ShowAll => Response::AppViews(Vec::new()),
-            AppRequest::Change(_) | AppRequest::ChangeWithOptions(_) => {
+            AppRequest::Change(_)
+            | AppRequest::ChangeWithOptions(_)
+            | AppRequest::Upstreams { .. } => {
                 unreachable!("tests/it/settings has it")
             }
             AppRequest::Add(new) => credentials::secret_of(credentials::added_app(new)),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sojourn_base::config::Config;
 use sojourn_base::error::{Error, Result};
-use sojourn_control::protocol::{ClusterFinding, ClusterReport};
+use sojourn_control::protocol::{ClusterReport, UpstreamReport};
 use sojourn_identity::settings::SettingsChange;
 use sojourn_web::WebContext;
 
@@ -15,12 +15,9 @@ pub trait ClusterOverview: Send + Sync + 'static {
     /// The cluster at the time of the call. The problems are whole sentences.
     fn describe(&self) -> Answer<'_, ClusterReport>;
 
-    /// What keeps nodes from reaching the upstream that this app has in `config`.
-    fn check_upstream<'a>(
-        &'a self,
-        config: &'a Config,
-        app: &'a str,
-    ) -> Answer<'a, Vec<ClusterFinding>>;
+    /// The state on each node of the upstreams that this app has in `config`.
+    fn check_upstream<'a>(&'a self, config: &'a Config, app: &'a str)
+    -> Answer<'a, UpstreamReport>;
 }
 
 /// # Errors
@@ -35,8 +32,8 @@ pub(crate) async fn describe_cluster(context: &WebContext) -> Result<ClusterRepo
     Ok(find_overview(context)?.describe().await)
 }
 
-/// What keeps nodes from reaching the upstream of this app.
-pub(crate) async fn check_upstream(context: &WebContext, app: &str) -> Result<Vec<ClusterFinding>> {
+/// The state of this app's upstreams on each node.
+pub(crate) async fn check_upstream(context: &WebContext, app: &str) -> Result<UpstreamReport> {
     let config = context.identity.config.snapshot();
     Ok(find_overview(context)?.check_upstream(&config, app).await)
 }
@@ -47,7 +44,7 @@ pub(crate) async fn warn_of_upstreams(
     change: &mut SettingsChange,
 ) -> Result<()> {
     for app in change.apps_with_new_upstream() {
-        let findings = check_upstream(context, &app).await?;
+        let findings = check_upstream(context, &app).await?.findings;
         change
             .warnings
             .extend(findings.iter().map(ToString::to_string));

@@ -39,6 +39,7 @@ mod settings_messages;
 mod socket_path;
 #[cfg(test)]
 mod tests;
+mod upstream_messages;
 
 use sojourn_base::error::Result;
 use sojourn_identity::{EarlierRows, SessionList};

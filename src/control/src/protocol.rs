@@ -44,6 +44,7 @@ pub use super::requests::{
 };
 pub use super::response_line::ResponseLine;
 pub use super::settings_messages::{GroupRequest, SettingsRequest};
+pub use super::upstream_messages::{UpstreamOnNode, UpstreamReport, UpstreamState};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UserAddRequest {
@@ -154,6 +155,7 @@ pub enum ControlResponse {
     Groups(Vec<GroupView>),
     Group(GroupView),
     AppViews(Vec<AppView>),
+    Upstreams(UpstreamReport),
     AppChanged(Box<ChangedApp>),
     Issuer(String),
     Activity(ActivityPage),
@@ -225,6 +227,7 @@ answers! {
     Vec<GroupView> { ControlResponse::Groups(groups) => groups, }
     GroupView { ControlResponse::Group(group) => group, }
     String { ControlResponse::Issuer(issuer) => issuer, }
+    UpstreamReport { ControlResponse::Upstreams(report) => report, }
     Vec<AppView> { ControlResponse::AppViews(apps) => apps, }
     ActivityPage { ControlResponse::Activity(page) => page, }
     Vec<CertificateView> { ControlResponse::Certificates(certificates) => certificates, }

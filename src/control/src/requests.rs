@@ -277,6 +277,9 @@ pub enum AppRequest {
     /// All apps as the settings have them, also those behind a proxy. Response: `AppViews`.
     #[serde(rename = "app_show_all")]
     ShowAll,
+    /// The upstreams of an app on the nodes that have applied this log index. Response: `Upstreams`.
+    #[serde(rename = "app_upstreams")]
+    Upstreams { name: String, applied_min: u64 },
     /// Adds or changes an app in the settings. Response: `AppChanged`.
     #[serde(rename = "app_change")]
     Change(AppChange),

@@ -109,7 +109,8 @@ impl RunningNode {
             Job::Counts,
             calling(&identity, |it| Box::pin(status::measure_people(it))),
         );
-        self.start_job(Job::UpstreamProbes, status::watch_hosts(&identity, &log));
+        let new_prober = status::watch_hosts(&identity, &log, self.upstreams.clone());
+        self.start_job(Job::UpstreamProbes, new_prober);
         self.start_job(Job::Metrics, move || {
             MetricsUpkeep::new(identity.clone(), log.clone())
         });

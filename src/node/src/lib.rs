@@ -84,6 +84,7 @@ use sojourn_base::limits;
 use sojourn_base::listen::{self, PortTls};
 use sojourn_base::tasks::Tasks;
 use sojourn_control::ControlServer;
+use sojourn_http::upstream::UpstreamGroups;
 use sojourn_identity::passwords::HashPool;
 pub use sojourn_identity::restore::{RestoreOptions, RestoreReport};
 pub use sojourn_identity::settings::check_file_access;
@@ -118,6 +119,8 @@ pub struct RunningNode {
     log: Arc<RaftLog>,
     identity: Arc<Identity>,
     drain: Arc<Drain>,
+    /// Those of the HTTP server, once its port is open.
+    upstreams: Arc<UpstreamGroups>,
     progress: NodeProgress,
     /// Whether the log failed or the node left its cluster.
     has_ended: bool,
@@ -422,6 +425,7 @@ impl Startup {
             log: log.clone(),
             identity: identity.clone(),
             drain: Arc::new(Drain::new(log.clone(), identity.clone())),
+            upstreams: Arc::default(),
             progress: progress.clone(),
             has_ended: false,
             will_start_again: false,

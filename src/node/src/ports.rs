@@ -122,6 +122,7 @@ impl RunningNode {
         let cluster = Arc::new(cluster::StatusForPages(self.log.clone()));
         sojourn_console::attach(&mut context, cluster);
         let doctor_log = context.doctor_log.clone();
+        self.upstreams = context.upstream_groups();
         context.readiness_probes = self.drain.readiness_probes.clone();
         let server = Arc::new(WebServer::new(context));
         self.follow_settings(&server, |server, config| {

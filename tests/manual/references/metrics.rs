@@ -24,7 +24,7 @@ curl http://127.0.0.1:3002/metrics
 ";
 
 /// Metrics that are not always present: name, labels, and when they are.
-const CONDITIONAL: [(&str, &[&str], &str); 11] = [
+const CONDITIONAL: [(&str, &[&str], &str); 13] = [
     (
         "sojourn_acme_certificate_expires_timestamp_seconds",
         &["host"],
@@ -34,6 +34,12 @@ const CONDITIONAL: [(&str, &[&str], &str); 11] = [
         "sojourn_proxy_requests_total",
         &["app", "status"],
         "after a request for an app with an upstream",
+    ),
+    ("sojourn_proxy_retries_total", &["app"], "after a retry"),
+    (
+        "sojourn_upstream_healthy",
+        &["app", "upstream"],
+        "if an app has an upstream",
     ),
     ("sojourn_upstream_up", &["app"], "if an app has an upstream"),
     ("sojourn_backup_last_bytes", &[], "after a scheduled backup"),

@@ -6,6 +6,7 @@ use hyper::Uri;
 use serde::Serialize;
 use sojourn_base::config::{Config, ListenAddress, Member, web_origin};
 use sojourn_base::error::Result;
+use sojourn_control::protocol::UpstreamOnNode;
 use sojourn_control::recipes::{
     ClientLibrary, ClientSettings, EXAMPLE_SERVICE, ProxiedApp, Proxy, Recipe, RedisClient,
     SECRET_PLACEHOLDER,
@@ -53,6 +54,7 @@ pub(super) struct ConnectionHelp {
 struct BuiltInProxy {
     /// What keeps nodes from reaching the upstream.
     failures: Vec<Finding>,
+    states: Vec<UpstreamOnNode>,
     /// Whether the app's host needs DNS records.
     has_dns_name: bool,
     public_host: String,
@@ -65,9 +67,10 @@ impl BuiltInProxy {
         let Some(route) = app.route() else {
             return Ok(None);
         };
-        let failures = check_upstream(context, &app.name).await?;
+        let report = check_upstream(context, &app.name).await?;
         Ok(Some(Self {
-            failures: failures.iter().map(Finding::of_problem).collect(),
+            failures: report.findings.iter().map(Finding::of_problem).collect(),
+            states: report.states,
             has_dns_name: route.origin.has_dns_name(),
             public_host: config.public_url.host().to_owned(),
             has_acme: config.web.acme,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use sojourn_base::config::Config;
 use sojourn_control::protocol::{
     BackupStatus, ClusterFinding, ClusterNodeDetails, ClusterReport, FinishedBackup, NodeResources,
-    Role,
+    Role, UpstreamReport,
 };
 use sojourn_identity::{
     AppRegistration, MailFailure, MailFailureCause, OperatorSignUp, Profile, SignUp,
@@ -69,8 +69,8 @@ impl ClusterOverview for TroubledCluster {
         &'a self,
         _: &'a Config,
         _: &'a str,
-    ) -> Pin<Box<dyn Future<Output = Vec<ClusterFinding>> + Send + 'a>> {
-        Box::pin(async { Vec::new() })
+    ) -> Pin<Box<dyn Future<Output = UpstreamReport> + Send + 'a>> {
+        Box::pin(async { UpstreamReport::default() })
     }
 }
 

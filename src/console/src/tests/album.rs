@@ -11,7 +11,9 @@ use hyper::{StatusCode, header};
 use parking_lot::Mutex;
 use regex_lite::Regex;
 use sojourn_base::config::Config;
-use sojourn_control::protocol::{ClusterFinding, ClusterReport};
+use sojourn_control::protocol::{
+    ClusterFinding, ClusterReport, UpstreamOnNode, UpstreamReport, UpstreamState,
+};
 use sojourn_web::layout::{Reader, error_page};
 use sojourn_web::test_browser::{ORIGIN, language, text};
 use sojourn_web::{HttpResponse, ProblemDetails, WebContext, WebSettings};
@@ -101,10 +103,20 @@ impl ClusterOverview for EmptyCluster {
         &'a self,
         _: &'a Config,
         app: &'a str,
-    ) -> Pin<Box<dyn Future<Output = Vec<ClusterFinding>> + Send + 'a>> {
+    ) -> Pin<Box<dyn Future<Output = UpstreamReport> + Send + 'a>> {
         let message = "the upstream http://10.0.0.5:8080 of the app down is unreachable from <one>";
         let finding = ClusterFinding::new("upstream_unreachable", message, "start the service");
-        Box::pin(async move { Vec::from_iter((app == "down").then_some(finding)) })
+        let mut report = UpstreamReport::default();
+        if app == "down" {
+            report.findings.push(finding);
+            report.states.push(UpstreamOnNode {
+                upstream: "http://10.0.0.5:8080".to_owned(),
+                node: "<one>".to_owned(),
+                state: UpstreamState::Down,
+                detail: "cannot connect".to_owned(),
+            });
+        }
+        Box::pin(async { report })
     }
 }
 

@@ -10,6 +10,7 @@ use sojourn_store::raft::RaftLog;
 
 use super::cluster;
 use super::settings::warn_of_upstreams;
+use crate::status::report_upstreams;
 
 /// Executes a request.
 ///
@@ -78,6 +79,11 @@ pub async fn execute(
             .set_app_prefixes(&name, &prefixes)
             .await
             .map(|_| ControlResponse::Done),
+        AppRequest::Upstreams { name, applied_min } => {
+            let config = identity.config.snapshot();
+            let report = report_upstreams(log, &config, &name, applied_min).await;
+            Ok(ControlResponse::Upstreams(report))
+        }
         AppRequest::Issuer => Ok(ControlResponse::Issuer(issuer(identity))),
         AppRequest::OpenClients => Ok(ControlResponse::OpenClients(
             cluster::list_unauthenticated_clients(log).await,

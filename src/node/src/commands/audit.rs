@@ -209,6 +209,7 @@ impl AuditEntry {
             }
             AppRequest::List
             | AppRequest::ShowAll
+            | AppRequest::Upstreams { .. }
             | AppRequest::Issuer
             | AppRequest::OpenClients => return None,
         };

@@ -8,7 +8,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_control::protocol::{
     ClusterFinding, ClusterReport, ClusterRequest, ControlResponse, Password,
-    UnauthenticatedRedisClient,
+    UnauthenticatedRedisClient, UpstreamReport,
 };
 use sojourn_redis::resp;
 use sojourn_store::raft::{MembershipRequest, RaftLog};
@@ -101,8 +101,8 @@ impl sojourn_console::ClusterOverview for StatusForPages {
         &'a self,
         config: &'a Config,
         app: &'a str,
-    ) -> BoxFuture<'a, Vec<ClusterFinding>> {
-        Box::pin(status::check_upstream(&self.0, config, app))
+    ) -> BoxFuture<'a, UpstreamReport> {
+        Box::pin(status::report_upstreams(&self.0, config, app, 0))
     }
 }
 

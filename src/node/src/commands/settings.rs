@@ -67,10 +67,10 @@ pub async fn execute(
 pub async fn warn_of_upstreams(identity: &Identity, log: &RaftLog, change: &mut SettingsChange) {
     let config = identity.config.snapshot();
     for app in change.apps_with_new_upstream() {
-        let findings = status::check_upstream(log, &config, &app).await;
+        let report = status::report_upstreams(log, &config, &app, 0).await;
         change
             .warnings
-            .extend(findings.iter().map(ToString::to_string));
+            .extend(report.findings.iter().map(ToString::to_string));
     }
 }
 

@@ -24,7 +24,7 @@ use super::settings::DifferingSetting;
 use super::settings_checks::{
     check_disagreements, check_drift, check_files_count, check_old_copies,
 };
-use super::upstream_checks::check_proxy_off;
+use super::upstream_checks::{UPSTREAM_DOWN, check_proxy_off, check_substituted_upstreams};
 
 /// How many log entries a node may be behind. A node that answers is usually behind by a few
 /// hundred under load.
@@ -46,7 +46,7 @@ const CLUSTER_CHECKS: [Check; 8] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 18] = [
+const NOTE_CHECKS: [Check; 19] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
@@ -56,6 +56,7 @@ const NOTE_CHECKS: [Check; 18] = [
     ("activity_dropped", check_dropped_events),
     ("certificate_renewal_fails", check_failing_renewals),
     ("certificate_pending", check_pending_certificates),
+    (UPSTREAM_DOWN, check_substituted_upstreams),
     ("proxy_off", check_proxy_off),
     ("ldap_conflicts", check_conflicts),
     ("ldap_unlinked_accounts", check_unlinked_accounts),

@@ -4,21 +4,26 @@
 
 use std::sync::Arc;
 
-use parking_lot::Mutex;
+use sojourn_http::upstream::UpstreamGroups;
 use sojourn_identity::Identity;
 use sojourn_store::raft::RaftLog;
-use tokio::sync::watch;
 
 use super::certificate_checks::CertificatesNote;
 use super::notes::StatusNote;
-use super::upstream_probes::{UpstreamProber, Upstreams, UpstreamsNote};
+use super::upstream_note::UpstreamsNote;
+use super::upstream_probes::UpstreamProber;
 
 /// Adds the notes to the status of this node. Returns what makes the workers that probe the upstreams.
-pub fn watch_hosts(identity: &Identity, log: &RaftLog) -> impl Fn() -> UpstreamProber + use<> {
-    let note = Arc::<Mutex<UpstreamsNote>>::default();
-    let published = note.clone();
+pub fn watch_hosts(
+    identity: &Identity,
+    log: &RaftLog,
+    upstreams: Arc<UpstreamGroups>,
+) -> impl Fn() -> UpstreamProber + use<> {
+    let published = upstreams.clone();
     StatusNote::publish(log, move || {
-        vec![StatusNote::Upstreams(published.lock().clone())]
+        vec![StatusNote::Upstreams(UpstreamsNote::of(
+            &published.snapshot(),
+        ))]
     });
     if identity.config.snapshot().web.acme {
         let service = Arc::downgrade(&identity.certificates);
@@ -28,13 +33,5 @@ pub fn watch_hosts(identity: &Identity, log: &RaftLog) -> impl Fn() -> UpstreamP
             note.map(StatusNote::Certificates).into_iter().collect()
         });
     }
-    let (sender, upstreams) = watch::channel(Upstreams::default());
-    identity.settings.on_settings(move |config| {
-        let current = Upstreams::of(config);
-        if *sender.borrow() != current {
-            sender.send_replace(current);
-        }
-    });
-    let config = identity.config.clone();
-    move || UpstreamProber::new(config.clone(), upstreams.clone(), note.clone())
+    move || UpstreamProber::new(upstreams.clone())
 }

@@ -2,29 +2,31 @@
 
 use std::collections::BTreeMap;
 
-use metrics::gauge;
+use metrics::{Label, gauge};
 
 /// A gauge with a series for each of some names that come and go, such as those of apps.
-pub struct LabelledGauge {
+pub struct LabelledGauge<const LABELS: usize> {
     name: &'static str,
-    label: &'static str,
-    values: BTreeMap<String, f64>,
+    labels: [&'static str; LABELS],
+    values: BTreeMap<[String; LABELS], f64>,
 }
 
-impl LabelledGauge {
-    pub fn new(name: &'static str, label: &'static str) -> Self {
+impl<const LABELS: usize> LabelledGauge<LABELS> {
+    pub fn new(name: &'static str, labels: [&'static str; LABELS]) -> Self {
         Self {
             name,
-            label,
+            labels,
             values: BTreeMap::new(),
         }
     }
 
     /// The recorder cannot forget a series, so one that is gone becomes NaN, which no alert matches.
-    pub fn replace(&mut self, values: BTreeMap<String, f64>) {
+    pub fn replace(&mut self, values: BTreeMap<[String; LABELS], f64>) {
         for key in self.values.keys().chain(values.keys()) {
             let value = values.get(key).copied().unwrap_or(f64::NAN);
-            gauge!(self.name, self.label => key.clone()).set(value);
+            let pairs = self.labels.into_iter().zip(key.clone());
+            let labels: Vec<Label> = pairs.map(|(name, text)| Label::new(name, text)).collect();
+            gauge!(self.name, labels).set(value);
         }
         self.values = values;
     }

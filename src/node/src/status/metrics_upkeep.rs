@@ -17,7 +17,7 @@ const ACME_EXPIRES: &str = "sojourn_acme_certificate_expires_timestamp_seconds";
 pub struct MetricsUpkeep {
     identity: Arc<Identity>,
     log: Arc<RaftLog>,
-    expiries: LabelledGauge,
+    expiries: LabelledGauge<1>,
 }
 
 impl MetricsUpkeep {
@@ -25,7 +25,7 @@ impl MetricsUpkeep {
         Self {
             identity,
             log,
-            expiries: LabelledGauge::new(ACME_EXPIRES, "host"),
+            expiries: LabelledGauge::new(ACME_EXPIRES, ["host"]),
         }
     }
 
@@ -38,7 +38,7 @@ impl MetricsUpkeep {
         certificates.retain(|it| it.health != CertificateHealth::Unused);
         let values = certificates
             .into_iter()
-            .filter_map(|it| Some((it.host, it.expires_at? as f64 / 1_000.0)));
+            .filter_map(|it| Some(([it.host], it.expires_at? as f64 / 1_000.0)));
         self.expiries.replace(values.collect());
         Ok(())
     }

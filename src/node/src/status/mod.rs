@@ -26,7 +26,9 @@ mod self_report;
 mod settings;
 mod settings_checks;
 mod upstream_checks;
+mod upstream_note;
 mod upstream_probes;
+mod upstream_report;
 mod watch;
 
 use sojourn_base::clock::Millis;
@@ -50,8 +52,8 @@ pub use notes::StatusNote;
 use self_report::SelfReport;
 use settings::DifferingSetting;
 pub use settings_checks::SettingsNote;
-pub use upstream_checks::check_upstream;
-use upstream_probes::UpstreamsNote;
+use upstream_note::UpstreamsNote;
+pub use upstream_report::report_upstreams;
 pub use watch::start;
 
 /// How long a note says that the audit log has dropped events.

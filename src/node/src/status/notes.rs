@@ -12,7 +12,7 @@ use super::job_checks::JobsNote;
 use super::link_checks::LinksNote;
 use super::self_report::SelfReport;
 use super::settings_checks::SettingsNote;
-use super::upstream_probes::UpstreamsNote;
+use super::upstream_note::UpstreamsNote;
 use crate::redis_endpoints::RedisEndpoints;
 
 /// A note in a node's status. Its line does not name its kind: each kind has members that the others

@@ -1,71 +1,72 @@
 //! Upstream checks: which nodes cannot pass requests on to an app, by their `upstream_probes`.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
-use sojourn_base::config::Config;
-use sojourn_base::limits;
 use sojourn_control::protocol::ClusterFinding;
-use sojourn_store::raft::RaftLog;
-use tokio::time::{Instant, sleep};
 
 use super::ClusterFacts;
 use super::finding::Finding;
-use super::upstream_probes::{FailureCause, UpstreamFailure, Upstreams};
+use super::upstream_note::{FailureCause, UpstreamFailure};
 
 pub const UPSTREAM_UNREACHABLE: &str = "upstream_unreachable";
+pub const UPSTREAM_DOWN: &str = "upstream_down";
 
-/// Time for the other nodes to apply a change, besides the time for their probes.
-const APPLY_TIME: Duration = Duration::from_secs(1);
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
-
-/// Finds the upstreams that a node refuses or cannot reach, and a proxy that is off on all nodes.
+/// Finds the apps of which a node can use no upstream, and a proxy that is off on all nodes.
 pub fn check_upstreams(facts: &ClusterFacts) -> Vec<Finding> {
-    let is_off_everywhere = is_proxy_off_everywhere(facts);
-    find(facts, |it| {
-        is_off_everywhere || it.cause != FailureCause::ProxyOff
-    })
+    find(facts, |it| is_outage(facts, it) && !it.has_substitute)
+}
+
+/// Finds the upstreams that are down while others serve their app.
+pub fn check_substituted_upstreams(facts: &ClusterFacts) -> Vec<Finding> {
+    find(facts, |it| it.has_substitute)
 }
 
 /// An operator may leave the proxy off where the DNS names of apps do not point, so it is no problem.
 pub fn check_proxy_off(facts: &ClusterFacts) -> Vec<Finding> {
-    let is_off_everywhere = is_proxy_off_everywhere(facts);
-    find(facts, |it| {
-        !is_off_everywhere && it.cause == FailureCause::ProxyOff
-    })
+    find(facts, |it| !is_outage(facts, it))
 }
 
-/// What keeps nodes from reaching the upstream of this app, once they have probed the upstreams of
-/// `config`. A node that takes too long is left out.
-pub async fn check_upstream(log: &RaftLog, config: &Config, app: &str) -> Vec<ClusterFinding> {
-    let digest = Upstreams::of(config).digest();
-    let deadline = Instant::now() + APPLY_TIME + limits::proxy::CONNECT_TIMEOUT;
-    loop {
-        let mut facts = ClusterFacts::collect(log, log.member_statuses()).await;
-        let nodes = facts.upstream_notes.len();
-        let notes = &mut facts.upstream_notes;
-        notes.retain(|(_, note)| note.probed_upstreams == digest);
-        if notes.len() == nodes || Instant::now() >= deadline {
-            let findings = find(&facts, |failure| failure.app == app).into_iter();
-            return findings
-                .map(|Finding(message, hint)| {
-                    ClusterFinding::new(UPSTREAM_UNREACHABLE, message, hint)
-                })
-                .collect();
-        }
-        sleep(POLL_INTERVAL).await;
+/// What keeps nodes from using the upstreams of this app.
+pub fn check_app(facts: &ClusterFacts, app: &str) -> Vec<ClusterFinding> {
+    let findings = find(facts, |failure| failure.app == app).into_iter();
+    findings
+        .map(|Finding(message, hint)| ClusterFinding::new(UPSTREAM_UNREACHABLE, message, hint))
+        .collect()
+}
+
+/// One finding for each upstream that is down, under a key that stays while nodes and causes change.
+pub fn list_outages(facts: &ClusterFacts) -> BTreeMap<String, ClusterFinding> {
+    let mut outages = BTreeMap::new();
+    for (failure, Finding(message, hint)) in describe_all(facts, |it| is_outage(facts, it)) {
+        let kind = if failure.has_substitute {
+            UPSTREAM_DOWN
+        } else {
+            UPSTREAM_UNREACHABLE
+        };
+        let key = format!("{} {}", failure.app, failure.upstream);
+        outages.insert(key, ClusterFinding::new(kind, message, hint));
     }
+    outages
 }
 
-fn is_proxy_off_everywhere(facts: &ClusterFacts) -> bool {
-    facts.upstream_notes.iter().all(|(_, note)| {
-        let mut failures = note.failures.iter();
-        failures.any(|it| it.cause == FailureCause::ProxyOff)
-    })
+fn is_outage(facts: &ClusterFacts, failure: &UpstreamFailure) -> bool {
+    failure.cause != FailureCause::ProxyOff || is_proxy_off_everywhere(facts)
+}
+
+pub fn is_proxy_off_everywhere(facts: &ClusterFacts) -> bool {
+    facts.upstream_notes.iter().all(|(_, it)| it.is_proxy_off())
+}
+
+fn find(facts: &ClusterFacts, is_wanted: impl Fn(&UpstreamFailure) -> bool) -> Vec<Finding> {
+    let findings = describe_all(facts, is_wanted).into_iter();
+    findings.map(|(_, finding)| finding).collect()
 }
 
 /// One finding for all nodes that report the same failure.
-fn find(facts: &ClusterFacts, is_wanted: impl Fn(&UpstreamFailure) -> bool) -> Vec<Finding> {
+fn describe_all(
+    facts: &ClusterFacts,
+    is_wanted: impl Fn(&UpstreamFailure) -> bool,
+) -> Vec<(&UpstreamFailure, Finding)> {
     let mut nodes_by_failure = BTreeMap::<&UpstreamFailure, Vec<u64>>::new();
     for (id, note) in &facts.upstream_notes {
         for failure in note.failures.iter().filter(|it| is_wanted(it)) {
@@ -73,8 +74,11 @@ fn find(facts: &ClusterFacts, is_wanted: impl Fn(&UpstreamFailure) -> bool) -> V
         }
     }
     let failures = nodes_by_failure.into_iter();
-    let findings = failures.map(|(failure, nodes)| describe(failure, &facts.call_all(&nodes)));
-    findings.collect()
+    let findings = failures.map(|(it, nodes)| (it, describe(it, &facts.call_all(&nodes))));
+    let mut findings: Vec<_> = findings.collect();
+    // a proxy that is off has one message for all upstreams of an app
+    findings.dedup_by_key(|(_, Finding(message, _))| message.clone());
+    findings
 }
 
 fn describe(failure: &UpstreamFailure, nodes: &str) -> Finding {
@@ -82,6 +86,7 @@ fn describe(failure: &UpstreamFailure, nodes: &str) -> Finding {
         app,
         upstream,
         cause,
+        ..
     } = failure;
     match cause {
         FailureCause::ProxyOff => Finding(
@@ -98,7 +103,15 @@ fn describe(failure: &UpstreamFailure, nodes: &str) -> Finding {
         ),
         FailureCause::Unreachable(why) => Finding(
             format!("the upstream {upstream} of the app {app} is unreachable from {nodes}: {why}"),
-            "start the service, and check its address and any firewall in between",
+            if failure.is_untrusted {
+                "if this is the fingerprint of the service's certificate, pin it with `sojourn app set NAME --upstream-cert FINGERPRINT`"
+            } else {
+                "start the service, and check its address and any firewall in between"
+            },
+        ),
+        FailureCause::Unhealthy(why) => Finding(
+            format!("the upstream {upstream} of the app {app} is unhealthy on {nodes}: {why}"),
+            "read the service's log, and check the app's `health` path",
         ),
     }
 }
@@ -106,7 +119,7 @@ fn describe(failure: &UpstreamFailure, nodes: &str) -> Finding {
 #[cfg(test)]
 mod tests {
     use super::super::checks::{run_all, tests::facts};
-    use super::super::upstream_probes::UpstreamsNote;
+    use super::super::upstream_note::UpstreamsNote;
     use super::*;
 
     /// The problems and the notes if the three nodes report this about one app.
@@ -117,6 +130,8 @@ mod tests {
                 app: "wiki".to_owned(),
                 upstream: "http://10.0.0.5".to_owned(),
                 cause,
+                is_untrusted: false,
+                has_substitute: false,
             });
             let note = UpstreamsNote {
                 failures: Vec::from_iter(failure),

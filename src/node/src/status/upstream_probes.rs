@@ -1,172 +1,132 @@
-//! Upstream probes: each node tries to connect to the upstream of every app, and tells the others.
+//! Upstream probes: each node tests every upstream, which gives the proxy its health.
 //!
-//! A probe sends no request. It runs after each change of the upstreams, and then at an interval, so
-//! that a command which asks the cluster never waits for more than one round.
+//! A round begins after each change of the upstreams, and then at an interval. It does not wait for its
+//! probes, so a silent upstream delays no other.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use futures_util::{StreamExt as _, stream};
 use metrics::describe_gauge;
-use parking_lot::Mutex;
-use ring::digest;
-use serde::{Deserialize, Serialize};
-use sojourn_base::config::{Config, Origin};
 use sojourn_base::error::Result;
-use sojourn_base::hex;
-use sojourn_http::upstream::{UpstreamError, check_upstream};
-use sojourn_identity::LiveConfig;
+use sojourn_http::upstream::{Health, Instance, UpstreamGroup, UpstreamGroups};
 use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::BoxFuture;
-use tokio::sync::watch;
+use tokio::sync::Semaphore;
+use tokio::task::{AbortHandle, JoinSet};
 
 use super::labelled_gauge::LabelledGauge;
 
 /// Probes at once. Each may wait for the whole connect timeout.
 const PROBES_MAX: usize = 64;
-/// Failures that a node reports. Every answer about its status carries them.
-const REPORTED_MAX: usize = 100;
+/// While an app's only upstream is up and has no `health`, one in this many rounds probes it.
+const QUIET_ROUNDS: u64 = 5;
 
 const UPSTREAM_UP: &str = "sojourn_upstream_up";
+const UPSTREAM_HEALTHY: &str = "sojourn_upstream_healthy";
 
-/// The apps behind the built-in proxy, with their upstreams.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Upstreams(Vec<(String, Origin)>);
-
-/// What a node reports about its last round of probes.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UpstreamsNote {
-    /// The [`Upstreams::digest`] of that round.
-    pub probed_upstreams: String,
-    pub failures: Vec<UpstreamFailure>,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct UpstreamFailure {
-    pub app: String,
-    pub upstream: String,
-    pub cause: FailureCause,
-}
-
-/// Each text has the details.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum FailureCause {
-    /// The node has no `proxy.networks`.
-    ProxyOff,
-    OutsideNetworks(String),
-    /// No setting allows the address.
-    NeverAllowed(String),
-    Unreachable(String),
-}
-
-impl Upstreams {
-    pub fn of(config: &Config) -> Self {
-        let apps = config.proxied_apps();
-        let apps = apps.map(|(app, route)| (app.name.clone(), route.upstream.clone()));
-        Self(apps.collect())
-    }
-
-    /// Equal on all nodes that have the same upstreams.
-    pub fn digest(&self) -> String {
-        let mut hash = digest::Context::new(&digest::SHA256);
-        for (app, upstream) in &self.0 {
-            hash.update(format!("{app} {upstream}\n").as_bytes());
-        }
-        hex::encode(&hash.finish().as_ref()[..8])
-    }
-}
-
-/// Keeps the note and the metrics up to date.
 pub struct UpstreamProber {
-    config: Arc<LiveConfig>,
-    upstreams: watch::Receiver<Upstreams>,
-    note: Arc<Mutex<UpstreamsNote>>,
-    gauge: LabelledGauge,
+    groups: Arc<UpstreamGroups>,
+    /// That of the groups in the last round.
+    revision: u64,
+    rounds: u64,
+    tasks: JoinSet<()>,
+    /// The last probe of each app and upstream.
+    probes: HashMap<[String; 2], AbortHandle>,
+    permits: Arc<Semaphore>,
+    app_gauge: LabelledGauge<1>,
+    upstream_gauge: LabelledGauge<2>,
 }
 
 impl UpstreamProber {
-    pub fn new(
-        config: Arc<LiveConfig>,
-        upstreams: watch::Receiver<Upstreams>,
-        note: Arc<Mutex<UpstreamsNote>>,
-    ) -> Self {
+    pub fn new(groups: Arc<UpstreamGroups>) -> Self {
         describe_gauge!(
             UPSTREAM_UP,
-            "whether this node can connect to the upstream of the app; NaN once the app has none"
+            "whether any upstream of the app is up on this node; NaN once the app has none"
+        );
+        describe_gauge!(
+            UPSTREAM_HEALTHY,
+            "whether the upstream is up on this node; NaN once it is removed"
         );
         Self {
-            config,
-            upstreams,
-            note,
-            gauge: LabelledGauge::new(UPSTREAM_UP, "app"),
+            groups,
+            revision: 0,
+            rounds: 0,
+            tasks: JoinSet::new(),
+            probes: HashMap::new(),
+            permits: Arc::new(Semaphore::new(PROBES_MAX)),
+            app_gauge: LabelledGauge::new(UPSTREAM_UP, ["app"]),
+            upstream_gauge: LabelledGauge::new(UPSTREAM_HEALTHY, ["app", "upstream"]),
         }
     }
 
-    /// One round, which starts over if the upstreams change meanwhile.
-    async fn probe_current(&mut self) -> (Upstreams, Vec<UpstreamFailure>) {
-        loop {
-            let current = self.upstreams.borrow_and_update().clone();
-            tokio::select! {
-                failures = probe_all(&current, self.config.snapshot()) => return (current, failures),
-                Ok(()) = self.upstreams.changed() => {}
+    fn begin_round(&mut self) {
+        let groups = self.groups.snapshot();
+        if groups.revision != self.revision {
+            self.revision = groups.revision;
+            self.rounds = 0;
+            self.tasks.abort_all();
+            self.probes.clear();
+        }
+        while self.tasks.try_join_next().is_some() {}
+        let is_full_round = self.rounds.is_multiple_of(QUIET_ROUNDS);
+        self.rounds += 1;
+        for group in groups.by_app.values() {
+            let is_watched = group.instances.len() > 1 || group.settings.route.health.is_some();
+            for instance in &group.instances {
+                if is_full_round || is_watched || !instance.is_up() {
+                    self.begin_probe(group.clone(), instance.clone());
+                }
             }
         }
+    }
+
+    fn begin_probe(&mut self, group: Arc<UpstreamGroup>, instance: Arc<Instance>) {
+        let key = [instance.app.clone(), instance.origin.clone()];
+        if self.probes.get(&key).is_some_and(|it| !it.is_finished()) {
+            return;
+        }
+        let permits = self.permits.clone();
+        let probe = self.tasks.spawn(async move {
+            let _permit = permits.acquire().await;
+            group.probe(&instance).await;
+        });
+        self.probes.insert(key, probe);
+    }
+
+    fn measure(&mut self) {
+        let mut by_app = BTreeMap::new();
+        let mut by_upstream = BTreeMap::new();
+        let groups = self.groups.snapshot();
+        let instances = groups.by_app.values().flat_map(|group| &group.instances);
+        for instance in instances.filter(|it| it.health() != Health::Unprobed) {
+            let value = f64::from(u8::from(instance.is_up()));
+            by_upstream.insert([instance.app.clone(), instance.origin.clone()], value);
+            let best = by_app.entry([instance.app.clone()]).or_insert(value);
+            *best = value.max(*best);
+        }
+        self.app_gauge.replace(by_app);
+        self.upstream_gauge.replace(by_upstream);
     }
 }
 
 impl Worker for UpstreamProber {
     fn run(&mut self) -> BoxFuture<'_, Result<()>> {
         Box::pin(async {
-            let (probed, mut failures) = self.probe_current().await;
-            self.gauge.replace(measure(&probed, &failures));
-            failures.truncate(REPORTED_MAX);
-            *self.note.lock() = UpstreamsNote {
-                probed_upstreams: probed.digest(),
-                failures,
-            };
+            self.begin_round();
+            self.measure();
             Ok(())
         })
     }
 
     fn is_urgent(&self) -> bool {
-        self.upstreams.has_changed().unwrap_or(false)
+        self.groups.revision() != self.revision
     }
-}
 
-async fn probe(config: Arc<Config>, upstream: Origin) -> Result<(), FailureCause> {
-    let result = check_upstream(&config, &upstream).await;
-    result.map_err(|error| match error {
-        UpstreamError::ProxyOff => FailureCause::ProxyOff,
-        UpstreamError::OutsideNetworks(_) => FailureCause::OutsideNetworks(error.to_string()),
-        UpstreamError::ReservedAddress(_) | UpstreamError::OwnPort(_) => {
-            FailureCause::NeverAllowed(error.to_string())
-        }
-        UpstreamError::Unreachable(why) => FailureCause::Unreachable(why),
-    })
-}
-
-/// The failures, sorted by app.
-async fn probe_all(upstreams: &Upstreams, config: Arc<Config>) -> Vec<UpstreamFailure> {
-    let mut probes = Vec::new();
-    for (app, upstream) in upstreams.0.clone() {
-        let result = probe(config.clone(), upstream.clone());
-        probes.push(async move {
-            Some(UpstreamFailure {
-                cause: result.await.err()?,
-                app,
-                upstream: upstream.to_string(),
-            })
-        });
+    fn finish(&mut self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(async {
+            while self.tasks.join_next().await.is_some() {}
+            self.measure();
+            Ok(())
+        })
     }
-    let results: Vec<_> = stream::iter(probes).buffered(PROBES_MAX).collect().await;
-    results.into_iter().flatten().collect()
-}
-
-fn measure(upstreams: &Upstreams, failures: &[UpstreamFailure]) -> BTreeMap<String, f64> {
-    let values = upstreams.0.iter().map(|(app, _)| {
-        let is_up = failures.iter().all(|failure| failure.app != *app);
-        (app.clone(), f64::from(u8::from(is_up)))
-    });
-    values.collect()
 }

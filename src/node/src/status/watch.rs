@@ -19,6 +19,7 @@ use super::notes::StatusNote;
 use super::resource_checks::RESOURCE_CHECKS;
 use super::self_report::{FileDigests, SelfReport};
 use super::settings::{DifferenceAlarm, DifferenceChange, DifferingSetting};
+use super::upstream_checks::{UPSTREAM_UNREACHABLE, list_outages};
 use super::{ClusterFacts, checks, job_checks};
 use crate::backups::duty::DutyRoster;
 use crate::resources::ResourceMonitor;
@@ -87,7 +88,7 @@ impl LogWorker for ClusterWatch {
         let (problems, _) = checks::run_all(&facts);
         super::metrics::update(&facts, &problems);
         if log.is_leader() {
-            self.resource_log.update(&problems);
+            self.resource_log.update(&facts, &problems);
         }
         self.duty_roster.check(log, &facts.nodes).await;
         // a single node needs no name
@@ -111,25 +112,33 @@ impl LogWorker for ClusterWatch {
 /// Logs problems that nothing else logs. Only the leader does so, because all nodes see them.
 #[derive(Default)]
 struct ResourceLog {
-    /// The kinds of the problems that were logged, with the last message.
-    logged: BTreeMap<&'static str, String>,
+    /// The problems that were logged: one of each kind, and one for each upstream.
+    logged: BTreeMap<String, ClusterFinding>,
 }
 
 impl ResourceLog {
-    fn update(&mut self, problems: &[ClusterFinding]) {
-        for (kind, _) in RESOURCE_CHECKS {
-            match problems.iter().find(|problem| problem.kind == kind) {
-                Some(problem) if !self.logged.contains_key(kind) => {
-                    let ClusterFinding { message, hint, .. } = problem;
-                    tracing::warn!(kind, "{message}; hint: {hint}");
-                    self.logged.insert(kind, message.clone());
-                }
-                Some(_) => {}
-                None => {
-                    if let Some(message) = self.logged.remove(kind) {
-                        tracing::info!(kind, "this problem is over: {message}");
-                    }
-                }
+    fn update(&mut self, facts: &ClusterFacts, problems: &[ClusterFinding]) {
+        let mut current = list_outages(facts);
+        let kinds = RESOURCE_CHECKS.into_iter().map(|(kind, _)| kind);
+        for kind in kinds.filter(|kind| *kind != UPSTREAM_UNREACHABLE) {
+            let first = problems.iter().find(|problem| problem.kind == kind);
+            current.extend(first.map(|problem| (kind.to_owned(), problem.clone())));
+        }
+        let over = self
+            .logged
+            .extract_if(.., |key, _| !current.contains_key(key));
+        for (_, ClusterFinding { kind, message, .. }) in over {
+            tracing::info!(kind, "this problem is over: {message}");
+        }
+        for (key, problem) in current {
+            let ClusterFinding {
+                kind,
+                message,
+                hint,
+            } = &problem;
+            if self.logged.get(&key).is_none_or(|it| it.kind != *kind) {
+                tracing::warn!(kind, "{message}; hint: {hint}");
+                self.logged.insert(key, problem);
             }
         }
     }

@@ -71,7 +71,7 @@ jobs! {
     SigningKeys = "signing_keys",
     /// Runs the checks of `status` for logs and metrics.
     Status = "status",
-    /// Connects to the upstream of each app.
+    /// Probes the upstreams of each app.
     UpstreamProbes = "upstream_probes",
 }
 
@@ -128,7 +128,7 @@ impl Job {
             Self::ProviderTokens => minutes(1).on_leader().long(),
             Self::SecretRotation | Self::Settings => millis(250),
             Self::SigningKeys => minutes(1).on_leader().since(format::OPENID),
-            Self::UpstreamProbes => seconds(10).long(),
+            Self::UpstreamProbes => seconds(2).long(),
         }
     }
 }

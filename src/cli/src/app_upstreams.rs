@@ -1,0 +1,104 @@
+//! App upstreams: their states for `sojourn app show`, and the wait of `sojourn app set --wait`.
+
+use std::io::Write;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use sojourn_base::limits::proxy::DEPLOY_TIMEOUT;
+use sojourn_control::protocol::{AppView, UpstreamOnNode, UpstreamReport};
+use sojourn_control::{AppRequest, ControlError};
+
+use super::output::replace_control_chars;
+use super::{CommonArgs, Failure};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+fn request(app: &AppView, applied_min: u64) -> AppRequest {
+    AppRequest::Upstreams {
+        name: app.name.clone(),
+        applied_min,
+    }
+}
+
+/// Empty if the app has no upstream, or the node runs an older version.
+pub(super) fn list_states(
+    common: &CommonArgs,
+    app: &AppView,
+) -> Result<Vec<UpstreamOnNode>, Failure> {
+    if app.route().is_none() {
+        return Ok(Vec::new());
+    }
+    let report: Result<UpstreamReport, _> = common.connect()?.call(request(app, 0));
+    match report {
+        Err(ControlError::UnknownRequest) => Ok(Vec::new()),
+        report => Ok(report?.states),
+    }
+}
+
+/// Returns when the upstreams that the app no longer lists may stop.
+pub(super) fn wait_for_deploy(
+    common: &CommonArgs,
+    app: &AppView,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    let deadline = Instant::now() + DEPLOY_TIMEOUT;
+    let upstreams = app.route().into_iter().flat_map(|route| route.upstreams);
+    let listed: Vec<String> = upstreams.map(|it| it.to_string()).collect();
+    // after a rollback, a node that has missed both changes has the same upstreams
+    let applied = common.call_node::<UpstreamReport>(request(app, 0))?.applied;
+    let mut printed = Vec::new();
+    loop {
+        let report: UpstreamReport = common.call_node(request(app, applied))?;
+        if is_complete(&report, &listed, Instant::now() >= deadline)? {
+            for node in &report.silent_learners {
+                let node = replace_control_chars(node);
+                eprintln!(
+                    "warning: the learner {node} does not answer, and may still use a removed upstream"
+                );
+            }
+            return Ok(writeln!(
+                out,
+                "all upstreams are up, and removed ones may stop"
+            )?);
+        }
+        for line in report.missing.iter().filter(|it| !printed.contains(*it)) {
+            eprintln!("waiting: {}", replace_control_chars(line));
+        }
+        printed = report.missing;
+        sleep(POLL_INTERVAL);
+    }
+}
+
+fn is_complete(report: &UpstreamReport, listed: &[String], is_late: bool) -> Result<bool, Failure> {
+    const WHAT: &str = "the deploy is not complete";
+    if report.listed != listed {
+        let hint = "`sojourn app show NAME` lists those that are in use";
+        return Err(Failure::because(
+            WHAT,
+            "the upstreams were changed again",
+            hint,
+        ));
+    }
+    if is_late && !report.missing.is_empty() {
+        let missing = replace_control_chars(&report.missing.join("; "));
+        let hint = "the change stays; keep the removed upstreams running, and repeat the command to wait again";
+        return Err(Failure::because(WHAT, missing, hint));
+    }
+    Ok(report.missing.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn late_deploy_names_what_is_missing() {
+        let report = UpstreamReport {
+            missing: vec!["two does not answer".to_owned()],
+            ..UpstreamReport::default()
+        };
+        assert!(matches!(is_complete(&report, &[], false), Ok(false)));
+        let late = is_complete(&report, &[], true);
+        assert!(matches!(late, Err(Failure::Other(text)) if text.contains("two does not answer")));
+    }
+}

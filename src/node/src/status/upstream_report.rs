@@ -1,0 +1,178 @@
+//! Upstream report: the state of one app's upstreams on each node, and what a deploy still waits for.
+//!
+//! A node's note is used only if that node has applied and probed the same upstreams as this one.
+
+use std::time::Duration;
+
+use sojourn_base::config::Config;
+use sojourn_base::limits;
+use sojourn_control::protocol::{
+    ClusterNodeDetails, Role, UpstreamOnNode, UpstreamReport, UpstreamState,
+};
+use sojourn_store::raft::RaftLog;
+use tokio::time::{Instant, sleep};
+
+use super::ClusterFacts;
+use super::upstream_checks::{check_app, is_proxy_off_everywhere};
+use super::upstream_note::{FailureCause, UpstreamsNote, digest_routes};
+
+/// Time for the other nodes to apply a change, besides the time for their probes.
+const APPLY_TIME: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// Reports once the nodes have applied the log up to `applied_min`, and probed the upstreams of `config`.
+/// The states on a node that takes too long are unknown.
+pub async fn report_upstreams(
+    log: &RaftLog,
+    config: &Config,
+    app: &str,
+    applied_min: u64,
+) -> UpstreamReport {
+    let digest = digest_routes(
+        config
+            .proxied_apps()
+            .map(|(it, route)| (it.name.as_str(), route)),
+    );
+    let deadline = Instant::now() + APPLY_TIME + limits::proxy::CONNECT_TIMEOUT;
+    loop {
+        let mut facts = ClusterFacts::collect(log, log.member_statuses()).await;
+        let answers = facts.upstream_notes.len();
+        facts.upstream_notes.retain(|(id, note)| {
+            let mut nodes = facts.nodes.iter();
+            note.probed_upstreams == digest
+                && nodes.any(|it| it.id == *id && it.applied >= Some(applied_min))
+        });
+        if facts.upstream_notes.len() == answers || Instant::now() >= deadline {
+            let routes = config.proxied_apps().filter(|(it, _)| it.name == app);
+            let listed = routes.flat_map(|(_, route)| &route.upstreams);
+            return UpstreamReport {
+                applied: log.applied_index(),
+                ..summarize(&facts, app, listed.map(ToString::to_string).collect())
+            };
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+fn summarize(facts: &ClusterFacts, app: &str, listed: Vec<String>) -> UpstreamReport {
+    let mut report = UpstreamReport {
+        listed,
+        findings: check_app(facts, app),
+        ..UpstreamReport::default()
+    };
+    for node in &facts.nodes {
+        let name = facts.call(node.id);
+        let note = find_note(facts, node);
+        let states = list_states(note, &name, app, &report.listed);
+        match note {
+            Err(_) if node.role == Role::Learner && !node.answers => {
+                report.silent_learners.push(name)
+            }
+            Err(why) => report.missing.push(format!("{name} {why}")),
+            Ok(note) if note.is_proxy_off() && !is_proxy_off_everywhere(facts) => {}
+            Ok(UpstreamsNote { draining: None, .. }) => {
+                let why = "runs an older version, which does not report open requests";
+                report.missing.push(format!("{name} {why}"));
+            }
+            Ok(_) => {
+                let pending = states.iter().filter(|it| it.state != UpstreamState::Up);
+                report.missing.extend(pending.map(ToString::to_string));
+            }
+        }
+        report.states.extend(states);
+    }
+    report
+        .states
+        .sort_by_cached_key(|it| (it.upstream.clone(), it.node.clone()));
+    report
+}
+
+/// The note of a node, or else what is the matter with that node.
+fn find_note<'a>(
+    facts: &'a ClusterFacts,
+    node: &ClusterNodeDetails,
+) -> Result<&'a UpstreamsNote, &'static str> {
+    match facts.upstream_notes.iter().find(|(id, _)| *id == node.id) {
+        Some((_, note)) => Ok(note),
+        None if node.answers => Err("has not probed the current upstreams yet"),
+        None => Err("does not answer"),
+    }
+}
+
+fn list_states(
+    note: Result<&UpstreamsNote, &str>,
+    node: &str,
+    app: &str,
+    listed: &[String],
+) -> Vec<UpstreamOnNode> {
+    let listed = listed.iter().map(|upstream| match note {
+        Ok(note) => {
+            let (state, detail) = find_state(note, app, upstream);
+            (upstream, state, detail.to_owned())
+        }
+        Err(why) => (upstream, UpstreamState::Unknown, format!("the node {why}")),
+    });
+    let draining = note.ok().and_then(|note| note.draining.as_deref());
+    let draining = draining
+        .unwrap_or_default()
+        .iter()
+        .filter(|it| it.app == app);
+    let draining = draining.map(|it| {
+        (
+            &it.upstream,
+            UpstreamState::Draining,
+            format!("{} still open", it.open),
+        )
+    });
+    let states = listed
+        .chain(draining)
+        .map(|(upstream, state, detail)| UpstreamOnNode {
+            upstream: upstream.clone(),
+            node: node.to_owned(),
+            state,
+            detail,
+        });
+    states.collect()
+}
+
+fn find_state<'a>(note: &'a UpstreamsNote, app: &str, upstream: &str) -> (UpstreamState, &'a str) {
+    let mut failures = note.failures.iter();
+    match failures.find(|it| it.app == app && it.upstream == upstream) {
+        Some(it) if it.cause == FailureCause::ProxyOff => {
+            (UpstreamState::Unused, it.cause.detail())
+        }
+        Some(it) => (UpstreamState::Down, it.cause.detail()),
+        None if note.has_more_failures => (
+            UpstreamState::Unknown,
+            "too many upstreams are down to report all",
+        ),
+        None => (UpstreamState::Up, ""),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::checks::tests::facts;
+    use super::*;
+
+    #[test]
+    fn deploy_waits_for_all_but_silent_learners() {
+        let mut facts = facts();
+        let of_older_node = serde_json::from_str(r#"{"probed_upstreams":"","failures":[]}"#);
+        facts.upstream_notes = vec![(1, of_older_node.expect("read the note"))];
+        facts.nodes[1].role = Role::Learner;
+        facts.nodes[2].answers = false;
+        let expected = [
+            "one runs an older version, which does not report open requests",
+            "two has not probed the current upstreams yet",
+            "three does not answer",
+        ];
+        assert_eq!(summarize(&facts, "wiki", Vec::new()).missing, expected);
+
+        facts.upstream_notes[0].1.draining = Some(Vec::new());
+        facts.nodes[1].answers = false;
+        let report = summarize(&facts, "wiki", vec!["http://10.0.0.5".to_owned()]);
+        assert_eq!(report.missing, ["three does not answer"]);
+        assert_eq!(report.silent_learners, ["two"]);
+    }
+}
