@@ -2,6 +2,7 @@
 
 use futures_util::FutureExt as _;
 use sojourn_base::limits::proxy::{ANONYMOUS_REQUESTS_PER_ADDRESS_MAX, REQUESTS_PER_APP_MAX};
+use sojourn_store::jobs::Job;
 
 use super::*;
 use crate::harness::flood::{Flood, FloodServer};
@@ -11,6 +12,9 @@ use crate::harness::free_address;
 async fn page_names_the_app_but_not_its_address() {
     let address = free_address();
     let (node, ada) = site(&format!("http://{address}")).await;
+    // after this long an outage, requests do not wait for a restart
+    node.run_job(Job::UpstreamProbes).await;
+    skip_timers(30).await;
     for (browser, expected) in [
         (ada.clone(), "Team wiki cannot be reached right now."),
         (ada.clone().speaking("en"), "<h1>Temporarily unavailable"),
