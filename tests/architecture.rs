@@ -481,6 +481,7 @@ fn is_selected_by_a_script(attribute: &str) -> bool {
     if attribute.ends_with("(tests/all)\"]") {
         let steps = [
             "needs root ",
+            "open files (",
             "needs Prometheus (",
             "needs Traefik (",
             "real clients (",

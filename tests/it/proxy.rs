@@ -4,9 +4,14 @@
 //! long responses and WebSockets, and `failures` the limits. `process::proxies::built_in` runs programs.
 
 mod access;
+mod connections;
 mod failures;
+mod instances;
+mod long_exchanges;
 mod messages;
 mod odd_requests;
+mod paths;
+mod pinning;
 mod streams;
 pub mod wire;
 

@@ -3,11 +3,15 @@
 use std::io::Write;
 
 use clap::Args;
+use serde::Serialize;
 use serde_json::Value as Json;
 use sojourn_base::config::{Collection, Member, SettingValues};
-use sojourn_control::protocol::{AppChange, AppView, RuleView, SettingsView, describe_sources};
+use sojourn_control::protocol::{
+    AppChange, AppView, RuleView, SettingsView, UpstreamOnNode, describe_sources,
+};
 use sojourn_control::{AppRequest, ControlError, SettingsRequest};
 
+use super::app_upstreams::list_states;
 use super::output;
 use super::rule_flags::RuleFlags;
 use super::setting_input::enter_text;
@@ -148,6 +152,14 @@ pub(super) fn describe_rule(rule: &RuleView) -> String {
     }
 }
 
+#[derive(Serialize)]
+struct ShownApp<'a> {
+    #[serde(flatten)]
+    app: &'a AppView,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    upstreams: Vec<UpstreamOnNode>,
+}
+
 pub(super) fn print_app(
     common: &CommonArgs,
     name: &str,
@@ -161,8 +173,9 @@ pub(super) fn print_app(
         .iter()
         .find(|app| app.name == name)
         .ok_or_else(unknown)?;
+    let upstreams = list_states(common, app)?;
     if json {
-        return Ok(output::print_json(out, app)?);
+        return Ok(output::print_json(out, &ShownApp { app, upstreams })?);
     }
     let mut pairs = vec![("name", app.name.clone())];
     for key in Collection::Apps.of(name).members() {
@@ -173,6 +186,7 @@ pub(super) fn print_app(
         let text = value.map(|it| it.as_str().map_or_else(|| it.to_string(), str::to_owned));
         pairs.extend(text.map(|text| (key.field(), text)));
     }
+    pairs.extend(upstreams.iter().map(|it| ("state", it.to_string())));
     pairs.push(("may enter", describe_entry(app)));
     pairs.push(("decided by", app.decided_by.join(" and ")));
     pairs.extend(

@@ -72,13 +72,14 @@ async fn incomplete_exchange_closes_the_connection() {
         assert_eq!(upstream.rest().await, "");
     }
 
-    // the upstream answers before the end of the request
+    // the upstream answers before the end of the request, and the rest never comes
     let mut client = begin(&node, &ada, "POST /", chunked).await;
     let (mut upstream, _) = service.request().await;
     upstream
         .write("HTTP/1.1 413 No\r\nContent-Length: 0\r\n\r\n")
         .await;
     assert_eq!(client.head().await.subject(), "413");
+    skip_timers(30).await;
     assert_eq!(upstream.rest().await, "");
 
     // neither side may take a broken body for a whole one
@@ -98,14 +99,14 @@ async fn incomplete_exchange_closes_the_connection() {
 }
 
 #[tokio::test]
-async fn sent_request_is_never_repeated() {
+async fn sent_post_is_never_repeated() {
     let service = ManualService::start().await;
     let (node, ada) = site(&service.url).await;
     let mut client = begin(&node, &ada, "GET /first", "").await;
     let (mut upstream, _) = service.request().await;
     upstream.write("HTTP/1.1 204 No Content\r\n\r\n").await;
     client.head().await;
-    let mut client = begin(&node, &ada, "GET /second", "").await;
+    let mut client = begin(&node, &ada, "POST /second", "").await;
     // a busy machine may have let the first connection expire
     let (upstream, head) = match upstream.try_head().await {
         Some(head) => (upstream, head),

@@ -90,6 +90,7 @@ async fn pinned_certificate_needs_no_name_issuer_or_date() {
     let appliance = Appliance::start(&TLS13, true).await;
     let (node, ada) = site(&appliance.url).await;
     expect_in_status(&node, &appliance.fingerprint).await;
+    expect_in_status(&node, "--upstream-cert").await;
     pin(&node, &appliance.fingerprint).await;
     assert_eq!(status(get(&ada, "/")).await, 204);
     // not even the open connection is used

@@ -4,24 +4,48 @@
 
 use std::time::Duration;
 
+/// Most upstreams of one app. Every node probes each of them.
+pub const UPSTREAMS_MAX: usize = 16;
+/// Most pinned certificates of one app: the present and the next one of each upstream.
+pub const FINGERPRINTS_MAX: usize = 2 * UPSTREAMS_MAX;
 /// Time to resolve an upstream and connect to it, with TLS. It allows for two lost SYN packets.
 pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The same while the app has other upstreams to try.
+pub const FAILOVER_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long a request keeps trying while no upstream accepts a connection. This bridges a restart.
+pub const RETRY_TIME: Duration = Duration::from_secs(5);
+/// The pause between these tries.
+pub const RETRY_INTERVAL: Duration = Duration::from_millis(250);
+/// A longer outage is no restart, so requests try each upstream only once.
+pub const RESTART_TIME_MAX: Duration = Duration::from_secs(30);
+/// How long `app set --wait` waits: as long as a removed upstream may take to respond.
+pub const DEPLOY_TIMEOUT: Duration = RESPONSE_TIMEOUT;
 /// Time from the end of a request to the head of its response. Exports and long polls take minutes.
 pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(300);
 /// Most open requests for one app, so that a slow upstream leaves room for the others.
 pub const REQUESTS_PER_APP_MAX: usize = 1_000;
 /// Most of these that one IP address may have without a sign-in, so that a stranger cannot take them all.
 pub const ANONYMOUS_REQUESTS_PER_ADDRESS_MAX: usize = REQUESTS_PER_APP_MAX / 4;
-/// The share of a node's connection limit that the requests for all apps may use. The rest keeps
-/// sign-in working.
+/// The share of a node's connection limit that the requests for all apps may use.
 pub const CONNECTIONS_SHARE_PERCENT: usize = 50;
+/// The share for the WebSockets of all apps, which leaves room for their pages.
+pub const WEBSOCKETS_SHARE_PERCENT: usize = 70;
+/// The share for the WebSockets of one app, which leaves room for those of the others.
+pub const WEBSOCKETS_PER_APP_PERCENT: usize = 60;
+/// The share for requests and WebSockets together. The rest keeps sign-in working.
+pub const TOTAL_SHARE_PERCENT: usize = 90;
 /// How often an open WebSocket or streamed response is checked again, and so how long it can
 /// outlive a sign-out.
 pub const RECHECK_INTERVAL: Duration = Duration::from_secs(30);
 /// How long an unused connection to an upstream stays open. The proxy must close it first, because a
-/// request that meets a closing connection is not repeated. Gunicorn closes after 2 seconds.
+/// POST that meets a closing connection is not repeated. Gunicorn closes after 2 seconds.
 pub const IDLE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Bytes of a body that wait in each buffer on its way, and most bytes of a response head.
 pub const BUFFER_BYTES_MAX: usize = 64 << 10;
 /// How long the body of a refused request is read and discarded, so that its client gets the refusal.
 pub const DISCARD_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long an upload may stall after the upstream's complete response, and how long the rest is
+/// discarded if no upstream takes it.
+pub const LINGER_TIMEOUT: Duration = Duration::from_secs(30);
+/// Most header lines of an upstream's response. hyper reserves 64 bytes for each while it parses a head.
+pub const RESPONSE_HEADERS_MAX: usize = 256;

@@ -1,5 +1,6 @@
 //! Upstream: sends a request to a service over HTTP/1.1, and streams its response back.
 //!
+//! `group` chooses among an app's upstreams, and tries again where that is safe.
 //! `address` decides where a connection may lead, `connect` opens it, `connection` speaks HTTP on it, and
 //! `pool` keeps it for the next request. Client and service get the same result whoever used it before.
 //! `upload` and `download` are the two bodies, which pass chunk by chunk and without trailers.
@@ -11,6 +12,7 @@ mod connect;
 mod connection;
 mod download;
 mod error;
+mod group;
 mod lease;
 mod outgoing;
 mod pool;
@@ -35,6 +37,10 @@ pub use connect::Connector;
 use connection::Connection;
 use error::describe;
 pub use error::{ForwardError, UpstreamError};
+pub use group::{
+    Affinity, AllowedRequest, GroupSettings, GroupsSnapshot, Health, Instance, UpstreamGroup,
+    UpstreamGroups,
+};
 use lease::Lease;
 pub use outgoing::{Outgoing, SendError};
 use pool::Pool;

@@ -94,6 +94,8 @@ pub const ANY_SESSION_MEMBER: u32 = 11;
 pub const INVITATION_LANGUAGE: u32 = 11;
 /// Apps store their groups and conditions, removed apps leave remnants, and rules can inherit.
 pub const OWN_ACCESS: u32 = 11;
+/// Apps behind the built-in proxy have paths, several upstreams, health checks and pinned certificates.
+pub const ROUTES: u32 = 11;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

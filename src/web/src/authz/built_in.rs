@@ -3,12 +3,12 @@
 //! The request describes itself, so no proxy has to be trusted. Its client gets the answers that Caddy
 //! would pass on.
 
-use hyper::StatusCode;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::http::uri::PathAndQuery;
+use hyper::{Method, StatusCode};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
-use sojourn_identity::access::AccessDecision;
+use sojourn_identity::access::{AccessDecision, Ambiguity};
 
 use super::check::{Check, Occasion};
 use super::dialect::ProxyDialect;
@@ -16,6 +16,7 @@ use super::doctor_log::MARK;
 use super::identity_headers::{GROUPS, USER};
 use super::original_request::{FORWARDED_URI, ORIGINAL_URI, ORIGINAL_URL, OriginalRequest};
 use super::proxy_headers::AmbiguousRequest;
+use super::requester::Requester;
 use super::verdict::Verdict;
 use super::{answer, answer_check, credentials, guest_cookies, other_domains};
 use crate::server::read_your_writes::may_miss_write;
@@ -35,11 +36,14 @@ pub(crate) enum Admission {
     /// With the identity headers for the upstream.
     Allowed(HeaderMap, Admitted),
     /// The client gets this response instead.
-    Answered(HttpResponse),
+    Answered(HttpResponse, Requester),
 }
 
-/// What a later check compares with.
+/// What the check has learned, and what a later check compares with.
 pub(crate) struct Admitted {
+    pub requester: Requester,
+    /// Whether the request changes nothing, so that the upstream may receive it twice.
+    pub is_safe: bool,
     at: Millis,
     /// `None` if the upstream was told of no user.
     remote_user: Option<HeaderValue>,
@@ -79,18 +83,24 @@ impl ProxiedRequest {
             Ok(check) => check,
             Err(ambiguous) => {
                 let refusal = answer::refuse_ambiguous(context, &self.head, ambiguous);
-                return Ok(Admission::Answered(refusal));
+                return Ok(Admission::Answered(refusal, Requester::Anonymous));
             }
         };
         if may_miss_write(context, &self.head) {
             Box::pin(context.identity.replica.catch_up()).await?;
         }
-        let response = answer_check(&check).await?;
+        let (response, requester) = answer_check(&check).await?;
         if response.status() != StatusCode::OK {
-            return Ok(Admission::Answered(response));
+            return Ok(Admission::Answered(response, requester));
         }
         let headers = response.into_parts().0.headers;
+        let is_read = matches!(
+            self.head.method,
+            Method::GET | Method::HEAD | Method::OPTIONS
+        );
         let admitted = Admitted {
+            requester,
+            is_safe: is_read && !check.original.asked.implies_others(),
             at,
             remote_user: headers.get(USER).filter(|it| !it.is_empty()).cloned(),
             remote_groups: headers.get(GROUPS).cloned(),
@@ -124,6 +134,11 @@ impl ProxiedRequest {
         let mut headers = HeaderMap::new();
         answer::insert_identity(&check, &verdict.sender, &mut headers);
         Ok(verdict.decision == AccessDecision::Pass && admitted.is_confirmed_by(&headers))
+    }
+
+    /// The response of a host that has rules for paths to one that services may read in different ways.
+    pub fn refuse_ambiguous_path(&self, context: &WebContext) -> HttpResponse {
+        answer::refuse_ambiguous(context, &self.head, Ambiguity::Path.into())
     }
 
     /// Whether the request may be a proxy's question about another one. Services have paths such as
