@@ -1,9 +1,10 @@
 //! How many signed-in requests per second reach a service through the built-in proxy, compared with
-//! nginx and Caddy that ask the same node, and with oauth2-proxy?
+//! nginx and Caddy that ask the same node, with nginx without a check, and with oauth2-proxy?
 //!
 //! All pass the requests to one upstream, which answers with 1 KiB and only if a header names the user.
 //! nginx and Caddy run with the files in `cluster/examples`. nginx also gets a worker for each core, and
-//! keeps its connections to the upstream open, as the others do.
+//! keeps its connections to the upstream open, as the others do. The built-in proxy and nginx are also
+//! compared with a large download, and over TLS with HTTP/2.
 
 mod kit;
 
@@ -14,7 +15,8 @@ use hyper::{Response, StatusCode};
 use kit::child::{self, BenchProcess};
 use kit::contender::{self, Contender};
 use kit::example_proxy::ExampleProxy;
-use kit::load::{self, LoadUser};
+use kit::http2::{self, Certificate, Http2Load};
+use kit::load::{self, HttpLoad, LoadUser};
 use kit::node::{self, Node, ScratchDir};
 use kit::oauth2_proxy::{self, Oauth2Proxy};
 use kit::table::{TargetBound, print_target, print_title};
@@ -26,19 +28,30 @@ const HOST: &str = "app.example.com";
 /// Forward auth cannot guard a host that has an upstream.
 const PROXIED_HOST: &str = "wiki.example.com";
 const BODY: &[u8] = &[b'a'; 1 << 10];
+const PAGE: &str = "/beers?page=2";
+const DOWNLOAD: &str = "/download";
+const DOWNLOAD_BYTES: usize = 16 << 20;
+const DOWNLOAD_CONNECTIONS: usize = 4;
+const BUILT_IN: &str = "built-in proxy";
+const NGINX: &str = "nginx";
+const UNCHECKED_NGINX: &str = "nginx without a check";
 
 fn main() {
     match child::role().as_deref() {
         Some(load::ROLE) => load::run_child(),
+        Some(http2::ROLE) => http2::run_child(),
         Some(UPSTREAM_ROLE) => run_upstream(),
         _ => measure(),
     }
 }
 
 fn run_upstream() {
-    let make_handler = |_| -> Handler {
-        Box::new(|request| {
-            let mut response = Response::new(complete_body(Bytes::from_static(BODY)));
+    let download: &'static [u8] = vec![b'a'; DOWNLOAD_BYTES].leak();
+    let make_handler = move |_| -> Handler {
+        Box::new(move |request| {
+            let is_download = request.uri().path() == DOWNLOAD;
+            let body = if is_download { download } else { BODY };
+            let mut response = Response::new(complete_body(Bytes::from_static(body)));
             let headers = request.headers();
             let user = headers.get("remote-user");
             let user = user.or_else(|| headers.get("x-forwarded-user"));
@@ -68,20 +81,119 @@ fn run_upstream() {
     });
 }
 
-/// A proxy at this address, and a user for each of these cookies.
-fn contender(name: &'static str, host: &str, address: SocketAddr, cookies: &[String]) -> Contender {
-    let user = |cookie: &String| {
+/// A running proxy, and the cookies of its users.
+struct Proxy<'a> {
+    name: &'static str,
+    address: SocketAddr,
+    cookies: &'a [String],
+}
+
+impl<'a> Proxy<'a> {
+    fn new(name: &'static str, address: SocketAddr, cookies: &'a [String]) -> Self {
+        Self {
+            name,
+            address,
+            cookies,
+        }
+    }
+
+    fn if_installed(
+        name: &'static str,
+        peer: Option<&ExampleProxy>,
+        cookies: &'a [String],
+    ) -> Option<Self> {
+        if peer.is_none() {
+            println!(
+                "  {name}: not on the PATH\n  hint: tests/all installs it in target/servers/bin\n"
+            );
+        }
+        Some(Self::new(name, peer?.address, cookies))
+    }
+
+    fn host(&self) -> &'static str {
+        if self.name == BUILT_IN {
+            PROXIED_HOST
+        } else {
+            HOST
+        }
+    }
+
+    fn user(&self, cookie: &str, target: &str, body_bytes: usize) -> LoadUser {
+        let host = self.host();
         let headers =
             format!("host: {host}\r\nuser-agent: bench\r\naccept: */*\r\ncookie: {cookie}");
-        let request = format!("GET /beers?page=2 HTTP/1.1\r\n{headers}\r\n\r\n");
-        let (user, head) = LoadUser::of_request(address, request);
-        assert!(
-            head.starts_with("http/1.1 200") && user.body.as_bytes() == BODY,
-            "{name}: {head}"
-        );
+        let request = format!("GET {target} HTTP/1.1\r\n{headers}\r\n\r\n");
+        let (user, head) = LoadUser::of_request(self.address, request);
+        let is_expected = head.starts_with("http/1.1 200") && user.body == "a".repeat(body_bytes);
+        assert!(is_expected, "{}: {head}", self.name);
         user
+    }
+
+    fn pages(&self) -> Contender {
+        let users = self
+            .cookies
+            .iter()
+            .map(|cookie| self.user(cookie, PAGE, BODY.len()));
+        Contender::new(self.name, self.address, users.collect())
+    }
+
+    fn downloads(&self) -> Contender {
+        let load = HttpLoad {
+            address: self.address,
+            users: vec![self.user(&self.cookies[0], DOWNLOAD, DOWNLOAD_BYTES)],
+            connections: DOWNLOAD_CONNECTIONS,
+            millis: 2 * contender::ROUND_MILLIS,
+        };
+        Contender::with_load(self.name, move || load.run())
+    }
+
+    fn pages_over_tls(&self, certificate: &Certificate) -> Contender {
+        let load = Http2Load {
+            address: self.address,
+            cert: certificate.cert.clone(),
+            url: format!("https://{}{PAGE}", self.host()),
+            cookies: self.cookies.to_vec(),
+            body: BODY.to_vec(),
+            millis: contender::ROUND_MILLIS,
+        };
+        Contender::with_load(self.name, move || load.run())
+    }
+}
+
+/// A node, its users, and the upstream of its app.
+struct Site {
+    node: Node,
+    cookies: Vec<String>,
+    upstream: SocketAddr,
+    scratch: ScratchDir,
+}
+
+fn write_settings(scratch: &ScratchDir, name: &str, scheme: &str, upstream: SocketAddr) {
+    let url = format!("{scheme}://{PROXIED_HOST}");
+    let app = format!("[apps.app]\nurl = \"{url}\"\nupstream = \"http://{upstream}\"\n");
+    std::fs::write(scratch.path(&format!("{name}.toml")), app).expect("write the settings");
+}
+
+fn start_node(scratch: &ScratchDir, name: &str, more: &[(&str, &str)]) -> Node {
+    let file = scratch.path(&format!("{name}.toml")).display().to_string();
+    let mut settings = vec![
+        ("SOJOURN_CONFIG", file.as_str()),
+        ("SOJOURN_PROXY_NETWORKS", "127.0.0.1"),
+        ("SOJOURN_WEB_TRUSTED_PROXIES", "127.0.0.0/8"),
+        ("SOJOURN_USERS_AUTO_APPROVE", "true"),
+    ];
+    settings.extend_from_slice(more);
+    Node::with(&scratch.path(name), &settings)
+}
+
+/// Returns the cookies of new users.
+fn sign_in_users(node: &Node) -> Vec<String> {
+    let sign_in = |number: usize| {
+        let email = format!("reader{number:02}@example.com");
+        node::sign_up(node.address, &email);
+        node::sign_in(node.address, &email)
     };
-    Contender::new(name, address, cookies.iter().map(user).collect())
+    (0..contender::CONNECTIONS).map(sign_in).collect()
 }
 
 fn measure() {
@@ -89,56 +201,101 @@ fn measure() {
     let scratch = ScratchDir::new("proxy");
     let mut upstream_process = BenchProcess::start(UPSTREAM_ROLE, &());
     let upstream: SocketAddr = upstream_process.receive();
-    let file = scratch.path("sojourn.toml").display().to_string();
-    let app =
-        format!("[apps.app]\nurl = \"http://{PROXIED_HOST}\"\nupstream = \"http://{upstream}\"\n");
-    std::fs::write(&file, app).expect("write the settings");
-    let settings = [
-        ("SOJOURN_CONFIG", file.as_str()),
-        ("SOJOURN_PROXY_NETWORKS", "127.0.0.1"),
-        ("SOJOURN_WEB_TRUSTED_PROXIES", "127.0.0.0/8"),
-        ("SOJOURN_USERS_AUTO_APPROVE", "true"),
-    ];
-    let node = Node::with(&scratch.path("node"), &settings);
-    let sign_in = |number: usize| {
-        let email = format!("reader{number:02}@example.com");
-        node::sign_up(node.address, &email);
-        node::sign_in(node.address, &email)
+    write_settings(&scratch, "node", "http", upstream);
+    let node = start_node(&scratch, "node", &[]);
+    let cookies = sign_in_users(&node);
+    let site = Site {
+        node,
+        cookies,
+        upstream,
+        scratch,
     };
-    let cookies: Vec<String> = (0..contender::CONNECTIONS).map(sign_in).collect();
-    let mut contenders = vec![contender(
-        "built-in proxy",
-        PROXIED_HOST,
-        node.address,
-        &cookies,
-    )];
-    let nginx = ExampleProxy::nginx(&scratch.path("nginx"), node.address, upstream);
-    let caddy = ExampleProxy::caddy(&scratch.path("caddy"), node.address, upstream);
-    for (name, proxy) in [("nginx", &nginx), ("Caddy", &caddy)] {
-        match proxy {
-            Some(proxy) => contenders.push(contender(name, HOST, proxy.address, &cookies)),
-            None => println!(
-                "  no {name} on the PATH\n  hint: tests/all installs it in target/servers/bin\n"
-            ),
-        }
-    }
+    measure_http1(&site);
+    measure_http2(&site);
+}
+
+fn measure_http1(site: &Site) {
+    let Site {
+        node,
+        cookies,
+        upstream,
+        scratch,
+    } = site;
+    let nginx = ExampleProxy::nginx(&scratch.path("nginx"), node.address, *upstream, None);
+    let unchecked = ExampleProxy::unchecked_nginx(&scratch.path("unchecked"), *upstream, None);
+    let mut proxies = vec![Proxy::new(BUILT_IN, node.address, cookies)];
+    proxies.extend(Proxy::if_installed(NGINX, nginx.as_ref(), cookies));
+    proxies.extend(Proxy::if_installed(
+        UNCHECKED_NGINX,
+        unchecked.as_ref(),
+        cookies,
+    ));
+    let mut contenders: Vec<Contender> = proxies.iter().map(Proxy::pages).collect();
+    let caddy = ExampleProxy::caddy(&scratch.path("caddy"), node.address, *upstream);
+    contenders.extend(Proxy::if_installed("Caddy", caddy.as_ref(), cookies).map(|it| it.pages()));
     let flags = ["--upstream", &format!("http://{upstream}")];
     let oauth2_proxy = Oauth2Proxy::start(&scratch.path("oauth2-proxy"), &flags);
     match &oauth2_proxy {
-        Some(proxy) => contenders.push(contender(
-            "oauth2-proxy",
-            HOST,
-            proxy.address,
-            &[proxy.sign_in()],
-        )),
+        Some(peer) => {
+            contenders.push(Proxy::new("oauth2-proxy", peer.address, &[peer.sign_in()]).pages())
+        }
         None => println!("{}", oauth2_proxy::MISSING),
     }
     contender::compare("requests", &mut contenders);
     for peer in &contenders[1..] {
+        let target = match peer.name {
+            NGINX => 1.5,
+            UNCHECKED_NGINX => 0.9,
+            _ => 3.0,
+        };
         print_target(
             &format!("requests per second / {}", peer.name),
             contenders[0].ratio(peer, |f| f.per_second),
-            TargetBound::AtLeast(if peer.name == "nginx" { 1.5 } else { 3.0 }),
+            TargetBound::AtLeast(target),
         );
+    }
+    let what = format!("downloads of {} MiB", DOWNLOAD_BYTES >> 20);
+    compare_without_target(&what, proxies.iter().map(Proxy::downloads).collect());
+}
+
+/// The built-in proxy runs on a second node, because nginx asks the first one without TLS.
+fn measure_http2(site: &Site) {
+    let Site {
+        node,
+        cookies,
+        upstream,
+        scratch,
+    } = site;
+    let certificate = Certificate::create(scratch, &[HOST, PROXIED_HOST]);
+    write_settings(scratch, "tls-node", "https", *upstream);
+    let url = ("SOJOURN_PUBLIC_URL", "https://localhost");
+    // the kit signs users in only without TLS
+    let tls_cookies = sign_in_users(&start_node(scratch, "tls-node", &[url]));
+    let settings = [
+        url,
+        ("SOJOURN_WEB_TLS_CERT", certificate.cert.as_str()),
+        ("SOJOURN_WEB_TLS_KEY", certificate.key.as_str()),
+    ];
+    let tls_node = start_node(scratch, "tls-node", &settings);
+    let tls = Some(&certificate);
+    let nginx = ExampleProxy::nginx(&scratch.path("nginx"), node.address, *upstream, tls);
+    let unchecked = ExampleProxy::unchecked_nginx(&scratch.path("unchecked"), *upstream, tls);
+    let mut proxies = vec![Proxy::new(BUILT_IN, tls_node.address, &tls_cookies)];
+    proxies.extend(Proxy::if_installed(NGINX, nginx.as_ref(), cookies));
+    proxies.extend(Proxy::if_installed(
+        UNCHECKED_NGINX,
+        unchecked.as_ref(),
+        cookies,
+    ));
+    let contenders = proxies.iter().map(|it| it.pages_over_tls(&certificate));
+    compare_without_target("requests by TLS and HTTP/2", contenders.collect());
+}
+
+fn compare_without_target(what: &str, mut contenders: Vec<Contender>) {
+    println!();
+    contender::compare(what, &mut contenders);
+    for peer in &contenders[1..] {
+        let ratio = contenders[0].ratio(peer, |f| f.per_second);
+        println!("  {what} / {}: {ratio:.2}", peer.name);
     }
 }

@@ -8,13 +8,13 @@ use super::table::{Table, thousands};
 
 /// `ROUNDS=1` gives a quick result.
 const ROUNDS: usize = 5;
-const ROUND_MILLIS: u64 = 1_500;
+pub const ROUND_MILLIS: u64 = 1_500;
 pub const CONNECTIONS: usize = 32;
 
 /// A server with its load and its results.
 pub struct Contender {
     pub name: &'static str,
-    load: HttpLoad,
+    run_round: Box<dyn Fn() -> LoadMeasurement>,
     rounds: Vec<LoadMeasurement>,
 }
 
@@ -26,9 +26,16 @@ impl Contender {
             connections: CONNECTIONS,
             millis: ROUND_MILLIS,
         };
+        Self::with_load(name, move || load.run())
+    }
+
+    pub fn with_load(
+        name: &'static str,
+        run_round: impl Fn() -> LoadMeasurement + 'static,
+    ) -> Self {
         Self {
             name,
-            load,
+            run_round: Box::new(run_round),
             rounds: Vec::new(),
         }
     }
@@ -58,7 +65,7 @@ pub fn compare(what: &str, contenders: &mut [Contender]) {
         // another one begins each time, because the first run can affect the next
         for place in 0..count {
             let contender = &mut contenders[(round + place) % count];
-            let measurement = contender.load.run();
+            let measurement = (contender.run_round)();
             contender.rounds.push(measurement);
         }
     }

@@ -20,9 +20,9 @@ use super::figures::Histogram;
 /// Role of the child process.
 pub const ROLE: &str = "load";
 /// Time before the measurement starts.
-const WARM_UP: Duration = Duration::from_millis(300);
+pub const WARM_UP: Duration = Duration::from_millis(300);
 /// A response that takes longer fails the bench.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
+pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Input of the child process: what to send, and for how long.
 #[derive(Clone, Serialize, Deserialize)]

@@ -15,6 +15,7 @@ pub mod etcd;
 pub mod example_proxy;
 pub mod figures;
 pub mod fill;
+pub mod http2;
 pub mod load;
 pub mod node;
 pub mod oauth2_proxy;

@@ -65,12 +65,19 @@ impl Node {
             address,
             ready_after: Duration::ZERO,
         };
-        node.wait_until_ready(start, data);
+        if settings
+            .iter()
+            .any(|(name, _)| *name == "SOJOURN_WEB_TLS_CERT")
+        {
+            node.wait_until_ready(start, data, || passes_healthcheck(data));
+        } else {
+            node.wait_until_ready(start, data, || is_ready(address));
+        }
         node
     }
 
-    fn wait_until_ready(&mut self, start: Instant, data: &Path) {
-        while !is_ready(self.address) {
+    fn wait_until_ready(&mut self, start: Instant, data: &Path, is_ready: impl Fn() -> bool) {
+        while !is_ready() {
             let exit_status = self
                 .process
                 .try_wait()
@@ -118,6 +125,12 @@ pub fn program() -> PathBuf {
 pub fn free_address() -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").expect("bind a free port");
     listener.local_addr().expect("read the address")
+}
+
+fn passes_healthcheck(data: &Path) -> bool {
+    let mut command = Command::new(program());
+    command.args(["healthcheck", "--data"]).arg(data);
+    command.output().is_ok_and(|output| output.status.success())
 }
 
 fn is_ready(address: SocketAddr) -> bool {
