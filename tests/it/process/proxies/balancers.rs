@@ -1,5 +1,6 @@
 //! Balancers: three nodes restart one by one behind each balancer of
-//! `docs/operate/load-balancers.md`, and clients notice nothing.
+//! `docs/operate/load-balancers.md`, and clients notice nothing. HAProxy and nginx also pass the
+//! traffic of apps behind the built-in proxy.
 //!
 //! The balancers run with the settings of this page and of `compose.yaml`, in which the tests change
 //! only addresses and TLS. `rolling` does the same with `nginx.conf`.
@@ -15,8 +16,9 @@ use tokio::task::JoinSet;
 use super::front::{RunningProxy, dir, replace_all};
 use crate::harness::{PASSWORD, TestBrowser};
 use crate::process::cluster::free_address;
-use crate::process::rolling::{ClientImpact, restart_each, three_behind, use_cluster};
+use crate::process::rolling::{ClientImpact, Nginx, restart_each, three_behind, use_cluster};
 use crate::program::PATIENCE;
+use crate::proxy::wire::{Head, ManualService, Wire};
 
 const GUIDE: &str = include_str!("../../../../docs/operate/load-balancers.md");
 const COMPOSE: &str = include_str!("../../../../cluster/compose.yaml");
@@ -111,17 +113,92 @@ async fn wait_until_it_balances(balancer: &RunningProxy) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs reverse proxies (.ci/run)"]
 async fn haproxy_hides_restarts_of_nodes() {
-    check_restarts(|addresses| {
-        let bind = format!("bind {}", addresses.listen);
-        let shipped = "bind :443 ssl crt /etc/haproxy/id.example.com.pem alpn h2,http/1.1";
-        let changes = [(shipped, bind.as_str()), ("Proto https", "Proto http")];
-        let settings = addresses.adapt("haproxy", &changes);
-        let dir = dir();
-        let file = write(dir.path(), "haproxy.cfg", &settings);
-        let args = ["-db", "-f", &file];
-        RunningProxy::run("haproxy", &args, (dir, addresses.listen.clone()))
-    })
-    .await;
+    check_restarts(start_haproxy).await;
+}
+
+fn start_haproxy(addresses: &Addresses) -> RunningProxy {
+    let bind = format!("bind {}", addresses.listen);
+    let shipped = "bind :443 ssl crt /etc/haproxy/id.example.com.pem alpn h2,http/1.1";
+    let changes = [
+        (shipped, bind.as_str()),
+        ("Proto https", "Proto http"),
+        ("id.example.com", addresses.listen.as_str()),
+    ];
+    let settings = addresses.adapt("haproxy", &changes);
+    let dir = dir();
+    let file = write(dir.path(), "haproxy.cfg", &settings);
+    let args = ["-db", "-f", &file];
+    RunningProxy::run("haproxy", &args, (dir, addresses.listen.clone()))
+}
+
+#[tokio::test]
+#[ignore = "needs reverse proxies (.ci/run)"]
+async fn haproxy_passes_the_traffic_of_apps() {
+    check_app_traffic(start_haproxy).await;
+}
+
+#[tokio::test]
+#[ignore = "needs reverse proxies (.ci/run)"]
+async fn nginx_passes_the_traffic_of_apps() {
+    check_app_traffic(|addresses| Nginx::start(&addresses.nodes, &addresses.listen)).await;
+}
+
+/// Sends an app's requests through a balancer, with one mock in place of all nodes.
+async fn check_app_traffic<T>(start: impl FnOnce(&Addresses) -> T) {
+    let node = ManualService::start().await;
+    let addresses = Addresses {
+        nodes: std::array::from_fn(|_| node.url.replace("http://", "")),
+        listen: free_address(),
+    };
+    let _balancer = start(&addresses);
+    let listen = &addresses.listen;
+    let exchanges = async {
+        let (mut client, mut app, _) = pass_request(listen, &node, "GET", "").await;
+        app.write("HTTP/1.1 503 Busy\r\nConnection: close\r\nContent-Length: 4\r\n\r\nonce")
+            .await;
+        assert_eq!(client.head().await.subject(), "503");
+        client.expect("once").await;
+
+        let upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\n";
+        let offer = format!("{upgrade}Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n");
+        let (_client, _app, head) = pass_request(listen, &node, "GET", &offer).await;
+        assert_eq!(head.values("upgrade"), ["websocket"]);
+        assert_eq!(head.values("connection").concat().to_lowercase(), "upgrade");
+
+        let length = "Content-Length: 2000000\r\n";
+        let (mut client, mut app, _) = pass_request(listen, &node, "POST", length).await;
+        let upload = "a".repeat(2_000_000);
+        tokio::join!(client.write(&upload), app.expect(&upload));
+        let event = "5\r\nevent\r\n";
+        app.write(format!(
+            "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n{event}"
+        ))
+        .await;
+        assert_eq!(client.head().await.subject(), "200");
+        client.expect(event).await;
+    };
+    let finished = tokio::time::timeout(PATIENCE, exchanges).await;
+    finished.expect("pass each message on, without a retry or buffering");
+}
+
+/// Returns the client's connection, the node's, and the head that the node has received.
+async fn pass_request(
+    listen: &str,
+    node: &ManualService,
+    method: &str,
+    more: &str,
+) -> (Wire, Wire, Head) {
+    let mut client = Wire::connect(listen).await;
+    let head = format!("{method} / HTTP/1.1\r\nHost: wiki.example.com\r\n{more}\r\n");
+    client.write(head).await;
+    loop {
+        let (mut wire, head) = node.request().await;
+        if head.subject() != "/readyz" {
+            return (client, wire, head);
+        }
+        wire.write("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+            .await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
