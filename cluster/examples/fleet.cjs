@@ -1,0 +1,49 @@
+// One instance of a service behind the built-in proxy, with Sojourn's session and Socket.IO.
+// docs/integrate/fleet.md is the complete guide.
+//
+//   npm install express express-session connect-redis redis socket.io
+//   SERVICE=users VERSION=1 PORT=4001 REDIS=redis://… SECRET=… node fleet.cjs
+'use strict';
+const http = require('node:http');
+const express = require('express');
+const session = require('express-session');
+const { RedisStore } = require('connect-redis');
+const { createClient } = require('redis');
+const { Server } = require('socket.io');
+
+const { SERVICE, VERSION, PORT, REDIS, SECRET, DOMAIN = 'fleet.localhost' } = process.env;
+const client = createClient({ url: REDIS }).on('error', (why) => console.error(why.message));
+const describe = (headers) => `${SERVICE} v${VERSION}: ${headers['remote-email']}`;
+
+const routes = express.Router();
+routes.get('/healthz', (req, res) => res.sendStatus(client.isReady ? 200 : 503));
+routes.get('/port', (req, res) => res.type('text').send(PORT));
+
+// these must match Sojourn's settings: the cookie's name and domain, the secret and the prefix
+routes.use(session({
+  name: 'sojourn',
+  cookie: { domain: DOMAIN, maxAge: 3_600_000 },
+  secret: SECRET,
+  store: new RedisStore({ client, prefix: 'sess:' }),
+  resave: false,
+  saveUninitialized: false,
+}));
+
+routes.get('/', (req, res) => {
+  res.type('text').send(`${describe(req.headers)}, theme ${req.session.theme ?? 'light'}\n`);
+});
+
+routes.post('/theme', express.urlencoded(), (req, res) => {
+  req.session.theme = req.body.theme;
+  console.log(`theme ${JSON.stringify(req.body.theme)}`);
+  res.sendStatus(204);
+});
+
+// the proxy passes the path on unchanged, so everything is mounted below the service's name
+const server = http.createServer(express().use(`/${SERVICE}`, routes));
+new Server(server, { path: `/${SERVICE}/socket.io` }).on('connection', (socket) => {
+  socket.on('hello', () => socket.emit('hello', describe(socket.handshake.headers)));
+});
+
+// only on loopback, because whoever can connect can claim to be any user
+client.connect().then(() => server.listen(Number(PORT), '127.0.0.1'));
