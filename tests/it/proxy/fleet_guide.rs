@@ -1,0 +1,26 @@
+//! Fleet guide: `docs/integrate/fleet.md` works as written, on three nodes and under load.
+//!
+//! The scripts in `tests/support/clients/fleet` run its commands, because they need Socket.IO's client.
+
+use crate::clients::{command, scripts};
+use crate::harness::free_address;
+
+/// Two for each node, one for Redis, and eight for the instances.
+const PORTS: usize = 15;
+
+#[test]
+#[ignore = "needs real clients (tests/all)"]
+fn fleet_is_deployed_without_a_failed_request() {
+    let folder = tempfile::tempdir().expect("create a directory");
+    let output = command("fleet/main.cjs")
+        .arg(env!("CARGO_BIN_EXE_sojourn"))
+        .arg(folder.path())
+        .args((0..PORTS).map(|_| free_address().port().to_string()))
+        .current_dir(scripts())
+        .output()
+        .expect("run Node.js");
+    let out = String::from_utf8_lossy(&output.stdout);
+    let err = String::from_utf8_lossy(&output.stderr);
+    println!("{out}");
+    assert!(output.status.success() && out.ends_with("ok\n"), "{err}");
+}
