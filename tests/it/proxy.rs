@@ -5,7 +5,9 @@
 
 mod access;
 mod connections;
+mod differential;
 mod failures;
+mod fleet_guide;
 mod instances;
 mod long_exchanges;
 mod messages;
