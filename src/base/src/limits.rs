@@ -114,8 +114,8 @@ pub const CONNECTIONS_MAX: usize = 10_000;
 /// Most connections from one address (IPv6: /64), so that a single client cannot use them all; one
 /// more is refused. Loopback and trusted proxies are exempt.
 pub const CONNECTIONS_PER_ADDRESS_MAX: usize = CONNECTIONS_MAX / 4;
-/// Approximate bytes of responses that clients requested but do not read, on all connections of a
-/// listener. Beyond it, the connections that hold most of them are closed.
+/// Approximate bytes of responses that clients requested but do not read, and of unread HTTP/2 uploads,
+/// on all connections of a listener. Beyond it, the connections that hold most of them are closed.
 pub const UNSENT_BYTES_MAX: usize = 128 << 20;
 /// Most concurrent streams of one HTTP/2 connection.
 pub const STREAMS_MAX: u32 = 100;

@@ -16,7 +16,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use hyper::body::Incoming;
+use hyper::body::{Body as _, Incoming};
 use hyper::header::{self, HeaderValue};
 use hyper::service::{Service, service_fn};
 use hyper::{Request, Response, Version};
@@ -36,7 +36,7 @@ use tokio::time::timeout;
 
 use super::http_limits::HttpLimits;
 use super::idle_timeout::{
-    ConnectionActivity, HttpConnections, IdleTimeout, TrackedBody, TrackedStream,
+    ConnectionActivity, HttpConnections, IdleTimeout, TrackedBody, TrackedStream, UploadWindow,
 };
 use super::stalled_streams::StreamExecutor;
 use super::upstream::Tunnel;
@@ -305,9 +305,16 @@ fn connection_service(
         let ending = ending.clone();
         // the stream that answers a POST has an end, and the client cannot resume it
         let is_get = request.method() == hyper::Method::GET;
+        let window = (!is_http1 && !request.body().is_end_stream())
+            .then(|| UploadWindow::open(activity.clone(), request.body().size_hint().upper()));
+        if let Some(window) = &window {
+            // for an upload that continues after its response
+            request.extensions_mut().insert(window.clone());
+        }
         let response = handler(request);
         async move {
             let mut response = response.await;
+            drop(window);
             if is_get {
                 response = endless::end_at_stop(response, &ending.stopped);
             }
@@ -368,7 +375,8 @@ fn new_http_builder(
         .timer(TokioTimer::new())
         .max_concurrent_streams(limits::STREAMS_MAX)
         .initial_stream_window_size(limits::STREAM_WINDOW_BYTES)
-        // room for every stream, so that stalled uploads cannot block the others
+        // room for every stream, so that stalled uploads cannot block the others.
+        // `UNSENT_BYTES_MAX` limits how much of it all connections may fill
         .initial_connection_window_size(limits::STREAMS_MAX * limits::STREAM_WINDOW_BYTES)
         .max_header_list_size(limits::HEADER_BYTES_MAX as u32)
         .max_send_buf_size(limits::proxy::BUFFER_BYTES_MAX)

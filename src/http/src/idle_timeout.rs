@@ -7,9 +7,10 @@
 //!
 //! A request is in flight until its response is sent completely, because event streams last as long
 //! as their client reads. A stalled response ends alone (`stalled_streams`). A connection with
-//! requests is closed only if the unsent responses of all connections use too much memory, or if
-//! another client needs the connection. A tunnel is idle while no byte passes.
+//! requests is closed only if the unsent responses and unread uploads of all connections use too much
+//! memory, or if another client needs the connection. A tunnel is idle while no byte passes.
 
+mod stream_buffers;
 mod tracked_body;
 
 use std::future::poll_fn;
@@ -29,6 +30,8 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, Sleep, sleep_until};
 
 use super::http_limits::HttpLimits;
+pub use stream_buffers::UploadWindow;
+use stream_buffers::{BufferCounters, StreamBuffers};
 pub use tracked_body::TrackedBody;
 
 /// A connection whose responses made no progress for this long may be evicted in favour of another.
@@ -53,11 +56,12 @@ pub struct ConnectionActivity {
     chunks_sent: AtomicUsize,
     /// `chunks_sent` when [`HttpConnections`] last saw it change, and the time of that.
     last_chunks_sent: Mutex<Option<(usize, Instant)>>,
-    /// Bytes of unsent responses, approximately.
+    /// Bytes of unsent responses and unread uploads, approximately.
     unsent_bytes: AtomicUsize,
     /// Response chunks that hyper has taken and not written yet, except small ones.
     unsent_chunks: AtomicUsize,
     listener_unsent: Arc<UnsentBytes>,
+    buffers: BufferCounters,
     /// Another client needs this connection, if it is idle.
     is_evicted: AtomicBool,
     /// The connection must close, even during a request.
@@ -65,7 +69,7 @@ pub struct ConnectionActivity {
     waker: AtomicWaker,
 }
 
-/// Bytes of unsent responses on all connections of a listener.
+/// Bytes of unsent responses and unread uploads on all connections of a listener.
 #[derive(Debug, Default)]
 struct UnsentBytes {
     bytes: AtomicUsize,
@@ -274,6 +278,7 @@ pub struct IdleTimeout {
     phase: ActivityPhase,
     phase_since: Instant,
     timer: Pin<Box<Sleep>>,
+    buffers: StreamBuffers,
 }
 
 impl IdleTimeout {
@@ -287,6 +292,7 @@ impl IdleTimeout {
             },
             phase_since,
             timer: Box::pin(sleep_until(phase_since + limits.head_timeout)),
+            buffers: StreamBuffers::default(),
         }
     }
 
@@ -314,6 +320,10 @@ impl Future for IdleTimeout {
         let is_evicted = self.activity.poll_eviction(cx).is_ready();
         if self.activity.is_closed.load(Relaxed) || (is_evicted && !is_working) {
             return Poll::Ready(());
+        }
+        if self.activity.is_http2.load(Relaxed) {
+            let this = &mut *self;
+            this.buffers.update(&this.activity);
         }
         if phase != self.phase {
             (self.phase, self.phase_since) = (phase, Instant::now());
@@ -360,7 +370,9 @@ impl<IO: AsyncRead + Unpin> AsyncRead for TrackedStream<IO> {
     ) -> Poll<io::Result<()>> {
         let before = buf.filled().len();
         let result = ready!(Pin::new(&mut self.stream).poll_read(cx, buf));
-        if buf.filled().len() > before {
+        let bytes = buf.filled().len() - before;
+        if bytes > 0 {
+            self.activity.buffers.arrived.fetch_add(bytes, Relaxed);
             self.activity.has_received_bytes.store(true, Relaxed);
             self.activity.record_tunnel_traffic();
         }

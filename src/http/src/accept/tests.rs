@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use futures_util::stream::{self, Stream, StreamExt as _};
-use http_body_util::{BodyExt as _, Either, StreamBody};
+use http_body_util::{BodyExt as _, Either, Full, StreamBody};
 use hyper::body::Frame;
 use hyper_util::rt::TokioExecutor;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -458,6 +458,31 @@ async fn stalled_uploads_do_not_block_other_streams() {
     let busy = sender.send_request(post("http://a/read"));
     let response = timeout(Duration::from_secs(60), busy).await.unwrap();
     assert_eq!(response.unwrap().status(), 200);
+}
+
+#[tokio::test]
+async fn unread_uploads_beyond_the_memory_limit_close_a_connection() {
+    let test_listener = test_listener(endless_patience()).await;
+    let mut bystander = test_listener.connect().await;
+    send_and_read(&mut bystander, GET).await;
+    let body = Bytes::from(vec![0; limits::STREAM_WINDOW_BYTES as usize]);
+    let mut senders = Vec::new();
+    let mut uploads = JoinSet::new();
+    while uploads.len() * body.len() <= limits::UNSENT_BYTES_MAX {
+        let io = TokioIo::new(test_listener.connect().await);
+        let builder = hyper::client::conn::http2::Builder::new(TokioExecutor::new());
+        let (mut sender, connection) = builder.handshake::<_, Full<Bytes>>(io).await.unwrap();
+        tokio::spawn(connection);
+        for _ in 0..limits::STREAMS_MAX {
+            let request = Request::post("http://a/stuck").body(Full::new(body.clone()));
+            uploads.spawn(sender.send_request(request.unwrap()));
+        }
+        senders.push(sender);
+    }
+    let ended = timeout(Duration::from_secs(60), uploads.join_next()).await;
+    assert!(matches!(ended, Ok(Some(Ok(Err(_))))), "{ended:?}");
+    send_and_read(&mut bystander, GET).await;
+    drop(senders);
 }
 
 #[tokio::test(start_paused = true)]

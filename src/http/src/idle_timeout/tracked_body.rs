@@ -28,14 +28,14 @@ pub struct TrackedBody<B> {
     _active_request: ActiveRequest,
 }
 
-/// Unsent bytes of a response, counted until dropped.
-struct UnsentReservation {
+/// Bytes that a connection holds, counted until dropped.
+pub(super) struct UnsentReservation {
     activity: Arc<ConnectionActivity>,
     bytes: usize,
 }
 
 impl UnsentReservation {
-    fn new(activity: Arc<ConnectionActivity>, bytes: usize) -> Self {
+    pub fn new(activity: Arc<ConnectionActivity>, bytes: usize) -> Self {
         if bytes > 0 {
             activity.unsent_bytes.fetch_add(bytes, Relaxed);
             if activity.listener_unsent.bytes.fetch_add(bytes, Relaxed) + bytes > UNSENT_BYTES_MAX {
@@ -79,6 +79,8 @@ impl Drop for CountedChunk {
     fn drop(&mut self) {
         let activity = &self.reservation.activity;
         activity.unsent_chunks.fetch_sub(1, Relaxed);
+        let streamed = self.data.len() - self.reservation.bytes;
+        activity.buffers.streamed.fetch_sub(streamed, Relaxed);
     }
 }
 
@@ -152,8 +154,11 @@ impl<B: Body<Data = Bytes> + Unpin> Body for TrackedBody<B> {
                 return data;
             }
             reservation.activity.unsent_chunks.fetch_add(1, Relaxed);
+            let part = reservation.split(data.len());
+            let streamed = data.len() - part.bytes;
+            part.activity.buffers.streamed.fetch_add(streamed, Relaxed);
             Bytes::from_owner(CountedChunk {
-                reservation: reservation.split(data.len()),
+                reservation: part,
                 data,
             })
         };

@@ -22,13 +22,15 @@ use sojourn_base::limits::proxy::{LINGER_TIMEOUT, RECHECK_INTERVAL, RESPONSE_TIM
 use tokio::runtime::Handle;
 use tokio::time::{Instant, sleep_until, timeout};
 
+use crate::idle_timeout::UploadWindow;
+
 /// The default is an empty body.
 #[derive(Default)]
 pub(super) struct Upload {
     /// `None` after its end.
     body: Option<Incoming>,
-    /// Whether the client uses HTTP/1, which cannot cancel a body without closing the connection.
-    is_http1: bool,
+    /// `None` with HTTP/1, which cannot cancel a body without closing the connection.
+    window: Option<Arc<UploadWindow>>,
     progress: UploadProgress,
 }
 
@@ -44,7 +46,6 @@ struct LastChunk {
 /// Turns a client's request into one for HTTP/1.1.
 pub(super) fn prepare(request: Request<Incoming>) -> Request<Upload> {
     let (mut head, body) = request.into_parts();
-    let is_http1 = head.version < Version::HTTP_2;
     head.version = Version::HTTP_11;
     let headers = &mut head.headers;
     let had_length = headers.remove(header::CONTENT_LENGTH).is_some();
@@ -74,7 +75,7 @@ pub(super) fn prepare(request: Request<Incoming>) -> Request<Upload> {
     }));
     let upload = Upload {
         body: has_body.then_some(body),
-        is_http1,
+        window: head.extensions.remove(),
         progress,
     };
     Request::from_parts(head, upload)
@@ -131,7 +132,7 @@ impl Upload {
 
 impl Drop for Upload {
     fn drop(&mut self) {
-        if self.is_http1
+        if self.window.is_none()
             && let Some(mut body) = self.body.take()
             && let Ok(runtime) = Handle::try_current()
         {
@@ -158,6 +159,11 @@ impl Body for Upload {
         let frame = frame.filter(Frame::is_data);
         if frame.is_none() || body.is_end_stream() {
             self.body = None;
+        }
+        if let Some(window) = &self.window
+            && let Some(data) = frame.as_ref().and_then(Frame::data_ref)
+        {
+            window.record_passed_on(data.len());
         }
         self.progress.record(self.body.is_none());
         Poll::Ready(frame.map(Ok))
