@@ -36,13 +36,9 @@ impl Outgoing {
         self.request.headers()
     }
 
-    pub fn has_body(&self) -> bool {
-        !self.request.body().is_end_stream()
-    }
-
     /// A copy for another attempt; `None` if the request has a body.
     pub fn try_clone(&self) -> Option<Self> {
-        if self.has_body() {
+        if !self.request.body().is_end_stream() {
             return None;
         }
         let mut request = Request::new(Upload::default());
@@ -72,14 +68,4 @@ pub enum SendError {
     /// The connection closed before any byte of a response. Has the cause.
     Closed(String),
     Failed(ForwardError),
-}
-
-impl From<SendError> for ForwardError {
-    fn from(error: SendError) -> Self {
-        match error {
-            SendError::Unsent(_, error) => Self::NotConnected(error),
-            SendError::Closed(cause) => Self::BadResponse(cause),
-            SendError::Failed(error) => error,
-        }
-    }
 }
