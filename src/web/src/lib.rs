@@ -111,7 +111,7 @@ use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_base::logging::LogLimit;
 use sojourn_http::upstream::UpstreamGroups;
-pub use sojourn_http::upstream::{UpstreamError, check_upstream};
+pub use sojourn_http::upstream::UpstreamError;
 use sojourn_identity::{Event, Identity, Visitor};
 use sojourn_languages::Languages;
 use start::{AppTile, Service};

@@ -24,14 +24,6 @@ pub enum UpstreamError {
 }
 
 impl UpstreamError {
-    /// Whether the node does not even try to connect.
-    pub fn is_refusal(&self) -> bool {
-        !matches!(
-            self,
-            Self::Unreachable(_) | Self::Untrusted(_) | Self::Unhealthy(_)
-        )
-    }
-
     /// What the operator can do.
     pub fn hint(&self) -> &'static str {
         match self {

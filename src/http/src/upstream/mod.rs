@@ -26,11 +26,8 @@ mod upload;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::BoxFuture;
 use hyper::body::Incoming;
 use hyper::{Response, StatusCode, Version};
-use sojourn_base::config::{Config, Fingerprint, Origin};
-use sojourn_base::limits::proxy::CONNECT_TIMEOUT;
 use tokio::time::Instant;
 
 pub use connect::Connector;
@@ -51,19 +48,6 @@ pub use tunnel::asks_for_websocket;
 use upload::UploadProgress;
 
 use crate::ResponseBody;
-
-/// Checks that this node may connect to `upstream`, and that it can. Sends no request.
-///
-/// # Errors
-/// Why the built-in proxy would answer 502.
-pub fn check_upstream(
-    config: &Config,
-    upstream: &Origin,
-    pins: &[Fingerprint],
-) -> BoxFuture<'static, Result<(), UpstreamError>> {
-    let connector = Connector::new(config, upstream).pinned(pins);
-    connector.probe(None, CONNECT_TIMEOUT)
-}
 
 #[derive(Debug, Clone, Copy)]
 pub struct SendOptions {
