@@ -142,3 +142,24 @@ async fn odd_path_reaches_only_the_users_own_app() {
         }
     }
 }
+
+#[tokio::test]
+async fn app_at_a_path_signs_for_its_host() {
+    let node = TestNode::with(&SETTINGS).await;
+    let ada = member_of(&node, &["users"]).await;
+    let _site = add(&node, "site", "").await;
+    let users = add(&node, "users", "/users").await;
+    for (command, signs) in [
+        ("app set users --sign", true),
+        ("app set users --sign=false", false),
+        ("settings set apps.users.sign true", true),
+    ] {
+        run(&node, command).await;
+        assert_eq!(status(get(&ada, "/users")).await, 200);
+        let token = users.take_one().values("remote-jwt").concat();
+        assert_eq!(token.contains('.'), signs, "{command}");
+        assert_eq!(status(get(&ada, "/")).await, 403);
+    }
+    let refusal = node.refused(&["app", "set", "site", "--sign=false"]).await;
+    assert!(refusal.contains("the whole host"), "{refusal}");
+}

@@ -196,7 +196,8 @@ pub(super) fn find_stricter(own: &OwnAccess, inherited: &OwnAccess) -> OwnAccess
     OwnAccess::of(&added.with_options(&both)).without(&OwnAccess::of(&base))
 }
 
-/// Whether other people may enter an app, more may open its URL, or its `sign` differs.
+/// Whether other people may enter an app, more may open its URL, or its `sign` differs. Apps behind the
+/// built-in proxy share `sign` with their host.
 fn differs(app: &AppConfig, before: &Table, after: &Table) -> bool {
     let (before, after) = (before.rules_for(app), after.rules_for(app));
     audiences(&before, app) != audiences(&after, app)
@@ -205,7 +206,7 @@ fn differs(app: &AppConfig, before: &Table, after: &Table) -> bool {
                 .rule_on(&url)
                 .audience()
                 .exceeds(&before.rule_on(&url).audience())
-                || after.signs(url.host()) != before.signs(url.host())
+                || app.route.is_none() && after.signs(url.host()) != before.signs(url.host())
         })
 }
 

@@ -37,6 +37,12 @@ pub(super) fn check_holds(edit: &OptionsEdit, rules: &AccessRules, app: &AppConf
         return Err(invalid_setting("", SettingsProblem::new(message, hint)));
     }
     let signs = start_page(app).is_some_and(|page| rules.signs(page.host()));
+    if signs && edit.sign == Some(false) {
+        let message =
+            format!("sign applies to the whole host of {name}, and is also set elsewhere");
+        let hint = "turn it off in the host's rule and in its other apps, with `sojourn settings unset apps.NAME.sign`";
+        return Err(invalid_setting("", SettingsProblem::new(message, hint)));
+    }
     let at_start_page = options_at_start_page(rules, app);
     if edit.without_conditions().apply(&at_start_page)? != at_start_page
         || edit.sign.is_some_and(|it| it != signs)

@@ -36,7 +36,22 @@ impl Host<'_> {
         for (place, owners) in places.into_values() {
             replace_pages(place, &self.view_of(&owners), &mut rows);
         }
+        self.sign_for_paths(&mut rows);
         rows
+    }
+
+    /// Only the row of the host can have `sign`, because its apps share the audience of `Remote-Jwt`.
+    fn sign_for_paths(&self, rows: &mut SettingValues) {
+        let mut at_paths = self
+            .tenants
+            .iter()
+            .filter(|it| it.place.is_some() && !it.has_whole_host());
+        if at_paths.any(|it| it.claim.access.apply_to(&Policy::everyone()).signs) {
+            set_options(&self.whole, &OwnAccess::default(), rows);
+            let mut row = policy_for(&self.whole, rows);
+            row.signs = true;
+            rows.insert_rule(self.whole.clone(), row);
+        }
     }
 
     /// The view of the apps at one place, or without any, of the rest of the host.
