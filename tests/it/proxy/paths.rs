@@ -163,3 +163,18 @@ async fn app_at_a_path_signs_for_its_host() {
     let refusal = node.refused(&["app", "set", "site", "--sign=false"]).await;
     assert!(refusal.contains("the whole host"), "{refusal}");
 }
+
+#[tokio::test]
+async fn rule_of_the_enclosing_app_opens_no_inner_one() {
+    let node = TestNode::with(&SETTINGS).await;
+    let ada = member_of(&node, &["users"]).await;
+    let bob = member_of(&node, &["site"]).await;
+    let site = add(&node, "site", "").await;
+    let users = add(&node, "users", "/api/users").await;
+    for who in ["--groups site", "--everyone", "--public"] {
+        run(&node, &format!("settings allow {WIKI}/api {who}")).await;
+        assert_reaches(&bob, "/api", &site).await;
+        assert_eq!(status(get(&bob, "/api/users")).await, 403, "{who}");
+        assert_reaches(&ada, "/api/users", &users).await;
+    }
+}

@@ -34,10 +34,36 @@ impl Host<'_> {
         let owners = places.remove("").map(|it| it.1).unwrap_or_default();
         let mut rows = self.view_of(&owners);
         for (place, owners) in places.into_values() {
-            replace_pages(place, &self.view_of(&owners), &mut rows);
+            let mut view = self.view_of(&owners);
+            for owner in owners.iter().filter(|it| it.claim.is_routed_by_path) {
+                self.outrank_enclosing_rules(owner, &mut view);
+            }
+            replace_pages(place, &view, &mut rows);
         }
         self.sign_for_paths(&mut rows);
         rows
+    }
+
+    /// A rule for `/api` is about another service than the one at `/api/admin`, so the groups of that app win.
+    /// The rule's conditions still apply, and so does a rule that is closed or limits methods to groups.
+    fn outrank_enclosing_rules(&self, app: &Tenant, view: &mut SettingValues) {
+        let Some(people) = app.claim.access.people() else {
+            return;
+        };
+        let complete = self.complete.rules_at(self.whole.site.clone());
+        let mut pages: Vec<Target> = complete.map(|it| it.0.clone()).collect();
+        pages.extend(self.inheriting.iter().map(|it| it.0.clone()));
+        pages.retain(|it| !it.is_whole_site() && it.path.len() < app.url.path.len());
+        for page in pages {
+            let row = policy_for(&page, view);
+            if row.is_public() {
+                view.set(&ValueKey::Rule(page), Value::UNSET);
+            } else if row.people() == Policy::everyone()
+                || page.methods.is_empty() && !row.people().is_clients_only()
+            {
+                admit(&page, &people, view);
+            }
+        }
     }
 
     /// Only the row of the host can have `sign`, because its apps share the audience of `Remote-Jwt`.
