@@ -611,14 +611,23 @@ fn remove_app(common: &CommonArgs, name: &str, out: &mut dyn Write) -> Result<()
         Some(oauth) if oauth.machine => "it gets no more tokens",
         Some(_) => "its keys stay until they expire",
     };
+    let view = list_views(common)?.into_iter().find(|app| app.name == name);
+    let place = view.and_then(|app| app.route()?.place());
     common.call_node::<()>(AppRequest::Remove {
         name: name.to_owned(),
     })?;
-    Ok(writeln!(
+    writeln!(
         out,
         "removed {}; {consequence}",
         replace_control_chars(name)
-    )?)
+    )?;
+    if let Some(place) = place.filter(|it| !it.is_whole_site()) {
+        writeln!(
+            out,
+            "{place} now answers 404; `sojourn settings unset access.{place}` gives it to the enclosing app"
+        )?;
+    }
+    Ok(())
 }
 
 /// An app in a list. One behind a proxy has no details.

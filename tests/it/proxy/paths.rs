@@ -61,7 +61,8 @@ async fn former_path_is_not_found_until_released() {
     let users = add(&node, "users", "/users").await;
     run(&node, &format!("app set users --url http://{WIKI}/people")).await;
     assert_reaches(&ada, "/people", &users).await;
-    run(&node, "app remove users").await;
+    let said = node.done(&["app", "remove", "users"]).await;
+    assert!(said.contains("/people now answers 404"), "{said}");
     for path in ["/users", "/people"] {
         assert_eq!(status(get(&ada, path)).await, 404, "{path}");
         run(&node, &format!("settings unset access.{WIKI}{path}")).await;
