@@ -54,10 +54,6 @@ impl ProxyRoute {
             ..Site::parse(self.origin.host()).ok()?.into()
         })
     }
-
-    pub fn has_same_place(&self, other: &Self) -> bool {
-        self.origin.host() == other.origin.host() && self.path.eq_ignore_ascii_case(&other.path)
-    }
 }
 
 pub(super) fn read_proxy(read: &mut SettingsReader<'_>) -> ProxyConfig {

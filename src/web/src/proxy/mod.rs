@@ -28,7 +28,7 @@ use hyper::http::uri::PathAndQuery;
 use hyper::{Method, StatusCode};
 use permits::RequestPermits;
 use record::RequestRecord;
-use routes::{check_and_route, require_app};
+use routes::{check_and_route, refuse_unrouted};
 use sojourn_base::error::Error;
 use sojourn_base::limits;
 use sojourn_http::upstream::{Outgoing, asks_for_websocket};
@@ -206,7 +206,9 @@ async fn admit(
             Err(error) => return Err(failure::report_failed_check(context, head, error)),
         };
         record.set_requester(&admitted.requester);
-        require_app(context, request, routing).map_err(|refusal| *refusal)?;
+        if let Some(refusal) = refuse_unrouted(context, request, &routing) {
+            return Err(refusal);
+        }
         if let Some(app) = record.app.clone() {
             let stranger = admitted.is_anonymous().then_some(head.client_address);
             let Some(permits) = app.limits.reserve(request.is_websocket, stranger) else {

@@ -2,12 +2,10 @@
 //!
 //! Otherwise a request that the rules of one app allow could reach another app that has just taken its path.
 
-use std::sync::Arc;
-
 use hyper::{StatusCode, header};
 use sojourn_base::error::Result;
 use sojourn_base::text::text;
-use sojourn_identity::access::{AccessTarget, RoutedApp, Routing};
+use sojourn_identity::access::{AccessTarget, Routing};
 
 use crate::authz::built_in::{Admission, ProxiedRequest};
 use crate::authz::denied_page;
@@ -52,21 +50,21 @@ pub(super) async fn check_and_route<F: Future<Output: CheckOutcome>>(
     }
 }
 
-/// The app for an allowed request, or else the response to it.
-pub(super) fn require_app(
+/// The response to an allowed request that has no app.
+pub(super) fn refuse_unrouted(
     context: &WebContext,
     request: &ProxiedRequest,
-    routing: Routing,
-) -> Result<Arc<RoutedApp>, Box<HttpResponse>> {
+    routing: &Routing,
+) -> Option<HttpResponse> {
     let problem = match routing {
-        Routing::App(app) => return Ok(app),
-        Routing::Ambiguous => return Err(Box::new(request.refuse_ambiguous_path(context))),
+        Routing::App(_) => return None,
+        Routing::Ambiguous => return Some(request.refuse_ambiguous_path(context)),
         Routing::NotFound => ProblemDetails::new(StatusCode::NOT_FOUND, text!("error-no-page")),
     };
     let (head, settings) = (&request.head, &context.settings);
-    Err(Box::new(if head.wants_html() {
+    Some(if head.wants_html() {
         denied_page::problem_response(settings, head.language(settings, None), &problem)
     } else {
         problem.to_json()
-    }))
+    })
 }
