@@ -160,6 +160,10 @@ pub(super) fn read_rules_of_file(
             closed.extend(app.sites().into_iter().chain(Site::of_app(&app.name)));
         }
     }
+    // the groups of one app would decide about the upstream of another
+    let places = apps.iter().filter_map(|app| app.route.as_ref()?.place());
+    let with_paths = places.filter(|it| !it.is_whole_site()).map(|it| it.site);
+    closed.extend(with_paths.filter(|site| sites.iter().filter(|it| *it == site).count() > 1));
     let mut firsts = BTreeMap::new();
     for AccessRule { target, policy } in &rules {
         if policy.inherits || *firsts.entry(target).or_insert(policy) != policy {

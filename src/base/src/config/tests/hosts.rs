@@ -206,3 +206,11 @@ fn fingerprints_are_read_as_people_paste_them() {
         [crate::config::Fingerprint([0xab; 32]); 5]
     );
 }
+
+#[test]
+fn host_with_several_routes_is_closed_until_the_cluster_has_settings() {
+    let docs = "apps.docs = { url = 'https://a.example/docs', upstream = 'http://a', groups = ['guests'] }";
+    let config = settings_fixture(&(wiki("https://a.example") + docs)).load();
+    let closed = config.access.iter().map(|it| it.policy.is_clients_only());
+    assert_eq!(Vec::from_iter(closed), [true]);
+}
