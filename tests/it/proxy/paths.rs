@@ -153,7 +153,7 @@ async fn app_at_a_path_signs_for_its_host() {
     for (command, signs) in [
         ("app set users --sign", true),
         ("app set users --sign=false", false),
-        ("settings set apps.users.sign true", true),
+        ("settings set apps.users.sign=true", true),
     ] {
         run(&node, command).await;
         assert_eq!(status(get(&ada, "/users")).await, 200);
