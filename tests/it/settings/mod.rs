@@ -19,6 +19,7 @@ mod live;
 mod pages;
 mod path_rules;
 mod reports;
+mod side_effects;
 mod things;
 mod upstreams;
 mod versioned;

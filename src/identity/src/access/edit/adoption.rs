@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use sojourn_base::config::{
-    AppConfig, Aspect, Member, OwnAccess, SettingValues, Site, Target, Value, ValueKey,
+    AppConfig, Aspect, Member, OwnAccess, Setting, SettingValues, Site, Target, Value, ValueKey,
 };
 use sojourn_store::state::format;
 
@@ -99,9 +99,10 @@ impl<'a> Adoption<'a> {
         let key = Member::AppGroups.of(&app.name);
         let is_file = intent.kind != EditKind::Command;
         let is_named = intent.entered.sets(&key);
-        // before format 11 nothing adopted is stored, but copies must follow the file's rules
-        let matters =
-            intent.format >= format::OWN_ACCESS || intent.entered.rules().next().is_some();
+        // before format 11 nothing adopted is stored, but the app must be told apart from what the file changes
+        let matters = intent.format >= format::OWN_ACCESS
+            || intent.entered.rules().next().is_some()
+            || intent.entered.of_setting(Setting::Apps).next().is_some();
         let is_due = is_file && matters && app.wanted.is_none();
         let groups = if is_named {
             intent.entered.plain(&key)

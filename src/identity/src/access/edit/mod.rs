@@ -118,6 +118,7 @@ pub fn complete(
         EditKind::Command => {
             edit.edit_rows()?;
             let moved = edit.follow_moves();
+            edit.keep_foreign_hosts();
             edit.set_apps();
             edit.keep_neighbours(&moved)?;
             edit.exempt_pages();
@@ -125,14 +126,20 @@ pub fn complete(
         EditKind::File => {
             edit.yield_to_rules();
             edit.follow_moves();
+            edit.keep_foreign_hosts();
             edit.revoke_at_paths();
             edit.exempt_pages();
         }
         EditKind::Replace => {
+            edit.yield_to_rules();
+            edit.keep_foreign_hosts();
             edit.keep_conditions();
             edit.exempt_pages();
         }
-        EditKind::UndoEarlier => edit.keep_neighbours(&BTreeSet::new())?,
+        EditKind::UndoEarlier => {
+            edit.keep_foreign_hosts();
+            edit.keep_neighbours(&BTreeSet::new())?;
+        }
         EditKind::UndoLast => {}
     }
     Ok(edit.notes)

@@ -70,6 +70,16 @@ impl Edit<'_> {
             let rule = with_exemptions(&page, &rule, &table);
             self.values.insert_rule(page, rule);
         }
+        moved
+    }
+
+    /// Whatever leaves an OIDC client alone on a host must not open that host. An empty remnant prevents it.
+    pub(super) fn keep_foreign_hosts(&mut self) {
+        let has_groups = |app: &str| self.values.contains(&Member::AppGroups.of(app));
+        if !self.values.names_with(Member::AppCallbacks).any(has_groups) {
+            return;
+        }
+        let table = self.intent.table(self.values);
         for tenant in table.hosts.values().flatten() {
             if self.opens_foreign_host(tenant) {
                 let mut claim = tenant.claim.clone();
@@ -77,11 +87,9 @@ impl Edit<'_> {
                 self.values.insert(tenant.remnant_key(), json!(claim));
             }
         }
-        moved
     }
 
-    /// Whether an OIDC client would open a host to its groups although nobody has asked for that. An empty
-    /// remnant then keeps it from taking that host.
+    /// Whether an OIDC client would open a host to its groups although nobody has asked for that.
     fn opens_foreign_host(&self, tenant: &Tenant) -> bool {
         let Tenant { name, claim, .. } = tenant;
         let (Some(host), Some(people)) = (&tenant.place, claim.access.people()) else {
@@ -90,8 +98,10 @@ impl Edit<'_> {
         let is_said = |member: Member| self.intent.source().sets(&member.of(name));
         let is_meant = is_said(Member::AppWholeHost)
             || is_said(Member::AppGroups) && claim.whole_host.is_none();
+        let mut earlier = self.earlier.tenants(&host.site).iter();
+        let is_new = !earlier.any(|it| it.is_app(name));
         let is_its_own = self.earlier.owner(host).is_some_and(|it| {
-            it.name == *name || it.is_remnant && !self.values.contains(&it.remnant_key())
+            it.name == *name || is_new && it.is_remnant && !self.values.contains(&it.remnant_key())
         });
         if !claim.is_client || tenant.is_remnant || is_meant || is_its_own {
             return false;

@@ -46,9 +46,9 @@ impl Edit<'_> {
             give(name, &said.select(|it, _| own.has(it)), self.values);
             return;
         }
-        // an app cannot be public, nor admit others at its host than at its sign-in
+        // an app cannot be public, nor admit others at this host than elsewhere
         let has_groups = said.has(Aspect::Groups);
-        let is_split = self.keep_sign_ins(&authors, !has_groups);
+        let is_split = self.keep_other_rows(&authors, !has_groups);
         let fits_app = has_groups && !is_split;
         for author in &authors {
             let is_owner = author.place.as_ref() == Some(target);
@@ -103,7 +103,7 @@ impl Edit<'_> {
         let tenants = self.earlier.tenants(&target.site).iter();
         let mut authors = self.earlier.authors(target);
         authors.extend(tenants.filter(|it| it.is_remnant && it.url == *target));
-        self.keep_sign_ins(&authors, false);
+        self.keep_other_rows(&authors, false);
         for author in &authors {
             let is_owner = author.place.as_ref() == Some(target) || author.url == *target;
             let named = author.claim.access.select(|it, _| {
@@ -136,38 +136,36 @@ impl Edit<'_> {
         Ok(())
     }
 
-    /// Stores the row for the sign-in of each of these clients, before it loses its values. `always` includes those
-    /// that have no such row yet. Returns whether there was any.
-    fn keep_sign_ins(&mut self, authors: &[&Tenant], always: bool) -> bool {
-        let apps = authors
-            .iter()
-            .filter(|it| !it.is_remnant)
-            .filter_map(|it| self.earlier.app(&it.name));
-        let mut is_any = false;
-        for app in apps.filter(|app| app.is_client()) {
-            let Some(target) = Site::of_app(&app.name).map(Target::from) else {
+    /// Before these clients lose their values at one host, stores their rows for the sign-in and for other hosts.
+    /// `always` includes a sign-in that has no row yet. Returns whether there was any.
+    fn keep_other_rows(&mut self, authors: &[&Tenant], always: bool) -> bool {
+        let earlier = self.earlier;
+        let mut rows = Vec::new();
+        for author in authors.iter().filter(|it| !it.is_remnant) {
+            let Some(app) = earlier.app(&author.name).filter(|it| it.is_client()) else {
                 continue;
             };
-            let in_effect = || {
-                self.earlier
-                    .access_of(app)
-                    .apply_to(&Policy::clients_only())
-            };
-            let row = self
-                .earlier
-                .rows
-                .policy_at(&target)
-                .cloned()
-                .or_else(|| always.then(in_effect));
-            if let Some(row) = row
-                && !self
-                    .intent
-                    .entered
-                    .contains(&ValueKey::Rule(target.clone()))
-            {
-                self.values.insert_rule(target, row);
-                is_any = true;
+            let sites = app.sites().into_iter().filter(|it| *it != author.url.site);
+            let pages = earlier.rows.rules_of(sites).into_iter();
+            let own = pages.filter(|row| {
+                earlier
+                    .owner(&row.target)
+                    .is_some_and(|it| it.is_app(&app.name))
+            });
+            rows.extend(own.map(|it| (it.target, it.policy)));
+            if let Some(target) = Site::of_app(&app.name).map(Target::from) {
+                let in_effect = || earlier.access_of(app).apply_to(&Policy::clients_only());
+                let row = earlier.rows.policy_at(&target).cloned();
+                rows.extend(
+                    row.or_else(|| always.then(in_effect))
+                        .map(|it| (target, it)),
+                );
             }
+        }
+        rows.retain(|it| !self.intent.entered.contains(&ValueKey::Rule(it.0.clone())));
+        let is_any = !rows.is_empty();
+        for (target, row) in rows {
+            self.values.insert_rule(target, row);
         }
         is_any
     }
@@ -200,8 +198,13 @@ impl Edit<'_> {
                 .authors(target)
                 .into_iter()
                 .filter(|it| it.place.as_ref() == Some(target))
+                .filter(|it| !it.is_remnant || intent.kind != EditKind::Replace)
             {
                 let name = if author.is_remnant { "" } else { &author.name };
+                let groups = Aspect::Groups.member().of(name);
+                if self.values.contains(&groups) && !intent.file.contains(&groups) {
+                    self.keep_other_rows(&[author], false);
+                }
                 author.store(stays(name, &author.claim.access), self.values);
             }
             if let Some((name, own)) = self.find_client(target) {

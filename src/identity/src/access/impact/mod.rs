@@ -36,7 +36,7 @@ use sojourn_base::text::text;
 use sojourn_store::state::format;
 
 use crate::access::edit::{self, EditKind, Intent};
-use crate::access::entries::audiences;
+use crate::access::entries::{audiences, rule_on_app};
 use crate::access::table::Table;
 use crate::access::{AccessRules, Audience, Routes};
 
@@ -62,13 +62,11 @@ struct Snapshot<'a> {
 
 impl<'a> Snapshot<'a> {
     fn new(table: &'a Table, apps: &'a [AppConfig]) -> Self {
-        let values = &table.rows;
-        let rules = AccessRules::new(&values.to_rules());
         Self {
             table,
-            values,
-            rules,
             routes: Routes::new(apps, &table.hosts),
+            values: &table.rows,
+            rules: table.rules(),
             apps,
         }
     }
@@ -127,7 +125,7 @@ pub fn assess(
     drop_rules_without_client(after, &apps, &written)?;
     let table = intent.table(after);
     if matches!(intent.kind, EditKind::File | EditKind::Replace) {
-        check_borrowers(earlier, &table, after)?;
+        check_borrowers(earlier, &table, after, &intent.file)?;
     }
     let mut report = assess_rules(earlier, &table, intent, &written)?;
     report.warnings.extend(notes);
@@ -211,8 +209,14 @@ fn assess_rules(
     Ok(report)
 }
 
-/// Refuses a file in which the groups of one app would open another that names none.
-fn check_borrowers(earlier: &Table, table: &Table, values: &SettingValues) -> Result<()> {
+/// Refuses a file in which the groups of one app would open another that has none: further than the rules do, or
+/// at all, unless the `file` itself leaves that app without groups.
+fn check_borrowers(
+    earlier: &Table,
+    table: &Table,
+    values: &SettingValues,
+    file: &SettingValues,
+) -> Result<()> {
     let lent = table
         .hosts
         .values()
@@ -221,15 +225,27 @@ fn check_borrowers(earlier: &Table, table: &Table, values: &SettingValues) -> Re
         .flatten()
         .filter(|it| !it.is_remnant)
         .filter_map(|it| table.app(&it.name));
-    let written = LazyCell::new(|| Table::of(&values.select(|key| !key.is_own_access())));
+    let rules = LazyCell::new(|| {
+        let written = Table::of(&values.select(|key| !key.is_own_access()));
+        [earlier, table, &written].map(Table::rules)
+    });
     for app in apps.filter(|app| app.wanted.is_none()) {
-        let exceeds = |other: &Table| {
-            let [now, then] = [table, other].map(|it| audiences(&it.rules_for(app), app));
-            now.iter()
-                .zip(then)
-                .any(|(now, then)| now.people().exceeds(&then.people()))
+        let [then, now, written] = rules.each_ref().map(|it| audiences(it, app));
+        let exceeds = |one: &[Audience], other: &[Audience]| {
+            let mut pairs = one.iter().zip(other);
+            pairs.any(|(one, other)| one.people().exceeds(&other.people()))
         };
-        if exceeds(&written) && (earlier.app(&app.name).is_none() || exceeds(earlier)) {
+        let is_new = earlier.app(&app.name).is_none();
+        let may_borrow = is_new
+            || file.contains(&Collection::Apps.of(&app.name))
+                && !file.contains(&Member::AppGroups.of(&app.name));
+        let has_own_rule = rule_on_app(&rules[2], app).is_some_and(|ruling| {
+            let mut targets = ruling.rules().map(|it| &it.target);
+            targets.any(|it| !it.is_whole_site() || matches!(it.site, Site::App(_)))
+        });
+        if (exceeds(&now, &written) || !may_borrow && !has_own_rule)
+            && (is_new || exceeds(&now, &then))
+        {
             return Err(edit::neighbour_error(&app.name));
         }
     }

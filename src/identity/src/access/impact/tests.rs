@@ -682,3 +682,29 @@ fn file_narrows_copies_before_the_upgrade() {
     assess((&before, &Table::of(&before)), &mut world.rows, &intent).expect("apply the file");
     assert_eq!(world.rule("a.x.org/admin"), json!({"groups": ["ops"]}));
 }
+
+#[test]
+fn file_changes_one_of_two_apps_before_the_upgrade() {
+    let file = |group: &str| {
+        json!({
+            "apps.ci": {"url": "https://a.org/ci", "groups": [group]},
+            "apps.wiki": {"url": "https://a.org/wiki", "groups": ["ops"]},
+        })
+    };
+    let mut world = World::with(file("ops"));
+    let before = world.rows.clone();
+    let intent = Intent {
+        kind: EditKind::File,
+        entered: values(&json!({"apps.ci.groups": ["dev"]})),
+        file: values(&file("dev")),
+        old_rules: before.rules().map(|it| it.0.clone()).collect(),
+        format: format::OWN_ACCESS - 1,
+        ..Intent::default()
+    };
+    world.rows.apply(&intent.entered);
+    assess((&before, &Table::of(&before)), &mut world.rows, &intent).expect("apply the file");
+    assert_eq!(
+        world.rules(),
+        ["a.org: ", "a.org/ci: dev", "a.org/wiki: ops"]
+    );
+}

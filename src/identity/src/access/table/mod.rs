@@ -161,6 +161,10 @@ impl Table {
         self.tenants(&row.site).iter().filter(is_author).collect()
     }
 
+    pub fn rules(&self) -> AccessRules {
+        AccessRules::new(&self.rows.to_rules())
+    }
+
     /// Only the rules that can apply to an app, because there may be thousands of both.
     pub fn rules_for(&self, app: &AppConfig) -> AccessRules {
         let urls = app.connection.callbacks.iter().chain([&app.url]);

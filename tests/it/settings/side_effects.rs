@@ -1,0 +1,80 @@
+//! Side effects: a change of one app or one host opens no other.
+
+use super::*;
+
+const STAFF: &str = "staff@example.com";
+const WILDCARD: &str = "settings allow *.x.org --groups admins";
+const ADD_WIKI: &str = "app add wiki --url https://t.x.org/wiki";
+const ADD_GIT: &str = "app add git --callback https://t.x.org/git/callback --allow staff";
+const APPLY: &str = "settings apply new.toml";
+const REPLACE: &str = "settings apply new.toml --replace";
+
+/// A node on which `new.toml` has this text.
+async fn node_with(file: &str, commands: &[&str]) -> TestNode {
+    let node = TestNode::with(&[PROXY]).await;
+    node.add_account(STAFF).await;
+    node.write_file("new.toml", file);
+    run(&node, "user groups staff@example.com staff").await;
+    for command in commands {
+        run(&node, command).await;
+    }
+    node
+}
+
+async fn is_closed(node: &TestNode, target: &str) -> bool {
+    let check = ["settings", "check", target, "--user", STAFF];
+    node.run_with(&check, "").await.out.starts_with("denied")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn replace_restricts_the_host_of_a_kept_client() {
+    let file = "access = [{ host = 't.x.org', groups = ['admins'] }]";
+    let node = node_with(file, &[ADD_GIT, REPLACE]).await;
+    assert!(is_closed(&node, "git").await && is_closed(&node, "t.x.org").await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn client_that_is_left_alone_opens_no_host() {
+    let file = "access = [{ host = '*.x.org', groups = ['admins'] }]";
+    let unset = ["app remove wiki", "settings unset access.t.x.org/wiki"];
+    for commands in [&[REPLACE][..], &["settings undo ADDED"], &unset] {
+        let node = node_with(file, &[WILDCARD, ADD_WIKI]).await;
+        let added = json_of(&node, &["settings", "show"]).await["revision"].to_string();
+        run(&node, ADD_GIT).await;
+        for command in commands {
+            run(&node, &command.replace("ADDED", &added)).await;
+        }
+        assert!(is_closed(&node, "t.x.org/wiki").await, "{commands:?}");
+        assert!(!is_closed(&node, "git").await, "{commands:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rule_for_one_host_opens_nothing_else_of_a_client() {
+    let add = "app add chat --callback https://a.x.org/cb --callback https://b.x.org/cb --device --allow admins";
+    let node = node_with("access = [{ host = 'a.x.org' }]", &[add]).await;
+    for command in [
+        APPLY,
+        "settings unset access.a.x.org",
+        "settings allow a.x.org --public",
+        "group allow staff a.x.org",
+    ] {
+        run(&node, command).await;
+        assert!(!is_closed(&node, "a.x.org").await, "{command}");
+        assert!(is_closed(&node, "b.x.org").await, "{command}");
+        assert!(is_closed(&node, "chat").await, "{command}");
+        run(&node, "settings undo").await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn file_opens_no_app_that_it_does_not_know() {
+    let file = "[apps.ci]\nurl = 'https://t.x.org/ci'\ngroups = ['admins']\n";
+    let node = node_with(file, &[APPLY, ADD_WIKI]).await;
+    node.write_file("new.toml", &file.replace("admins", "staff"));
+    let message = node.refused(&["settings", "apply", "new.toml"]).await;
+    assert_has(&message, &["who may enter the app wiki"]);
+    run(&node, "app set wiki --allow admins").await;
+    run(&node, APPLY).await;
+    assert!(is_closed(&node, "wiki").await && !is_closed(&node, "ci").await);
+}
