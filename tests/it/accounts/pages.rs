@@ -330,6 +330,17 @@ async fn check_device_pages(pages: &mut PageCheck, node: &TestNode) {
     pages.check("device-allowed").await;
 }
 
+/// An app with values of its own, and a page that is exempt from one of them.
+async fn check_pages_of_an_app(pages: &mut PageCheck, node: &TestNode) {
+    for command in [
+        "app add docs --url https://docs.example.com --allow staff --factor 2",
+        "settings allow docs.example.com/api --groups staff",
+    ] {
+        node.done(&command.split(' ').collect::<Vec<_>>()).await;
+    }
+    pages.open_all(&[("admin-app-access", "/admin/app?name=docs&tab=access")]).await;
+}
+
 /// The pages of an admin, and of someone who waits for approval.
 async fn check_pages_of_others(pages: &mut PageCheck, node: &TestNode, mailbox: &TestMailbox) {
     let email = "root@example.com".to_owned();
@@ -414,6 +425,7 @@ async fn check_pages_of_others(pages: &mut PageCheck, node: &TestNode, mailbox: 
     pages.window.press(SUBMIT).await;
     assert_eq!(pages.window.count("[name=consent]").await, 1);
     pages.check("admin-consent").await;
+    check_pages_of_an_app(pages, node).await;
     pages.take_cookies(&bob).await;
     pages
         .open_all(&[
