@@ -338,7 +338,9 @@ async fn check_pages_of_an_app(pages: &mut PageCheck, node: &TestNode) {
     ] {
         node.done(&command.split(' ').collect::<Vec<_>>()).await;
     }
-    pages.open_all(&[("admin-app-access", "/admin/app?name=docs&tab=access")]).await;
+    pages
+        .open_all(&[("admin-app-access", "/admin/app?name=docs&tab=access")])
+        .await;
 }
 
 /// The pages of an admin, and of someone who waits for approval.

@@ -17,7 +17,7 @@ use super::policy::Policy;
 use super::problem::{HIDDEN_VALUE, SettingsProblem};
 use super::schema::{Member, Setting};
 use super::secret::{digest_secret, is_valid_app_secret};
-use super::target::{Site, Target};
+use super::target::{Site, Target, is_at_or_below};
 use super::value::{Value, as_items, as_texts};
 use super::value_key::ValueKey;
 
@@ -164,6 +164,42 @@ impl SettingValues {
         let is_at_site = move |key: &ValueKey| matches!(key, ValueKey::Rule(it) if it.site == site);
         let at_site = from_first.take_while(move |(key, _)| is_at_site(key));
         at_site.filter_map(as_rule)
+    }
+
+    /// The rules of a site for this path or a shorter one. It skips the others, of which there may be thousands.
+    pub fn rules_above(&self, site: &Site, path: &str) -> Vec<(&Target, &Policy)> {
+        let seek = |path: String| {
+            let first = Target {
+                path,
+                ..Target::from(site.clone())
+            };
+            self.values.range(ValueKey::Rule(first)..)
+        };
+        let (mut rest, mut found) = (seek(String::new()), Vec::new());
+        while let Some((key, value)) = rest.next()
+            && let ValueKey::Rule(target) = key
+            && target.site == *site
+        {
+            if is_at_or_below(path, &target.path) {
+                found.extend(as_rule((key, value)));
+                continue;
+            }
+            // paths are sorted by bytes, but match in any letter case
+            let pairs = target.path.chars().zip(path.chars());
+            let equal = pairs.take_while(|(one, other)| one.eq_ignore_ascii_case(other));
+            let common: String = equal.map(|it| it.0).collect();
+            let next = path[common.len()..].chars().next().unwrap_or(char::MAX);
+            let nexts = [
+                next.to_ascii_uppercase(),
+                next.to_ascii_lowercase(),
+                char::MAX,
+            ];
+            let mut starts = nexts.into_iter().map(|it| format!("{common}{it}"));
+            if let Some(start) = starts.find(|it| *it > target.path) {
+                rest = seek(start);
+            }
+        }
+        found
     }
 
     pub fn to_rules(&self) -> Vec<AccessRule> {

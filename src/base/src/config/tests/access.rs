@@ -212,3 +212,22 @@ fn groups_that_differ_in_capitals_cause_a_warning() {
         "{warning}"
     );
 }
+
+#[test]
+fn rules_above_a_path_are_found_in_any_letter_case() {
+    let segments = ["", "/a", "/A", "/a-b", "/aB", "/Ab", "/_", "/b", "/ü"];
+    let mut values = SettingValues::default();
+    for start in ["a.org", "POST a.org", "b.org"] {
+        for first in segments {
+            for second in segments {
+                let target = Target::parse(&format!("{start}{first}{second}"));
+                values.insert_rule(target.expect("parse the target"), Policy::everyone());
+            }
+        }
+    }
+    for (Target { site, path, .. }, _) in values.rules() {
+        let all = values.rules_at(site.clone());
+        let above: Vec<_> = all.filter(|it| is_at_or_below(path, &it.0.path)).collect();
+        assert_eq!(values.rules_above(site, path), above, "{path}");
+    }
+}

@@ -1,5 +1,6 @@
 //! Keep: gives an app, as its own, the values that a change would otherwise take from it.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use sojourn_base::config::{AppConfig, Aspect, Member, OwnAccess, Policy, Setting, Site, ValueKey};
@@ -10,7 +11,7 @@ use super::{Edit, EditKind, give};
 use crate::access::entries::{audiences, rule_on_app, target_of_url};
 use crate::access::table::Table;
 use crate::access::table::rows::with_conditions_of;
-use crate::access::{AccessTarget, Audience};
+use crate::access::{AccessRules, AccessTarget, Audience};
 
 impl Edit<'_> {
     pub(super) fn keep(&mut self, name: &str, access: &OwnAccess) {
@@ -123,6 +124,8 @@ impl Edit<'_> {
             .flat_map(|name| [earlier.app(name), table.app(name)])
             .flatten();
         let sites: BTreeSet<Site> = apps.flat_map(AppConfig::sites).collect();
+        let before = LazyCell::new(|| earlier.rules());
+        let after = LazyCell::new(|| table.rules());
         let is_affected = |app: &&AppConfig| {
             let own = app.sites();
             let mut deciding = own
@@ -132,7 +135,7 @@ impl Edit<'_> {
             !named.contains(app.name.as_str())
                 && own.iter().any(|it| sites.contains(it))
                 && !deciding.any(|it| written.contains(&it))
-                && differs(app, earlier, &table)
+                && differs(app, &before, &after)
         };
         let affected: Vec<&AppConfig> = table.apps.iter().filter(is_affected).collect();
         if affected.is_empty() {
@@ -154,9 +157,10 @@ impl Edit<'_> {
             self.keep_apart(app, &lost, &table);
         }
         let table = self.intent.table(self.values);
+        let after = table.rules();
         match affected
             .iter()
-            .find(|app| differs(app, earlier, &table) || has_rival(&app.name, &table))
+            .find(|app| differs(app, &before, &after) || has_rival(&app.name, &table))
         {
             Some(app) => Err(neighbour_error(&app.name)),
             None => Ok(()),
@@ -198,9 +202,8 @@ pub(super) fn find_stricter(own: &OwnAccess, inherited: &OwnAccess) -> OwnAccess
 
 /// Whether other people may enter an app, more may open its URL, or its `sign` differs. Apps behind the
 /// built-in proxy share `sign` with their host.
-fn differs(app: &AppConfig, before: &Table, after: &Table) -> bool {
-    let (before, after) = (before.rules_for(app), after.rules_for(app));
-    audiences(&before, app) != audiences(&after, app)
+fn differs(app: &AppConfig, before: &AccessRules, after: &AccessRules) -> bool {
+    audiences(before, app) != audiences(after, app)
         || AccessTarget::of_url(&app.url).is_ok_and(|url| {
             after
                 .rule_on(&url)

@@ -7,6 +7,7 @@ use sojourn_base::config::{
     AccessRule, OwnAccess, Policy, RuleOptions, SettingValues, Site, Target, is_at_or_below,
 };
 
+use crate::access::path_variants::framework_pages;
 use crate::access::{AccessRules, AccessTarget, OTHER_METHOD, common_networks};
 
 /// Whether any rule applies to a site.
@@ -23,7 +24,8 @@ pub fn list_covering<'a>(
     let mut covering = Vec::new();
     for site in target.site.with_wildcards() {
         let first = covering.len();
-        covering.extend(rows.rules_at(site).filter(|it| it.0.includes(target)));
+        let above = rows.rules_above(&site, &target.path).into_iter();
+        covering.extend(above.filter(|it| it.0.includes(target)));
         covering[first..].sort_by_key(|(it, _)| (Reverse(it.path.len()), it.methods.is_empty()));
     }
     covering
@@ -65,7 +67,8 @@ pub fn admit(target: &Target, people: &Policy, rows: &mut SettingValues) {
         // of two nested restrictions only the outer one applies, and existing files rely on that
         if let Some(page) = find_overlap(&rule.target, target)
             && !rows
-                .rules_at(page.site.clone())
+                .rules_above(&page.site, &page.path)
+                .iter()
                 .any(|it| it.0.includes(&page))
         {
             let named = rule.policy.people();
@@ -132,6 +135,7 @@ pub fn list_within(place: &Target, rows: &SettingValues) -> BTreeMap<Target, Pol
     let mut decided = Vec::new();
     for site in place.site.with_wildcards() {
         let mut rules: Vec<_> = rows.rules_at(site).collect();
+        rules.retain(|it| restrict_to(place, it.0).is_some());
         rules.sort_by_key(|(it, _)| (Reverse(it.path.len()), it.methods.is_empty()));
         for (target, policy) in rules {
             let part = restrict_to(place, target);
@@ -176,7 +180,21 @@ pub fn tighten(row: &Policy, app: &OwnAccess) -> Policy {
 /// The options that a new row for this target inherits. Like a public rule,
 /// `public_networks` and `clients` never spread to a new one.
 pub fn inherited_options(target: &Target, values: &SettingValues) -> RuleOptions {
-    let rules = AccessRules::new(&values.rules_of(target.site.with_wildcards()));
+    let (sites, path) = (target.site.with_wildcards(), &target.path);
+    // only under such a path does a framework serve the pages of other rules
+    let rules =
+        if path.contains(['.', ':']) || !path.is_ascii() || !framework_pages(path).is_empty() {
+            values.rules_of(sites)
+        } else {
+            let above = sites.flat_map(|site| values.rules_above(&site, path));
+            above
+                .map(|(target, policy)| AccessRule {
+                    target: target.clone(),
+                    policy: policy.clone(),
+                })
+                .collect()
+        };
+    let rules = AccessRules::new(&rules);
     let host = target.site.to_string();
     let mut methods: BTreeSet<&str> = target.methods.iter().map(String::as_str).collect();
     if methods.is_empty() {
