@@ -34,6 +34,16 @@ async fn replace_restricts_the_host_of_a_kept_client() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn replace_gives_a_kept_client_a_neighbour() {
+    let add = ADD_GIT.replace("staff", "admins");
+    let node = node_with("apps.wiki.url = 'https://t.x.org/wiki'", &[&add]).await;
+    for _ in 0..2 {
+        run(&node, REPLACE).await;
+        assert!(is_closed(&node, "t.x.org").await && is_closed(&node, "wiki").await);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn client_that_is_left_alone_opens_no_host() {
     let file = "access = [{ host = '*.x.org', groups = ['admins'] }]";
     let unset = ["app remove wiki", "settings unset access.t.x.org/wiki"];

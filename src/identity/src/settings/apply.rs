@@ -5,7 +5,8 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::config::{
-    AccessRule, AppConfig, Collection, Member, OwnValues, SettingValues, Site, Value, ValueKey,
+    AccessRule, AppConfig, Collection, Member, OwnValues, Policy, SettingValues, Site, Value,
+    ValueKey,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
@@ -207,6 +208,26 @@ fn plan_removals(
     };
     let removed = cluster.keys().filter(|key| !stays(key));
     let mut change: SettingValues = removed.map(|key| (key.clone(), Value::UNSET)).collect();
+    // a client has no pages beside an app of the file, so a rule keeps its host closed
+    let joined: BTreeSet<Site> = named.to_apps().iter().flat_map(AppConfig::sites).collect();
+    for tenant in kept_clients
+        .iter()
+        .flat_map(|app| table.tenancies(&app.name))
+    {
+        if let Some(host) = tenant.place.as_ref().filter(|it| it.is_whole_site())
+            && joined.contains(&host.site)
+            && cluster.policy_at(host).is_none()
+            && !tenant.claim.access.is_empty()
+        {
+            let mut rule = tenant
+                .claim
+                .access
+                .for_sign_in()
+                .apply_to(&Policy::everyone());
+            rule.inherits = true;
+            change.insert_rule(host.clone(), rule);
+        }
+    }
     for app in kept_clients.into_iter().filter(|app| app.wanted.is_none()) {
         let rules = table.rules_for(app);
         let goes = |rule: &AccessRule| {
