@@ -55,7 +55,8 @@ pub use request::{ClientHeaders, ServiceRequest, encode_typed_url};
 pub use ruling::Ruling;
 use ruling::{RuleMatch, RuleMatches};
 use site_rules::{PathMatch, SiteRules};
-use sojourn_base::config::{AccessRule, Site, Who};
+use sojourn_base::config::{AccessRule, SettingsProblem, Site, Who};
+use sojourn_base::error::Error;
 use sojourn_base::limits;
 pub use subject::{Credential, Subject};
 pub use table::routes::{RoutedApp, Routes, Routing};
@@ -68,6 +69,13 @@ pub const MACHINE_PREFIX: &str = "client:";
 
 /// In a probe, it stands for the methods that no rule names.
 const OTHER_METHOD: &str = "";
+
+/// A problem of a value, for the form field or the member that has this name.
+pub fn invalid_setting(field: &'static str, problem: SettingsProblem) -> Error {
+    let SettingsProblem { message, hint } = problem;
+    let message = format!("{message}\nhint: {hint}").into();
+    Error::Invalid { field, message }
+}
 
 /// A request to a service behind a proxy.
 #[derive(Debug, Clone, PartialEq, Eq)]

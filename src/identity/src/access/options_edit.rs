@@ -6,7 +6,7 @@ use sojourn_base::config::{Aspect, OwnAccess, Policy, RuleOptions};
 use sojourn_base::error::Result;
 use utoipa::ToSchema;
 
-use super::impact::invalid_setting;
+use super::invalid_setting;
 use super::options_view::OptionsView;
 
 /// Changes to the conditions of a rule, and to who passes besides its people. A missing member keeps its value.

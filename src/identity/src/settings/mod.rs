@@ -76,10 +76,10 @@ pub use views::{RuleView, SettingView, SettingsChange, SettingsView, TrialView, 
 
 use crate::access::edit::{EditKind, Intent};
 use crate::access::impact;
-pub use crate::access::impact::{AccessChange, invalid_setting};
+pub use crate::access::impact::AccessChange;
 use crate::access::table::Table;
 pub use crate::access::table::describe_sources;
-pub use crate::access::{AudienceView, OptionsEdit, OptionsView};
+pub use crate::access::{AudienceView, OptionsEdit, OptionsView, invalid_setting};
 use crate::account_changes::accounts::Accounts;
 use crate::account_changes::administration::Administration;
 use crate::account_changes::invitations::Invitations;

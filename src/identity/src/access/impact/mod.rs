@@ -38,7 +38,7 @@ use sojourn_store::state::format;
 use crate::access::edit::{self, EditKind, Intent};
 use crate::access::entries::{audiences, rule_on_app};
 use crate::access::table::Table;
-use crate::access::{AccessRules, Audience, Routes};
+use crate::access::{AccessRules, Audience, Routes, invalid_setting};
 
 /// What a change does to access.
 #[derive(Debug, Clone, Default)]
@@ -94,13 +94,6 @@ impl<'a> Snapshot<'a> {
             .binary_search_by(|app| app.name.as_str().cmp(name));
         self.apps.get(at.ok()?)
     }
-}
-
-/// A problem of a value, for the form field or the member that has this name.
-pub fn invalid_setting(field: &'static str, problem: SettingsProblem) -> Error {
-    let SettingsProblem { message, hint } = problem;
-    let message = format!("{message}\nhint: {hint}").into();
-    Error::Invalid { field, message }
 }
 
 /// Completes the values `after` a change, and reports who gains and who loses access. Before format 11, it leaves
