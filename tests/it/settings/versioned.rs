@@ -97,6 +97,9 @@ async fn diff_finds_drift_and_replace_ends_it() {
         node.run_with(&["settings", "diff", "sojourn.toml"], "")
             .await
     };
+    // the start has kept the first client's groups on its host, which a new cluster would not have
+    assert_has(&diff().await.out, &[r#"access."tools.example.com": none"#]);
+    run(&node, "settings apply sojourn.toml --replace").await;
     let same = diff().await;
     assert_eq!(same.status, 0, "{}{}", same.out, same.err);
     assert!(!status(&node).await.contains("settings"));
