@@ -115,12 +115,26 @@ impl SharedSettings {
             if is_restored && let Some(uses) = expected.pointer_mut("/0/guest_link/uses_left") {
                 *uses = json!(0);
             }
+            if command == "settings history" {
+                add_adoption(node, &mut expected).await;
+            }
             check_output(node, command, &expected).await;
         }
         let (_, page) = node.visitor().page("/login").await;
         assert!(page.contains("Brewery"), "the branding is lost: {page}");
         let mut client = RespClient::connect(node.redis()).await;
         assert_eq!(client.run(&["AUTH", &self.redis_password]).await, "+OK");
+    }
+}
+
+/// At the first start with format 11, the apps of the file take over their rules. That is one more change.
+async fn add_adoption(node: &TestNode, history: &mut Value) {
+    let newest = run_json(node, "settings history").await[0].take();
+    let is_groups = |value: &Value| value["key"] == "apps.filed.groups";
+    if as_items(&newest["values"]).iter().any(is_groups) {
+        let changes = history.as_array_mut().expect("list the changes");
+        changes.insert(0, json!({"revision": newest["revision"], "way": "file"}));
+        changes.truncate(SETTINGS_HISTORY_MAX);
     }
 }
 
