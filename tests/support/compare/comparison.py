@@ -103,6 +103,10 @@ class Comparison:
             file = self.play(node, case)
             # whatever a restart does with the file is not the upgrade's doing
             node.start()
+            if "the cluster has refused them" in node.run("status", may_fail=True):
+                # the new version may accept these edits, so the upgrade notes ask for this
+                node.run("settings", "keep")
+                self.counts["refused files dropped"] += 1
             survey = Survey(node, self.old.people, case)
             expected = survey.take()
             self.count(expected)
