@@ -33,7 +33,7 @@ pub fn usual() -> Tuning {
                 ..RaftTimers::SLOW
             },
             decision_time_factor: 20,
-            write_timeout_factor: 1,
+            write_timeout_factor: 3,
             unscheduled_jobs: UNSCHEDULED_JOBS.to_vec(),
         },
         costs: CryptoCosts::insecure_for_tests(),

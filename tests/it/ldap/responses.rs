@@ -1,6 +1,7 @@
 //! Responses: whatever a server sends, only that exchange fails, with and without TLS.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, KeyPair};
 use tokio_rustls::TlsAcceptor;
@@ -106,6 +107,8 @@ async fn assert_harmless(tls: Option<IsCa>, cases: Vec<(RawResponse, &str)>, gro
         let sync = tokio::task::spawn_blocking(move || setup.run(&["ldap", "sync"]));
         while !sync.is_finished() {
             assert!(ada.is_signed_in().await, "{cause}");
+            // leaves the processor to the sync
+            tokio::time::sleep(Duration::from_millis(20)).await;
         }
         assert_has(&sync.await.expect("run the sync").err, &[cause, "hint: "]);
     }
