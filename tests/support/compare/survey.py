@@ -171,6 +171,10 @@ class Survey:
         if email != INSIDER:
             return "passes"
         grant = {"grant_type": "authorization_code", "code": result["code"], "client_secret": SECRET}
-        tokens = self.node.post_form("/oauth/token", {}, client | grant | {"code_verifier": PKCE_VERIFIER}).json()
+        redeemed = self.node.post_form("/oauth/token", {}, client | grant | {"code_verifier": PKCE_VERIFIER})
+        if redeemed.status == 401:
+            # a step may leave the app with a secret that nobody knows
+            return "gets a code, but the client secret is refused"
+        tokens = redeemed.json()
         userinfo = self.node.request("GET", "/oauth/userinfo", {"Authorization": f"Bearer {tokens['access_token']}"})
         return f"passes {self.describe_jwt(tokens['id_token'])}, userinfo {self.describe(userinfo.json())}"
