@@ -172,10 +172,58 @@ async fn rule_of_the_enclosing_app_opens_no_inner_one() {
     let bob = member_of(&node, &["site"]).await;
     let site = add(&node, "site", "").await;
     let users = add(&node, "users", "/api/users").await;
-    for who in ["--groups site", "--everyone", "--public"] {
+    let office = "--groups site --public-networks 127.0.0.1";
+    for who in ["--groups site", "--everyone", "--public", office] {
         run(&node, &format!("settings allow {WIKI}/api {who}")).await;
         assert_reaches(&bob, "/api", &site).await;
         assert_eq!(status(get(&bob, "/api/users")).await, 403, "{who}");
         assert_reaches(&ada, "/api/users", &users).await;
     }
+}
+
+#[tokio::test]
+async fn enclosing_rule_does_not_open_the_only_app() {
+    let node = TestNode::with(&SETTINGS).await;
+    let ada = member_of(&node, &["users"]).await;
+    let users = add(&node, "users", "/api/users").await;
+    run(&node, &format!("settings allow {WIKI}/api --public")).await;
+    assert_eq!(status(get(&node.visitor(), "/api/users")).await, 401);
+    assert_reaches(&ada, "/api/users", &users).await;
+}
+
+#[tokio::test]
+async fn enclosing_rule_opens_no_page_of_an_inner_app() {
+    let users = EchoService::start().await;
+    let upstream = &users.url;
+    let file = format!(
+        r#"
+access = [
+    {{ host = "{WIKI}", path = "/api", groups = ["site"] }},
+    {{ host = "{WIKI}", path = "/api/users/pay", inherit = true, max_age = "1h" }},
+]
+[apps]
+users = {{ url = "http://{WIKI}/api/users", upstream = "{upstream}", groups = ["users"] }}
+docs = {{ url = "http://{WIKI}/api/users/docs", groups = ["users"] }}
+"#
+    );
+    let node = TestNode::with_file(&file, &SETTINGS).await;
+    let ada = member_of(&node, &["users"]).await;
+    let bob = member_of(&node, &["site"]).await;
+    for path in ["/api/users/pay", "/api/users/docs"] {
+        assert_eq!(status(get(&bob, path)).await, 403, "{path}");
+        assert_reaches(&ada, path, &users).await;
+    }
+}
+
+#[tokio::test]
+async fn path_in_another_case_leaves_no_remnant() {
+    let node = TestNode::with(&SETTINGS).await;
+    let ada = member_of(&node, &["users"]).await;
+    let _site = add(&node, "site", "").await;
+    let _old = add(&node, "old", "/Users").await;
+    run(&node, "app remove old").await;
+    let new = add(&node, "new", "/users").await;
+    run(&node, &format!("app set new --url http://{WIKI}/USERS")).await;
+    run(&node, "app set new --allow users").await;
+    assert_reaches(&ada, "/USERS", &new).await;
 }

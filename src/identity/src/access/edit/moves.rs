@@ -158,7 +158,7 @@ impl Edit<'_> {
         let present = self.earlier.tenants(site);
         let can_take_over = |it: &&Tenant| {
             it.is_remnant
-                && it.url == tenant.url
+                && has_same_url(it, tenant)
                 && (!tenant.claim.is_client
                     || it.claim.is_client
                     || present.len() == 1 && !site.is_loopback())
@@ -265,5 +265,10 @@ impl Edit<'_> {
 fn stays(old: &Tenant, new: &Tenant) -> bool {
     old.url.site == new.url.site
         && (old.place == new.place
-            || old.url == new.url && old.claim.is_client == new.claim.is_client)
+            || has_same_url(old, new) && old.claim.is_client == new.claim.is_client)
+}
+
+/// Routes ignore the letter case of paths.
+fn has_same_url(old: &Tenant, new: &Tenant) -> bool {
+    old.url == new.url || new.claim.is_routed_by_path && old.url.competes_with(&new.url)
 }

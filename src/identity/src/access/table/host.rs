@@ -5,7 +5,9 @@
 
 use std::collections::BTreeMap;
 
-use sojourn_base::config::{OwnAccess, Policy, SettingValues, Target, Value, ValueKey};
+use sojourn_base::config::{
+    OwnAccess, Policy, RuleOptions, SettingValues, Target, Value, ValueKey,
+};
 
 use super::rows::{
     admit, is_named, list_covering, list_within, people_of, policy_for, resolve, set_options,
@@ -32,37 +34,49 @@ impl Host<'_> {
             }
         }
         let owners = places.remove("").map(|it| it.1).unwrap_or_default();
-        let mut rows = self.view_of(&owners);
+        let mut rows = self.view_of(&owners, None);
+        for owner in owners.iter().filter(|it| it.claim.is_routed_by_path) {
+            let view = self.view_of(&owners, Some(&owner.url));
+            replace_pages(&owner.url, &view, &mut rows);
+        }
         for (place, owners) in places.into_values() {
-            let mut view = self.view_of(&owners);
-            for owner in owners.iter().filter(|it| it.claim.is_routed_by_path) {
-                self.outrank_enclosing_rules(owner, &mut view);
-            }
+            let view = self.view_of(&owners, self.find_route(place));
             replace_pages(place, &view, &mut rows);
         }
         self.sign_for_paths(&mut rows);
         rows
     }
 
-    /// A rule for `/api` is about another service than the one at `/api/admin`, so the groups of that app win.
-    /// The rule's conditions still apply, and so does a rule that is closed or limits methods to groups.
-    fn outrank_enclosing_rules(&self, app: &Tenant, view: &mut SettingValues) {
-        let Some(people) = app.claim.access.people() else {
-            return;
-        };
+    /// The URL of the app at a path whose upstream serves a place.
+    fn find_route(&self, place: &Target) -> Option<&Target> {
+        let routed = self.tenants.iter().filter(|it| it.claim.is_routed_by_path);
+        let enclosing = routed.map(|it| &it.url).filter(|it| it.includes(place));
+        enclosing.max_by_key(|it| it.path.len())
+    }
+
+    /// A rule for `/api` is about another service than the one at `/api/admin`, so the groups of that app win,
+    /// and the rule's machines and public networks stay out. Its conditions still apply, and so does a rule that
+    /// is closed or limits methods to groups.
+    fn outrank_enclosing_rules(&self, route: &Target, people: &Policy, view: &mut SettingValues) {
         let complete = self.complete.rules_at(self.whole.site.clone());
         let mut pages: Vec<Target> = complete.map(|it| it.0.clone()).collect();
         pages.extend(self.inheriting.iter().map(|it| it.0.clone()));
-        pages.retain(|it| !it.is_whole_site() && it.path.len() < app.url.path.len());
+        pages.retain(|it| !it.is_whole_site() && it.path.len() < route.path.len());
         for page in pages {
             let row = policy_for(&page, view);
             if row.is_public() {
                 view.set(&ValueKey::Rule(page), Value::UNSET);
-            } else if row.people() == Policy::everyone()
-                || page.methods.is_empty() && !row.people().is_clients_only()
-            {
-                admit(&page, &people, view);
+                continue;
             }
+            let options = RuleOptions {
+                public_networks: Vec::new(),
+                clients: Vec::new(),
+                ..row.options()
+            };
+            let yields = row.people() == Policy::everyone()
+                || page.methods.is_empty() && !row.is_clients_only();
+            let admitted = if yields { people.clone() } else { row.people() };
+            view.insert_rule(page, row.with_permits_of(admitted.with_options(&options)));
         }
     }
 
@@ -81,7 +95,7 @@ impl Host<'_> {
     }
 
     /// The view of the apps at one place, or without any, of the rest of the host.
-    fn view_of(&self, owners: &[&Tenant]) -> SettingValues {
+    fn view_of(&self, owners: &[&Tenant], route: Option<&Target>) -> SettingValues {
         let own = OwnAccess(
             owners
                 .iter()
@@ -90,11 +104,13 @@ impl Host<'_> {
         );
         let url = owners.first().map_or(&self.whole, |it| &it.url);
         let options = own.options();
-        if own.people().is_some() {
-            return self.view(self.find_people(owners.iter().copied()), &options, url);
+        if let Some(stated) = own.people() {
+            let people = self.find_people(owners.iter().copied());
+            let admitted = people.clone().unwrap_or(stated);
+            return self.view(people, &options, url, route.map(|it| (it, &admitted)));
         }
         let lent = self.find_people(self.tenants.iter().filter(|it| it.lends));
-        self.view(lent, &options, url)
+        self.view(lent, &options, url, None)
     }
 
     /// Whom the groups of these apps admit: nobody if they differ. `None` if they need no row.
@@ -114,7 +130,14 @@ impl Host<'_> {
         (!is_needless).then(|| people.clone())
     }
 
-    fn view(&self, people: Option<Policy>, options: &OwnAccess, url: &Target) -> SettingValues {
+    /// `route` is where the upstream of these pages begins, and whom their app admits.
+    fn view(
+        &self,
+        people: Option<Policy>,
+        options: &OwnAccess,
+        url: &Target,
+        route: Option<(&Target, &Policy)>,
+    ) -> SettingValues {
         let whole = &self.whole;
         let mut rows = self.complete.clone();
         if let Some((_, rule)) = self.inheriting.iter().find(|it| it.0 == whole) {
@@ -126,7 +149,16 @@ impl Host<'_> {
         if let Some(row) = rows.policy_at(whole).filter(|_| !options.is_empty()) {
             rows.insert_rule(whole.clone(), options.apply_to(row));
         }
-        for (page, rule) in self.inheriting.iter().filter(|it| it.0 != whole) {
+        let pages = self.inheriting.iter().filter(|it| it.0 != whole);
+        let route_length = route.map_or(0, |it| it.0.path.len());
+        for (page, rule) in pages.clone().filter(|it| it.0.path.len() < route_length) {
+            resolve(page, rule, people_of(rule), &mut rows);
+        }
+        // before the pages of the route, which inherit from these rows
+        if let Some((route, people)) = route {
+            self.outrank_enclosing_rules(route, people, &mut rows);
+        }
+        for (page, rule) in pages.filter(|it| it.0.path.len() >= route_length) {
             resolve(page, rule, people_of(rule), &mut rows);
         }
         if options.is_empty() {
