@@ -309,3 +309,23 @@ async fn agent_outlives_the_session_until_it_idles() {
     node.pass(91 * 86_400);
     assert_eq!(agent.refresh(&tokens).await.1["error"], "invalid_grant");
 }
+
+#[tokio::test]
+async fn token_opens_no_other_upstream_under_the_same_rule() {
+    let (node, mut ada) = site().await;
+    for (name, port) in [("one", 1), ("two", 2)] {
+        let url = format!("http://files.example.com/{name}");
+        let upstream = format!("http://127.0.0.1:{port}");
+        node.done(&["app", "add", name, "--url", &url, "--upstream", &upstream])
+            .await;
+    }
+    let agent = TestAgent::register(&node, LOOPBACK).await;
+    let agent = agent.at("http://files.example.com/one/sse");
+    let tokens = agent.connect(&mut ada).await;
+    for (place, status) in [
+        ("files.example.com/one/messages", 200),
+        ("files.example.com/two", 401),
+    ] {
+        assert_eq!(status_with(&node, &tokens, place).await, status, "{place}");
+    }
+}

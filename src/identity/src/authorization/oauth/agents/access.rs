@@ -12,7 +12,7 @@ use sojourn_store::state::{Key, codec};
 
 use super::{AgentResource, Agents};
 use crate::User;
-use crate::access::{AccessTarget, Credential, Fit, ServiceRequest, split_web_uri};
+use crate::access::{AccessTarget, Credential, Fit, Routing, ServiceRequest, split_web_uri};
 use crate::audit::security_log::event::{AgentGrant, Event};
 use crate::authorization::keys::find_obstacle;
 use crate::authorization::oauth::grant::Grant;
@@ -29,7 +29,7 @@ pub struct ValidAgent {
     resource: AgentResource,
     /// As in [`Grant::server`].
     server: Option<AgentResource>,
-    /// Their rules tell one server from another.
+    /// Their rules and routes tell one server from another.
     settings: Arc<ActiveSettings>,
 }
 
@@ -46,7 +46,7 @@ impl ValidAgent {
     /// Whether the user has allowed it for this request, however the service reads its path.
     ///
     /// With the resource `/sse` and a rule for the whole host, that includes `/messages`, but no
-    /// path that has a rule of its own.
+    /// path that has a rule or an upstream of its own.
     fn covers(&self, target: &AccessTarget<'_>) -> bool {
         if self.resource.is_target_of(target) {
             return true;
@@ -55,6 +55,13 @@ impl ValidAgent {
         let Some(own_request) = own_path.and_then(|path| target.with_path(path).ok()) else {
             return false;
         };
+        let routes = &self.settings.routes;
+        if let Routing::App(own) = routes.find(&own_request)
+            && let Routing::App(asked) = routes.find(target)
+            && own.name != asked.name
+        {
+            return false;
+        }
         let rules = &self.settings.access_rules;
         let own_ruling = rules.rule_on(&own_request);
         let ruling = rules.rule_on(target);
