@@ -157,3 +157,23 @@ async fn start_of_a_broken_response_arrives() {
     assert_eq!(client.head().await.values("content-length"), ["9"]);
     assert_eq!(client.rest().await, "part");
 }
+
+#[tokio::test]
+async fn upload_reset_without_an_error_stays_incomplete() {
+    const PREFACE: &str = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
+    // POST http://wiki.example.com/open
+    const HEADERS: &[u8] =
+        b"\0\0\x1b\x01\x04\0\0\0\x01\x83\x86\x04\x05/open\x01\x10wiki.example.com";
+    const DATA: &str = "\0\0\x04\0\0\0\0\0\x01part";
+    const RESET_WITH_NO_ERROR: &str = "\0\0\x04\x03\0\0\0\0\x01\0\0\0\0";
+    let service = ManualService::start().await;
+    let (node, _) = site(&service.url).await;
+    let mut client = Wire::connect(&node.url).await;
+    client.write(PREFACE).await;
+    client.write(HEADERS).await;
+    client.write(DATA).await;
+    let (mut upstream, head) = service.request().await;
+    upstream.expect("4\r\npart\r\n").await;
+    client.write(RESET_WITH_NO_ERROR).await;
+    assert_eq!(upstream.body(&head).await, None);
+}

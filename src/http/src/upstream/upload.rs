@@ -7,6 +7,7 @@
 //! it, and the client could lose the response.
 
 use std::future::poll_fn;
+use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -145,16 +146,22 @@ impl Drop for Upload {
 
 impl Body for Upload {
     type Data = Bytes;
-    type Error = hyper::Error;
+    type Error = io::Error;
 
     fn poll_frame(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
-    ) -> Poll<Option<hyper::Result<Frame<Bytes>>>> {
+    ) -> Poll<Option<io::Result<Frame<Bytes>>>> {
+        let is_http2 = self.window.is_some();
         let Some(body) = &mut self.body else {
             return Poll::Ready(None);
         };
-        let frame = ready!(Pin::new(&mut *body).poll_frame(cx)).transpose()?;
+        let frame = ready!(Pin::new(&mut *body).poll_frame(cx));
+        let frame = frame.transpose().map_err(io::Error::other)?;
+        // hyper reports a reset with NO_ERROR as the end of the body
+        if is_http2 && frame.is_none() && !body.is_end_stream() {
+            return Poll::Ready(Some(Err(io::ErrorKind::UnexpectedEof.into())));
+        }
         // trailers end the body and are dropped: some servers add them to the headers
         let frame = frame.filter(Frame::is_data);
         if frame.is_none() || body.is_end_stream() {
