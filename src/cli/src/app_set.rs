@@ -84,6 +84,7 @@ impl AppSetArgs {
         let waits = self.wait;
         let before = find_app(common, &name)?;
         let view = list_views(common)?.into_iter().find(|app| app.name == name);
+        let earlier_route = view.as_ref().and_then(AppView::route);
         // only a change of the settings reports what a new callback does to access
         let is_client = view
             .as_ref()
@@ -110,7 +111,7 @@ impl AppSetArgs {
             }
             if waits {
                 out.flush()?;
-                wait_for_deploy(common, &changed.app, out)?;
+                wait_for_deploy(common, &changed.app, earlier_route, out)?;
             }
         } else {
             common.call_node::<()>(self.into_request())?;

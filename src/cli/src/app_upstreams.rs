@@ -4,10 +4,12 @@ use std::io::Write;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+use sojourn_base::config::ProxyRoute;
 use sojourn_base::limits::proxy::DEPLOY_TIMEOUT;
 use sojourn_control::protocol::{AppView, UpstreamOnNode, UpstreamReport};
 use sojourn_control::{AppRequest, ControlError};
 
+use super::app_profile::list_views;
 use super::output::replace_control_chars;
 use super::{CommonArgs, Failure};
 
@@ -35,10 +37,11 @@ pub(super) fn list_states(
     }
 }
 
-/// Returns when the upstreams that the app no longer lists may stop.
+/// Returns when the upstreams that the app no longer lists have none of its requests.
 pub(super) fn wait_for_deploy(
     common: &CommonArgs,
     app: &AppView,
+    earlier: Option<ProxyRoute>,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
     let deadline = Instant::now() + DEPLOY_TIMEOUT;
@@ -56,10 +59,8 @@ pub(super) fn wait_for_deploy(
                     "warning: the learner {node} does not answer, and may still use a removed upstream"
                 );
             }
-            return Ok(writeln!(
-                out,
-                "all upstreams are up, and removed ones may stop"
-            )?);
+            let outcome = describe_removed(earlier, &listed, &list_views(common)?);
+            return Ok(writeln!(out, "all upstreams are up, {outcome}")?);
         }
         for line in report.missing.iter().filter(|it| !printed.contains(*it)) {
             eprintln!("waiting: {}", replace_control_chars(line));
@@ -67,6 +68,26 @@ pub(super) fn wait_for_deploy(
         printed = report.missing;
         sleep(POLL_INTERVAL);
     }
+}
+
+/// Says whether the removed upstreams may stop. Other apps may list them too.
+fn describe_removed(earlier: Option<ProxyRoute>, listed: &[String], apps: &[AppView]) -> String {
+    let upstreams = earlier.into_iter().flat_map(|route| route.upstreams);
+    let mut uses = Vec::new();
+    for removed in upstreams.filter(|it| !listed.contains(&it.to_string())) {
+        for app in apps {
+            if app
+                .route()
+                .is_some_and(|it| it.upstreams.contains(&removed))
+            {
+                uses.push(format!("the app {} still uses {removed}", app.name));
+            }
+        }
+    }
+    if uses.is_empty() {
+        return "and removed ones may stop".to_owned();
+    }
+    format!("but {}", uses.join(", and "))
 }
 
 fn is_complete(report: &UpstreamReport, listed: &[String], is_late: bool) -> Result<bool, Failure> {

@@ -388,3 +388,15 @@ async fn request_log_is_optional_and_omits_queries() {
     );
     assert!(!all.contains("token=secret"));
 }
+
+#[tokio::test]
+async fn wait_names_other_apps_of_a_removed_upstream() {
+    let (old, new) = (Service::start().await, Service::start().await);
+    let (node, _) = site(&old.url).await;
+    let url = "http://docs.example.com";
+    node.done(&["app", "add", "docs", "--url", url, "--upstream", &old.url])
+        .await;
+    let said = deploy(&node, &[&new.url], &["--wait"]).await;
+    assert!(said.contains("the app docs still uses"), "{said}");
+    assert!(!said.contains("may stop"), "{said}");
+}
