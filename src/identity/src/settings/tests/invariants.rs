@@ -1,16 +1,19 @@
 //! The six invariants of access, each after a random sequence of commands.
+//!
+//! In half of the sequences, the first app is an OIDC client: alone on its host, or beside the others.
 
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use serde_json::{Value as Json, json};
-use sojourn_base::config::{Member, SettingValues};
+use sojourn_base::config::{Aspect, Member, SettingValues};
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::format;
 
 use super::with_cases;
 use crate::Identity;
+use crate::access::entries::rule_on_app;
 use crate::access::{AccessTarget, AudienceView};
 use crate::actor::Actor;
 use crate::settings::{ChosenFile, LastStart, SettingsChange, SettingsEdit};
@@ -63,10 +66,32 @@ fn history() -> impl Strategy<Value = Vec<Json>> {
     let moved = (select(&APPS[..]), 0..2_usize).prop_map(|((name, urls), at)| {
         of_app(name, &json!({"url": format!("https://{}", urls[at])}))
     });
-    prop::collection::vec(
-        prop_oneof![rule(), app_change().prop_map(|it| it.1), moved],
-        0..12,
-    )
+    let change = prop_oneof![rule(), app_change().prop_map(|it| it.1), moved];
+    let client = prop::option::of(0..2_usize);
+    (prop::collection::vec(change, 0..12), client).prop_map(|(mut history, client)| {
+        if let Some(at) = client {
+            let (name, urls) = APPS[0];
+            history.pop();
+            history.insert(
+                0,
+                of_app(name, &json!({"url": format!("https://{}", urls[at])})),
+            );
+            let key = format!("apps.{name}");
+            history
+                .iter_mut()
+                .filter_map(|it| it.get_mut(&key))
+                .for_each(add_callback);
+        }
+        history
+    })
+}
+
+/// Makes an app an OIDC client at the URL that these members name.
+fn add_callback(members: &mut Json) {
+    if let Some(callback) = members["url"].as_str().map(|url| format!("{url}/cb")) {
+        members["callbacks"] = json!([callback]);
+        members["native"] = json!(true);
+    }
 }
 
 fn values(changes: &[Json]) -> SettingValues {
@@ -166,6 +191,43 @@ impl Office {
             .into()
     }
 
+    /// Who may sign in to an app, if it is an OIDC client.
+    fn sign_in(&self, name: &str) -> Option<AudienceView> {
+        let config = self.0.config.load();
+        let stored = self.0.settings_store.stored_settings();
+        let app = stored.table().app(name).filter(|it| it.is_client())?;
+        Some(rule_on_app(&config.access_rules, app)?.audience().to_view())
+    }
+
+    fn entry(&self, name: &str) -> AudienceView {
+        self.sign_in(name)
+            .unwrap_or_else(|| self.ask(&self.url(name), "GET"))
+    }
+
+    /// The sign-in to an app, and its pages. A client on a shared host has no pages.
+    fn answers_of(&self, name: &str) -> Answers {
+        let stored = self.0.settings_store.stored_settings();
+        let mut answers = Answers::new();
+        if stored
+            .table()
+            .tenancies(name)
+            .iter()
+            .any(|it| it.place.is_some())
+        {
+            answers = self.pages(&self.url(name));
+        }
+        answers.extend(self.sign_in(name).map(|it| ("sign-in".to_owned(), it)));
+        answers
+    }
+
+    /// A change with a URL, which the callback of a client follows.
+    fn place(&self, name: &str, mut members: Json) -> Json {
+        if self.sign_in(name).is_some() {
+            add_callback(&mut members);
+        }
+        of_app(name, &members)
+    }
+
     fn answers(&self) -> Answers {
         let places = APPS.iter().flat_map(|it| it.1).chain(["t.x.org"]);
         places
@@ -183,9 +245,9 @@ async fn check_no_history(history: &[Json], mut file: Vec<Json>, groups: &[Vec<&
             .values
             .plain(&Member::AppFactor.of(name))
             .filter(|it| **it == 2);
-        file.push(of_app(
+        file.push(old.place(
             name,
-            &json!({"url": old.url(name), "groups": groups, "factor": factor}),
+            json!({"url": old.url(name), "groups": groups, "factor": factor}),
         ));
     }
     let new = Office::found(Identity::with_in_memory_log().0).await;
@@ -194,21 +256,22 @@ async fn check_no_history(history: &[Json], mut file: Vec<Json>, groups: &[Vec<&
         assert_eq!(office.replace(&file, true).await.values, []);
     }
     assert_eq!(old.answers(), new.answers());
+    assert_eq!(old.entry(APPS[0].0), new.entry(APPS[0].0));
 }
 
 async fn check_revoking(history: &[Json], name: &str) {
     let office = Office::after(history).await;
-    let (url, lost) = (office.url(name), GROUPS.map(str::to_owned));
+    let lost = GROUPS.map(str::to_owned);
     office
         .set(&of_app(name, &json!({"groups": GROUPS})))
         .await
         .expect("allow the groups");
-    assert!(office.ask(&url, "GET").admits(&lost));
+    assert!(office.entry(name).admits(&lost));
     office
         .set(&of_app(name, &json!({"groups": ["others"]})))
         .await
         .expect("revoke the groups");
-    for (page, audience) in office.pages(&url) {
+    for (page, audience) in office.answers_of(name) {
         assert!(!audience.admits(&lost), "{page}: {audience}");
     }
 }
@@ -216,26 +279,36 @@ async fn check_revoking(history: &[Json], name: &str) {
 async fn check_tightening(history: &[Json]) {
     let office = Office::after(history).await;
     let strict = json!({"access.*.x.org": {"groups": ["others"], "factor": 2, "max_age": "5m"}});
-    let warnings = office
-        .set(&strict)
-        .await
-        .expect("tighten the wildcard")
-        .warnings
-        .concat();
+    let change = office.set(&strict).await.expect("tighten the wildcard");
+    let warnings = change.warnings.concat();
     let stored = office.0.settings_store.stored_settings();
     for (name, _) in APPS {
         let url = office.url(name);
-        let audience = office.ask(&url, "GET");
+        let audience = office.entry(name);
         if audience.has_no_people() {
             continue;
         }
         assert_eq!(audience.options.max_age.as_deref(), Some("5m"), "{name}");
-        let is_exempt = stored.values.plain(&Member::AppFactor.of(name)) == Some(&json!(1));
+        let tenant = stored.table().tenancies(name)[0];
+        // a client without pages inherits from the app that has its callback
+        let owner = stored
+            .table()
+            .owner(&tenant.url)
+            .filter(|_| tenant.place.is_none());
+        let factor = std::iter::once(tenant)
+            .chain(owner)
+            .find_map(|it| it.claim.access.0.get(&Aspect::Factor));
+        let is_exempt = factor == Some(&json!(1));
         assert_eq!(audience.options.second_factor, !is_exempt, "{name}");
         if is_exempt || audience.admits(&GROUPS.map(str::to_owned)) {
             let target = AccessTarget::of_url(&url).expect("parse the URL");
+            let is_listed = tenant.place.is_none()
+                && change
+                    .access
+                    .iter()
+                    .any(|it| it.app() == Some(name) && it.after == audience);
             assert!(
-                warnings.contains(name) || warnings.contains(target.host()),
+                is_listed || warnings.contains(name) || warnings.contains(target.host()),
                 "{name}: {warnings}"
             );
         }
@@ -244,7 +317,7 @@ async fn check_tightening(history: &[Json]) {
 
 async fn check_neighbours(history: &[Json], name: &str, change: &Json) {
     let office = Office::after(history).await;
-    let others = || APPS.map(|(it, _)| (it != name).then(|| office.pages(&office.url(it))));
+    let others = || APPS.map(|(it, _)| (it != name).then(|| office.answers_of(it)));
     let before = others();
     office.set(change).await.expect("change the app");
     assert_eq!(others(), before);
@@ -260,11 +333,13 @@ async fn check_leaving(history: &[Json], name: &str) {
     let before = office.answers();
     let moved = json!({"url": "https://new.x.org", "groups": ["ops"]});
     office
-        .set(&of_app(name, &moved))
+        .set(&office.place(name, moved))
         .await
         .expect("move the app");
     let there = office.pages("https://new.x.org");
     let options = office.ask("https://new.x.org", "GET").options;
+    assert!(options.second_factor && options.networks == ["10.0.0.0/8"]);
+    let options = office.entry(name).options;
     assert!(options.second_factor && options.networks == ["10.0.0.0/8"]);
     for (name, _) in APPS {
         office
@@ -293,7 +368,14 @@ async fn check_upgrade(history: &[Json]) {
         .expect("add the app");
     let stored = office.0.settings_store.stored_settings();
     assert!(stored.values.differences(&stored.table().rows).is_empty());
-    let before = (office.answers(), office.pages("https://last.x.org"));
+    let decisions = || {
+        (
+            office.answers(),
+            office.answers_of("last"),
+            office.sign_in(APPS[0].0),
+        )
+    };
+    let before = decisions();
     log.set_format(format::OWN_ACCESS);
     for app in office.0.settings.show_apps().await.expect("list the apps") {
         let has_rule = app
@@ -312,12 +394,7 @@ async fn check_upgrade(history: &[Json]) {
                 .await
                 .expect("repeat the groups");
         }
-        assert_eq!(
-            (office.answers(), office.pages("https://last.x.org")),
-            before,
-            "{}",
-            app.name
-        );
+        assert_eq!(decisions(), before, "{}", app.name);
     }
     office
         .set(&json!({"access.*.x.org": {"max_age": "5m"}}))
