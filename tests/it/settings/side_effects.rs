@@ -88,3 +88,52 @@ async fn file_opens_no_app_that_it_does_not_know() {
     run(&node, APPLY).await;
     assert!(is_closed(&node, "wiki").await && !is_closed(&node, "ci").await);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn file_takes_no_mfa_from_a_client_that_it_does_not_know() {
+    let file = "[apps.site]\nurl = 'https://t.x.org'\nfactor = 2\n";
+    let node = node_with(file, &[APPLY, ADD_GIT]).await;
+    node.write_file("new.toml", &file.replace('2', "1"));
+    for command in [APPLY, REPLACE] {
+        let message = node.refused(&command.split(' ').collect::<Vec<_>>()).await;
+        assert_has(&message, &["would also open app:git"]);
+    }
+    run(&node, "app set git --factor 2").await;
+    run(&node, APPLY).await;
+    assert!(is_closed(&node, "git").await && !is_closed(&node, "site").await);
+}
+
+const NESTED: &str = "access = [
+    { host = '*.x.org' },
+    { host = '*.x.org', path = '/admin', groups = ['staff'] },
+    { host = '*.x.org', path = '/admin/keys', groups = ['root'] },
+]
+apps.wiki.url = 'https://w.x.org'
+";
+const KEYS: &str = "w.x.org/admin/keys";
+const REMEDY: &str = r#"access.w.x.org/admin/keys={"groups":["root"]}"#;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn command_opens_no_page_of_a_nested_rule() {
+    let node = node_with(NESTED, &[APPLY, "app set wiki --keys"]).await;
+    let allow = ["app", "set", "wiki", "--allow", "staff"];
+    assert_has(&node.refused(&allow).await, &[REMEDY]);
+    assert!(is_closed(&node, KEYS).await);
+    node.done(&["settings", "set", REMEDY]).await;
+    node.done(&allow).await;
+    assert!(is_closed(&node, KEYS).await && !is_closed(&node, "w.x.org/admin").await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn file_with_a_missed_nested_rule_gets_the_remedy() {
+    let node = node_with(&format!("{NESTED}apps.wiki.groups = ['staff']"), &[]).await;
+    assert_has(&warnings_of(&node, APPLY).await, &[REMEDY]);
+    assert!(!is_closed(&node, KEYS).await);
+    wait_for_status(&node, REMEDY).await;
+    node.done(&["settings", "set", REMEDY]).await;
+    assert!(is_closed(&node, KEYS).await);
+    eventually("the note ends", async || {
+        !status(&node).await.contains(KEYS)
+    })
+    .await;
+}

@@ -79,6 +79,7 @@ use crate::access::impact;
 pub use crate::access::impact::AccessChange;
 use crate::access::table::Table;
 pub use crate::access::table::describe_sources;
+use crate::access::table::nested::{Gap, list_gaps};
 pub use crate::access::{AudienceView, OptionsEdit, OptionsView, invalid_setting};
 use crate::account_changes::accounts::Accounts;
 use crate::account_changes::administration::Administration;
@@ -177,6 +178,7 @@ pub fn check_file_access(config: &Config) -> Result<Vec<SettingsProblem>> {
             ));
         }
     }
+    warnings.extend(list_gaps(&table.rows, &values).iter().map(Gap::to_warning));
     assess_first(values)?;
     Ok(warnings)
 }

@@ -18,6 +18,7 @@ use super::views::SettingsChange;
 use crate::access::Audience;
 use crate::access::edit::EditKind;
 use crate::access::entries::{rule_on_entry, target_of_url};
+use crate::access::table::nested::list_gaps;
 use crate::access::table::rows::policy_for;
 use crate::actor::Actor;
 use crate::settings_store::StoredSettings;
@@ -40,6 +41,8 @@ pub struct Disagreements {
     pub problems: Vec<String>,
     /// Rules from before format 11 that are more open than those that they probably were copied from.
     pub old_copies: Vec<String>,
+    /// Pages that a nested wildcard rule does not restrict, each with the command that corrects it.
+    pub gaps: Vec<String>,
 }
 
 /// A value of a file that is not in effect. Secrets are hidden.
@@ -192,6 +195,7 @@ impl Settings {
         let compare = |start| compare(start, &self.own_values.values, (&*stored).into());
         Disagreements {
             problems: problems.chain(unreadable).collect(),
+            gaps: describe_gaps(&stored, &self.own_values.values),
             old_copies: if self.log.format() >= format::OWN_ACCESS {
                 list_open_copies(&stored, &self.own_values.values)
             } else {
@@ -200,6 +204,17 @@ impl Settings {
             ..start.map(compare).unwrap_or_default()
         }
     }
+}
+
+/// A rule from before format 11 may be a copy, unless the node's `file` has it.
+fn describe_gaps(stored: &StoredSettings, file: &SettingValues) -> Vec<String> {
+    let old = stored.list_old_rules();
+    let written = stored
+        .values
+        .select(|key| matches!(key, ValueKey::Rule(it) if !old.contains(it) || file.contains(key)));
+    let gaps = list_gaps(&stored.table().rows, &written).into_iter();
+    gaps.map(|it| format!("{} (`{}`)", it.page, it.command()))
+        .collect()
 }
 
 fn compare(start: &LastStart, own: &SettingValues, cluster: Cluster<'_>) -> Disagreements {

@@ -22,7 +22,7 @@ use super::resource_checks::{
 };
 use super::settings::DifferingSetting;
 use super::settings_checks::{
-    check_disagreements, check_drift, check_files_count, check_old_copies,
+    check_disagreements, check_drift, check_files_count, check_nested_rules, check_old_copies,
 };
 use super::upstream_checks::{UPSTREAM_DOWN, check_proxy_off, check_substituted_upstreams};
 
@@ -46,11 +46,12 @@ const CLUSTER_CHECKS: [Check; 8] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 19] = [
+const NOTE_CHECKS: [Check; 20] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
     ("old_rule_copies", check_old_copies),
+    ("nested_rule_missed", check_nested_rules),
     ("no_backups", check_backups_are_configured),
     ("backup_command_missing", check_backup_commands),
     ("activity_dropped", check_dropped_events),

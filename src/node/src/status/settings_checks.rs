@@ -35,6 +35,7 @@ impl SettingsNote {
         disagreements.drift.truncate(NAMED_MAX + 1);
         disagreements.problems.truncate(NAMED_MAX + 1);
         disagreements.old_copies.truncate(NAMED_MAX + 1);
+        disagreements.gaps.truncate(NAMED_MAX + 1);
         Self {
             disagreements,
             founding_refusal: founding_refusal.to_owned(),
@@ -160,6 +161,18 @@ pub fn check_old_copies(facts: &ClusterFacts) -> Vec<Finding> {
     let copies = group_nodes(facts, |note| list(&note.disagreements.old_copies));
     let copies = copies.map(|(_, text)| Finding(format!("these access rules may be outdated copies from an earlier version: {text}"), "each command removes one copy, and --dry-run shows its effect; `sojourn settings keep` keeps all"));
     copies.collect()
+}
+
+/// Finds pages that only the outer one of two nested wildcard rules reaches.
+pub fn check_nested_rules(facts: &ClusterFacts) -> Vec<Finding> {
+    let gaps = group_nodes(facts, |note| list(&note.disagreements.gaps));
+    let findings = gaps.map(|(_, text)| {
+        Finding(
+            format!("a nested wildcard rule does not restrict these pages: {text}"),
+            "each command repeats the rule for one host; if a file has your rules, add it there",
+        )
+    });
+    findings.collect()
 }
 
 /// Finds why the nodes still use their own files although the data format was upgraded. They work

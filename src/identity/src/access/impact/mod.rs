@@ -3,7 +3,8 @@
 //!
 //! [`assess`] is a pure function of the settings before and after. `edit` completes the change, and the two tables
 //! are then compared with the code that decides real requests: `apps` compares who may enter each app, and `report`
-//! who may open each host and path. A move is refused if anybody new could enter the app.
+//! who may open each host and path. A move is refused if anybody new could enter the app, and `scope` refuses
+//! any gain at an app or a host that the change does not name.
 //!
 //! `agents` adds the callbacks of AI agents to the report, `upstreams` the servers behind the built-in proxy, and
 //! `directory` the users from LDAP. `machines` checks whom rules name in `clients`, and reports the device flow.
@@ -18,6 +19,7 @@ mod directory;
 mod machines;
 mod path_warnings;
 mod report;
+mod scope;
 #[cfg(test)]
 mod tests;
 mod upstreams;
@@ -38,6 +40,7 @@ use sojourn_store::state::format;
 use crate::access::edit::{self, EditKind, Intent};
 use crate::access::entries::{audiences, rule_on_app};
 use crate::access::table::Table;
+use crate::access::table::nested::{GAPS_MAX, list_gaps};
 use crate::access::{AccessRules, Audience, Routes, invalid_setting};
 
 /// What a change does to access.
@@ -48,6 +51,8 @@ pub struct AccessReport {
     pub warnings: Vec<String>,
     /// The settings after it, as [`Table::rows`] has them.
     pub rows: SettingValues,
+    /// The paths and the apps that somebody new can open, by any method.
+    pub gains: BTreeSet<Target>,
 }
 
 /// The rules and the apps at one moment.
@@ -108,6 +113,7 @@ pub fn assess(
 ) -> Result<AccessReport> {
     check_entered(after, intent)?;
     check_keeps_sign_in(earlier, after, intent)?;
+    let scope = scope::Scope::new((before, earlier), after, intent);
     let notes = edit::complete((before, earlier), after, intent)?;
     let entered = intent
         .entered
@@ -121,6 +127,12 @@ pub fn assess(
         check_borrowers(earlier, &table, after, &intent.file)?;
     }
     let mut report = assess_rules(earlier, &table, intent, &written)?;
+    if !report.changes.is_empty() {
+        let gaps = list_gaps(&table.rows, after);
+        scope.check(&report.gains, &gaps, &table)?;
+        let warnings = gaps.iter().map(|it| it.to_warning().to_string());
+        report.warnings.extend(warnings.take(GAPS_MAX));
+    }
     report.warnings.extend(notes);
     report
         .changes

@@ -22,7 +22,7 @@ pub(super) fn compare(
     after: &Snapshot<'_>,
     changed: &BTreeSet<&Target>,
 ) -> AccessReport {
-    let mut changes = Vec::new();
+    let (mut changes, mut gains) = (Vec::new(), BTreeSet::new());
     for (site, changed_paths) in list_affected(after, changed) {
         let host = site.to_string();
         let (mut paths, mut methods) = (BTreeSet::new(), BTreeSet::new());
@@ -34,6 +34,12 @@ pub(super) fn compare(
         for path in paths {
             let probes =
                 Comparison::of_methods([(&host, path); 2], &methods, &before.rules, &after.rules);
+            if probes.iter().any(Comparison::opens) {
+                gains.insert(Target {
+                    path: path.to_owned(),
+                    ..site.clone().into()
+                });
+            }
             changes.extend(probes.into_iter().filter_map(Comparison::into_change));
         }
     }
@@ -44,6 +50,9 @@ pub(super) fn compare(
             let pages = apps::compare_pages((earlier, before), (app, after));
             probes.extend(pages.into_iter().filter(Comparison::opens));
         }
+        if probes.iter().any(Comparison::opens) {
+            gains.insert(Target::from(Site::App(app.name.clone())));
+        }
         changes.extend(probes.into_iter().filter_map(Comparison::into_change));
     }
     changes.dedup();
@@ -53,6 +62,7 @@ pub(super) fn compare(
     AccessReport {
         changes,
         warnings,
+        gains,
         ..AccessReport::default()
     }
 }

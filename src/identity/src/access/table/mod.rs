@@ -7,9 +7,10 @@
 //! 4. A rule for a page decides who may open it, and the app's conditions apply there too.
 //!
 //! `sign_in` adds the rows of OIDC clients, and `sources` says where the values of a row come from.
-//! `routes` finds the app for a request of the built-in proxy.
+//! `routes` finds the app for a request of the built-in proxy, and `nested` the wildcard rules that miss a host.
 
 mod host;
+pub(crate) mod nested;
 pub(crate) mod routes;
 pub(crate) mod rows;
 mod sign_in;
