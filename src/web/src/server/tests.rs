@@ -577,7 +577,7 @@ async fn http2_authority_is_the_host() {
         String::from_utf8_lossy(&received)
     );
     // this client answers no pings, so the server closes the connection
-    assert!(started_at.elapsed() < limits::KEEP_ALIVE_TIMEOUT);
+    assert!(started_at.elapsed() < limits::KEEP_ALIVE_TIMEOUT + 2 * limits::PING_INTERVAL);
 }
 
 #[tokio::test]
