@@ -7,11 +7,10 @@ use serde::Serialize;
 use serde_json::Value as Json;
 use sojourn_base::config::{Collection, Member, SettingValues};
 use sojourn_control::protocol::{
-    AppChange, AppView, RuleView, SettingsView, UpstreamOnNode, describe_sources,
+    AppChange, AppView, RuleView, SettingsView, UpstreamOnNode, UpstreamReport, describe_sources,
 };
 use sojourn_control::{AppRequest, ControlError, SettingsRequest};
 
-use super::app_upstreams::list_states;
 use super::output;
 use super::rule_flags::RuleFlags;
 use super::setting_input::enter_text;
@@ -113,6 +112,22 @@ pub(super) fn list_views(common: &CommonArgs) -> Result<Vec<AppView>, Failure> {
     match common.connect()?.call(AppRequest::ShowAll) {
         Err(ControlError::UnknownRequest) => Ok(Vec::new()),
         views => Ok(views?),
+    }
+}
+
+/// Empty if the app has no upstream, or the node runs an older version.
+fn list_states(common: &CommonArgs, app: &AppView) -> Result<Vec<UpstreamOnNode>, Failure> {
+    if app.route().is_none() {
+        return Ok(Vec::new());
+    }
+    let request = AppRequest::Upstreams {
+        name: app.name.clone(),
+        applied_min: 0,
+    };
+    let report: Result<UpstreamReport, _> = common.connect()?.call(request);
+    match report {
+        Err(ControlError::UnknownRequest) => Ok(Vec::new()),
+        report => Ok(report?.states),
     }
 }
 

@@ -13,8 +13,8 @@ use sojourn_control::protocol::{
     AppChange, AppDetails, AppView, ChangedApp, OauthChange, OauthDetails,
 };
 
+use super::app_deploy::wait_for_deploy;
 use super::app_profile::{AppProfileArgs, OPTIONS, are_in_cluster, list_views};
-use super::app_upstreams::wait_for_deploy;
 use super::change_output::{print_change, print_dns_hint, print_warnings, session_access_warning};
 use super::output::replace_control_chars;
 use super::rule_flags::RULE_FLAGS;

@@ -1,4 +1,4 @@
-//! App upstreams: their states for `sojourn app show`, and the wait of `sojourn app set --wait`.
+//! App deploy: the wait of `sojourn app set --wait`.
 
 use std::io::Write;
 use std::thread::sleep;
@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 
 use sojourn_base::config::ProxyRoute;
 use sojourn_base::limits::proxy::DEPLOY_TIMEOUT;
-use sojourn_control::protocol::{AppView, UpstreamOnNode, UpstreamReport};
-use sojourn_control::{AppRequest, ControlError};
+use sojourn_control::AppRequest;
+use sojourn_control::protocol::{AppView, UpstreamReport};
 
 use super::app_profile::list_views;
 use super::output::replace_control_chars;
@@ -19,21 +19,6 @@ fn request(app: &AppView, applied_min: u64) -> AppRequest {
     AppRequest::Upstreams {
         name: app.name.clone(),
         applied_min,
-    }
-}
-
-/// Empty if the app has no upstream, or the node runs an older version.
-pub(super) fn list_states(
-    common: &CommonArgs,
-    app: &AppView,
-) -> Result<Vec<UpstreamOnNode>, Failure> {
-    if app.route().is_none() {
-        return Ok(Vec::new());
-    }
-    let report: Result<UpstreamReport, _> = common.connect()?.call(request(app, 0));
-    match report {
-        Err(ControlError::UnknownRequest) => Ok(Vec::new()),
-        report => Ok(report?.states),
     }
 }
 
