@@ -6,6 +6,7 @@ use sojourn_base::config::{Policy, Target};
 use super::*;
 
 mod conditions;
+mod enclosing;
 mod path_variants;
 
 fn user(groups: &[&str]) -> User {

@@ -179,6 +179,7 @@ pub fn check_file_access(config: &Config) -> Result<Vec<SettingsProblem>> {
         }
     }
     warnings.extend(list_gaps(&table.rows, &values).iter().map(Gap::to_warning));
+    warnings.extend(table.list_conflicts(&values));
     assess_first(values)?;
     Ok(warnings)
 }

@@ -133,6 +133,12 @@ pub fn assess(
         let warnings = gaps.iter().map(|it| it.to_warning().to_string());
         report.warnings.extend(warnings.take(GAPS_MAX));
     }
+    if !report.changes.is_empty() || earlier.apps.len() < table.apps.len() {
+        let conflicts = table.list_conflicts(after);
+        report
+            .warnings
+            .extend(conflicts.iter().take(GAPS_MAX).map(ToString::to_string));
+    }
     report.warnings.extend(notes);
     report
         .changes

@@ -5,10 +5,9 @@
 
 use std::collections::BTreeMap;
 
-use sojourn_base::config::{
-    OwnAccess, Policy, RuleOptions, SettingValues, Target, Value, ValueKey,
-};
+use sojourn_base::config::{OwnAccess, Policy, SettingValues, Target, Value, ValueKey};
 
+use super::enclosing::Enclosing;
 use super::rows::{
     admit, is_named, list_covering, list_within, people_of, policy_for, resolve, set_options,
     tighten,
@@ -36,7 +35,7 @@ impl Host<'_> {
         let owners = places.remove("").map(|it| it.1).unwrap_or_default();
         let mut rows = self.view_of(&owners, None);
         for owner in owners.iter().filter(|it| it.claim.is_routed_by_path) {
-            let view = self.view_of(&owners, Some(&owner.url));
+            let view = self.view_of(&owners, Some(*owner));
             replace_pages(&owner.url, &view, &mut rows);
         }
         for (place, owners) in places.into_values() {
@@ -47,37 +46,11 @@ impl Host<'_> {
         rows
     }
 
-    /// The URL of the app at a path whose upstream serves a place.
-    fn find_route(&self, place: &Target) -> Option<&Target> {
+    /// The app at a path whose upstream serves a place.
+    fn find_route(&self, place: &Target) -> Option<&Tenant> {
         let routed = self.tenants.iter().filter(|it| it.claim.is_routed_by_path);
-        let enclosing = routed.map(|it| &it.url).filter(|it| it.includes(place));
-        enclosing.max_by_key(|it| it.path.len())
-    }
-
-    /// A rule for `/api` is about another service than the one at `/api/admin`, so the groups of that app win,
-    /// and the rule's machines and public networks stay out. Its conditions still apply, and so does a rule that
-    /// is closed or limits methods to groups.
-    fn outrank_enclosing_rules(&self, route: &Target, people: &Policy, view: &mut SettingValues) {
-        let complete = self.complete.rules_at(self.whole.site.clone());
-        let mut pages: Vec<Target> = complete.map(|it| it.0.clone()).collect();
-        pages.extend(self.inheriting.iter().map(|it| it.0.clone()));
-        pages.retain(|it| !it.is_whole_site() && it.path.len() < route.path.len());
-        for page in pages {
-            let row = policy_for(&page, view);
-            if row.is_public() {
-                view.set(&ValueKey::Rule(page), Value::UNSET);
-                continue;
-            }
-            let options = RuleOptions {
-                public_networks: Vec::new(),
-                clients: Vec::new(),
-                ..row.options()
-            };
-            let yields = row.people() == Policy::everyone()
-                || page.methods.is_empty() && !row.is_clients_only();
-            let admitted = if yields { people.clone() } else { row.people() };
-            view.insert_rule(page, row.with_permits_of(admitted.with_options(&options)));
-        }
+        let enclosing = routed.filter(|it| it.url.includes(place));
+        enclosing.max_by_key(|it| it.url.path.len())
     }
 
     /// Only the row of the host can have `sign`, because its apps share the audience of `Remote-Jwt`.
@@ -95,7 +68,7 @@ impl Host<'_> {
     }
 
     /// The view of the apps at one place, or without any, of the rest of the host.
-    fn view_of(&self, owners: &[&Tenant], route: Option<&Target>) -> SettingValues {
+    fn view_of(&self, owners: &[&Tenant], route: Option<&Tenant>) -> SettingValues {
         let own = OwnAccess(
             owners
                 .iter()
@@ -107,7 +80,18 @@ impl Host<'_> {
         if let Some(stated) = own.people() {
             let people = self.find_people(owners.iter().copied());
             let admitted = people.clone().unwrap_or(stated);
-            return self.view(people, &options, url, route.map(|it| (it, &admitted)));
+            return self.view(people, &options, url, route.map(|it| (&it.url, &admitted)));
+        }
+        // an app without groups does not open the upstream that serves it
+        if let Some(route) = route
+            && let Some(people) = route.claim.access.people()
+        {
+            return self.view(
+                Some(people.clone()),
+                &options,
+                url,
+                Some((&route.url, &people)),
+            );
         }
         let lent = self.find_people(self.tenants.iter().filter(|it| it.lends));
         self.view(lent, &options, url, None)
@@ -145,19 +129,15 @@ impl Host<'_> {
         } else if let Some(people) = people {
             admit(whole, &people, &mut rows);
         }
+        if let Some((route, people)) = route {
+            Enclosing::new(route, &self.complete, &self.inheriting).confine(people, &mut rows);
+        }
         // before the pages, which inherit from this row
         if let Some(row) = rows.policy_at(whole).filter(|_| !options.is_empty()) {
             rows.insert_rule(whole.clone(), options.apply_to(row));
         }
         let pages = self.inheriting.iter().filter(|it| it.0 != whole);
         let route_length = route.map_or(0, |it| it.0.path.len());
-        for (page, rule) in pages.clone().filter(|it| it.0.path.len() < route_length) {
-            resolve(page, rule, people_of(rule), &mut rows);
-        }
-        // before the pages of the route, which inherit from these rows
-        if let Some((route, people)) = route {
-            self.outrank_enclosing_rules(route, people, &mut rows);
-        }
         for (page, rule) in pages.filter(|it| it.0.path.len() >= route_length) {
             resolve(page, rule, people_of(rule), &mut rows);
         }

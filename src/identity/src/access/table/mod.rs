@@ -8,7 +8,9 @@
 //!
 //! `sign_in` adds the rows of OIDC clients, and `sources` says where the values of a row come from.
 //! `routes` finds the app for a request of the built-in proxy, and `nested` the wildcard rules that miss a host.
+//! `enclosing` keeps the rules above a proxied app from opening it.
 
+mod enclosing;
 mod host;
 pub(crate) mod nested;
 pub(crate) mod routes;
@@ -20,7 +22,9 @@ mod tenants;
 use std::collections::{BTreeMap, BTreeSet};
 
 use host::Host;
-use sojourn_base::config::{AppConfig, Policy, SettingValues, Site, Target, Value, ValueKey};
+use sojourn_base::config::{
+    AppConfig, Policy, SettingValues, SettingsProblem, Site, Target, Value, ValueKey,
+};
 pub use sources::describe_sources;
 pub use tenants::Tenant;
 
@@ -160,6 +164,14 @@ impl Table {
             it.place.as_ref() == Some(row) && !it.claim.access.is_empty() || it.lends && is_lent
         };
         self.tenants(&row.site).iter().filter(is_author).collect()
+    }
+
+    /// Warns of the proxied apps that a rule above them closes. The table was computed from `values`.
+    pub fn list_conflicts(&self, values: &SettingValues) -> Vec<SettingsProblem> {
+        let tenants = self.hosts.values().flatten();
+        tenants
+            .flat_map(|it| enclosing::list_conflicts(it, &self.rows, values))
+            .collect()
     }
 
     pub fn rules(&self) -> AccessRules {
