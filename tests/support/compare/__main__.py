@@ -12,6 +12,7 @@ import shlex
 import signal
 import sys
 import tempfile
+import traceback
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
@@ -68,8 +69,12 @@ def run(options: argparse.Namespace, comparison: Comparison) -> bool:
         try:
             case, difference = try_seed(kind, seed, comparison.old, compare)
         except Exception as error:
-            error.add_note(again)
-            raise
+            if not options.keep_going:
+                error.add_note(again)
+                raise
+            differing.append(seed)
+            print(f"\nseed {seed} fails; {again}\n{traceback.format_exc()}", flush=True)
+            continue
         if difference:
             differing.append(seed)
             print(f"\nseed {seed} differs; {again}", flush=True)
@@ -85,7 +90,7 @@ def run(options: argparse.Namespace, comparison: Comparison) -> bool:
     for name, count in sorted(comparison.counts.items()):
         print(f"{count:6} {name}")
     cost = (cpu_secs() - started) / max(done, 1)
-    print(f"{done} {kind}, {cost:.1f} CPU seconds each; seeds that differ: {differing or 'none'}")
+    print(f"{done} {kind}, {cost:.1f} CPU seconds each; seeds that differ or fail: {differing or 'none'}")
     return not differing
 
 

@@ -164,7 +164,11 @@ class Survey:
             fields = re.findall(r'type="hidden" name="([^"]+)" value="([^"]*)"', response.text)
             form = {key: html.unescape(value) for key, value in fields}
             response = self.node.post_form("/consent", headers, form | {"answer": "allow"})
-        location = urlsplit(response.expect(302, 303, 403).headers.get("Location", ""))
+        if refresh := response.headers.get("Refresh"):
+            # after a form, a page leads to the app instead of a redirect
+            location = urlsplit(refresh.removeprefix("0;url="))
+        else:
+            location = urlsplit(response.expect(302, 303, 403).headers.get("Location", ""))
         result = dict(parse_qsl(location.query))
         if "code" not in result:
             return f"gets {response.status} {result.get('error', location.path)}".strip()
