@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use sojourn_base::config::{AppConfig, Site, Target};
 
 use super::Snapshot;
-use super::report::list;
+use super::report::{find_restriction, list};
 use super::upstreams::list_blocked;
 use crate::access::Audience;
 use crate::access::table::Table;
@@ -26,7 +26,7 @@ pub(super) fn list_all(
     let mut warnings: Vec<String> = apps
         .filter_map(|app| warn_of_wider_pages(app, table))
         .collect();
-    warnings.extend(warn_of_missed_apps(after, changed));
+    warnings.extend(warn_of_missed_apps(before, after, changed));
     warnings.extend(warn_of_first_paths(before, after, changed));
     warnings.extend(warn_of_shared_origins(before, after));
     warnings.extend(warn_of_blocked_paths(before.table, table));
@@ -92,7 +92,11 @@ fn warn_of_wider_pages(app: &AppConfig, table: &Table) -> Option<String> {
 }
 
 /// The rule for a host or a wildcard misses the apps at a path that have values or a rule of their own.
-fn warn_of_missed_apps(after: &Snapshot<'_>, changed: &BTreeSet<&Target>) -> Option<String> {
+fn warn_of_missed_apps(
+    before: &Snapshot<'_>,
+    after: &Snapshot<'_>,
+    changed: &BTreeSet<&Target>,
+) -> Option<String> {
     let table = after.table;
     let mut missed = BTreeSet::new();
     for tenant in table
@@ -106,8 +110,9 @@ fn warn_of_missed_apps(after: &Snapshot<'_>, changed: &BTreeSet<&Target>) -> Opt
             && after
                 .app(&tenant.name)
                 .is_some_and(|it| it.wanted.is_none())
-            && Audience::from(&policy_for(&tenant.url, &table.rows))
-                .exceeds(&Audience::from(&policy_for(&rule, &table.rows)))
+            && Audience::from(&policy_for(&tenant.url, &table.rows)).exceeds(&Audience::from(
+                &find_restriction(before, &rule, &policy_for(&rule, &table.rows)),
+            ))
         {
             missed.insert(tenant.name.clone());
         }

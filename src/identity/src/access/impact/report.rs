@@ -56,7 +56,7 @@ pub(super) fn compare(
         changes.extend(probes.into_iter().filter_map(Comparison::into_change));
     }
     changes.dedup();
-    let mut warnings = warn_of_outranking_hosts(after, changed);
+    let mut warnings = warn_of_outranking_hosts(before, after, changed);
     warnings.extend(warn_of_unaffected_clients(after, changed));
     warnings.extend(warn_of_wider_apps(after));
     AccessReport {
@@ -109,9 +109,27 @@ pub(super) fn list(names: &BTreeSet<String>) -> String {
     }
 }
 
+/// What a changed rule is meant to restrict: only its conditions, if it has some and its groups stay the same.
+pub(super) fn find_restriction(before: &Snapshot<'_>, target: &Target, rule: &Policy) -> Policy {
+    let options = rule.options();
+    let earlier = before.values.policy_at(target);
+    if options.has_conditions()
+        && !rule.is_clients_only()
+        && earlier.is_some_and(|it| it.people() == rule.people())
+    {
+        Policy::everyone().with_options(&options)
+    } else {
+        rule.clone()
+    }
+}
+
 /// A restriction for a wildcard misses the hosts whose own rules outrank it.
-fn warn_of_outranking_hosts(after: &Snapshot<'_>, changed: &BTreeSet<&Target>) -> Vec<String> {
-    let mut restrictions: BTreeMap<&Site, Vec<(&Target, &Policy)>> = BTreeMap::new();
+fn warn_of_outranking_hosts(
+    before: &Snapshot<'_>,
+    after: &Snapshot<'_>,
+    changed: &BTreeSet<&Target>,
+) -> Vec<String> {
+    let mut restrictions: BTreeMap<&Site, Vec<(&Target, Policy)>> = BTreeMap::new();
     for target in changed
         .iter()
         .filter(|it| matches!(it.site, Site::Subdomains(_)))
@@ -121,7 +139,7 @@ fn warn_of_outranking_hosts(after: &Snapshot<'_>, changed: &BTreeSet<&Target>) -
         restrictions
             .entry(&target.site)
             .or_default()
-            .extend(policy.map(|it| (*target, it)));
+            .extend(policy.map(|it| (*target, find_restriction(before, target, it))));
     }
     if restrictions.is_empty() {
         return Vec::new();

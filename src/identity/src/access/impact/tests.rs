@@ -126,6 +126,25 @@ fn wildcard_reports_the_hosts_that_it_reaches_or_misses() {
 }
 
 #[test]
+fn new_condition_names_only_the_apps_that_it_misses() {
+    let mut world = World::with(json!({
+        "access.*.x.org": {"groups": ["staff"]},
+        "apps.wiki": {"url": "https://wiki.x.org", "groups": ["ops"]},
+        "apps.home": {"url": "https://t.x.org"},
+        "apps.files": {"url": "https://t.x.org/files", "groups": ["ops"], "whole_host": false},
+        "apps.lab": {"url": "https://lab.x.org", "networks": ["192.168.0.0/16"]},
+    }));
+    let mut lines =
+        world.change(json!({"access.*.x.org": {"groups": ["staff"], "networks": ["10.0.0.0/8"]}}));
+    lines.retain(|it| it.contains("does not restrict"));
+    assert_eq!(lines.len(), 1, "{lines:?}");
+    assert!(
+        lines[0].contains("restrict lab.x.org, because"),
+        "{lines:?}"
+    );
+}
+
+#[test]
 fn clients_on_a_device_get_rules_of_their_own() {
     let mut world = World::with(json!({
         "apps.kubectl": {"callbacks": ["http://localhost:8000"], "groups": ["ops"]},
