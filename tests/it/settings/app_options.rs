@@ -532,3 +532,40 @@ async fn undo_takes_no_later_restriction_away() {
         assert_has(&message, &["apps.wiki.groups"]);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn repeated_groups_change_no_rule_of_a_shared_host() {
+    let node = node_with(&[
+        "settings allow *.example.com --groups staff --keys",
+        "settings allow *.example.com/health --public",
+        "settings allow *.example.com/files/health --public",
+        "app add home --url https://tools.example.com",
+        "app add files --url https://tools.example.com/files",
+    ])
+    .await;
+    let first = rules(&node).await;
+    for app in ["home", "files"] {
+        let warning = warnings_of(&node, &format!("app set {app} --allow staff")).await;
+        assert_has(&warning, &["still inherits them"]);
+        assert_eq!(rules(&node).await, first, "{app}");
+    }
+    run(&node, "app set home --allow staff,ops").await;
+    assert_eq!(
+        reasons(&node, STAFF, ["tools.example.com/health"]).await,
+        [MEMBER]
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn repeated_groups_that_change_no_decision_outlast_the_wildcard() {
+    let node = node_with(&[
+        "settings allow *.example.com --groups staff",
+        "app add home --url https://tools.example.com",
+        "app add files --url https://tools.example.com/files",
+        "app set home --allow staff",
+        "settings allow *.example.com --everyone",
+    ])
+    .await;
+    let expected = [MEMBER, "approved_user"];
+    assert_eq!(reasons(&node, STAFF, ["home", "files"]).await, expected);
+}

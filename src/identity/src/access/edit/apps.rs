@@ -19,6 +19,9 @@ impl Edit<'_> {
             if named.is_empty() {
                 continue;
             }
+            let fallback = self
+                .repeats_groups(app, &named)
+                .then(|| self.values.clone());
             if app.whole_host.is_none() {
                 let whole_host = self.choose_whole_host(app, &named, &table);
                 self.values
@@ -29,6 +32,9 @@ impl Edit<'_> {
             }
             if self.intent.options.contains_key(&app.name) {
                 self.drop_needless(app, &named);
+            }
+            if let Some(fallback) = fallback {
+                self.keep_decisions(app, fallback);
             }
         }
     }

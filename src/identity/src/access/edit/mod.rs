@@ -2,12 +2,14 @@
 //!
 //! Admins see the `table`, so a change of one of its rows goes to its source (`rules`). `apps` sets the values
 //! of an app, `moves` follows apps that come, move and go, and `keep` writes the only values that nobody typed.
-//! `adoption` turns the rules that format 10 stored for an app into its values.
+//! `adoption` turns the rules that format 10 stored for an app into its values, and `repeats` keeps groups that are
+//! named again from changing a decision.
 
 mod adoption;
 mod apps;
 mod keep;
 mod moves;
+mod repeats;
 mod rules;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,0 +1,71 @@
+//! Repeats: on a shared host, a command that only names the groups in effect changes no decision.
+//!
+//! The rules of a wildcard reach an app with groups of its own in another way. Where that matters, the app goes on
+//! inheriting its groups.
+
+use sojourn_base::config::{AppConfig, Member, OwnAccess, SettingValues, Target, Value};
+
+use super::Edit;
+use crate::access::Audience;
+use crate::access::entries::audiences;
+use crate::access::table::Table;
+use crate::access::table::rows::{list_within, policy_for};
+
+impl Edit<'_> {
+    /// Whether the `named` values are only the groups that already hold where the app is. Those of an app with an
+    /// upstream at a path always count, because they keep the rules above it from opening it.
+    pub(super) fn repeats_groups(&self, app: &AppConfig, named: &OwnAccess) -> bool {
+        let table = self.earlier;
+        let (Some(earlier), Some(people)) = (table.app(&app.name), named.people()) else {
+            return false;
+        };
+        let tenants = table.tenancies(&app.name);
+        let wanted = Audience::from(&people);
+        named.options().is_empty()
+            && self.intent.entered.rules().next().is_none()
+            && earlier.url == app.url
+            && earlier.connection.callbacks == app.connection.callbacks
+            && earlier.connection.device == app.connection.device
+            && earlier.route == app.route
+            && earlier.whole_host == app.whole_host
+            && earlier.wanted.as_ref().is_none_or(|it| *it == people)
+            && tenants.iter().any(|it| table.is_shared(&it.url.site))
+            && tenants.iter().all(|it| !it.claim.is_routed_by_path)
+            && tenants
+                .iter()
+                .filter_map(|it| it.place.as_ref())
+                .all(|place| policy_for(place, &table.rows).people() == people)
+            && audiences(&table.rules_for(earlier), earlier)
+                .iter()
+                .all(|it| it.people() == wanted)
+    }
+
+    /// Returns to the values of the `fallback`, with the app's earlier groups, if these decide differently.
+    pub(super) fn keep_decisions(&mut self, app: &AppConfig, mut fallback: SettingValues) {
+        let key = Member::AppGroups.of(&app.name);
+        fallback.set(&key, self.before.get(&key).cloned().unwrap_or(Value::UNSET));
+        let (before, after) = (self.intent.table(&fallback), self.intent.table(self.values));
+        let mut hosts = app.sites().into_iter().map(Target::from);
+        if hosts.all(|it| list_within(&it, &before.rows) == list_within(&it, &after.rows))
+            && list_entries(app, &before) == list_entries(app, &after)
+        {
+            return;
+        }
+        *self.values = fallback;
+        if !self.before.contains(&key) {
+            self.notes.push(format!(
+                "the app {0} already has these groups, and still inherits them, so they change with their source\n  \
+                 hint: `sojourn app show {0}` names that source, and the rules for its pages",
+                app.name
+            ));
+        }
+    }
+}
+
+/// The groups and conditions at each entry of an app.
+fn list_entries(app: &AppConfig, table: &Table) -> Vec<OwnAccess> {
+    audiences(&table.rules_for(app), app)
+        .iter()
+        .map(|it| it.to_access().for_sign_in())
+        .collect()
+}
