@@ -727,3 +727,15 @@ fn file_changes_one_of_two_apps_before_the_upgrade() {
         ["a.org: ", "a.org/ci: dev", "a.org/wiki: ops"]
     );
 }
+
+#[test]
+fn repeated_groups_leave_each_callback_its_conditions() {
+    let mut world = World::with(json!({
+        "access.a.org": {"networks": ["10.0.0.0/8"]},
+        "apps.ci": {"callbacks": ["https://a.org/ci"]},
+        "apps.git": {"callbacks": ["https://a.org/git", "https://b.org/git"]},
+    }));
+    let before = world.rules();
+    world.change(json!({"apps.git.groups": []}));
+    assert_eq!(world.rules(), before);
+}
