@@ -81,7 +81,7 @@ async fn rule_for_one_host_opens_nothing_else_of_a_client() {
 async fn file_opens_no_app_that_it_does_not_know() {
     let file = "[apps.ci]\nurl = 'https://t.x.org/ci'\ngroups = ['admins']\n";
     let node = node_with(file, &[APPLY, ADD_WIKI]).await;
-    node.write_file("new.toml", &file.replace("admins", "staff"));
+    node.write_file("new.toml", file.replace("admins", "staff"));
     let message = node.refused(&["settings", "apply", "new.toml"]).await;
     assert_has(&message, &["who may enter the app wiki"]);
     run(&node, "app set wiki --allow admins").await;
@@ -93,7 +93,7 @@ async fn file_opens_no_app_that_it_does_not_know() {
 async fn file_takes_no_mfa_from_a_client_that_it_does_not_know() {
     let file = "[apps.site]\nurl = 'https://t.x.org'\nfactor = 2\n";
     let node = node_with(file, &[APPLY, ADD_GIT]).await;
-    node.write_file("new.toml", &file.replace('2', "1"));
+    node.write_file("new.toml", file.replace('2', "1"));
     for command in [APPLY, REPLACE] {
         let message = node.refused(&command.split(' ').collect::<Vec<_>>()).await;
         assert_has(&message, &["would also open app:git"]);
