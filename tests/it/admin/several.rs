@@ -428,9 +428,10 @@ async fn import_offers_a_choice_for_each_column() {
     let (status, page) = upload(&mut root, &[field("file", FILE)]).await;
     assert_eq!(status, 422);
     assert!(page.contains("Full name (automatic)"), "{page}");
-    // the last column may hold a status, so the admin must decide
+    // an unknown column may say who is blocked, so the admin must decide
     assert_eq!(page.matches("Not recognised").count(), 3, "{page}");
-    assert_eq!(page.matches("selected>Leave out").count(), 2, "{page}");
+    assert_eq!(page.matches(r#""field[]" required"#).count(), 3, "{page}");
+    assert!(!page.contains("selected>Leave out"), "{page}");
 
     let typed = field("columns", "Squad=groups\r\n'Desk'\r\nSituation=");
     let (status, page) = upload(&mut root, &[field("file", FILE), typed]).await;
