@@ -48,13 +48,6 @@ async function addTwoNodes() {
   });
 }
 
-// a reader types more slowly than the services start
-async function waitForInstances() {
-  for (const port of [4001, 4002, 4003, 4004]) {
-    await until(() => request({}, `http://127.0.0.1:${moved[port]}/`).catch(() => false));
-  }
-}
-
 async function addUser(email) {
   await terminal.run(`echo "$PASSWORD" | sojourn user add ${email} --password-stdin; sojourn group join staff ${email}`);
   const password = await terminal.run('printf %s "$PASSWORD"');
@@ -103,7 +96,6 @@ async function main() {
   await terminal.follow('Start Sojourn');
   await addTwoNodes();
   await terminal.follow('Start two services');
-  await waitForInstances();
   await terminal.follow('Route by path');
   // users change instances until every node has found all of them healthy
   await terminal.run(`sojourn app set users --upstream=http://127.0.0.1:{${moved[4001]},${moved[4002]}} --wait
