@@ -349,6 +349,8 @@ async fn run(spec: HistoryNodeSpec, clock: Arc<SettableClock>) -> i32 {
             println!("{READY}");
             let ended = node.wait_until_ended().await;
             eprintln!("ended: {ended:?}");
+            // answers the command that has removed this node
+            node.stop().await;
             i32::from(ended.is_err())
         }
         Err(e) => {
