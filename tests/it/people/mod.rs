@@ -71,6 +71,7 @@ async fn can_sign_in(node: &TestNode, login: &str, password: &str) -> bool {
 async fn proxy_headers(browser: &TestBrowser, endpoint: &str) -> HeaderMap {
     let request = browser
         .request(Method::GET, endpoint)
+        .header("Host", "git.example.com")
         .header("X-Original-URL", "https://git.example.com/");
     let response = request.send().await.expect("ask as a proxy");
     assert!(response.status().is_success(), "{response:?}");

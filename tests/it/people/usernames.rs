@@ -350,6 +350,23 @@ async fn proxies_get_names_only_by_the_setting() {
 }
 
 #[tokio::test]
+async fn full_name_is_never_sent_as_the_username() {
+    const PREFERRED: &str = "x-auth-request-preferred-username";
+    let node = node().await;
+    let bob = node.approved(BOB).await;
+    rename(&node, BOB, "bob").await;
+    node.done(&["user", "set", BOB, "--first-name=ada", "--last-name="])
+        .await;
+    let headers = proxy_headers(&bob, "/oauth2/auth").await;
+    assert_eq!(headers["remote-name"], "ada");
+    assert_eq!(headers[PREFERRED], "");
+
+    node.done(&["settings", "set", "web.remote_user=username"])
+        .await;
+    assert_eq!(proxy_headers(&bob, "/oauth2/auth").await[PREFERRED], "bob");
+}
+
+#[tokio::test]
 async fn only_new_and_changed_apps_get_names() {
     let node = node().await;
     let mut ada = node.approved(ADA).await;

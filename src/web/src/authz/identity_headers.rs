@@ -105,8 +105,9 @@ impl IdentityHeaders {
             .template(recipient)
             .fill(values.as_deref().unwrap_or_default());
         // people choose their names freely, so a name could be another person's username
-        if matches!(recipient, Recipient::OAuth2Proxy) && self.uses_usernames() {
-            headers.insert(OAUTH2_USERNAME, headers[USER].clone());
+        if matches!(recipient, Recipient::OAuth2Proxy) {
+            let username = self.uses_usernames().then(|| headers[USER].clone());
+            headers.insert(OAUTH2_USERNAME, username.unwrap_or(EMPTY));
         }
         headers
     }
