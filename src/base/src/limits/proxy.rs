@@ -18,8 +18,9 @@ pub const SITE_LINK_TIMEOUT: Duration = Duration::from_secs(5);
 pub const SITE_STREAMS_MAX: u32 = 2_048;
 /// Most unread bytes on each of them, in each direction. The receiver acknowledges each third, so two thirds
 /// must fill the link: 188 kB at 10 Mbit/s and 150 ms. The rest waits in the site's router, and delays the
-/// confirmations on which its session checks depend.
-pub const SITE_STREAM_WINDOW_BYTES: u32 = 384 << 10;
+/// confirmations on which its session checks depend. After a lost packet, the whole window is sent at once;
+/// a larger one then overflows a queue of 200 ms, and causes the next loss.
+pub const SITE_STREAM_WINDOW_BYTES: u32 = 320 << 10;
 /// How long a request keeps trying while no upstream accepts a connection. This bridges a restart.
 pub const RETRY_TIME: Duration = Duration::from_secs(5);
 /// The pause between these tries.
