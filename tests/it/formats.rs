@@ -217,9 +217,7 @@ impl GoldenData {
             .await
             .expect("join the thread")
             .expect("restore the backup");
-        node.try_open()
-            .await
-            .unwrap_or_else(|error| panic!("{}: {error}", self.folder.display()));
+        node.open().await;
         node
     }
 

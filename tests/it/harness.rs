@@ -160,7 +160,8 @@ impl TestNode {
         }
     }
 
-    async fn open(&mut self) {
+    /// Starts the node.
+    pub async fn open(&mut self) {
         // `exec` closes a child's files one by one, so its copy of a lock can outlast the `ForkWatch`
         eventually("the data directory is free", async || {
             match self.try_open().await {

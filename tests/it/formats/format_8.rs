@@ -387,7 +387,7 @@ async fn only_edits_since_old_start_take_effect() {
         let mut node = golden.unpack_directory();
         let edited = shared.file.replace("help@example.com", "desk@example.com");
         node.write_file("sojourn.toml", edited);
-        node.try_open().await.expect("start the node");
+        node.open().await;
         eventually("the edit takes effect", async || {
             value(&node, "branding.support").await == "desk@example.com"
         })
