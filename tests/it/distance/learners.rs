@@ -257,12 +257,13 @@ async fn satellite_link_carries_each_transfer_once() {
 #[ignore = "is slow and needs Python (tests/links)"]
 async fn idle_learner_uses_little_traffic() {
     const WINDOW: Duration = Duration::from_secs(30);
+    const WINDOWS_MAX: usize = 4;
     const BYTES_PER_SEC_MAX: u64 = 3_000;
     let mut cluster = LinkedCluster::three_voters(None, &[]).await;
     cluster.join(Some(THIN), &["--learner"]);
     cluster.user.visit(&cluster.nodes).await;
-    // a slow machine sends less, unless it causes elections; then a later window decides
-    until("the idle learner uses at most 3 kB/s", || {
+    // the first window follows the join, and a slow machine causes elections; then a later window decides
+    let is_quiet = (0..WINDOWS_MAX).any(|_| {
         let started = Instant::now();
         let before = cluster.network.carried_bytes();
         std::thread::sleep(WINDOW);
@@ -270,6 +271,7 @@ async fn idle_learner_uses_little_traffic() {
         println!("idle learner: {rate} bytes/s");
         rate <= BYTES_PER_SEC_MAX
     });
+    assert!(is_quiet, "the idle learner uses at most 3 kB/s");
     cluster.user.visit(&cluster.nodes).await;
 
     // subscribers are rarely asked for now, so the learner has to announce them
