@@ -370,6 +370,9 @@ pub const REDIS_OP_BYTES_MAX: usize = 512 << 10;
 pub const REDIS_WATCHED_KEYS_MAX: usize = 10_000;
 /// Most bytes of their names: the leader compares all of them in one step.
 pub const REDIS_WATCHED_BYTES_MAX: usize = 1 << 20;
+/// Most other keys that can be written before a watched missing key may count as changed. Remembering
+/// them takes about 2 MiB.
+pub const REDIS_WATCH_WRITTEN_KEYS_MAX: usize = 50_000;
 /// Most channels, and most patterns, that a connection subscribes to.
 pub const REDIS_CHANNELS_MAX: usize = 10_000;
 pub const REDIS_PATTERNS_MAX: usize = 100;

@@ -198,6 +198,39 @@ async fn watch_detects_changes_through_other_nodes() {
 }
 
 #[tokio::test]
+async fn watch_detects_key_that_existed_meanwhile() {
+    let cluster = start_three_nodes().await;
+    let mut other = connect(&cluster.nodes[0]).await;
+    let cases = [
+        (["SET k 1", "DEL k"], "_"),
+        (["RPUSH k a", "LPOP k"], "_"),
+        (["SET k 1", "RENAME k moved"], "_"),
+        (["SET k 1", "EXPIREAT k 1"], "_"),
+        (["SET k 1 PX 1", "PING"], "_"),
+        (["SET k 1", "FLUSHALL"], "_"),
+        (["SET other 1", "DEL other"], "[+OK, :1]"),
+        (["DEL k", "SUNIONSTORE k nothing"], "[+OK, :1]"),
+    ];
+    for node in &cluster.nodes {
+        let mut client = connect(node).await;
+        for (meanwhile, expected) in cases {
+            assert_eq!(client.run_line("WATCH k").await, "+OK");
+            for line in meanwhile {
+                other.run_line(line).await;
+            }
+            cluster.pass(2);
+            crate::harness::eventually("the key is missing", async || {
+                other.run_line("EXISTS k").await == ":0"
+            })
+            .await;
+            let transaction = ["MULTI", "SET k 2", "DEL k", "EXEC"];
+            let replies = client.pipeline(&transaction).await;
+            assert_eq!(replies[3], expected, "{meanwhile:?}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn transaction_selects_and_watches_across_databases() {
     let node = start_open_node().await;
     let mut client = connect(&node).await;

@@ -5,7 +5,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::REDIS_REQUEST_BYTES_MAX;
 use sojourn_store::decide::{Commands, Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::format::OLDEST;
+use sojourn_store::state::format::{OLDEST, WATCHED_MISSING_KEYS};
 
 use super::{Call, Keyspace, Refusal, Reply, Scope, WatchedKey};
 
@@ -45,9 +45,17 @@ impl Keyspace {
         self.ensure_fresh().await?;
         let generation = self.state.generation();
         let reader = self.reader(&generation, scope);
+        let is_upgraded = self.log.format() >= WATCHED_MISSING_KEYS;
+        let watch_key = |raw: &Bytes| {
+            let mut key = reader.watch_key(raw);
+            if is_upgraded {
+                key.detect_brief_existence(&generation.entries);
+            }
+            key
+        };
         let mut watched = Vec::with_capacity(keys.len());
         for chunk in keys.chunks(WATCHES_PER_TURN) {
-            let watch = || watched.extend(chunk.iter().map(|raw| reader.watch_key(raw)));
+            let watch = || watched.extend(chunk.iter().map(watch_key));
             self.state.read_between_records(watch).await;
             tokio::task::yield_now().await;
         }

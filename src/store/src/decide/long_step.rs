@@ -8,6 +8,7 @@
 
 use sojourn_base::clock::Millis;
 
+use super::redis::WatchedKey;
 use super::{Op, Outcome, Overlay, RunMode, decide};
 use crate::state::{Change, Entry, Key};
 
@@ -15,6 +16,7 @@ use crate::state::{Change, Entry, Key};
 pub struct LongStep {
     /// What the decision depends on.
     reads: Vec<(Key, Option<Entry>)>,
+    watched: Vec<WatchedKey>,
     /// Cluster time of the decision.
     decided_at: Millis,
     change: Change,
@@ -29,6 +31,10 @@ impl LongStep {
         Self {
             decided_at: view.now,
             reads: view.into_reads(),
+            watched: match op {
+                Op::RunCommands(commands) => commands.watched.clone(),
+                _ => Vec::new(),
+            },
             change,
             outcome,
         }
@@ -36,6 +42,9 @@ impl LongStep {
 
     /// The decision, if it still holds in `view`. The caller must have locked all keys.
     pub fn confirm(self, view: &Overlay<'_>) -> Option<(Change, Outcome)> {
+        if self.watched.iter().any(|key| key.may_have_existed(view)) {
+            return Some((Change::default(), Outcome::Aborted));
+        }
         // nodes remove such entries whenever they like
         let is_kept = |entry: &&Entry| view.now < entry.kept_until();
         // a save of such a session would revive it, and an edit needs its collection on every node

@@ -4,7 +4,7 @@
 //! checks the memory limits.
 
 use std::cell::{OnceCell, RefCell};
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -59,6 +59,9 @@ impl MemoryClass {
 pub struct Overlay<'a> {
     entries: &'a Entries,
     pending: HashMap<Key, Option<Entry>>,
+    /// The keys that earlier commands of this record have removed. `pending` does not tell: it also
+    /// has the keys of undone commands.
+    removed: HashSet<Key>,
     /// The applied entry that was read last. An `Op` usually reads an entry and then changes it.
     last_read: RefCell<Option<Entry>>,
     /// By how many bytes the pending changes will increase the memory in use.
@@ -99,6 +102,7 @@ impl<'a> Overlay<'a> {
         Self {
             entries,
             pending: HashMap::new(),
+            removed: HashSet::new(),
             last_read: RefCell::default(),
             grown: 0,
             grown_by_owner: HashMap::new(),
@@ -208,6 +212,22 @@ impl<'a> Overlay<'a> {
             .get(raw)
             .cloned()
             .unwrap_or_else(|| self.applied(raw))
+    }
+
+    /// Whether a key that is missing now has certainly been missing since this log index.
+    pub(super) fn is_missing_since(&self, key: &Key, index: u64) -> bool {
+        let pending = self.pending.get(key).and_then(Option::as_ref);
+        let is_written = self.removed.contains(key) || pending.is_some_and(|it| it.index() == 0);
+        !is_written && self.entries.unchanged_since(key) <= index
+    }
+
+    /// Call with the effects of commands that will not be undone.
+    pub(super) fn record_removals(&mut self, effects: &[Effect]) {
+        let removed = effects.iter().filter_map(|effect| match effect {
+            Effect::Remove(key) => Some(key),
+            _ => None,
+        });
+        self.removed.extend(removed.cloned());
     }
 
     /// Whether a session has ended here, so that a late save must change nothing.

@@ -230,6 +230,9 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             let mut answers = applied
                 .inspect_err(|e| self.full_disk.record(e))?
                 .into_iter();
+            let last = self.last_applied.map_or(0, |id| id.index);
+            let generation = self.state.generation();
+            generation.entries.recent_writes().advance_to(last);
             for (index, carries_record, responder) in waiting {
                 let users = if carries_record {
                     answers.next().unwrap_or_default()

@@ -19,7 +19,7 @@ use foldhash::quality::RandomState;
 use moka::Expiry;
 use moka::notification::RemovalCause;
 use moka::sync::Cache;
-use parking_lot::{Mutex, RwLock};
+use parking_lot::{Mutex, MutexGuard, RwLock};
 use sojourn_base::clock::Millis;
 
 use super::KeyPrefixes;
@@ -29,6 +29,7 @@ use super::format::ClusterFormat;
 use super::key_hash::{KeyHash, NoOpHasher};
 use super::key_index::KeyIndex;
 use super::memory_usage::{MemoryOwner, MemoryUsage, memory_cost};
+use super::recent_writes::RecentWrites;
 use super::user_sessions::UserSessionIndex;
 use super::{AppRecord, CollectionEdit, Effect, Entry, Key, NEVER, codec, key};
 
@@ -48,6 +49,7 @@ pub struct Entries {
     epochs: Epochs,
     usage: Arc<MemoryUsage>,
     expiry_queue: ExpiryQueue,
+    recent_writes: Mutex<RecentWrites>,
     log_time: Arc<AtomicI64>,
     keeps_idle_sessions: Arc<AtomicBool>,
     /// Number of apps' keys that have expired.
@@ -122,6 +124,7 @@ impl Entries {
             epochs: Epochs::default(),
             usage,
             expiry_queue: ExpiryQueue::default(),
+            recent_writes: Mutex::default(),
             log_time,
             keeps_idle_sessions,
             expired_total,
@@ -168,8 +171,24 @@ impl Entries {
         self.hash_seeds[0].hash_one(self.random_counter.fetch_add(1, Ordering::Relaxed))
     }
 
+    pub(crate) fn recent_writes(&self) -> MutexGuard<'_, RecentWrites> {
+        self.recent_writes.lock()
+    }
+
+    /// A log index after which an app's key has not been written.
+    pub(crate) fn unchanged_since(&self, key: &Key) -> u64 {
+        let hash = self.hash_seeds[0].hash_one(key.as_bytes());
+        self.recent_writes().unchanged_since(hash)
+    }
+
     /// Applies an effect of the record with this log index.
     pub fn apply(&self, effect: &Effect, index: u64) {
+        if let Effect::Put(key, _) | Effect::Remove(key) | Effect::Edit(key, _) = effect
+            && !key.is_internal()
+        {
+            let hash = self.hash_seeds[0].hash_one(key.as_bytes());
+            self.recent_writes().add(hash, index);
+        }
         match effect {
             Effect::Put(key, entry) => self.put(key, entry, index),
             Effect::Remove(key) => self.remove(key),

@@ -103,6 +103,8 @@ pub const SITES: u32 = 11;
 pub const OWN_APP: u32 = 11;
 /// Admins get emails about problems. Certificates follow the CA's renewal information, and can be wildcards.
 pub const ALERTS: u32 = 11;
+/// A transaction tells the leader since when a watched key has been missing.
+pub const WATCHED_MISSING_KEYS: u32 = 11;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

@@ -14,8 +14,8 @@
 //! 3. It puts and removes entries (`entries`, `entry`, `key`), edits large collections
 //!    (`collection_edit`, `large_collection`, `rope`), and updates what is derived from them:
 //!    sessions by user (`user_sessions`), emails and grants (`key_index`), session epochs
-//!    (`epochs`), memory by owner (`memory_usage`, `app_usage`, `client_usage`) and the order of
-//!    deadlines (`expiry_queue`).
+//!    (`epochs`), memory by owner (`memory_usage`, `app_usage`, `client_usage`), the order of
+//!    deadlines (`expiry_queue`) and the last writes of missing keys (`recent_writes`).
 //! 4. It passes notifications to the subscribers (`notification`).
 //!
 //! # Reading
@@ -77,6 +77,7 @@ mod profile;
 mod proof;
 mod provider_account;
 mod provider_rows;
+mod recent_writes;
 pub mod record;
 mod rope;
 mod row_crc;

@@ -207,6 +207,7 @@ pub fn read_head(path: &Path) -> io::Result<SnapshotHead> {
 /// When the file is damaged or the disk fails. The caller must then discard what was loaded.
 pub fn read(path: &Path, entries: &Entries, users: Option<&Path>) -> io::Result<SnapshotHead> {
     let head = read_head(path)?;
+    entries.recent_writes().forget_up_to(head.index);
     let (send, receive) = sync_channel::<Vec<u8>>(LOAD_THREADS * 2);
     let receive = Mutex::new(receive);
     let first_error: Mutex<Option<io::Error>> = Mutex::new(None);

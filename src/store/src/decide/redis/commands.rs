@@ -2,12 +2,12 @@
 //!
 //! The leader runs them in one step, as far as the limits of a step allow (`step`).
 
-use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::call::Call;
 use super::reply::Reply;
 use super::scope::Scope;
+use super::watch::WatchedKey;
 
 /// Commands that run one after another, with no other write between them.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -18,15 +18,6 @@ pub struct Commands {
     /// Whether this is a transaction: all commands take effect, or none. In a pipeline, commands
     /// beyond the limits of a step are not run and get no reply.
     pub is_atomic: bool,
-}
-
-/// A key of `WATCH`, with its version at that time.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct WatchedKey {
-    pub db: u8,
-    pub raw: Bytes,
-    /// Log index of the key's last write; 0 if the key did not exist.
-    pub index: u64,
 }
 
 /// Why a transaction has changed nothing.

@@ -60,6 +60,7 @@ mod sorted_set_range;
 mod step;
 mod strings;
 mod txn;
+mod watch;
 mod work_limit;
 
 pub use absent::unknown_command;
@@ -69,7 +70,7 @@ pub use command_table::{
     Access, CommandSpec, FLUSH_KEYS, KeySpec, NAME_ORIGIN, RunsOn, accepts_arity, all_commands,
     find_command,
 };
-pub use commands::{Commands, Refusal, WatchedKey};
+pub use commands::{Commands, Refusal};
 pub use glob::Glob;
 pub use keys::check_flush_mode;
 pub use name_table::NameTable;
@@ -85,4 +86,5 @@ pub use scripts::sha1_hex;
 pub use sorted_keys::{ListVersion, SortedKeys};
 pub(crate) use step::run_commands;
 pub use txn::{KeyState, Txn};
+pub use watch::WatchedKey;
 pub use work_limit::WorkLimit;

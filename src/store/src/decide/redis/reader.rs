@@ -7,12 +7,12 @@ use sojourn_base::clock::Millis;
 use sojourn_base::limits::{SCAN_PAGE_WORK, SLOW_READ_WORK_MAX};
 
 use super::call::Call;
-use super::commands::WatchedKey;
 use super::reply::Reply;
 use super::scan::ScanQuery;
 use super::scope::{DATABASES, Scope};
 use super::sorted_keys::SortedKeys;
 use super::txn::Txn;
+use super::watch::WatchedKey;
 use super::work_limit::WorkLimit;
 use crate::decide::overlay::Overlay;
 use crate::state::{Entries, Key};

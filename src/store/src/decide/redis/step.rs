@@ -40,11 +40,7 @@ pub(crate) fn run_commands(
         work = work.interrupted_at(BRIEF_WORK_MAX);
     }
     let mut txn = Txn::new(overlay, &commands.scope, &work);
-    if commands
-        .watched
-        .iter()
-        .any(|watched| txn.version(watched.db, &watched.raw) != watched.index)
-    {
+    if commands.watched.iter().any(|key| key.has_changed(&txn)) {
         return Outcome::Aborted;
     }
     let result = if commands.is_atomic {
@@ -55,6 +51,7 @@ pub(crate) fn run_commands(
     let undo = match result {
         Ok(replies) => {
             change.effects = txn.into_effects();
+            overlay.record_removals(&change.effects);
             return Outcome::Replies(replies);
         }
         Err(Undo::Refuse(refusal)) if fault_injection::is_injected(Fault::PartialTransaction) => {

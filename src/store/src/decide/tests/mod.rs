@@ -24,6 +24,7 @@ mod run_modes;
 mod scripts;
 mod step_limits;
 mod transactions;
+mod watch;
 mod work_limit;
 
 use bytes::Bytes;
