@@ -4,10 +4,11 @@
 //! `tests/data/formats`, and list their content. The tests open both in several ways, and look for
 //! everything through the public interfaces. Unpacking needs tar and gzip.
 //!
-//! `format_8` checks what formats 5 to 8 added, and `format_9` and `format_10` what those formats did.
+//! `format_8` checks what formats 5 to 8 added, and `format_9` to `format_11` what those formats did.
 //! `upgrade` checks what old data refuses until the cluster changes its format.
 
 mod format_10;
+mod format_11;
 mod format_8;
 mod format_9;
 mod upgrade;
@@ -36,6 +37,7 @@ use crate::wire::RespClient;
 use format_8::{Format8Data, SharedSettings};
 use format_9::Format9Data;
 use format_10::{Format10Data, Format10Site};
+use format_11::{Format11Data, Format11Site};
 
 /// Names and values, as a browser keeps them.
 type Cookies = Vec<(String, String)>;
@@ -57,6 +59,7 @@ struct GoldenData {
     /// From format 9 on: commands that read a large collection, and the digest of its members.
     collections: Option<BTreeMap<String, String>>,
     format_10: Option<Format10Site>,
+    format_11: Option<Format11Site>,
     parts: Vec<GoldenPart>,
 }
 
@@ -82,6 +85,7 @@ struct GoldenPart {
     format_8: Option<Format8Data>,
     format_9: Option<Format9Data>,
     format_10: Option<Format10Data>,
+    format_11: Option<Format11Data>,
 }
 
 /// What formats 2 to 4 added: second factors, providers, apps with OpenID Connect and their grants.

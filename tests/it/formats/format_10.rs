@@ -18,7 +18,7 @@ use crate::harness::{TestNode, eventually};
 use crate::proxy::wire::EchoService;
 use certificates::Certificate;
 use clients::{Devices, Machine};
-use decisions::Decisions;
+pub(super) use decisions::Decisions;
 use directory::LinkedAccounts;
 
 /// What format 10 added outside the parts.
@@ -46,16 +46,15 @@ impl Format10Site {
         assert!(warnings.contains(&self.dropped_until), "{warnings}");
         check_author_of_members(&node).await;
 
+        let upstream = EchoService::start().await;
+        replace_upstreams(&node, parts, &upstream).await;
         let parts = Vec::from_iter(parts.iter().flat_map(|part| &part.format_10));
         let accounts = Vec::from_iter(parts.iter().map(|data| &data.accounts));
         directory::check(&node, &accounts).await;
-        let upstream = EchoService::start().await;
         for data in &parts {
             let user = browser_with(&node, &data.accounts.session);
             data.devices.check(&node, user, is_restored).await;
-            set_upstream(&node, &data.machine.app, &upstream).await;
         }
-        set_upstream(&node, "secure", &upstream).await;
         node.set("proxy.networks", "127.0.0.1");
         node.restart().await;
         for data in &parts {
@@ -68,9 +67,20 @@ impl Format10Site {
 
 /// A node with `proxy.networks` probes all upstreams, and the stored ports may belong to other programs.
 /// `SharedSettings::check` compares the stored values.
-async fn set_upstream(node: &TestNode, app: &str, upstream: &EchoService) {
-    node.done(&["app", "set", app, "--upstream", &upstream.url])
-        .await;
+pub(super) async fn replace_upstreams(
+    node: &TestNode,
+    parts: &[GoldenPart],
+    upstream: &EchoService,
+) {
+    let mut apps = Vec::new();
+    for data in parts.iter().flat_map(|part| &part.format_10) {
+        apps.push(data.machine.app.as_str());
+    }
+    apps.push("secure");
+    for app in apps {
+        node.done(&["app", "set", app, "--upstream", &upstream.url])
+            .await;
+    }
 }
 
 /// A command of the old program has listed this address, so the audit log names a command when it joins.

@@ -307,7 +307,7 @@ pub(super) async fn check_queued_emails(node: &TestNode, parts: &[GoldenPart], i
 }
 
 /// Lets the node send its queued emails to a new mailbox.
-async fn connect_mailbox(node: &TestNode) -> TestMailbox {
+pub(super) async fn connect_mailbox(node: &TestNode) -> TestMailbox {
     // the pause after a failed attempt
     node.pass(120);
     let mailbox = TestMailbox::start().await;

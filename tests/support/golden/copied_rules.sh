@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # Adds apps to the golden data whose groups and conditions become copies of other rules, and records the decisions.
 #
-# The groups are those of `add_conditions` in tests/golden. Wildcards cover example.net, but not example.edu.
+# The groups are those of `add_conditions` in tests/golden. Wildcards cover example.net, but not example.edu. From
+# format 11 on, the same commands store values in the apps, which inherit the rest.
 
 # write_apps_to_file: adds apps with `groups` to sojourn.toml: one below a wildcard, and two pairs that share a host
 write_apps_to_file() {
@@ -60,9 +61,20 @@ add_copied_rules() {
     sed -i 's/, "crew-log"//' sojourn.toml
 }
 
-# describe_decisions: prints as JSON who asks, and for each request what `settings check` says to each of them
+# describe_copied_rules: prints as JSON the decisions about these apps
+describe_copied_rules() {
+    local requests
+    requests=('GET '{grouped,strict,heir}.example.net/{,admin,health,billing}
+        'POST '{grouped,strict,heir}.example.net/pages 'GET strict.example.net/'{reports,api}
+        'GET '{allowed,removed,alone}.example.net/{,admin} 'GET shared.example.edu/'{,outer,outer/inner}
+        'GET '{old.example.edu,new.example.edu,app.filed.example.net}/{,admin,health}
+        'GET filed.example.edu/'{,narrowed,beside} 'GET pair.example.edu/'{leading,plain} 'GET '{alone,lodger,migrant})
+    describe_decisions "${requests[@]}"
+}
+
+# describe_decisions REQUEST…: prints as JSON who asks, and for each request what `settings check` says to each of them
 describe_decisions() {
-    local askers requests request flags all_flags
+    local askers request flags all_flags
     # an owner has a second factor, and a worker has none
     askers='[
         {"from": "10.1.0.1"},
@@ -74,13 +86,8 @@ describe_decisions() {
         {"from": "192.0.2.1", "user": "owner-snapshot@example.com"},
         {"from": "10.1.0.1", "user": "owner-snapshot@example.com", "with": "key"}
     ]'
-    requests=('GET '{grouped,strict,heir}.example.net/{,admin,health,billing}
-        'POST '{grouped,strict,heir}.example.net/pages 'GET strict.example.net/'{reports,api}
-        'GET '{allowed,removed,alone}.example.net/{,admin} 'GET shared.example.edu/'{,outer,outer/inner}
-        'GET '{old.example.edu,new.example.edu,app.filed.example.net}/{,admin,health}
-        'GET filed.example.edu/'{,narrowed,beside} 'GET pair.example.edu/'{leading,plain} 'GET '{alone,lodger,migrant})
     mapfile -t all_flags < <(jq -r '.[] | to_entries | map("--\(.key)=\(.value)") | join(" ")' <<< "$askers")
-    for request in "${requests[@]}"; do
+    for request in "$@"; do
         for flags in "${all_flags[@]}"; do
             # nobody signs in to an OIDC client with a key
             [[ $request == */* || $flags != *--with* ]] || continue

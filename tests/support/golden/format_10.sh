@@ -77,7 +77,7 @@ add_format_10_data() {
 # describe_format_10_data: prints as JSON what belongs to no single part
 describe_format_10_data() {
     local decisions dropped_until
-    decisions=$(describe_decisions)
+    decisions=$(describe_copied_rules)
     dropped_until=$(sojourn activity 2>&1 > /dev/null | grep -o '[0-9-]*T[0-9:.]*Z')
     jq --argjson decisions "$decisions" --arg dropped_until "$dropped_until" '$ARGS.named + {certificates: .}' \
         certificates.json

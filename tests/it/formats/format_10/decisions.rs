@@ -1,4 +1,4 @@
-//! Decisions: access is what the old program said, wherever apps have copied rules.
+//! Decisions: access is what the old program said, wherever apps have copied or inherited rules.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::harness::TestNode;
 
 /// What `sojourn settings check` has printed.
 #[derive(Deserialize)]
-pub(super) struct Decisions {
+pub(in crate::formats) struct Decisions {
     /// The flags `user`, `from` and `with`.
     askers: Vec<Value>,
     /// By method and URL or app: a word for each asker, such as `+member` or `-not_member`.
@@ -19,7 +19,7 @@ pub(super) struct Decisions {
 }
 
 impl Decisions {
-    pub(super) async fn check(&self, node: &TestNode) {
+    pub(in crate::formats) async fn check(&self, node: &TestNode) {
         for (request, expected) in &self.answers {
             let mut answers = Vec::new();
             // nobody signs in to an OIDC client with a key
