@@ -5,13 +5,14 @@
 //! everything through the public interfaces. Unpacking needs tar and gzip.
 //!
 //! `format_8` checks what formats 5 to 8 added, and `format_9` to `format_11` what those formats did.
-//! `upgrade` checks what old data refuses until the cluster changes its format.
+//! `upgrade` checks what old data refuses, and `versions` that each new format raises the version.
 
 mod format_10;
 mod format_11;
 mod format_8;
 mod format_9;
 mod upgrade;
+mod versions;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -48,6 +49,8 @@ struct GoldenData {
     /// The folder of this file and of the data.
     #[serde(skip)]
     folder: PathBuf,
+    /// What `sojourn version` printed.
+    version: String,
     stopped_at_ms: i64,
     /// The password of all accounts that have one.
     password: String,

@@ -12,7 +12,7 @@ use sojourn_base::config::parse_duration_flag;
 use sojourn_control::ClusterRequest;
 use sojourn_control::protocol::{
     ClusterFinding, ClusterNodeDetails, ClusterReport, MAJORITY_LOST, Password, Role,
-    RotationProgress, UpgradeStatus,
+    RotationProgress, SHARED_VERSION, UpgradeStatus,
 };
 use sojourn_node::private_file::PrivateFile;
 
@@ -393,6 +393,10 @@ fn describe_upgrade(report: &UpgradeStatus) -> Vec<String> {
     } = report;
     let is_newest = format >= newest;
     let way_back = match format_version.as_str() {
+        SHARED_VERSION if is_newest => "cannot go back to a release with an older format".into(),
+        SHARED_VERSION => {
+            format!("can still go back to the {SHARED_VERSION} release that reads format {format}")
+        }
         version if is_newest => format!("cannot go back to versions before {version}"),
         "" => "can still go back to the previous version".into(),
         version => format!("can still go back to version {version}"),

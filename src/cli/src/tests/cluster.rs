@@ -12,7 +12,7 @@ fn upgrade_report(format: u32, blocked_by: Vec<UpgradeBlock>) -> UpgradeStatus {
     let format_version = if format == 1 {
         String::new()
     } else {
-        "0.2.0".into()
+        "0.3.0".into()
     };
     UpgradeStatus {
         format,
@@ -108,8 +108,45 @@ fn cluster_upgrade_shows_whether_nodes_can_return() {
     let output = node.run_successfully(&["cluster", "upgrade"]);
     assert_eq!(
         output,
-        "the cluster writes format 2; nodes cannot go back to versions before 0.2.0\n"
+        "the cluster writes format 2; nodes cannot go back to versions before 0.3.0\n"
     );
+}
+
+#[test]
+fn releases_with_one_version_differ_by_format() {
+    let node = StubCommandNode::start(true);
+    for (format, version, newest, expected) in [
+        (
+            4,
+            "0.2.0",
+            12,
+            "can still go back to the 0.2.0 release that reads format 4",
+        ),
+        (
+            11,
+            "0.2.0",
+            12,
+            "can still go back to the 0.2.0 release that reads format 11",
+        ),
+        // the node has not been restarted with the new binary yet
+        (
+            11,
+            "0.2.0",
+            11,
+            "cannot go back to a release with an older format",
+        ),
+        (12, "0.3.0", 13, "can still go back to version 0.3.0"),
+    ] {
+        *node.stub.upgrade.lock() = Some(UpgradeStatus {
+            format,
+            format_version: version.into(),
+            newest,
+            blocked_by: Vec::new(),
+        });
+        let output = node.run_successfully(&["cluster", "upgrade", "--check"]);
+        let first_line = format!("the cluster writes format {format}; nodes {expected}\n");
+        assert!(output.starts_with(&first_line), "{output}");
+    }
 }
 
 #[test]

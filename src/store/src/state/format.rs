@@ -10,9 +10,11 @@ use serde::{Deserialize, Serialize};
 
 /// The oldest format that this program reads and writes.
 pub const OLDEST: u32 = 1;
-/// The newest format that this program reads and writes. Raise it for each new step, and give the
-/// step a name below.
-pub const NEWEST: u32 = LDAP_DIALECTS;
+/// The newest format that this program reads and writes. Each of its steps has a name below.
+/// Once it is released, a new step needs the next number and a new version in `Cargo.toml`.
+pub const NEWEST: u32 = 12;
+/// The version of all releases with formats 4 to 11. It does not say which of these a program reads.
+pub const SHARED_VERSION: &str = "0.2.0";
 
 /// Snapshots contain the users' database with rows of frames. Before, each field of a user had a
 /// column. The log can change the status of an account, and Ops can require a live session.
@@ -139,9 +141,13 @@ pub fn check_readable(number: u32, version: &str, newest: u32) -> io::Result<()>
     if number <= newest {
         return Ok(());
     }
+    let needed = match version {
+        SHARED_VERSION => "the release that the other nodes run".to_owned(),
+        _ => format!("version {version} or newer"),
+    };
     let why = format!(
         "the cluster writes format {number}, which Sojourn {version} introduced, but this program reads only up to \
-         format {newest}\nhint: start version {version} or newer"
+         format {newest}\nhint: start {needed}"
     );
     Err(io::Error::new(io::ErrorKind::Unsupported, why))
 }

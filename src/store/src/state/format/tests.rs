@@ -45,6 +45,14 @@ fn refusal_names_the_missing_version() {
     );
 }
 
+/// An upgraded node says this to a node of format 10, which runs version 0.2.0 already.
+#[test]
+fn refusal_never_asks_for_the_shared_version() {
+    let error = check_readable(11, "0.2.0", 10).expect_err("refuse a newer format");
+    let hint = "hint: start the release that the other nodes run";
+    assert!(error.to_string().ends_with(hint), "{error}");
+}
+
 /// The values of all variants of an enum whose fields are zero, `None` and empty, in the order of
 /// their numbers.
 fn zero_variants<T: DeserializeOwned>() -> Vec<T> {
