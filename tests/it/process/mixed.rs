@@ -147,6 +147,13 @@ impl MixedCluster {
         if before == u64::from(format::NEWEST) {
             return;
         }
+        let listed = nodes(&self.setups[at]);
+        assert!(
+            listed
+                .iter()
+                .any(|node| node["version"] != env!("CARGO_PKG_VERSION")),
+            "`cluster status` does not show which nodes run the old program: {listed:?}"
+        );
         let refused = self.setups[at].run(&["cluster", "upgrade"]);
         let is_explained = refused.status == 1 && refused.out.contains("waits for node");
         assert!(is_explained, "{}{}", refused.out, refused.err);

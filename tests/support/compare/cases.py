@@ -12,7 +12,7 @@ MACHINES = ["billing", "reports"]
 APPS = ["ci", "git", "wiki", "chat"]
 HOSTS = ["a.corp.test", "b.corp.test", "c.lab.corp.test", "other.test"]
 APP_PATHS = ["/one", "/two", "/one/sub"]
-RULE_PATHS = ["/admin", "/api", "/one", "/one/admin", "/two/api", "/callback"]
+RULE_PATHS = ["/admin", "/admin/keys", "/api", "/one", "/one/admin", "/two/api", "/callback"]
 METHODS = ["POST", "OPTIONS"]
 NETWORKS = ["10.0.0.0/8", "10.1.0.0/16", "192.168.0.0/16"]
 SECRET = "one-secret-for-all-clients"
@@ -113,7 +113,7 @@ class Dice(Random):
     def __init__(self, seed: str) -> None:
         super().__init__(seed)
         self.hosts = self.choices(HOSTS, [4, 1, 2, 1]) * 3 + self.sample(HOSTS, 2)
-        # the last release refuses most files in which neighbours have different groups
+        # apps with the same groups also decide about the rest of their host
         self.usual_groups = self.some(GROUPS)
 
     def chance(self, percent: int) -> bool:
@@ -164,7 +164,12 @@ class Dice(Random):
         methods, host, path = self.target()
         target: Members = {"host": host, "path": path, "methods": methods}
         named = {key: value for key, value in target.items() if value}
-        return Entry("[[access]]", named | self.policy(host, not methods and not path))
+        policy = self.policy(host, not methods and not path)
+        if "public" not in policy and self.chance(20):
+            policy["inherit"] = True
+        if "public" not in policy and self.chance(15):
+            policy["exempt"] = self.some(["factor", "max_age", "networks"])
+        return Entry("[[access]]", named | policy)
 
     def url(self) -> str:
         port = ":8443" if self.chance(5) else ""
@@ -173,7 +178,7 @@ class Dice(Random):
     def connection(self) -> Members:
         url = self.url()
         page: Members = {"url": url}
-        if url.count("/") == 2 and self.chance(25):
+        if self.chance(25):
             page["upstream"] = UPSTREAM
         if self.chance(60):
             return page
@@ -188,6 +193,10 @@ class Dice(Random):
         tables = [Entry(f"[apps.{name}]", members)]
         if self.chance(65):
             members["groups"] = self.groups()
+        if "url" in members and self.chance(30):
+            members.update(self.options())
+        if "url" in members and self.chance(10):
+            members["whole_host"] = self.chance(50)
         if ("callbacks" in members or "device" in members) and self.chance(10 if "groups" in members else 50):
             conditions = {key: it for key, it in self.options().items() if key in ("factor", "max_age", "networks")}
             tables.append(Entry("[[access]]", {"host": f"app:{name}", "groups": self.groups(), **conditions}))

@@ -103,20 +103,16 @@ class Comparison:
             file = self.play(node, case)
             # whatever a restart does with the file is not the upgrade's doing
             node.start()
-            if "the cluster has refused them" in node.run("status", may_fail=True):
-                # the new version may accept these edits, so the upgrade notes ask for this
-                node.run("settings", "keep")
-                self.counts["refused files dropped"] += 1
             survey = Survey(node, self.old.people, case)
             expected = survey.take()
             self.count(expected)
             groups = {it["name"]: it["groups"] for it in survey.list_apps() if it["name"] in APPS}
             node.stop()
-            adoptions = self.list_adoptions(file, node.folder, groups)
-            self.counts["apps whose groups were set again"] += len(adoptions)
+            repeats = self.list_repeats(file, node.folder, groups)
+            self.counts["apps whose groups were set again"] += len(repeats)
             node.binary = self.new.binary
             try:
-                for stage in skip_unchanged(node, upgrade(node, adoptions, adopts_early=seed % 3 == 0)):
+                for stage in skip_unchanged(node, upgrade(node, repeats, repeats_early=seed % 3 == 0)):
                     if difference := find_difference(stage, expected, survey.take()):
                         return difference
             except Refused as refusal:
@@ -142,7 +138,7 @@ class Comparison:
             self.counts["steps accepted" if is_done else "steps refused"] += 1
         return file
 
-    def list_adoptions(self, file: File, folder: Path, groups: dict[str, list[str] | None]) -> list[str]:
+    def list_repeats(self, file: File, folder: Path, groups: dict[str, list[str] | None]) -> list[str]:
         """The commands that give apps their present groups, and change no setting in the old version."""
         commands = []
         for name, own in groups.items():
@@ -170,20 +166,20 @@ def skip_unchanged(node: Node, stages: Iterator[str]) -> Iterator[str]:
     yield from skipped
 
 
-def upgrade(node: Node, adoptions: list[str], adopts_early: bool) -> Iterator[str]:
+def upgrade(node: Node, repeats: list[str], repeats_early: bool) -> Iterator[str]:
     """Upgrades a stopped node, and pauses with the name of each stage that it has reached."""
     node.start()
     yield "after the start of the new binary"
-    if adopts_early:
-        yield from adopt(node, adoptions, "before")
+    if repeats_early:
+        yield from repeat_groups(node, repeats, "before")
     node.run("cluster", "upgrade")
     yield "after `cluster upgrade`"
     node.start()
     yield "after `cluster upgrade` and a restart with the same file"
-    yield from adopt(node, adoptions, "after")
+    yield from repeat_groups(node, repeats, "after")
 
 
-def adopt(node: Node, commands: list[str], when: str) -> Iterator[str]:
+def repeat_groups(node: Node, commands: list[str], when: str) -> Iterator[str]:
     for command in commands:
         node.run(*command.split())
     if commands:

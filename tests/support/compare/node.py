@@ -91,7 +91,7 @@ class Node:
                 self.process.kill()
         self.process = self.connection = None
 
-    def run(self, *arguments: str, may_fail: bool = False) -> str:
+    def run(self, *arguments: str) -> str:
         """Runs a command, which can read `SECRET` as a password or a client secret."""
         done = subprocess.run(
             [self.binary, *map(fill_in_upstream, arguments), "--config", "sojourn.toml"],
@@ -103,7 +103,7 @@ class Node:
             timeout=TIMEOUT_SECS,
             check=False,
         )
-        if done.returncode != 0 and not may_fail:
+        if done.returncode != 0:
             raise Refused(f"`sojourn {' '.join(arguments)}` fails: {done.stderr}")
         return done.stdout.strip()
 

@@ -101,6 +101,7 @@ const COMMANDS: &[&str] = &[
     "app add machine-NAME --machine",
     "app add device-NAME --native --device",
     "app add backend-NAME --url https://backend-NAME.example.com --users read",
+    "app add hooks-NAME --users manage --own-form --webhook http://127.0.0.1:8080/NAME",
     "settings unset acme.accept_terms",
     "app list",
     "app rotate NAME",
