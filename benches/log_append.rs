@@ -18,8 +18,8 @@ use kit::figures::{Histogram, median};
 use kit::node::ScratchDir;
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 use sojourn_base::clock::SystemClock;
+use sojourn_raft::{RaftLog, RaftSettings};
 use sojourn_store::decide::{BeginSession, EditSession, Op, Outcome, RefundAttempts};
-use sojourn_store::raft::{RaftLog, RaftSettings};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::{Key, State};
 

@@ -19,10 +19,7 @@ use std::sync::LazyLock;
 /// `state` must not use `decide`: every node applies changes, but only the leader decides them.
 const MODULES: &[(&str, &[&str])] = &[
     ("redis", &["resp", "keyspace"]),
-    (
-        "store",
-        &["raft", "jobs", "replicated_log", "decide", "state"],
-    ),
+    ("store", &["jobs", "replicated_log", "decide", "state"]),
     (
         "base",
         &[
@@ -51,9 +48,6 @@ const FORBIDDEN: &[(&str, &[&str])] = &[
     ("redis/src/keyspace", &["sojourn_identity::"]),
     // the protocol reaches the store only through `keyspace`
     ("redis/src/resp", &["sojourn_store::"]),
-    // services know only the interface `replicated_log`
-    ("redis/", &["sojourn_store::raft"]),
-    ("identity/", &["sojourn_store::raft"]),
     // the program cannot choose cheap cryptography or other timers
     ("cli/", &["start_tuned", "Tuning"]),
     ("node/", &["insecure_for_tests", "cached_for_tests"]),
@@ -75,12 +69,12 @@ const OWNED: &[(&str, &[&str])] = &[
         &[
             "http/",
             "web/",
-            "store/src/raft/transport",
+            "raft/src/transport",
             "base/src/outbound/http",
         ],
     ),
-    ("openraft", &["store/src/raft"]),
-    ("redb", &["store/src/raft"]),
+    ("openraft", &["raft/"]),
+    ("redb", &["raft/"]),
     ("moka", &["store/src/state"]),
     ("rusqlite", &["store/src/state"]),
     ("argon2", &["identity/src/users/passwords"]),

@@ -12,9 +12,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::{Clock as _, Millis, SystemClock};
 use sojourn_identity::cookie::Signer;
+use sojourn_raft::types::{LogId, StoredMembership};
+use sojourn_raft::{RaftLog, RaftSettings, Stable};
 use sojourn_store::decide::{BeginSession, Op, Outcome, RefundAttempts};
-use sojourn_store::raft::types::{LogId, StoredMembership};
-use sojourn_store::raft::{self, RaftLog, RaftSettings, Stable};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::snapshot::{self, SnapshotHead};
 use sojourn_store::state::{
@@ -140,7 +140,7 @@ fn restore_sessions(dir: &Path, sessions: usize) {
     };
     snapshot::write(&state.generation(), &head, &backup).expect("write the backup");
     drop(state);
-    raft::restore(&backup, dir, |_| Ok(())).expect("restore the backup");
+    sojourn_raft::restore(&backup, dir, |_| Ok(())).expect("restore the backup");
     fs::remove_file(backup).expect("delete the backup");
     fs::remove_dir_all(source).expect("delete the source of the backup");
 }

@@ -10,7 +10,7 @@ use reqwest::header::{CACHE_CONTROL, SET_COOKIE};
 use reqwest::{Response, StatusCode};
 use serde_json::{Value, json};
 use sha2::Sha256;
-use sojourn_store::raft::{RaftLog, RaftSettings};
+use sojourn_raft::{RaftLog, RaftSettings};
 use sojourn_store::state::{AuthMethod, Key, State};
 
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body};

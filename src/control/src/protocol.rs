@@ -31,7 +31,7 @@ pub use sojourn_identity::{
 pub use sojourn_redis::keyspace::imported_key::{
     Base64Bytes, ImportedKey, ImportedValue, KeyImportChunk, KeyImportResult, OverwriteCondition,
 };
-pub use sojourn_store::raft::{RotationProgress, UpgradeBlock, UpgradeStatus};
+pub use sojourn_store::replicated_log::{RotationProgress, UpgradeBlock, UpgradeStatus};
 pub use sojourn_store::state::format::SHARED_VERSION;
 
 pub use super::app_messages::{TokenAddRequest, UnauthenticatedRedisClient};

@@ -9,8 +9,8 @@ use sojourn_base::config::Config;
 use sojourn_base::error::Result;
 use sojourn_base::listen::{AcmeAcceptor, CertificateSource as _};
 use sojourn_identity::{Certificates, temporary_certificate};
+use sojourn_raft::RaftLog;
 use sojourn_store::jobs::Worker;
-use sojourn_store::raft::RaftLog;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog as _};
 
 use super::status::StatusNote;

@@ -19,7 +19,6 @@ use rustix::process::geteuid;
 use sojourn_base::config::Secret;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::{limits, random};
-use sojourn_store::raft;
 use sojourn_store::state::files::{
     create_directories, forget_cached_pages, give_contents_to_owner, sync_directory,
     write_private_file,
@@ -144,7 +143,7 @@ impl DataDir {
         match (stored, configured) {
             (Ok(stored), Some(configured))
                 if stored.trim() != configured.expose()
-                    && raft::was_cluster_secret(&self.path, configured.expose()) =>
+                    && sojourn_raft::was_cluster_secret(&self.path, configured.expose()) =>
             {
                 Err(Error::Internal(format!(
                     "{} contains a newer secret than the settings\nhint: the cluster's secret was rotated; take it out \

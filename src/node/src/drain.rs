@@ -11,7 +11,7 @@ use futures_util::future::BoxFuture;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::listen::wait_for_stop;
 use sojourn_identity::Identity;
-use sojourn_store::raft::{MembershipRequest, RaftLog};
+use sojourn_raft::{MembershipRequest, RaftLog};
 use sojourn_web::ReadinessProbes;
 use tokio::sync::watch;
 

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use sojourn_base::config::{Config, Secret, Setting};
 use sojourn_base::error::{Error, Result};
-use sojourn_store::raft::{self, JoinToken, RaftLog};
+use sojourn_raft::{JoinToken, RaftLog};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use tokio::net::TcpListener;
 
@@ -56,7 +56,7 @@ pub async fn check_not_expected(
         return Ok(());
     }
     let wait = expected_wait(address, config.cluster.advertise.as_deref());
-    match raft::find_expecting_member(cluster_port, wait).await {
+    match sojourn_raft::find_expecting_member(cluster_port, wait).await {
         None => Ok(()),
         Some(member) => Err(Error::Conflict(format!(
             "{} holds no data, but a cluster expects one of its nodes at this address: {member} tries to reach it\nhint: \
@@ -98,14 +98,18 @@ pub async fn obtain_secret(
     config: &Config,
     token: Option<&JoinToken>,
 ) -> Result<String> {
-    raft::check_not_removed(&config.data)?;
+    sojourn_raft::check_not_removed(&config.data)?;
     let has_log = directory.has_file("log.redb")?;
     let has_secret = directory.has_file("secret")?;
     match token {
         Some(token)
             if has_log
                 && has_secret
-                && raft::is_token_for_cluster(token, &config.data, &directory.read_secret()?) => {}
+                && sojourn_raft::is_token_for_cluster(
+                    token,
+                    &config.data,
+                    &directory.read_secret()?,
+                ) => {}
         Some(_) if has_log && has_secret => {
             return Err(Error::Conflict(
                 "the data directory holds a node of another cluster than the token\nhint: start with an empty data \
@@ -115,13 +119,13 @@ pub async fn obtain_secret(
         }
         Some(token) => {
             tracing::info!(cluster = token.address, "joining");
-            let secret = raft::prepare_join(&config.data, token).await?;
+            let secret = sojourn_raft::prepare_join(&config.data, token).await?;
             directory.store_secret(Some(&Secret::new(&secret)))?;
         }
         None if has_log
             && !has_secret
             && config.secret.is_none()
-            && raft::was_made_to_join(&config.data).await? =>
+            && sojourn_raft::was_made_to_join(&config.data).await? =>
         {
             return Err(Error::Conflict(
                 "this node began to join a cluster and does not have its secret\nhint: start it with --join TOKEN"

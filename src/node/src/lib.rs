@@ -79,7 +79,6 @@ use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 pub use joining::JoinOptions;
 use ports::Ports;
-pub use raft::JoinToken;
 use resources::ResourceMonitor;
 pub use restore::{BackupStream, restore, restore_stream};
 use settings::SettingsKeeper;
@@ -97,8 +96,9 @@ pub use sojourn_identity::settings::check_file_access;
 use sojourn_identity::settings::{ChosenFile, check_own_access};
 use sojourn_identity::{Identity, OneTimeLink, SessionEventBuffer};
 use sojourn_mail::MailSettings;
+pub use sojourn_raft::JoinToken;
+use sojourn_raft::{RaftLog, Removal};
 use sojourn_redis::keyspace::Keyspace;
-use sojourn_store::raft::{self, RaftLog, Removal};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::{State, format};
 use starting::StartingServers;
@@ -282,7 +282,7 @@ async fn bind_and_open(
     MailSettings::new(&config)?;
     check_apps(&config)?;
     let directory = dev::marker::open_directory(&config)?;
-    raft::check_format(&config.data)?;
+    sojourn_raft::check_format(&config.data)?;
     let BoundAddresses {
         web,
         redirect,
@@ -505,10 +505,10 @@ fn raft_settings(
     listener: Option<(TcpListener, String)>,
     joining: JoinOptions,
     progress: NodeProgress,
-    mut tuning: raft::LogTuning,
-) -> raft::RaftSettings {
+    mut tuning: sojourn_raft::LogTuning,
+) -> sojourn_raft::RaftSettings {
     tuning.timers = tuning.timers.stretched_for(config.cluster.round_trip);
-    raft::RaftSettings {
+    sojourn_raft::RaftSettings {
         staleness: staleness_limits(config),
         secret,
         is_secret_configured: config.secret.is_some(),
@@ -522,8 +522,8 @@ fn raft_settings(
     }
 }
 
-fn staleness_limits(config: &Config) -> raft::StalenessLimits {
-    raft::StalenessLimits {
+fn staleness_limits(config: &Config) -> sojourn_raft::StalenessLimits {
+    sojourn_raft::StalenessLimits {
         max_staleness: config.cluster.max_staleness,
         stale_reads: config.cluster.stale_reads,
         edge_stale_reads: config.cluster.edge_stale_reads,
@@ -564,6 +564,6 @@ async fn open_state(data: &Path) -> Result<Arc<State>> {
     let opened = tokio::task::spawn_blocking(move || State::open(&dir)).await;
     let state = opened.map_err(|e| Error::internal("opening the state", e))?;
     Ok(Arc::new(state.map_err(|e| {
-        Error::from_io(&e, format!("{e}\nhint: {}", raft::DAMAGE_HINT))
+        Error::from_io(&e, format!("{e}\nhint: {}", sojourn_raft::DAMAGE_HINT))
     })?))
 }

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use sojourn_raft::{MemberStatus, RaftLog};
 use sojourn_redis::resp::sentinel::{Endpoint, Topology};
-use sojourn_store::raft::{MemberStatus, RaftLog};
 use tokio::sync::watch;
 
 use super::redis_endpoints::RedisEndpoints;

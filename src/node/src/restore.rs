@@ -10,7 +10,6 @@ use std::path::Path;
 
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::restore::{RestoreOptions, RestoreReport};
-use sojourn_store::raft;
 use sojourn_store::state::snapshot;
 
 use super::data_dir::{DataDir, temp_backup_path};
@@ -109,7 +108,7 @@ fn restore_into(
     })?;
     marker::check_backup(file)?;
     directory.begin_restore()?;
-    let report = raft::restore(file, data, |state| options.apply_to(state))?;
+    let report = sojourn_raft::restore(file, data, |state| options.apply_to(state))?;
     directory.end_restore()?;
     Ok(report)
 }

@@ -4,7 +4,7 @@ use std::sync::{Arc, Weak};
 
 use futures_util::future::BoxFuture;
 use sojourn_http::upstream::{SiteLink, SiteLocation, Stream, UpstreamGroups};
-use sojourn_store::raft::RaftLog;
+use sojourn_raft::RaftLog;
 
 /// Lets the proxy of this node call sites, and answer as one.
 pub fn attach(log: &Arc<RaftLog>, upstreams: Arc<UpstreamGroups>) {

@@ -26,7 +26,7 @@ use sojourn_control::protocol::{
 };
 use sojourn_control::{BackupScope, Caller, ControlHandler, ControlServer, ProgressSender};
 use sojourn_http::HttpListener;
-use sojourn_store::raft::RaftLog;
+use sojourn_raft::RaftLog;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog as _};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;

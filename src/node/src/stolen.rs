@@ -15,9 +15,9 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::random;
 use sojourn_identity::Identity;
+use sojourn_raft::{MembershipRequest, RaftLog};
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::jobs::Worker;
-use sojourn_store::raft::{MembershipRequest, RaftLog};
 use sojourn_store::replicated_log::{
     BoxFuture, KEY_SALT_SETTING, ReplicatedLog as _, stolen_node_setting,
 };

@@ -4,7 +4,7 @@
 //! They are not settings: the program starts its node with [`crate::start`], which takes none of them.
 
 use sojourn_identity::CryptoCosts;
-use sojourn_store::raft::LogTuning;
+use sojourn_raft::LogTuning;
 
 #[derive(Clone)]
 pub struct Tuning {

@@ -1,16 +1,18 @@
-//! ReplicatedLog: the interface between the modules that need the cluster and `raft`, which
+//! ReplicatedLog: the interface between the modules that need the cluster and `sojourn-raft`, which
 //! implements it.
 //!
 //! It hides terms, leaders and log indexes. A caller that submits an `Op` gets the outcome after a
 //! majority has the entry on disk and this node has applied it.
 
 mod fresh_reads;
+mod progress;
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;
 
 use bytes::Bytes;
+pub use progress::{RotationProgress, UpgradeBlock, UpgradeStatus};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 

@@ -5,8 +5,8 @@
 
 use sojourn_identity::CryptoCosts;
 use sojourn_node::Tuning;
+use sojourn_raft::{LogTuning, RaftTimers};
 use sojourn_store::jobs::Job;
-use sojourn_store::raft::{LogTuning, RaftTimers};
 
 use super::TestNode;
 

@@ -22,8 +22,8 @@ use std::sync::Arc;
 
 use sojourn_base::error::Result;
 use sojourn_identity::Identity;
+use sojourn_raft::RaftLog;
 use sojourn_store::jobs::Worker;
-use sojourn_store::raft::RaftLog;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog as _};
 use tokio::sync::watch;
 

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use sojourn_base::error::{Error, Result};
+use sojourn_raft::RaftLog;
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
-use sojourn_store::raft::RaftLog;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::Key;
 use sojourn_store::state::files::write_private_file;

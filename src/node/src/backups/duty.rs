@@ -9,8 +9,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use sojourn_base::error::{Error, Result};
 use sojourn_control::protocol::{BackupStatus, ClusterNodeDetails, Role};
+use sojourn_raft::RaftLog;
 use sojourn_store::decide::{CompareAndSet, Op};
-use sojourn_store::raft::RaftLog;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::{Key, State};
 

@@ -22,7 +22,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::config::{BackupConfig, Config};
 use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_control::protocol::{BackupFailure, BackupStatus, FinishedBackup};
-use sojourn_store::raft::RaftLog;
+use sojourn_raft::RaftLog;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use tokio::sync::Mutex;
 

@@ -7,7 +7,7 @@
 use std::path::Path;
 
 use sojourn_control::protocol::BackupStatus;
-use sojourn_store::raft::RaftLog;
+use sojourn_raft::RaftLog;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 
 use super::duty;

@@ -6,7 +6,7 @@ use sojourn_control::{AppRequest, ControlResponse};
 use sojourn_identity::apps::KeptSecret;
 use sojourn_identity::settings::are_in_cluster;
 use sojourn_identity::{Actor, AppDetails, AppRegistration, Identity};
-use sojourn_store::raft::RaftLog;
+use sojourn_raft::RaftLog;
 
 use super::cluster;
 use super::settings::warn_of_upstreams;

@@ -3,7 +3,7 @@
 use sojourn_base::error::{Error, Result};
 use sojourn_control::{CertificateRequest, ControlResponse};
 use sojourn_identity::{Actor, Identity};
-use sojourn_store::raft::RaftLog;
+use sojourn_raft::RaftLog;
 
 use crate::status;
 

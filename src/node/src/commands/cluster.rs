@@ -11,8 +11,8 @@ use sojourn_control::protocol::{
     UnauthenticatedRedisClient, UpstreamReport,
 };
 use sojourn_identity::Identity;
+use sojourn_raft::{MembershipRequest, RaftLog};
 use sojourn_redis::resp;
-use sojourn_store::raft::{MembershipRequest, RaftLog};
 use sojourn_store::replicated_log::BoxFuture;
 
 use super::stolen;

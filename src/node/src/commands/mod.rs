@@ -25,7 +25,7 @@ use std::time::Instant;
 use sojourn_base::error::{Error, Result};
 use sojourn_control::{BackupScope, Caller, ControlRequest, ControlResponse, ProgressSender};
 use sojourn_identity::{Event, Identity};
-use sojourn_store::raft::RaftLog;
+use sojourn_raft::RaftLog;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog as _};
 use sojourn_store::state::State;
 use sojourn_web::DoctorLog;

@@ -6,7 +6,7 @@ use sojourn_base::error::Result;
 use sojourn_control::{ControlResponse, GroupRequest, SettingsRequest};
 use sojourn_identity::settings::SettingsChange;
 use sojourn_identity::{Actor, Identity};
-use sojourn_store::raft::RaftLog;
+use sojourn_raft::RaftLog;
 
 use crate::settings::{apply_conflicts, apply_file};
 use crate::status;

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use sojourn_base::error::{Error, Result};
 use sojourn_control::protocol::StolenReport;
 use sojourn_identity::Identity;
-use sojourn_store::raft::RaftLog;
+use sojourn_raft::RaftLog;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::format;
 

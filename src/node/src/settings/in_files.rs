@@ -11,8 +11,8 @@ use sojourn_base::config::Config;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::random;
 use sojourn_identity::settings::are_in_cluster;
+use sojourn_raft::RaftLog;
 use sojourn_store::decide::Op;
-use sojourn_store::raft::RaftLog;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::{Key, State};
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use sojourn_base::listen::PortCertificate;
 use sojourn_http::upstream::UpstreamGroups;
 use sojourn_identity::Identity;
-use sojourn_store::raft::RaftLog;
+use sojourn_raft::RaftLog;
 
 use super::certificate_checks::CertificatesNote;
 use super::https_checks::CoverageNote;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use sojourn_control::protocol::Role;
-use sojourn_store::raft::{RaftLog, RaftTimers};
+use sojourn_raft::{RaftLog, RaftTimers};
 
 use super::ClusterFacts;
 use super::finding::Finding;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use metrics::describe_gauge;
 use sojourn_base::error::Result;
 use sojourn_identity::{CertificateHealth, Identity};
+use sojourn_raft::RaftLog;
 use sojourn_store::jobs::Worker;
-use sojourn_store::raft::RaftLog;
 use sojourn_store::replicated_log::BoxFuture;
 
 use super::job_checks::measure_jobs;

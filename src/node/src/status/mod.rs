@@ -42,7 +42,7 @@ use sojourn_control::protocol::{
 };
 use sojourn_identity::OutboxSummary;
 use sojourn_identity::activity::DroppedEvents;
-use sojourn_store::raft::{MemberStatus, RaftLog};
+use sojourn_raft::{MemberStatus, RaftLog};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::deliveries::Backlog;
 

@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 use sojourn_control::protocol::UnauthenticatedRedisClient;
-use sojourn_store::raft::RaftLog;
+use sojourn_raft::RaftLog;
 
 use super::certificate_checks::CertificatesNote;
 use super::https_checks::CoverageNote;

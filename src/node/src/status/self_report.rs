@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::config::{Config, SettingDigest};
 use sojourn_control::protocol::NodeResources;
 use sojourn_identity::settings::are_in_cluster;
-use sojourn_store::raft::RaftLog;
+use sojourn_raft::RaftLog;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 
 /// The purpose of the key under which nodes compare settings.

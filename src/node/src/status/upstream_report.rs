@@ -9,7 +9,7 @@ use sojourn_base::limits;
 use sojourn_control::protocol::{
     ClusterNodeDetails, Role, UpstreamOnNode, UpstreamReport, UpstreamState,
 };
-use sojourn_store::raft::RaftLog;
+use sojourn_raft::RaftLog;
 use tokio::time::{Instant, sleep};
 
 use super::ClusterFacts;

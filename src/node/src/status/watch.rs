@@ -9,8 +9,8 @@ use parking_lot::Mutex;
 use sojourn_base::config::Config;
 use sojourn_base::error::Result;
 use sojourn_control::protocol::ClusterFinding;
+use sojourn_raft::{LogWorker, RaftLog};
 use sojourn_store::jobs::Job;
-use sojourn_store::raft::{LogWorker, RaftLog};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use tokio::sync::watch::{Receiver, Sender, channel};
 

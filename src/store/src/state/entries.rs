@@ -175,6 +175,11 @@ impl Entries {
         self.recent_writes.lock()
     }
 
+    /// Notes that the log is applied up to `index`, also if its last entries had no writes.
+    pub fn advance_recent_writes(&self, index: u64) {
+        self.recent_writes().advance_to(index);
+    }
+
     /// A log index after which an app's key has not been written.
     pub(crate) fn unchanged_since(&self, key: &Key) -> u64 {
         let hash = self.hash_seeds[0].hash_one(key.as_bytes());

@@ -34,6 +34,13 @@ pub struct Record {
     pub changes: Vec<Change>,
 }
 
+/// Prints only the size of a record, because its values are secret.
+impl fmt::Display for Record {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} changes at {}", self.changes.len(), self.stamp)
+    }
+}
+
 /// The effect of one `Op`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Change {

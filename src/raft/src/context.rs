@@ -1,0 +1,165 @@
+//! Context: what the tasks and services of the log share.
+
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use openraft::ReadPolicy;
+use openraft::async_runtime::WatchReceiver as _;
+use openraft::raft::linearizable_read::{Linearizer, LinearizerOption};
+use parking_lot::Mutex;
+use serde::{Serialize, de::DeserializeOwned};
+use sojourn_base::error::{Error, Result};
+use sojourn_store::decide::redis::ReceiverCounter;
+use sojourn_store::replicated_log::QuestionHandler;
+use sojourn_store::state::State;
+use tokio::time::timeout;
+
+use super::Raft;
+use super::cluster_clock::ClusterClock;
+use super::membership::members::ClusterMembers;
+use super::outage::file::ContactFile;
+use super::outage::rule::OutageRule;
+use super::rpc::rivals::OwnCandidacy;
+use super::rpc::round_trip::RoundTrips;
+use super::secret::cluster_secret::ClusterSecret;
+use super::store::LogStore;
+use super::transport::connection::PeerConnection;
+use super::transport::format_headers::FormatHeaders;
+use super::transport::pool::{ConnectionPool, Priority};
+use super::transport::stream::StreamHandler;
+use super::transport::transfers::Transfers;
+use super::tuning::LogTuning;
+use super::types::{Member, NodeId, TypeConfig};
+
+/// This node, and what it knows about its cluster. It contains no queue of Ops: the tasks that
+/// decide and forward Ops end when the last sender is dropped.
+pub struct RaftContext {
+    pub raft: Raft,
+    /// This node's id.
+    pub id: NodeId,
+    pub members: Arc<ClusterMembers>,
+    pub connections: Arc<ConnectionPool>,
+    /// How far away the other nodes are.
+    pub round_trips: Arc<RoundTrips>,
+    pub own_candidacy: Arc<OwnCandidacy>,
+    /// How many `Abstention`s exist.
+    pub abstentions: Mutex<usize>,
+    /// Whether this node is about to stop or leave.
+    pub is_draining: AtomicBool,
+    /// The log entries and snapshots that are arriving.
+    pub incoming: Transfers,
+    /// The format that the cluster writes, and the newest one that this node reads.
+    pub formats: Arc<FormatHeaders>,
+    pub clock: ClusterClock,
+    pub contact_file: Arc<ContactFile>,
+    pub state: Arc<State>,
+    pub cluster_secret: Arc<ClusterSecret>,
+    pub store: LogStore,
+    pub tuning: LogTuning,
+    /// Answers the questions of other nodes; empty while this node starts.
+    pub question_handler: OnceLock<Arc<dyn QuestionHandler>>,
+    /// Serves the streams of other nodes; empty while this node starts.
+    pub stream_handler: OnceLock<StreamHandler>,
+    /// Counts subscribers for the scripts that this node decides; empty while it starts.
+    pub receiver_counter: OnceLock<Arc<dyn ReceiverCounter>>,
+}
+
+impl RaftContext {
+    /// The leader, as far as this node knows.
+    pub fn current_leader(&self) -> Option<NodeId> {
+        self.raft.server_metrics().borrow_watched().current_leader
+    }
+
+    /// Waits until [`current_leader`](Self::current_leader) is no longer `known`.
+    pub async fn wait_for_other_leader(&self, known: Option<NodeId>) {
+        let mut metrics = self.raft.server_metrics();
+        while self.current_leader() == known {
+            if metrics.changed().await.is_err() {
+                // the Raft task has ended
+                std::future::pending::<()>().await;
+            }
+        }
+    }
+
+    /// The connection to a member's current address; `None` if it is no member.
+    pub fn connection_to(&self, id: NodeId, priority: Priority) -> Option<Arc<PeerConnection>> {
+        let member = self.members.at_current_address(id)?;
+        Some(self.connections.connection_to(id, &member, priority))
+    }
+
+    /// This node and the members that it expects to reach, each with whether it is a voter.
+    pub fn direct_members(&self) -> Vec<(NodeId, Member, bool)> {
+        let mut members = self.members.all();
+        members.retain(|(id, ..)| !self.members.are_separate_sites(self.id, *id));
+        members
+    }
+
+    /// Sends a short request to a member; `None` if it refuses, or does not answer in time.
+    pub async fn ask<Q: Serialize, A: DeserializeOwned>(
+        &self,
+        id: NodeId,
+        route: &str,
+        request: &Q,
+    ) -> Option<A> {
+        let connection = self.connection_to(id, Priority::Urgent)?;
+        connection.ask(route, request).await.ok()
+    }
+
+    /// Brings the rule for outages up to the present, and passes it to `action`.
+    pub fn with_outage_rule<T>(&self, action: impl FnOnce(&mut OutageRule) -> T) -> T {
+        let mut rule = self.contact_file.rule();
+        rule.is_learner = self.members.is_permanent_learner(self.id);
+        rule.advance(self.clock.boot_and_wall());
+        if let Some(time) = rule.cluster_time_min() {
+            self.clock.raise_estimate(time);
+        }
+        action(&mut rule)
+    }
+
+    /// Has a quorum confirm that this node leads, and returns the read index.
+    ///
+    /// # Errors
+    /// `Unavailable` if it does not.
+    pub async fn confirm_leadership(&self) -> Result<Linearizer<TypeConfig>> {
+        // two round trips if a heartbeat is in flight, and more after a lost packet
+        let limit = self.tuning.timers.answer_timeout();
+        let option = LinearizerOption::from(ReadPolicy::ReadIndex).with_wait_timeout(limit);
+        let confirmed = self.raft.get_read_linearizer(option).await;
+        confirmed.map_err(|_| not_leading_error())
+    }
+
+    /// Waits until this node has applied the log up to `index`. Returns `false` if that takes
+    /// longer than `limit`.
+    pub async fn wait_until_applied(&self, index: u64, limit: Duration) -> bool {
+        let mut applied = self.raft.watch_apply_progress();
+        let is_applied =
+            applied.wait_until(|last| last.as_ref().is_some_and(|id| id.index >= index));
+        timeout(limit, is_applied)
+            .await
+            .is_ok_and(|waited| waited.is_ok())
+    }
+
+    /// All members, including those of a membership that is in the log but not committed yet.
+    pub async fn members_in_log(&self) -> Result<Vec<(NodeId, Member)>> {
+        let members = self.raft.with_raft_state(|state| {
+            let effective = state.membership_state.effective().membership();
+            effective
+                .nodes()
+                .map(|(id, member)| (*id, member.clone()))
+                .collect::<Vec<_>>()
+        });
+        members
+            .await
+            .map_err(|e| Error::internal("cannot read the membership", e))
+    }
+}
+
+/// The error while no leader is known.
+pub fn no_leader_error() -> Error {
+    Error::Unavailable("no leader is known at the moment".into())
+}
+
+pub fn not_leading_error() -> Error {
+    Error::Unavailable("this node does not lead, or reaches no majority".into())
+}

@@ -1,0 +1,216 @@
+//! Join: how a new node becomes a member of an existing cluster.
+//!
+//! 1. The node creates its log, and with it its id and key.
+//! 2. It connects with the token's key, and binds one use of the token to its own key.
+//! 3. It connects with its own key, gets the cluster's secret, and opens its cluster port.
+//! 4. It asks to become a member.
+//!
+//! A node that crashes before step 4 leaves no entry in the membership, and can continue with the
+//! key to which the token is bound. A data directory that was made to join never founds a cluster
+//! of its own.
+//!
+//! Members that run the first version of this program bind no tokens: there, the token's key does
+//! all of this. So a new node can replace a dead one in the middle of an upgrade.
+
+use std::path::Path;
+use std::time::Duration;
+
+use hyper::HeaderMap;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use sojourn_base::error::{Error, Result};
+use sojourn_store::state::format::{ClusterFormat, NEWEST};
+use tokio::time::timeout;
+
+use crate::rpc::routes;
+use crate::store::{LogStore, NodeIdentity, log_path};
+use crate::transport::connection::{CallError, PeerConnection};
+use crate::transport::connector::{Connector, LinkTimers, PeerEndpoint};
+use crate::transport::format_headers::FormatHeaders;
+use crate::transport::join_token::JoinToken;
+use crate::transport::keys::{Ed25519PublicKey, PrivateKey};
+use crate::transport::tls;
+use crate::types::{Member, NodeId};
+use crate::{io_error, run_blocking};
+
+/// How long the node that the token names may take to answer.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// What a node that may join learns about the cluster. Never printed.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct JoinInfo {
+    pub secret: String,
+    /// The cluster's id.
+    pub cluster: [u8; 16],
+}
+
+/// The request of a node to become a member.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct JoinRequest {
+    pub id: NodeId,
+    pub member: Member,
+    /// The certificate authority that follows from the secret that the node got.
+    pub authority: Ed25519PublicKey,
+}
+
+/// Creates the log of a node that joins with this token, unless it exists, and returns the
+/// cluster's secret.
+///
+/// # Errors
+/// `Conflict` when the directory belongs to another cluster; `Unavailable` and `Forbidden` from the
+/// cluster; `Internal` when the disk fails.
+pub async fn prepare_join(dir: &Path, token: &JoinToken) -> Result<String> {
+    let identity = if log_path(dir).exists() {
+        open_identity(dir, None).await?
+    } else {
+        let token_key = token.private_key();
+        match call_token_node(token, &token_key, routes::CLUSTER_ID, &()).await {
+            Ok(cluster) => {
+                let identity =
+                    open_identity(dir, Some(NodeIdentity::generate_joiner(cluster))).await?;
+                bind_token(token, &PrivateKey::from_seed(&identity.seed)).await?;
+                identity
+            }
+            Err(refused @ Error::Forbidden(_)) => {
+                let info =
+                    call_token_node::<_, JoinInfo>(token, &token_key, routes::JOIN_INFO, &()).await;
+                let info = info.map_err(|_| refused)?;
+                open_identity(dir, Some(NodeIdentity::generate_joiner(info.cluster))).await?;
+                return Ok(info.secret);
+            }
+            Err(error) => return Err(error),
+        }
+    };
+    let own = PrivateKey::from_seed(&identity.seed);
+    if identity.is_joiner {
+        let info: JoinInfo = call_bound(token, &own, routes::JOIN_INFO, &()).await?;
+        if info.cluster == identity.cluster {
+            return Ok(info.secret);
+        }
+    }
+    Err(Error::Conflict(
+        "the data directory holds a node of another cluster\nhint: a node joins with an empty data directory".into(),
+    ))
+}
+
+/// Whether the log in `dir` was created to join an existing cluster.
+///
+/// # Errors
+/// `Internal` when it cannot be read.
+pub async fn was_made_to_join(dir: &Path) -> Result<bool> {
+    open_identity(dir, None)
+        .await
+        .map(|identity| identity.is_joiner)
+}
+
+/// Reads the identity of the node in `dir`. With `new`, creates a log with that identity if there
+/// is none.
+async fn open_identity(dir: &Path, new: Option<NodeIdentity>) -> Result<NodeIdentity> {
+    let file = log_path(dir);
+    let open = move || match new {
+        Some(identity) => LogStore::open_with_identity(file, identity),
+        None => LogStore::open(file),
+    };
+    let store = run_blocking(open).await?;
+    let identity = store.identity();
+    store.close().await.map_err(io_error)?;
+    Ok(identity)
+}
+
+/// Why a node cannot join that shows the token's key instead of its own: it runs the first version
+/// of this program.
+pub fn older_joiner_reason() -> String {
+    let version = env!("CARGO_PKG_VERSION");
+    format!(
+        "a node with an older version cannot join through this one, which runs {version}\nhint: start the new node with \
+         version {version}"
+    )
+}
+
+/// Asks the cluster to make this node a member.
+pub(crate) async fn request_membership(
+    token: &JoinToken,
+    own: &PrivateKey,
+    request: &JoinRequest,
+) -> Result<()> {
+    call_bound(token, own, routes::JOIN, request).await
+}
+
+/// Binds one use of the token to this node's key.
+async fn bind_token(token: &JoinToken, own: &PrivateKey) -> Result<()> {
+    call_token_node(
+        token,
+        &token.private_key(),
+        routes::BIND_TOKEN,
+        &own.public_key(),
+    )
+    .await
+}
+
+/// Sends a request with this node's own key, and binds the token to the key only if that is
+/// refused. If the token cannot be bound, because the member runs the first version, the request is
+/// sent with the token's key.
+///
+/// When a node continues after a crash, the token is bound to it already and may have no use left.
+async fn call_bound<Q: Serialize, A: DeserializeOwned>(
+    token: &JoinToken,
+    own: &PrivateKey,
+    route: &str,
+    request: &Q,
+) -> Result<A> {
+    let error = match call_token_node(token, own, route, request).await {
+        Ok(response) => return Ok(response),
+        Err(error) => error,
+    };
+    match bind_token(token, own).await {
+        Ok(()) => call_token_node(token, own, route, request).await,
+        Err(Error::Forbidden(_)) => call_token_node(token, &token.private_key(), route, request)
+            .await
+            .map_err(|_| error),
+        Err(_) => Err(error),
+    }
+}
+
+/// Sends a request to the node that the token names, with this key.
+async fn call_token_node<Q: Serialize, A: DeserializeOwned>(
+    token: &JoinToken,
+    key: &PrivateKey,
+    route: &str,
+    request: &Q,
+) -> Result<A> {
+    let dialer = tls::build_joining_dialer(&token.authority, key)?;
+    let endpoint = PeerEndpoint {
+        address: token.address.clone(),
+        key: None,
+    };
+    // the cluster refuses this node if it writes a newer format than this program reads
+    let formats = FormatHeaders::new(NEWEST, ClusterFormat::default());
+    let timers = LinkTimers::answering_within(RESPONSE_TIMEOUT / 2);
+    let connection = PeerConnection::new(
+        Connector::new(endpoint, dialer, timers),
+        HeaderMap::new(),
+        formats,
+    );
+    let hint = "check that the node runs; if the token was used or has expired, `sojourn cluster token` prints a new one";
+    match timeout(RESPONSE_TIMEOUT, connection.call(route, request)).await {
+        Ok(Ok(response)) => Ok(response),
+        Ok(Err(CallError::Refused { reason, .. })) => {
+            Err(Error::Forbidden(format!("the cluster refused: {reason}").into()))
+        }
+        Ok(Err(CallError::Unavailable(reason))) => Err(Error::Unavailable(reason)),
+        Ok(Err(CallError::Untrusted(_))) => {
+            Err(Error::Forbidden(format!(
+                "{} belongs to another cluster than the token, or the cluster's secret was rotated after the token was \
+             made\nhint: `sojourn cluster token` prints a new one",
+                token.address
+            ).into()))
+        }
+        Ok(Err(e)) => Err(Error::Unavailable(format!(
+            "this node cannot join the cluster: {e}\nhint: {hint}"
+        ))),
+        Err(_) => Err(Error::Unavailable(format!(
+            "{} does not answer\nhint: {hint}",
+            token.address
+        ))),
+    }
+}

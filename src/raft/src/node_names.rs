@@ -1,0 +1,75 @@
+//! Node names: how operators call the nodes.
+//!
+//! Each node stores its name in the cluster, where it outlives the node, so that log lines and
+//! reports can also name a node that is down.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use sojourn_base::error::Result;
+use sojourn_store::decide::{CompareAndSet, Op, Outcome};
+use sojourn_store::replicated_log::ReplicatedLog as _;
+use sojourn_store::state::{Key, State, codec};
+
+use super::RaftLog;
+use super::context::RaftContext;
+use super::types::NodeId;
+
+/// Removed nodes keep their names until there are more, so that an operator can report one as stolen.
+const REMOVED_NAMES_MAX: usize = 100;
+
+/// The key of the entry with the names of all nodes. Older programs ignore it.
+fn names_key() -> Key {
+    Key::setting("node_names")
+}
+
+/// The encoded entry with the names of all nodes, and the names.
+fn read_node_names(state: &State) -> (Option<Bytes>, BTreeMap<NodeId, String>) {
+    let entry = state.generation().entries.get(&names_key());
+    let encoded = entry.map(|entry| Bytes::copy_from_slice(entry.value()));
+    let names = encoded
+        .as_ref()
+        .and_then(|encoded| codec::decode(encoded).ok())
+        .unwrap_or_default();
+    (encoded, names)
+}
+
+/// The name that a node has published, for log lines; empty if there is none.
+pub fn node_name(context: &RaftContext, id: NodeId) -> String {
+    read_node_names(&context.state)
+        .1
+        .remove(&id)
+        .unwrap_or_default()
+}
+
+impl RaftLog {
+    /// The names of the nodes that have published one, also of nodes that are down or removed.
+    pub fn node_names(&self) -> BTreeMap<NodeId, String> {
+        read_node_names(&self.context.state).1
+    }
+
+    /// Stores this node's name in the cluster, where it outlives the node. Returns whether this
+    /// call stored it: it may be there already, or another node may store its own name at the same
+    /// time.
+    ///
+    /// # Errors
+    /// Those of [`submit`](sojourn_store::replicated_log::ReplicatedLog::submit).
+    pub async fn publish_name(&self, name: &str) -> Result<bool> {
+        let (expected, mut names) = read_node_names(&self.context.state);
+        if names
+            .insert(self.node_id(), name.to_owned())
+            .is_some_and(|known| known == name)
+        {
+            return Ok(false);
+        }
+        if names.len() > self.context.members.count() + REMOVED_NAMES_MAX {
+            names.retain(|id, _| self.context.members.contains(*id));
+        }
+        let swap = CompareAndSet {
+            key: names_key(),
+            expected,
+            value: Some(codec::encode(&names).into()),
+        };
+        Ok(self.submit(Op::CompareAndSet(swap)).await? == Outcome::Done)
+    }
+}

@@ -1,0 +1,288 @@
+//! Tests of the fair queue: the order in which Ops of several apps are decided.
+
+use sojourn_store::decide::{Call, Commands, CompareAndSet, Scope};
+use tokio::sync::oneshot::error::TryRecvError;
+
+use super::*;
+
+/// A command that an app sends.
+fn pending_op(app: &str, line: &str) -> PendingOp {
+    let scope = Scope::of_app(app, "");
+    let calls = vec![Call::new(line.split(' '))];
+    PendingOp::new(Op::RunCommands(Box::new(Commands {
+        scope,
+        calls,
+        watched: Vec::new(),
+        is_atomic: false,
+    })))
+    .0
+}
+
+fn queue(ops: impl IntoIterator<Item = PendingOp>) -> FairQueue {
+    let mut queue = FairQueue::default();
+    ops.into_iter().for_each(|pending| queue.push(pending));
+    queue
+}
+
+/// Takes the ready Ops as if each took a millisecond, and returns their apps in order.
+fn take(queue: &mut FairQueue, locks: &mut KeyLocks) -> Vec<String> {
+    let mut ready = queue.take_ready(locks, |_| {
+        unreachable!("the locks of commands are computed")
+    });
+    let mut apps = Vec::new();
+    while let Some(op) = ready.next() {
+        ready.charge(op.lane, Duration::from_millis(1));
+        locks.lock(&op.locks);
+        apps.push(op.pending.app().unwrap_or_default().to_owned());
+    }
+    queue.put_back_ready(ready);
+    apps
+}
+
+#[tokio::test]
+async fn lanes_take_turns_in_records_of_one_op() {
+    let both = ["slow", "other"]
+        .into_iter()
+        .flat_map(|app| (0..4).map(move |n| pending_op(app, &format!("set {n} v"))));
+    let mut queue = queue(both);
+    let mut order = Vec::new();
+    while !queue.is_empty() {
+        let mut ready = queue.take_ready(&KeyLocks::default(), |_| {
+            unreachable!("the locks of commands are computed")
+        });
+        let ReadyOp { lane, pending, .. } = ready.next().expect("take an Op");
+        ready.charge(
+            lane,
+            if pending.app() == Some("slow") {
+                SLOW_OP
+            } else {
+                SLOW_OP / 4
+            },
+        );
+        order.push(pending.app().unwrap_or_default().to_owned());
+        queue.put_back_ready(ready);
+    }
+    assert_eq!(
+        order,
+        [
+            "slow", "other", "other", "other", "other", "slow", "slow", "slow"
+        ]
+    );
+    // an app that was idle cannot make up for the time that it did not use: it goes first by one
+    // Op's time at most
+    (0..200).for_each(|n| queue.push(pending_op("new", &format!("set {n} v"))));
+    queue.push(pending_op("slow", "set x v"));
+    let order = take(&mut queue, &mut KeyLocks::default());
+    assert_eq!(
+        order.iter().position(|app| app == "slow"),
+        Some(SLOW_OP.as_millis() as usize)
+    );
+}
+
+#[tokio::test]
+async fn many_ops_of_one_app_delay_another_by_one() {
+    let many = (0..2_000).map(|n| pending_op("many", &format!("set {n} v")));
+    let mut queue = queue(many.chain([pending_op("one", "set x v")]));
+    let order = take(&mut queue, &mut KeyLocks::default());
+    assert_eq!(order[..3], ["many", "one", "many"]);
+    assert_eq!(
+        (order.len(), queue.len()),
+        (BATCH_MAX / 2 + 1, 2_000 - BATCH_MAX / 2)
+    );
+}
+
+#[tokio::test]
+async fn loaded_scripts_wait_in_the_lane_of_their_app() {
+    let load = |app| {
+        Op::CompareAndSet(CompareAndSet {
+            key: Key::scripts(app),
+            expected: None,
+            value: Some("x".into()),
+        })
+    };
+    let loads = (0..QUEUE_MAX).map(|_| PendingOp::new(load("many")).0);
+    let mut queue = queue(loads.chain([pending_op("one", "set x v")]));
+    let (person, mut answer) = PendingOp::new(Op::TouchSessions(Vec::new()));
+    queue.push(person);
+    assert_eq!(queue.len(), QUEUE_MAX + 2);
+    assert!(
+        answer
+            .try_recv()
+            .is_err_and(|error| error == TryRecvError::Empty)
+    );
+    let (one_more, mut refused) = PendingOp::new(load("many"));
+    queue.push(one_more);
+    assert!(refused.try_recv().is_ok_and(|decided| decided.is_err()));
+}
+
+#[tokio::test]
+async fn others_precede_next_op_that_locks_all() {
+    let mut locks = KeyLocks::default();
+    let mut queue = queue([
+        pending_op("a", "flushdb"),
+        pending_op("a", "flushdb"),
+        pending_op("b", "set x v"),
+    ]);
+    assert_eq!(take(&mut queue, &mut locks).len(), 1);
+    assert!(
+        take(&mut queue, &mut locks).is_empty(),
+        "all keys are locked"
+    );
+    locks = KeyLocks::default();
+    assert_eq!(take(&mut queue, &mut locks), ["b"]);
+    assert!(
+        take(&mut queue, &mut locks).is_empty(),
+        "it waits until no key is locked"
+    );
+    locks = KeyLocks::default();
+    assert_eq!(take(&mut queue, &mut locks), ["a"]);
+}
+
+#[tokio::test]
+async fn waiting_op_blocks_later_ops_on_its_keys() {
+    let mut locks = KeyLocks::default();
+    locks.lock(&Locks::Keys(vec![Key::in_database(0, b"x")]));
+    let mut queue = queue([
+        pending_op("a", "mset x 1 y 1"),
+        pending_op("a", "set y 2"),
+        pending_op("a", "set z 3"),
+    ]);
+    assert_eq!(take(&mut queue, &mut locks).len(), 1);
+    let mut ready = queue.take_ready(&KeyLocks::default(), |_| {
+        unreachable!("the locks of commands are computed")
+    });
+    let first = ready.next().expect("take the first Op").pending;
+    assert!(matches!(first.op(), Op::RunCommands(commands) if commands.calls[0].0.len() == 5));
+}
+
+#[tokio::test]
+async fn full_lane_refuses_no_other_app() {
+    let mut queue = queue((0..QUEUE_MAX + 9).map(|n| pending_op("many", &format!("set {n} v"))));
+    assert_eq!(queue.len(), QUEUE_MAX);
+    queue.push(pending_op("one", "set x v"));
+    queue.push(PendingOp::new(Op::EndSessions(Vec::new())).0);
+    assert_eq!(queue.len(), QUEUE_MAX + 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn slow_ops_of_people_cause_no_pause() {
+    let mut queue = queue([PendingOp::new(Op::EndSessions(Vec::new())).0]);
+    queue.pause_if_slow(0, SLOW_OP * 100);
+    assert_eq!(queue.next_resume(), None);
+    assert_eq!(
+        queue
+            .take_ready(&KeyLocks::default(), |_| Locks::Keys(Vec::new()))
+            .lanes
+            .len(),
+        1
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn paused_app_cannot_lock_all_keys() {
+    let mut queue = queue([
+        pending_op("slow", "flushdb"),
+        pending_op("other", "set x v"),
+    ]);
+    queue.pause_if_slow(0, SLOW_OP);
+    let mut locks = KeyLocks::default();
+    assert_eq!(take(&mut queue, &mut locks), ["other"]);
+    assert!(take(&mut queue, &mut KeyLocks::default()).is_empty());
+    tokio::time::advance(SLOW_OP).await;
+    assert_eq!(take(&mut queue, &mut KeyLocks::default()), ["slow"]);
+}
+
+#[tokio::test]
+async fn many_waiting_keys_are_compared_in_parts() {
+    let keys: Vec<String> = (0..COMPARED_KEYS_MAX / 2).map(|n| n.to_string()).collect();
+    let del = format!("del {}", keys.join(" "));
+    let mut queue = queue(
+        (0..10)
+            .map(|_| pending_op("a", &del))
+            .chain([pending_op("b", "set x v")]),
+    );
+    let mut locks = KeyLocks::default();
+    locks.lock(&Locks::Keys(vec![Key::in_database(0, b"0")]));
+    let compared = std::cell::Cell::new(0);
+    queue
+        .lanes
+        .iter_mut()
+        .flat_map(|lane| &mut lane.ops)
+        .for_each(|pending| drop(pending.take_locks()));
+    let count_and_compute = |op: &Op| {
+        compared.set(compared.get() + 1);
+        let Op::RunCommands(commands) = op else {
+            unreachable!("all are commands")
+        };
+        commands.required_locks()
+    };
+    assert_eq!(
+        queue.take_ready(&locks, count_and_compute).lanes.len(),
+        1,
+        "the other app has an Op ready"
+    );
+    assert_eq!(
+        compared.get(),
+        2 + 1,
+        "two Ops of the first app, one of the other"
+    );
+    assert_eq!(queue.len(), 10);
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_slow_op_pauses_its_app_for_longer() {
+    let mut queue = queue([pending_op("slow", "set x v")]);
+    queue.push(pending_op("other", "set y v"));
+    let took = SLOW_OP * 2;
+    for factor in [1, 2, 4, 8, 8] {
+        queue.pause_if_slow(0, took);
+        let resumes = queue.next_resume().expect("pause the app");
+        assert_eq!(resumes - Instant::now(), took * factor);
+        assert!(!take(&mut queue, &mut KeyLocks::default()).contains(&"slow".to_owned()));
+        tokio::time::advance(took * factor).await;
+    }
+    assert_eq!(take(&mut queue, &mut KeyLocks::default()), ["slow"]);
+    queue.push(pending_op("slow", "set x v"));
+    tokio::time::advance(PAUSE_RESET_AFTER).await;
+    assert_eq!(pause_after(&mut queue, took).await, took);
+}
+
+/// Waits out the pause of the first lane after an Op of this duration, and returns its length.
+async fn pause_after(queue: &mut FairQueue, took: Duration) -> Duration {
+    queue.pause_if_slow(0, took);
+    let pause = queue.next_resume().expect("pause the app") - Instant::now();
+    tokio::time::advance(pause).await;
+    pause
+}
+
+#[tokio::test(start_paused = true)]
+async fn barely_slow_ops_keep_half_of_the_time() {
+    let mut queue = queue([pending_op("loads", "set x v")]);
+    for _ in 0..20 {
+        assert_eq!(pause_after(&mut queue, SLOW_OP).await, SLOW_OP);
+    }
+    let outlier = SLOW_OP * 10;
+    assert_eq!(pause_after(&mut queue, outlier).await, outlier * 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn shorter_ops_do_not_reset_the_pause() {
+    let mut queue = queue([pending_op("slow", "set x v")]);
+    let took = SLOW_OP * 10;
+    for factor in [1, 2, 4, 8] {
+        assert_eq!(pause_after(&mut queue, took).await, took * factor);
+        assert_eq!(pause_after(&mut queue, SLOW_OP).await, SLOW_OP);
+    }
+    // both in one record
+    queue.pause_if_slow(0, SLOW_OP * 3);
+    assert_eq!(pause_after(&mut queue, SLOW_OP).await, SLOW_OP * 48);
+}
+
+#[tokio::test]
+async fn apps_take_turns_with_ops_that_lock_all() {
+    let mut queue = queue(["many", "many", "many", "one"].map(|app| pending_op(app, "flushdb")));
+    let order: Vec<_> = (0..3)
+        .flat_map(|_| take(&mut queue, &mut KeyLocks::default()))
+        .collect();
+    assert_eq!(order, ["many", "one", "many"]);
+}

@@ -1,0 +1,323 @@
+//! Forwarder: sends the Ops of a follower's callers to the leader, and returns the outcomes.
+//!
+//! A caller gets its outcome after this node has applied the entry, and therefore reads its own
+//! write. If the leader dies, it depends on the moment what happens to an Op:
+//! - Before the Op is sent: it waits up to [`LEADER_TIMEOUT`] (2 s) for the next leader. An
+//!   election takes about 0.5 s, so the next leader normally carries the Op out. If there is none
+//!   in time, nothing was done: the caller gets `Unavailable`, a Redis client `-TRYAGAIN`.
+//! - After it is sent, before the answer: the leader may have appended it. The caller gets
+//!   `OutcomeUnknown`, a Redis client `-ERR outcome unknown`, and its connection closes. The Op is
+//!   never sent again.
+//! - After the answer: it is done. The caller gets the outcome once the next leader lets this node
+//!   apply the entry.
+//!
+//! "Sent" means handed to an open connection, even if the leader's machine has just vanished. Pings
+//! find that out after about 2 s, and then the caller gets `OutcomeUnknown`. It gets the same if it
+//! has waited 5 s in all, for example because the answer was lost or the entry is not applied here.
+//!
+//! An Op that the leader has certainly not appended, for example because it no longer leads, is
+//! sent again.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+use std::time::Duration;
+
+use sojourn_base::error::Error;
+use sojourn_base::fault_injection::{self, Fault};
+use sojourn_store::decide::Op;
+use sojourn_store::state::format::UPGRADE_NEEDED;
+use tokio::sync::{Semaphore, mpsc, watch};
+use tokio::time::{Instant, timeout, timeout_at};
+
+use super::op_formats;
+use super::pending_op::{
+    IndexedOutcome, LEADER_TIMEOUT, PendingOp, PendingOpSender, QUEUE_MAX, stopped_error,
+};
+use crate::context::{RaftContext, no_leader_error};
+use crate::rpc::messages::ForwardedOpResult;
+use crate::rpc::routes;
+use crate::transport::connection::{CallError, PeerConnection};
+use crate::transport::pool::Priority;
+use crate::types::NodeId;
+
+/// How many Ops one request carries.
+const REQUEST_OPS_MAX: usize = 512;
+/// About how many bytes of Ops one request carries.
+const REQUEST_BYTES: usize = 16 << 20;
+/// How many requests are normally in flight, so that new Ops share the next one. If a request takes
+/// longer than `TURN_TIMEOUT`, the next is sent anyway: later Ops need not wait for a slow one.
+const REQUESTS_IN_FLIGHT: usize = 1;
+const TURN_TIMEOUT: Duration = Duration::from_millis(10);
+/// How many requests may be in flight, however long they take. Other Ops wait in the queue.
+const REQUESTS_IN_FLIGHT_MAX: usize = 16;
+/// How long the next request waits for more Ops.
+const REQUEST_WAIT: Duration = Duration::from_millis(1);
+/// How long the leader may take to answer, and how long this node may take to apply what the leader
+/// decided. They only end the work for callers that are gone: a caller waits 5 s in all, in
+/// `OpQueues::submit`.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
+const APPLY_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long to wait before looking for a leader again, or before a retry.
+const RETRY_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Sends Ops to the leader. Each app has a task with a clone of this.
+#[derive(Clone)]
+pub struct Forwarder {
+    pub context: Arc<RaftContext>,
+    /// Ops for this node to decide while it leads.
+    pub local_ops: PendingOpSender,
+    /// Ops to forward to the leader. Those that it has not appended return to this queue.
+    pub forwards: mpsc::WeakSender<PendingOp>,
+    /// The term in which this node may decide Ops; `None` unless it leads.
+    pub leading_term: watch::Receiver<Option<u64>>,
+    /// How many Ops the last request carried.
+    pub last_batch_len: usize,
+}
+
+impl Forwarder {
+    /// Forwards Ops until all senders are dropped.
+    ///
+    /// Each app has a task of its own, and people share one. The leader answers a batch as a whole,
+    /// so an Op would otherwise wait for slow Ops of other apps.
+    pub async fn run(self, mut forwards: mpsc::Receiver<PendingOp>) {
+        let mut lanes: Vec<(Option<String>, PendingOpSender)> = Vec::new();
+        while let Some(pending) = forwards.recv().await {
+            let at = lanes
+                .iter()
+                .position(|(app, _)| app.as_deref() == pending.app())
+                .unwrap_or_else(|| {
+                    let (sender, lane) = mpsc::channel(QUEUE_MAX);
+                    tokio::spawn(self.clone().run_lane(lane));
+                    lanes.push((pending.app().map(str::to_owned), sender));
+                    lanes.len() - 1
+                });
+            pending.enqueue(&lanes[at].1);
+        }
+    }
+
+    /// Forwards the Ops of one app, in batches.
+    async fn run_lane(mut self, mut lane: mpsc::Receiver<PendingOp>) {
+        let mut batch = Vec::new();
+        let turns = Arc::new(Semaphore::new(REQUESTS_IN_FLIGHT));
+        let in_flight = Arc::new(Semaphore::new(REQUESTS_IN_FLIGHT_MAX));
+        loop {
+            // Ops that arrive while a request is in flight share the next one
+            let turn = timeout(TURN_TIMEOUT, turns.clone().acquire_owned())
+                .await
+                .ok();
+            if !self.fill_batch(&mut lane, &mut batch).await {
+                return;
+            }
+            if self.has_stopped() {
+                lane.close();
+                batch
+                    .drain(..)
+                    .for_each(|pending| pending.fail(stopped_error()));
+                continue;
+            }
+            let Some(leader) = self.wait_for_leader(&mut batch).await else {
+                continue;
+            };
+            let batch = std::mem::take(&mut batch);
+            if leader == self.context.id {
+                // this node has become the leader meanwhile
+                batch
+                    .into_iter()
+                    .for_each(|pending| pending.enqueue(&self.local_ops));
+                continue;
+            }
+            let Some(connection) = self.context.connection_to(leader, Priority::Log) else {
+                let error = || {
+                    Error::Unavailable(
+                        "the leader is not in this node's list of members yet".into(),
+                    )
+                };
+                batch.into_iter().for_each(|pending| pending.fail(error()));
+                continue;
+            };
+            let forwarder = self.clone();
+            let permit = in_flight.clone().acquire_owned().await;
+            tokio::spawn(async move {
+                for request in split_batch(batch) {
+                    forwarder.forward_batch(request, &connection).await;
+                }
+                drop((turn, permit));
+            });
+        }
+    }
+
+    /// Fills `batch` with the waiting Ops. Returns `false` when all senders are dropped.
+    ///
+    /// The callers that were just answered are likely to send again. So this waits up to
+    /// [`REQUEST_WAIT`] for half as many Ops as the last request carried.
+    async fn fill_batch(
+        &mut self,
+        lane: &mut mpsc::Receiver<PendingOp>,
+        batch: &mut Vec<PendingOp>,
+    ) -> bool {
+        if lane.recv_many(batch, REQUEST_OPS_MAX).await == 0 {
+            return false;
+        }
+        let deadline = Instant::now() + REQUEST_WAIT;
+        while batch.len() < self.last_batch_len / 2 {
+            match timeout_at(
+                deadline,
+                lane.recv_many(batch, REQUEST_OPS_MAX - batch.len()),
+            )
+            .await
+            {
+                Ok(received) if received > 0 => {}
+                _ => break,
+            }
+        }
+        self.last_batch_len = batch.len();
+        true
+    }
+
+    /// Whether the log has stopped, which drops the sender of the term.
+    fn has_stopped(&self) -> bool {
+        self.leading_term.has_changed().is_err()
+    }
+
+    /// Waits for a leader, and returns its id. Refuses the Ops in `batch` that have waited too
+    /// long; `None` if none is left.
+    async fn wait_for_leader(&mut self, batch: &mut Vec<PendingOp>) -> Option<NodeId> {
+        loop {
+            if self.leading_term.borrow().is_some() {
+                return Some(self.context.id);
+            }
+            if let Some(leader) = self
+                .context
+                .current_leader()
+                .filter(|leader| *leader != self.context.id)
+            {
+                return Some(leader);
+            }
+            let expired =
+                batch.extract_if(.., |pending| pending.waited() >= self.tuned(LEADER_TIMEOUT));
+            expired.for_each(|pending| pending.fail(no_leader_error()));
+            if self.has_stopped() {
+                batch
+                    .drain(..)
+                    .for_each(|pending| pending.fail(stopped_error()));
+            }
+            if batch.is_empty() {
+                return None;
+            }
+            // look again after a change of the term or the timeout
+            let _ = timeout(RETRY_INTERVAL, self.leading_term.changed()).await;
+        }
+    }
+
+    /// Sends Ops to the leader in one request, and answers their callers. Ops that were not
+    /// appended are queued again.
+    async fn forward_batch(&self, mut batch: Vec<PendingOp>, leader: &PeerConnection) {
+        let format = self.context.state.format().number;
+        op_formats::refuse_unreadable(&mut batch, format);
+        if batch.is_empty() {
+            return;
+        }
+        let ops: Vec<Cow<'_, Op>> = batch
+            .iter()
+            .map(|pending| op_formats::readable_op(pending.op(), format))
+            .collect();
+        let response = timeout(
+            self.tuned(RESPONSE_TIMEOUT),
+            leader.call::<_, Vec<ForwardedOpResult>>(routes::FORWARD, &ops),
+        )
+        .await;
+        let results = match response {
+            Ok(Ok(results)) if results.len() == batch.len() => results,
+            Ok(Err(
+                error @ (CallError::NotSent(_)
+                | CallError::Untrusted(_)
+                | CallError::Refused { .. }
+                | CallError::Unavailable(_)),
+            )) => {
+                // apps may see the reason of the last attempt, but not the leader's address, which
+                // `error` can contain
+                tracing::debug!(%error, "the leader did not take forwarded writes");
+                return self
+                    .retry_all(
+                        batch,
+                        "the leader cannot be reached, or refuses writes from this node",
+                    )
+                    .await;
+            }
+            _ if fault_injection::is_injected(Fault::RetryUnknown) => {
+                return self.retry_all(batch, "the outcome is unknown").await;
+            }
+            _ => {
+                return batch
+                    .into_iter()
+                    .for_each(|pending| pending.fail(Error::OutcomeUnknown));
+            }
+        };
+        let index_of = |result: &ForwardedOpResult| match result {
+            ForwardedOpResult::Done { index, .. } => *index,
+            _ => 0,
+        };
+        let index = results.iter().map(index_of).max().unwrap_or(0);
+        let limit = self.tuned(APPLY_TIMEOUT);
+        let is_applied_here = self.context.wait_until_applied(index, limit).await;
+        let mut not_appended = Vec::new();
+        let mut reason = String::new();
+        for (pending, result) in batch.into_iter().zip(results) {
+            match result {
+                ForwardedOpResult::Done { index, outcome } if is_applied_here => {
+                    pending.answer(IndexedOutcome { index, outcome })
+                }
+                ForwardedOpResult::Done { .. } | ForwardedOpResult::Unknown => {
+                    pending.fail(Error::OutcomeUnknown)
+                }
+                // another attempt would change nothing
+                ForwardedOpResult::NotAppended(why_not) if why_not == UPGRADE_NEEDED => {
+                    pending.fail(op_formats::upgrade_needed_error());
+                }
+                ForwardedOpResult::NotAppended(why_not) => {
+                    reason = why_not;
+                    not_appended.push(pending);
+                }
+            }
+        }
+        if !not_appended.is_empty() {
+            self.retry_all(not_appended, &reason).await;
+        }
+    }
+
+    /// Forwards Ops again after a short wait, in which the leader may change. `reason` is why they
+    /// were not appended.
+    async fn retry_all(&self, batch: Vec<PendingOp>, reason: &str) {
+        tokio::time::sleep(RETRY_INTERVAL).await;
+        let forwards = self.forwards.upgrade();
+        for pending in batch {
+            match &forwards {
+                Some(forwards) if pending.waited() < self.tuned(LEADER_TIMEOUT) => {
+                    pending.enqueue(forwards)
+                }
+                _ => pending.fail(Error::Unavailable(reason.to_owned())),
+            }
+        }
+    }
+
+    fn tuned(&self, timeout: Duration) -> Duration {
+        timeout * self.context.tuning.write_timeout_factor
+    }
+}
+
+/// Splits Ops into batches that each fit into one request.
+fn split_batch(batch: Vec<PendingOp>) -> Vec<Vec<PendingOp>> {
+    let mut parts: Vec<Vec<PendingOp>> = Vec::new();
+    let mut bytes = REQUEST_BYTES;
+    for pending in batch {
+        bytes += pending.op().approx_bytes();
+        match parts.last_mut().filter(|_| bytes <= REQUEST_BYTES) {
+            Some(part) => part.push(pending),
+            None => {
+                bytes = pending.op().approx_bytes();
+                parts.push(vec![pending]);
+            }
+        }
+    }
+    parts
+}

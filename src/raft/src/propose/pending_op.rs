@@ -1,0 +1,236 @@
+//! Pending Op: an Op that waits for the leader's decision, with the channel to its caller.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use sojourn_base::error::{Error, Result};
+use sojourn_base::limits::LONG_STEP_TIME_MAX;
+use sojourn_store::decide::{Locks, LongStep, Op, Outcome, Reply, RunMode};
+use tokio::sync::mpsc::error::TrySendError;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
+
+/// How many Ops may wait in one queue.
+pub const QUEUE_MAX: usize = 8_192;
+/// How long an Op waits for a leader to decide it.
+pub const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
+/// Bytes of Redis replies in a response to a follower, from which on its further Ops are not
+/// decided. The last Op may add those of a pipeline, and one reply of the largest size.
+const RESPONSE_REPLY_BYTES_MAX: usize = 32 << 20;
+
+/// The approximate bytes of the Redis replies so far, for the Ops that a follower has sent together.
+#[derive(Clone, Default)]
+pub struct ResponseSize(Arc<AtomicUsize>);
+
+impl ResponseSize {
+    pub fn bytes(&self) -> usize {
+        self.0.load(Ordering::Relaxed)
+    }
+}
+
+/// The outcome of an Op, and the log entry that contains its effects.
+#[derive(Debug)]
+pub struct IndexedOutcome {
+    pub outcome: Outcome,
+    /// A node that has applied this entry has the Op's effects, and the state that the outcome
+    /// describes; 0 when the caller needs neither.
+    pub index: u64,
+}
+
+/// An Op whose caller waits for the outcome.
+pub struct PendingOp {
+    op: Op,
+    caller: oneshot::Sender<Result<IndexedOutcome>>,
+    queued_at: Instant,
+    /// Set if another node sent it. It is then not forwarded again.
+    response_size: Option<ResponseSize>,
+    /// The locks that an app's commands need, once computed. They do not depend on the state.
+    locks: Option<Locks>,
+    run_mode: RunMode,
+    /// The time that the leader has spent on it so far, in all run modes.
+    time_used: Duration,
+    /// The decision of a long step, until it is confirmed.
+    long_step: Option<Box<LongStep>>,
+}
+
+impl PendingOp {
+    /// Creates a pending Op, and the receiver of its outcome.
+    pub fn new(op: Op) -> (Self, oneshot::Receiver<Result<IndexedOutcome>>) {
+        let (sender, answer) = oneshot::channel();
+        (
+            Self {
+                op,
+                caller: sender,
+                queued_at: Instant::now(),
+                response_size: None,
+                locks: None,
+                run_mode: RunMode::Shared,
+                time_used: Duration::ZERO,
+                long_step: None,
+            },
+            answer,
+        )
+    }
+
+    /// Creates a pending Op that another node has sent.
+    pub fn forwarded(
+        op: Op,
+        response_size: ResponseSize,
+    ) -> (Self, oneshot::Receiver<Result<IndexedOutcome>>) {
+        let (pending, answer) = Self::new(op);
+        (
+            Self {
+                response_size: Some(response_size),
+                ..pending
+            },
+            answer,
+        )
+    }
+
+    pub fn is_forwarded(&self) -> bool {
+        self.response_size.is_some()
+    }
+
+    /// Whether its replies would reach the caller's node. If not, it must not be decided: the
+    /// follower sends it again in another request.
+    pub fn has_room_for_replies(&self) -> bool {
+        let size = self.response_size.as_ref();
+        size.is_none_or(|size| size.bytes() < RESPONSE_REPLY_BYTES_MAX)
+    }
+
+    /// Adds the replies of a decided Op to the size of its response.
+    pub fn count_replies(&self, outcome: &Outcome) {
+        if let Some(ResponseSize(size)) = &self.response_size
+            && let Outcome::Replies(replies) = outcome
+        {
+            let bytes = replies.iter().map(Reply::approx_bytes).sum();
+            size.fetch_add(bytes, Ordering::Relaxed);
+        }
+    }
+
+    pub fn op(&self) -> &Op {
+        &self.op
+    }
+
+    /// The app that sent the Op; `None` for people and for the node itself. Clients that sign in
+    /// with the password of the whole keyspace count as one app.
+    pub fn app(&self) -> Option<&str> {
+        match &self.op {
+            Op::RunCommands(commands) => Some(commands.scope.app_name()),
+            Op::CompareAndSet(op) => op.key.scripts_app(),
+            _ => None,
+        }
+    }
+
+    /// The approximate size of the Op.
+    pub fn approx_bytes(&self) -> usize {
+        self.op.approx_bytes()
+    }
+
+    pub fn queued_at(&self) -> Instant {
+        self.queued_at
+    }
+
+    /// Computes the locks that Redis commands need; does nothing for other Ops. There may be
+    /// thousands, so the caller does this before the proposer's task receives the Op.
+    pub fn precompute_command_locks(&mut self) {
+        if let Op::RunCommands(commands) = &self.op
+            && self.locks.is_none()
+            && !self.locks_all()
+        {
+            let locks = commands.required_locks();
+            if locks == Locks::All {
+                self.run_mode = RunMode::Alone;
+            }
+            self.locks = Some(locks);
+        }
+    }
+
+    /// Takes the computed locks, if there are any.
+    pub fn take_locks(&mut self) -> Option<Locks> {
+        self.locks.take()
+    }
+
+    /// Keeps `locks` for the next attempt, unless they depend on the state.
+    pub fn keep_locks(&mut self, locks: Locks) {
+        self.locks = matches!(self.op, Op::RunCommands(_)).then_some(locks);
+    }
+
+    /// Whether the Op locks all keys, and so runs alone.
+    pub fn locks_all(&self) -> bool {
+        self.run_mode != RunMode::Shared
+    }
+
+    pub fn run_mode(&self) -> RunMode {
+        self.run_mode
+    }
+
+    pub fn set_run_mode(&mut self, run_mode: RunMode) {
+        self.run_mode = run_mode;
+    }
+
+    /// Adds the time of an attempt to decide it, and returns that of all attempts.
+    pub fn add_time_used(&mut self, took: Duration) -> Duration {
+        self.time_used += took;
+        self.time_used
+    }
+
+    pub fn has_long_step(&self) -> bool {
+        self.long_step.is_some()
+    }
+
+    pub fn set_long_step(&mut self, long_step: LongStep) {
+        self.long_step = Some(Box::new(long_step));
+    }
+
+    pub fn take_long_step(&mut self) -> Option<Box<LongStep>> {
+        self.long_step.take()
+    }
+
+    /// How long after its arrival the Op is refused if it still waits.
+    pub fn wait_max(&self) -> Duration {
+        if self.has_long_step() {
+            LEADER_TIMEOUT + LONG_STEP_TIME_MAX
+        } else {
+            LEADER_TIMEOUT
+        }
+    }
+
+    pub fn waited(&self) -> Duration {
+        self.queued_at.elapsed()
+    }
+
+    /// Adds the Op to a queue, or refuses it if the queue is full or its task has ended.
+    pub fn enqueue(self, queue: &PendingOpSender) {
+        match queue.try_send(self) {
+            Ok(()) => {}
+            Err(TrySendError::Full(pending)) => pending.fail(queue_full_error()),
+            Err(TrySendError::Closed(pending)) => pending.fail(stopped_error()),
+        }
+    }
+
+    /// Sends the outcome to the caller.
+    pub fn answer(self, outcome: IndexedOutcome) {
+        // fails if the caller has stopped waiting
+        let _ = self.caller.send(Ok(outcome));
+    }
+
+    /// Sends an error to the caller.
+    pub fn fail(self, error: Error) {
+        let _ = self.caller.send(Err(error));
+    }
+}
+
+/// Queues Ops for the proposer or the forwarder.
+pub type PendingOpSender = mpsc::Sender<PendingOp>;
+
+/// The error for Ops that find their queue full.
+pub fn queue_full_error() -> Error {
+    Error::Unavailable("too many writes are waiting".into())
+}
+
+/// The error for Ops that arrive after the log has stopped.
+pub fn stopped_error() -> Error {
+    Error::Unavailable("the log has stopped".into())
+}

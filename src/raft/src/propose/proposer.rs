@@ -1,0 +1,613 @@
+//! Proposer: the leader's task that decides Ops and appends the results to the log.
+//!
+//! It takes Ops from the fair queue, decides them into one record, and proposes it. Their keys stay
+//! locked until the record is applied or has failed, even if the callers stop waiting. It decides
+//! only in a term whose first entry it has applied, and proposes only in that same term.
+//!
+//! Ops of a record that was not appended are decided again. If the record may have been appended,
+//! their callers get "outcome unknown", and nothing is retried.
+//!
+//! A script or a transaction that needs more keys or more time is put back with another `RunMode`. A
+//! long step runs on another thread, and returns to the queue to be confirmed.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt as _, StreamExt as _};
+use openraft::errors::ClientWriteError;
+use openraft::impls::ProgressResponder;
+use openraft::raft::ClientWriteResult;
+use sojourn_base::clock::Millis;
+use sojourn_base::error::Error;
+use sojourn_base::fault_injection::{self, Fault};
+use sojourn_base::limits::STEP_TIME_MAX;
+use sojourn_store::decide::{
+    BRIEF_TIME_MAX, Locks, LongStep, Outcome, Overlay, RunMode, Stopwatch, decide, decide_briefly,
+    required_locks,
+};
+use sojourn_store::state::{Change, Entries, Key, Record};
+use tokio::sync::{mpsc, watch};
+use tokio::task::JoinSet;
+use tokio::time::Instant;
+
+use super::fair_queue::{BATCH_MAX, FairQueue, KeyLocks, ReadyOp};
+use super::pending_op::{IndexedOutcome, LEADER_TIMEOUT, PendingOp, QUEUE_MAX, stopped_error};
+use super::stopwatch::start_stopwatch;
+use crate::context::RaftContext;
+use crate::hand_off::hand_off;
+use crate::store::approx_change_bytes;
+use crate::types::{Applied, TypeConfig};
+
+/// About how many bytes one record contains, and how long deciding it takes. The Op that reaches
+/// either limit is the record's last. Later Ops wait until the record is on disk, so it is a tenth
+/// of what a disk writes in 0.1 s.
+const RECORD_BYTES_MAX: usize = 1 << 20;
+const DECIDE_TIME_MAX: Duration = Duration::from_millis(50);
+/// The limits while Ops of several lanes wait.
+const RECORD_BYTES_MAX_SHARED: usize = 512 << 10;
+const DECIDE_TIME_MAX_SHARED: Duration = Duration::from_millis(10);
+/// About how long the disk takes for one byte. A lane is charged for its bytes as for time.
+const BYTE_COST: Duration = Duration::from_nanos(10);
+/// About how many bytes of stored entries, and how many of them, one Op changes: touching a session
+/// writes all of it.
+const CHUNK_BYTES_MAX: usize = 1 << 20;
+const CHUNK_KEYS_MAX: usize = 512;
+/// Most records in flight, however distant the other voters are.
+const IN_FLIGHT_MAX: usize = 16;
+/// No record is proposed while this many bytes are in flight.
+const IN_FLIGHT_BYTES_MAX: usize = 64 << 20;
+/// How many bytes one Op may write. A record is sent to other nodes, and read back, as a whole.
+const CHANGE_BYTES_MAX: usize = 32 << 20;
+/// How often Ops that have waited too long are refused, and new Ops are received while no record
+/// may be proposed. Also how often the number of records in flight follows the distance of the
+/// voters.
+const CHECK_INTERVAL: Duration = Duration::from_millis(50);
+/// How long nothing is proposed after a record was not appended.
+const BACKOFF: Duration = Duration::from_millis(10);
+
+/// An Op of a record.
+struct DecidedOp {
+    pending: PendingOp,
+    outcome: Outcome,
+    /// Whether it has a Change in the record.
+    has_change: bool,
+    locks: Locks,
+}
+
+/// A record with the effects of its Ops.
+struct DecidedRecord {
+    record: Record,
+    ops: Vec<DecidedOp>,
+    bytes: usize,
+}
+
+/// A proposed record.
+struct InFlight {
+    ops: Vec<DecidedOp>,
+    bytes: usize,
+    result: ProposalResult,
+}
+
+/// What became of a proposed record.
+enum ProposalResult {
+    Applied(Applied),
+    NotAppended,
+    Unknown,
+}
+
+/// Decides and proposes Ops. Owned by one task.
+pub struct Proposer {
+    context: Arc<RaftContext>,
+    /// The term in which this node may decide Ops: it leads, and has applied that term's first
+    /// entry.
+    leading_term: watch::Receiver<Option<u64>>,
+    /// Whether no record is in flight.
+    idle: watch::Sender<bool>,
+    /// Takes Ops for another leader while this node may not decide.
+    forwards: mpsc::WeakSender<PendingOp>,
+    /// Bytes of records that are decided and not yet applied. `memory_max` includes them.
+    in_flight_bytes: usize,
+    /// Nothing is proposed until then, because the last record was not appended.
+    backoff_until: Option<Instant>,
+    /// How many records may be in flight.
+    in_flight_max: usize,
+    /// When [`run_checks`](Self::run_checks) last did anything.
+    last_check: Instant,
+    /// The long steps that are running, at most one for each app. `None` if one has panicked.
+    long_steps: JoinSet<(PendingOp, Option<LongStep>)>,
+}
+
+impl Proposer {
+    /// Creates a proposer that decides Ops in the term of `leading_term`.
+    pub fn new(
+        context: Arc<RaftContext>,
+        leading_term: watch::Receiver<Option<u64>>,
+        idle: watch::Sender<bool>,
+        forwards: mpsc::WeakSender<PendingOp>,
+    ) -> Self {
+        Self {
+            context,
+            leading_term,
+            idle,
+            forwards,
+            in_flight_bytes: 0,
+            backoff_until: None,
+            in_flight_max: 1,
+            last_check: Instant::now(),
+            long_steps: JoinSet::new(),
+        }
+    }
+
+    /// Works until all senders of `local_ops` are dropped or the log stops, and every record in
+    /// flight has its result.
+    pub async fn run(mut self, mut local_ops: mpsc::Receiver<PendingOp>) {
+        let mut waiting = FairQueue::default();
+        let mut locks = KeyLocks::default();
+        let mut in_flight: FuturesUnordered<BoxFuture<'static, InFlight>> = FuturesUnordered::new();
+        let mut received = Vec::new();
+        let mut is_open = true;
+        let mut is_running = true;
+        while is_open || !waiting.is_empty() || !in_flight.is_empty() || !self.long_steps.is_empty()
+        {
+            let next_wait = self.next_wait(&waiting);
+            let may_propose = in_flight.len() < self.in_flight_max;
+            tokio::select! {
+                biased;
+                Some(ended) = in_flight.next() => self.complete(ended, &mut locks, &mut waiting),
+                Some(Ok((pending, step))) = self.long_steps.join_next() => end_long_step(pending, step, &mut waiting),
+                count = local_ops.recv_many(&mut received, BATCH_MAX), if is_open && may_propose => {
+                    is_open = count > 0;
+                }
+                changed = self.leading_term.changed(), if is_running => is_running = changed.is_ok(),
+                () = tokio::time::sleep(next_wait.min(CHECK_INTERVAL)), if !may_propose => {
+                    received.extend(std::iter::from_fn(|| local_ops.try_recv().ok()).take(QUEUE_MAX));
+                }
+                () = tokio::time::sleep(next_wait), if may_propose && !waiting.is_empty() => {}
+            }
+            received.drain(..).for_each(|pending| waiting.push(pending));
+            if !is_running {
+                local_ops.close();
+                waiting
+                    .drain()
+                    .for_each(|pending| pending.fail(stopped_error()));
+            }
+            // Reports busy before `propose_next` reads the term: a shutdown that ends the term and
+            // then finds the proposer idle can rely on it.
+            self.set_idle(waiting.is_empty() && in_flight.is_empty());
+            while in_flight.len() < self.in_flight_max
+                && let Some(proposed) = self.propose_next(&mut waiting, &mut locks).await
+            {
+                in_flight.push(proposed);
+            }
+            self.run_checks(&mut waiting);
+            if self.leading_term.borrow().is_none() {
+                waiting.drain().for_each(|pending| self.forward(pending));
+            }
+            self.set_idle(in_flight.is_empty());
+        }
+        self.set_idle(true);
+    }
+
+    /// How long until a record may be proposed, or Ops have waited too long.
+    fn next_wait(&self, waiting: &FairQueue) -> Duration {
+        let now = Instant::now();
+        let deadlines = [self.backoff_until, waiting.next_resume()];
+        let waits = deadlines
+            .into_iter()
+            .flatten()
+            .map(|deadline| deadline.saturating_duration_since(now));
+        waits.chain([LEADER_TIMEOUT / 4]).min().unwrap_or_default()
+    }
+
+    /// Every [`CHECK_INTERVAL`], refuses the Ops that have waited too long, and measures the
+    /// distance of the voters.
+    fn run_checks(&mut self, waiting: &mut FairQueue) {
+        if self.last_check.elapsed() < CHECK_INTERVAL {
+            return;
+        }
+        self.last_check = Instant::now();
+        waiting.expire(self.context.tuning.write_timeout_factor);
+        let mut others = self.context.members.voters();
+        others.retain(|id| *id != self.context.id);
+        self.in_flight_max = in_flight_max(self.context.round_trips.to_majority(&others));
+    }
+
+    fn set_idle(&self, is_idle: bool) {
+        self.idle
+            .send_if_modified(|idle| std::mem::replace(idle, is_idle) != is_idle);
+    }
+
+    /// Passes an Op to the forwarder, because this node no longer leads. A forwarded Op is refused
+    /// instead.
+    fn forward(&self, pending: PendingOp) {
+        match self.forwards.upgrade() {
+            Some(forwards) if !pending.is_forwarded() => pending.enqueue(&forwards),
+            _ => pending.fail(Error::Unavailable("this node does not lead".into())),
+        }
+    }
+
+    /// Runs an Op as a long step. All earlier writes of its app must be applied.
+    fn begin_long_step(&mut self, pending: PendingOp, stamp: Millis, waiting: &mut FairQueue) {
+        waiting.set_held(pending.app(), true);
+        let context = self.context.clone();
+        self.long_steps.spawn_blocking(move || {
+            let generation = context.state.generation();
+            let stopwatch = start_stopwatch(context.tuning.decision_time_factor);
+            let overlay = new_overlay(&context, &generation.entries, stamp, stopwatch);
+            let step = catch_unwind(AssertUnwindSafe(|| LongStep::run(overlay, pending.op())));
+            (pending, step.ok())
+        });
+    }
+
+    /// Decides Ops whose keys are free, and proposes one record. `None` if there is nothing to
+    /// propose now.
+    async fn propose_next(
+        &mut self,
+        waiting: &mut FairQueue,
+        locks: &mut KeyLocks,
+    ) -> Option<BoxFuture<'static, InFlight>> {
+        let term = (*self.leading_term.borrow_and_update())?;
+        let must_wait = |until: Instant| Instant::now() < until;
+        if self.backoff_until.is_some_and(must_wait) {
+            return None;
+        }
+        self.backoff_until = None;
+        if self.in_flight_bytes >= IN_FLIGHT_BYTES_MAX {
+            return None;
+        }
+        let DecidedRecord { record, ops, bytes } = self.decide_next(waiting, locks)?;
+        ops.iter().for_each(|op| locks.lock(&op.locks));
+        self.in_flight_bytes += bytes;
+        let result = if record.changes.is_empty() {
+            self.confirm_leadership(term, &ops)
+        } else {
+            self.propose(record, term).await
+        };
+        let in_flight = move |result| InFlight { ops, bytes, result };
+        Some(result.map(in_flight).boxed())
+    }
+
+    /// Decides Ops whose keys are free, as many as one record may contain. `None` if there are none.
+    fn decide_next(&mut self, waiting: &mut FairQueue, locks: &KeyLocks) -> Option<DecidedRecord> {
+        let generation = self.context.state.generation();
+        let stamp = self.context.clock.stamp();
+        let mut ready =
+            waiting.take_ready(locks, |op| required_locks(op, &generation.entries, stamp));
+        let has_taken_ops = !ready.is_empty();
+        let (time_max, bytes_max) = if ready.is_shared() {
+            (DECIDE_TIME_MAX_SHARED, RECORD_BYTES_MAX_SHARED)
+        } else {
+            (DECIDE_TIME_MAX, RECORD_BYTES_MAX)
+        };
+        let stopwatch = start_stopwatch(self.context.tuning.decision_time_factor);
+        let mut overlay = new_overlay(&self.context, &generation.entries, stamp, stopwatch.clone())
+            .with_in_flight(self.in_flight_bytes as u64);
+        let mut elapsed = Duration::ZERO;
+        let mut bytes = 0;
+        let mut ops = Vec::<DecidedOp>::new();
+        // Ops that need another mode
+        let mut dropped = Vec::new();
+        let mut record = Record {
+            stamp,
+            changes: Vec::new(),
+        };
+        while let Some(ReadyOp {
+            lane,
+            mut pending,
+            locks,
+        }) = ready.next()
+        {
+            if !pending.has_room_for_replies() {
+                pending.fail(Error::Unavailable(
+                    "other commands on this node have very large replies".into(),
+                ));
+                continue;
+            }
+            if pending.run_mode() == RunMode::Long && !pending.has_long_step() {
+                self.begin_long_step(pending, stamp, waiting);
+                break;
+            }
+            let decided = catch_unwind(AssertUnwindSafe(|| {
+                decide_pending(&mut overlay, &mut pending, elapsed)
+            }));
+            let took = stopwatch().saturating_sub(elapsed);
+            elapsed += took;
+            let time_used = pending.add_time_used(took);
+            let next_run_mode = overlay.take_next_run_mode();
+            // a pause in between could outlast the Op, which would then never succeed
+            if next_run_mode.is_none() {
+                waiting.pause_if_slow(lane, time_used);
+            }
+            let change_bytes = match &decided {
+                Ok(Some((change, _))) => approx_change_bytes(change),
+                Ok(None) => 0,
+                Err(_) => usize::MAX,
+            };
+            ready.charge(lane, took + time_to_write(change_bytes));
+            let (change, outcome) = match decided {
+                Ok(Some(decided)) if change_bytes <= CHANGE_BYTES_MAX => decided,
+                Ok(None) => {
+                    pending.fail(Error::Unavailable(
+                        "other clients changed keys of this script or transaction while it ran"
+                            .into(),
+                    ));
+                    break;
+                }
+                // a command that panics is a bug in this program, and must not stop the writes of
+                // other clients
+                _ => {
+                    waiting.pause_if_slow(lane, STEP_TIME_MAX);
+                    pending.fail(failed_error());
+                    // the overlay contains its partial effects, which no later Op may see
+                    break;
+                }
+            };
+            if let Some(run_mode) = next_run_mode {
+                pending.set_run_mode(run_mode);
+                dropped.push(pending);
+            } else {
+                bytes += change_bytes;
+                pending.count_replies(&outcome);
+                ops.push(DecidedOp {
+                    pending,
+                    outcome,
+                    has_change: !change.is_empty(),
+                    locks,
+                });
+            }
+            if !change.is_empty() {
+                record.changes.push(change);
+            }
+            if bytes >= bytes_max || elapsed >= time_max {
+                break;
+            }
+        }
+        // the remaining Ops go into the next record
+        waiting.put_back_ready(ready);
+        if has_taken_ops && ops.is_empty() {
+            // other Ops may be ready, and no record will end and wake this task
+            self.backoff_until = Some(Instant::now());
+        }
+        waiting.put_back(dropped.into_iter().rev());
+        (!ops.is_empty()).then_some(DecidedRecord { record, ops, bytes })
+    }
+
+    /// Appends a record to the log. The returned future waits until it is applied.
+    ///
+    /// openraft calls `LogStore::append`, sends the entry to the followers, and calls
+    /// `StateMachine::apply` once a majority has it.
+    async fn propose(&self, record: Record, term: u64) -> BoxFuture<'static, ProposalResult> {
+        let (responder, result) =
+            ProgressResponder::<TypeConfig, ClientWriteResult<TypeConfig>>::complete_only();
+        let queued = self
+            .context
+            .raft
+            .write(record.into())
+            .responder(responder)
+            .with_leader(term)
+            .await;
+        async move {
+            if queued.is_err() {
+                return ProposalResult::Unknown;
+            }
+            match result.await {
+                Ok(Ok(written)) => ProposalResult::Applied(written.data),
+                // openraft returns this only before it appends; if it discards an appended entry,
+                // it returns `LogEntryDiscarded`, because another leader may have committed that
+                // entry
+                Ok(Err(ClientWriteError::ForwardToLeader(_))) => ProposalResult::NotAppended,
+                _ => ProposalResult::Unknown,
+            }
+        }
+        .boxed()
+    }
+
+    /// Confirms with a quorum that this node still leads, before outcomes without any change are
+    /// returned. A deposed leader may have decided them on an old state.
+    fn confirm_leadership(
+        &self,
+        term: u64,
+        ops: &[DecidedOp],
+    ) -> BoxFuture<'static, ProposalResult> {
+        let context = self.context.clone();
+        // The caller's node must have applied what the outcome says, for example that a session has
+        // ended already. Apps need not wait for that, because their next read asks the leader.
+        let is_for_apps = ops.iter().all(|op| op.pending.app().is_some());
+        let index = if is_for_apps {
+            0
+        } else {
+            self.context.state.applied()
+        };
+        async move {
+            match context.confirm_leadership().await {
+                Ok(linearizer) if is_from_term(&linearizer, term) => {
+                    ProposalResult::Applied(Applied {
+                        index,
+                        user_outcomes: Vec::new(),
+                    })
+                }
+                _ => ProposalResult::NotAppended,
+            }
+        }
+        .boxed()
+    }
+
+    /// Unlocks the keys of a record that has its result, and answers the callers.
+    fn complete(&mut self, in_flight: InFlight, locks: &mut KeyLocks, waiting: &mut FairQueue) {
+        self.in_flight_bytes -= in_flight.bytes;
+        in_flight.ops.iter().for_each(|op| locks.unlock(&op.locks));
+        match in_flight.result {
+            ProposalResult::Applied(applied) => {
+                let index = applied.index;
+                let mut user_outcomes = applied.user_outcomes.into_iter();
+                for op in in_flight.ops {
+                    let user_outcome = if op.has_change {
+                        user_outcomes.next().flatten()
+                    } else {
+                        None
+                    };
+                    op.pending.answer(IndexedOutcome {
+                        outcome: op.outcome.with_user_answer(user_outcome),
+                        index,
+                    });
+                }
+            }
+            ProposalResult::Unknown if fault_injection::is_injected(Fault::RetryUnknown) => {
+                in_flight
+                    .ops
+                    .into_iter()
+                    .for_each(|op| waiting.push(op.pending));
+            }
+            ProposalResult::NotAppended => {
+                // a leader without a majority appends nothing, and an immediate retry would only
+                // keep it busy
+                self.backoff_until = Some(Instant::now() + BACKOFF);
+                waiting.put_back(in_flight.ops.into_iter().map(|op| op.pending).rev());
+            }
+            ProposalResult::Unknown => in_flight
+                .ops
+                .into_iter()
+                .for_each(|op| op.pending.fail(Error::OutcomeUnknown)),
+        }
+    }
+}
+
+/// Decides an Op, or confirms its long step; `None` if that no longer holds. `elapsed` is how long
+/// the record has taken so far. Other tasks wait for this thread for only some milliseconds.
+fn decide_pending(
+    overlay: &mut Overlay<'_>,
+    pending: &mut PendingOp,
+    elapsed: Duration,
+) -> Option<(Change, Outcome)> {
+    if let Some(step) = pending.take_long_step() {
+        return hand_off(|| step.confirm(overlay));
+    }
+    overlay.set_run_mode(pending.run_mode());
+    if elapsed < BRIEF_TIME_MAX
+        && let Some(decided) = decide_briefly(overlay, pending.op())
+    {
+        return Some(decided);
+    }
+    Some(hand_off(|| decide(overlay, pending.op())))
+}
+
+/// What the Ops of a record see.
+fn new_overlay<'a>(
+    context: &RaftContext,
+    entries: &'a Entries,
+    stamp: Millis,
+    stopwatch: Stopwatch,
+) -> Overlay<'a> {
+    Overlay::new(entries, stamp)
+        .with_stopwatch(stopwatch)
+        .with_unix_epoch(context.clock.unix_epoch())
+        .with_format(context.state.format().number)
+        .with_receiver_counter(context.receiver_counter.get().cloned())
+}
+
+/// Returns an Op whose long step has run to the front of its lane.
+fn end_long_step(mut pending: PendingOp, step: Option<LongStep>, waiting: &mut FairQueue) {
+    waiting.set_held(pending.app(), false);
+    let Some(step) = step else {
+        return pending.fail(failed_error());
+    };
+    pending.set_long_step(step);
+    waiting.put_back(std::iter::once(pending));
+}
+
+fn failed_error() -> Error {
+    Error::Unavailable("it writes too much at once, or failed while it ran".into())
+}
+
+/// About how long the disk takes for a change of this size.
+fn time_to_write(change_bytes: usize) -> Duration {
+    BYTE_COST * u32::try_from(change_bytes.min(CHANGE_BYTES_MAX)).unwrap_or(0)
+}
+
+/// How many records may be in flight at this round trip to a majority of the voters.
+///
+/// On one machine, and between neighbours, a second record would only make both smaller: the log
+/// commits them in order, and a record of many Ops costs little more than a record of one. With
+/// distance, an Op would wait for up to a round trip until its record departs. Three records in two
+/// milliseconds are about as many as disks write.
+fn in_flight_max(round_trip: Duration) -> usize {
+    let round_trip_ms = usize::try_from(round_trip.as_millis()).unwrap_or(usize::MAX);
+    (1 + round_trip_ms.saturating_mul(3) / 2).min(IN_FLIGHT_MAX)
+}
+
+type Linearizer = openraft::raft::linearizable_read::Linearizer<TypeConfig>;
+
+/// Whether a read index was confirmed in this term.
+pub fn is_from_term(linearizer: &Linearizer, term: u64) -> bool {
+    linearizer.read_log_id().committed_leader_id().term == term
+}
+
+/// Splits keys into chunks for one Op each, so that what an Op writes is bounded.
+pub fn chunk_keys(keys: Vec<Key>, entries: &Entries) -> Vec<Vec<Key>> {
+    let mut chunks: Vec<Vec<Key>> = Vec::new();
+    let mut bytes_left = 0;
+    for key in keys {
+        let bytes = entries.get(&key).map_or(0, |entry| entry.len());
+        match chunks
+            .last_mut()
+            .filter(|chunk| chunk.len() < CHUNK_KEYS_MAX && bytes <= bytes_left)
+        {
+            Some(chunk) => chunk.push(key),
+            None => {
+                bytes_left = CHUNK_BYTES_MAX.max(bytes);
+                chunks.push(vec![key]);
+            }
+        }
+        bytes_left -= bytes;
+    }
+    chunks
+}
+
+#[cfg(test)]
+mod tests {
+    use sojourn_store::state::{Entry, NEVER};
+
+    use super::*;
+
+    #[test]
+    fn distant_voters_allow_more_records_in_flight() {
+        let max = |us| in_flight_max(Duration::from_micros(us));
+        assert_eq!(
+            [0, 999, 1_000, 5_000, 20_000].map(max),
+            [1, 1, 2, 8, IN_FLIGHT_MAX]
+        );
+        assert_eq!(in_flight_max(Duration::MAX), IN_FLIGHT_MAX);
+    }
+
+    #[test]
+    fn keys_are_split_by_bytes_and_count() {
+        let entries = Entries::new();
+        let put = |n: usize, bytes: usize| {
+            let key = Key::session("sess:", &n.to_string());
+            entries.put(&key, &Entry::plain(&vec![0; bytes], NEVER, 1), 1);
+            key
+        };
+        let sizes = |keys: Vec<Key>| {
+            chunk_keys(keys, &entries)
+                .iter()
+                .map(Vec::len)
+                .collect::<Vec<_>>()
+        };
+        assert!(sizes(Vec::new()).is_empty());
+        assert_eq!(
+            sizes((0..1_100).map(|n| put(n, 10)).collect()),
+            [512, 512, 76]
+        );
+        assert_eq!(
+            sizes((0..40).map(|n| put(n, 64 << 10)).collect()),
+            [15, 15, 10]
+        );
+        assert_eq!(
+            sizes(vec![put(0, 2 << 20), put(1, 1), put(2, 2 << 20)]),
+            [1, 1, 1]
+        );
+    }
+}

@@ -1,0 +1,203 @@
+//! Client: sends requests to one node, and log entries in a way that notices lost data.
+//!
+//! Remembers how far each follower has acknowledged entries. A follower that later lacks them has
+//! lost data, for example because its directory was replaced by an older copy. The leader tells it
+//! to stop, because its vote could elect a leader without committed entries.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use openraft::errors::{NetworkError, RPCError, Unreachable};
+use openraft::raft::{AppendError, AppendResult};
+use parking_lot::Mutex;
+use serde::{Serialize, de::DeserializeOwned};
+use tokio::time::sleep;
+
+use super::raft_messages::{AppendRequest, AppendResponse};
+use super::rivals::OwnCandidacy;
+use super::round_trip::RoundTrips;
+use super::routes;
+use crate::membership::members::ClusterMembers;
+use crate::stable::{Stable, StableLayout as _};
+use crate::store::LogStore;
+use crate::transport::connection::{CallError, PeerConnection};
+use crate::transport::pool::{ConnectionPool, Priority};
+use crate::types::{Member, NodeId, TypeConfig, Vote};
+
+/// From this round trip on, a follower is distant.
+const DISTANT: Duration = Duration::from_millis(1);
+/// A follower that takes longer to write entries has a slow disk. It also gets the next ones before
+/// it has answered. Otherwise it would learn of them too late to answer reads.
+const SLOW_WRITE: Duration = Duration::from_millis(50);
+/// How often a permanent learner gets a heartbeat. Entries and commits reach it at once.
+const LEARNER_HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
+/// How often a delayed heartbeat checks whether the learner was promoted, or has disconnected.
+const PACING_STEP: Duration = Duration::from_millis(50);
+
+/// The last entry that each follower acknowledged to this node, and the vote by which this node led
+/// then.
+pub(super) type AckedIndexes = Mutex<BTreeMap<NodeId, (Vote, u64)>>;
+
+/// Sends openraft's requests to one peer.
+pub struct PeerClient {
+    pub(super) connections: Arc<ConnectionPool>,
+    pub(super) members: Arc<ClusterMembers>,
+    pub(super) round_trips: Arc<RoundTrips>,
+    pub(super) acked_indexes: Arc<AckedIndexes>,
+    pub(super) own_candidacy: Arc<OwnCandidacy>,
+    pub(super) store: LogStore,
+    pub(super) target: NodeId,
+    /// The peer as openraft described it when it created the client.
+    pub(super) initial_member: Member,
+    /// The connection to use for entries and snapshots.
+    pub(super) priority: Priority,
+    pub(super) last_heartbeat_at: Option<Instant>,
+}
+
+impl PeerClient {
+    /// The connection to the peer's current address. openraft keeps a client for a whole term, and
+    /// the peer may have moved meanwhile.
+    pub(super) fn connection(&self, priority: Priority) -> Arc<PeerConnection> {
+        let current = self.members.at_current_address(self.target);
+        self.connections.connection_to(
+            self.target,
+            current.as_ref().unwrap_or(&self.initial_member),
+            priority,
+        )
+    }
+
+    fn note_acked_index(&self, vote: Vote, index: u64) {
+        let mut acked = self.acked_indexes.lock();
+        let known = acked.entry(self.target).or_insert((vote, index));
+        *known = (
+            vote,
+            if known.0 == vote {
+                known.1.max(index)
+            } else {
+                index
+            },
+        );
+    }
+
+    /// Whether the peer needs so long to answer that requests should not wait for each other.
+    pub(super) fn is_distant(&self) -> bool {
+        self.round_trips
+            .to_peer(self.target)
+            .is_some_and(|round_trip| round_trip >= DISTANT)
+            || self.round_trips.writes_longer_than(self.target, SLOW_WRITE)
+    }
+
+    /// The last entry that the peer acknowledged under this vote; 0 if there is none.
+    fn acked_index(&self, vote: Vote) -> u64 {
+        self.acked_indexes
+            .lock()
+            .get(&self.target)
+            .filter(|known| known.0 == vote)
+            .map_or(0, |known| known.1)
+    }
+
+    /// Whether the peer is known to have the entry before those of the request.
+    pub(super) fn has_acked_previous(&self, request: &AppendRequest) -> bool {
+        request
+            .prev_log_id
+            .is_none_or(|id| id.index <= self.acked_index(request.vote))
+    }
+
+    /// Waits until the next heartbeat is due. No lease and no election depends on those of a learner.
+    pub(super) async fn pace_heartbeat(&mut self) {
+        while self.is_heartbeat_early() {
+            sleep(PACING_STEP).await;
+        }
+        self.last_heartbeat_at = Some(Instant::now());
+    }
+
+    fn is_heartbeat_early(&self) -> bool {
+        let Some(last_at) = self.last_heartbeat_at else {
+            return false;
+        };
+        self.members.is_permanent_learner(self.target)
+            && last_at.elapsed() < LEARNER_HEARTBEAT_INTERVAL
+            && self
+                .connection(Priority::Urgent)
+                .open_since()
+                .is_some_and(|opened_at| opened_at < last_at)
+    }
+
+    /// Sends entries or a heartbeat. `follows_unanswered` says whether earlier requests are still
+    /// in flight.
+    ///
+    /// # Errors
+    /// When no usable answer arrives, or the peer has lost entries.
+    pub(super) async fn append(
+        &self,
+        rpc: AppendRequest,
+        follows_unanswered: bool,
+    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
+        let connection = self.connection(self.priority);
+        let sent_at = Instant::now();
+        let route = if follows_unanswered {
+            routes::APPEND_NEXT
+        } else {
+            routes::APPEND_WITH_HINT
+        };
+        // no timeout: the connection fails when it makes no progress
+        let response = connection.call(route, &rpc.to_layout()).await;
+        let response: AppendResponse = response.map_err(|failed| to_unreachable(&failed))?;
+        let answer = response.into_result(&rpc).ok_or_else(|| {
+            Unreachable::new(&io::Error::other(
+                "the follower reports an impossible conflict",
+            ))
+        })?;
+        if rpc.entries.is_empty() {
+            self.round_trips.record(self.target, sent_at.elapsed());
+        } else {
+            self.round_trips
+                .record_write(self.target, sent_at.elapsed());
+        }
+        let previous = rpc.prev_log_id.map_or(0, |id| id.index);
+        match &answer {
+            Ok(last) => self.note_acked_index(rpc.vote, last.map_or(0, |id| id.index)),
+            // An earlier request was lost or overtaken. To openraft, this would look like lost
+            // entries.
+            Err(AppendError::Conflict { .. }) if follows_unanswered => {
+                let gap = io::Error::other("the follower did not receive the entries before these");
+                return Err(RPCError::Network(NetworkError::new(&gap)));
+            }
+            // openraft assumes that this cannot happen: it would wait forever, or stop this node as
+            // well
+            Err(AppendError::Conflict { .. })
+                if (1..=self.acked_index(rpc.vote)).contains(&previous) =>
+            {
+                tracing::error!(
+                    node = self.target,
+                    entry = previous,
+                    "a follower lost entries that it had acknowledged; hint: its own log says what to do"
+                );
+                let report = (Stable(rpc.vote), previous);
+                _ = self.ask::<_, ()>(routes::LOST_ENTRIES, &report).await;
+                let lost = io::Error::other("the follower lost entries that it had acknowledged");
+                return Err(RPCError::Unreachable(Unreachable::new(&lost)));
+            }
+            Err(AppendError::Conflict { .. } | AppendError::HigherVote(_)) => {}
+        }
+        Ok(answer)
+    }
+
+    /// Sends a short, urgent request.
+    pub(super) async fn ask<Q: Serialize, A: DeserializeOwned>(
+        &self,
+        route: &str,
+        request: &Q,
+    ) -> Result<A, RPCError<TypeConfig>> {
+        let response = self.connection(Priority::Urgent).ask(route, request).await;
+        response.map_err(|failed| to_unreachable(&failed).into())
+    }
+}
+
+/// Makes openraft pause before it contacts the peer again: an immediate retry would only keep both
+/// nodes busy.
+pub(super) fn to_unreachable(failed: &CallError) -> Unreachable<TypeConfig> {
+    Unreachable::new(failed)
+}

@@ -1,0 +1,114 @@
+//! Messages: requests and responses between nodes that openraft does not define.
+//!
+//! They are encoded by `state::codec`. A message that does not decode is rejected as a whole.
+
+use serde::{Deserialize, Serialize};
+use sojourn_base::clock::Millis;
+use sojourn_store::decide::Outcome;
+
+use crate::transport::keys::Ed25519PublicKey;
+
+/// Asks the leader for a read index.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReadIndexRequest {
+    /// The follower's wall clock. The leader slews cluster time towards the median of all voters.
+    pub wall_ms: Millis,
+}
+
+/// A read index: everything that was acknowledged before the request is at or below `index`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReadIndexResponse {
+    /// The follower must have applied this log index before it reads.
+    pub index: u64,
+    /// Cluster time when the leader answered.
+    pub now: Millis,
+    /// How far the median wall clock of the voters is ahead of cluster time, milliseconds. `None`
+    /// while nodes that do not know this field may be in the cluster: they would reject the
+    /// response.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wall_lead_ms: Option<i64>,
+}
+
+/// A node's clocks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClockReading {
+    /// The wall clock.
+    pub wall_ms: Millis,
+    /// Cluster time, if the node has known it since its process started.
+    pub now: Option<Millis>,
+}
+
+/// The result of a forwarded Op.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub enum ForwardedOpResult {
+    /// Applied on the leader. The forwarding node must apply `index` as well before it answers its
+    /// client.
+    Done { index: u64, outcome: Outcome },
+    /// Certainly not appended, so the Op may be sent again.
+    NotAppended(String),
+    /// Possibly appended.
+    Unknown,
+}
+
+/// A node's status, as it reports it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PeerStatus {
+    /// The last log index that it has applied.
+    pub applied: u64,
+    /// The leader, as far as the node knows.
+    pub leader: Option<u64>,
+    /// Its current term.
+    pub term: u64,
+    /// The version of its program.
+    pub version: String,
+    /// What the modules above tell those of other nodes, a line of JSON each. Empty while nodes that
+    /// do not know this field may be in the cluster: they would reject the response.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
+}
+
+/// Which formats a node can read, for the leader that upgrades the cluster.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FormatReport {
+    /// The newest format that its program reads.
+    pub newest: u32,
+    /// How long the node has run.
+    pub uptime_secs: u64,
+    /// The version of its program.
+    pub version: String,
+}
+
+/// Which certificate authorities a node uses, each identified by its public key.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TrustStatus {
+    /// The authority that issued the node's own certificate.
+    pub issuer: Ed25519PublicKey,
+    /// The authorities whose certificates the node accepts.
+    pub trusted: Vec<Ed25519PublicKey>,
+    /// The authority of the secret in the node's data directory.
+    pub stored: Ed25519PublicKey,
+    /// Whether the node's settings contain a secret.
+    pub is_configured: bool,
+}
+
+#[cfg(test)]
+mod tests {
+    use sojourn_store::state::codec;
+
+    use super::*;
+
+    #[test]
+    fn older_nodes_can_read_response_without_wall_clock() {
+        let response = ReadIndexResponse {
+            index: 7,
+            now: 8,
+            wall_lead_ms: None,
+        };
+        let older = codec::encode(&(7_u64, 8_i64));
+        assert_eq!(codec::encode(&response), older);
+        assert_eq!(
+            codec::decode::<ReadIndexResponse>(&older).expect("decode an older response"),
+            response
+        );
+    }
+}

@@ -1,0 +1,546 @@
+//! Start: opens the log from its files and makes this node take part in the cluster.
+//!
+//! The only voter of a cluster leads before it answers any request. A member of a larger cluster
+//! starts as a follower and answers reads once it is fresh.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use openraft::async_runtime::WatchReceiver as _;
+use openraft::metrics::WaitError;
+use openraft::{Config, SnapshotPolicy};
+use sojourn_base::clock::Clock;
+use sojourn_base::error::{Error, Result};
+use sojourn_base::tasks::Tasks;
+use sojourn_store::jobs::{Job, Jobs, NodeRole};
+use sojourn_store::replicated_log::BoxFuture;
+use sojourn_store::state::State;
+use sojourn_store::state::format::NEWEST;
+use tokio::net::TcpListener;
+use tokio::sync::watch;
+
+use super::clock_follower::ClockFollower;
+use super::cluster_clock::ClusterClock;
+use super::context::RaftContext;
+use super::maintenance::{Maintenance, MemberMonitor};
+use super::member_status::LastStatuses;
+use super::membership::LocalMembership;
+use super::membership::join::{self, JoinRequest};
+use super::membership::members::ClusterMembers;
+use super::membership::removal::{self, RemovalNotice};
+use super::membership::requests::MembershipController;
+use super::membership::uplinks::Uplinks;
+use super::outage::file::ContactFile;
+use super::outage::job::ContactRecorder;
+use super::propose::expiry::ExpiryPublisher;
+use super::propose::op_queues::OpQueues;
+use super::read_index::{Freshness, ReadIndexClient, StalenessLimits};
+use super::rpc::network::PeerClientFactory;
+use super::rpc::round_trip::RoundTrips;
+use super::rpc::server::{PeerService, RpcServer};
+use super::secret::cluster_secret::ClusterSecret;
+use super::secret::rotation::RotationFollower;
+use super::snapshot::backup;
+use super::state_machine::StateMachine;
+use super::store::{LogStore, NodeIdentity};
+use super::transport::format_headers::FormatHeaders;
+use super::transport::join_token::JoinToken;
+use super::transport::keys::{Ed25519PublicKey, PrivateKey};
+use super::transport::pool::ConnectionPool;
+use super::transport::tls;
+use super::transport::transfers::Transfers;
+use super::tuning::{LogTuning, RaftTimers};
+use super::types::{Member, StoredMembership};
+use super::upgrade::FormatUpgrader;
+use super::{Raft, RaftLog, recovery, run_blocking, stamp, upgrade};
+
+/// How long the only voter may take to read its log and lead.
+const START_TIMEOUT: Duration = Duration::from_secs(120);
+/// How long the leader may take to contact a new member: it backs off while the member does not
+/// answer.
+const LEADER_CONTACT_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// How long a new member waits for its first snapshot to begin.
+const FIRST_SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(3_600);
+
+/// After this time, a new member says that the leader has not contacted it.
+const UNCONTACTED_NOTICE_TIME: Duration = Duration::from_secs(10);
+
+/// Tells the operator why a start takes long.
+type WaitReporter = Box<dyn Fn(&str) + Send + Sync>;
+
+/// Settings of the replicated log.
+pub struct RaftSettings {
+    /// How old the data may be that this node answers with.
+    pub staleness: StalenessLimits,
+    /// The cluster's secret.
+    pub secret: String,
+    /// Whether the operator has configured the secret.
+    pub is_secret_configured: bool,
+    /// The cluster port, and the address (`host:port`) at which other nodes reach it. Without it no
+    /// node can join.
+    pub listener: Option<(TcpListener, String)>,
+    /// Further addresses at which members may be.
+    pub peers: Vec<String>,
+    /// The token of the cluster to join, until this node is a member.
+    pub join_token: Option<JoinToken>,
+    /// Whether this node never becomes a voter.
+    pub is_permanent_learner: bool,
+    pub report_wait: WaitReporter,
+    /// The newest format that this node reads: [`NEWEST`]. Tests set others to act as older and
+    /// newer programs.
+    pub newest_format: u32,
+    pub tuning: LogTuning,
+}
+
+impl RaftSettings {
+    /// Settings of a cluster of one that no node can join.
+    pub fn single_node(secret: &str) -> Self {
+        let staleness = StalenessLimits {
+            max_staleness: Duration::from_secs(1),
+            stale_reads: Duration::ZERO,
+            edge_stale_reads: Duration::ZERO,
+        };
+        Self {
+            staleness,
+            secret: secret.into(),
+            is_secret_configured: false,
+            listener: None,
+            peers: Vec::new(),
+            join_token: None,
+            is_permanent_learner: false,
+            report_wait: Box::new(|_| {}),
+            newest_format: NEWEST,
+            tuning: LogTuning::PRODUCTION,
+        }
+    }
+
+    /// The membership entry of the node with this key.
+    fn own_member(&self, key: &Ed25519PublicKey) -> Member {
+        let address = self
+            .listener
+            .as_ref()
+            .map(|(_, advertise)| advertise.clone())
+            .unwrap_or_default();
+        Member {
+            address,
+            public_key: key.to_vec(),
+            is_permanent_learner: self.is_permanent_learner,
+        }
+    }
+}
+
+impl RaftLog {
+    /// Opens the log in `dir` and replays it into `state`.
+    ///
+    /// A new directory founds a cluster of one, unless it was made to join another cluster. Returns
+    /// when the only voter leads, or when a member of a larger cluster takes part.
+    ///
+    /// # Errors
+    /// When a file is damaged or in use by another process, or the disk fails; names the file. When
+    /// the cluster to join refuses this node. When the cluster writes a newer format than this
+    /// program reads; names the version it needs.
+    #[inline(never)] // keeps its code in this crate; see docs/project/architecture.md
+    pub fn open(
+        dir: &Path,
+        state: Arc<State>,
+        clock: Arc<dyn Clock>,
+        settings: RaftSettings,
+    ) -> BoxFuture<'_, Result<Arc<Self>>> {
+        Box::pin(Self::start(dir, state, clock, settings))
+    }
+
+    async fn start(
+        dir: &Path,
+        state: Arc<State>,
+        clock: Arc<dyn Clock>,
+        settings: RaftSettings,
+    ) -> Result<Arc<Self>> {
+        removal::check_not_removed(dir)?;
+        let formats = FormatHeaders::new(
+            settings.newest_format,
+            upgrade::read_format(dir, settings.newest_format)?,
+        );
+        let (store, state_machine) = {
+            let dir = dir.to_owned();
+            run_blocking(move || recovery::recover(&dir, state)).await?
+        };
+        let full_disk = store.full_disk().clone();
+        match Self::start_recovered(dir, store, state_machine, formats, clock, settings).await {
+            Err(error) if full_disk.is_set() => Err(Error::DiskFull(error.to_string())),
+            started => started,
+        }
+    }
+
+    async fn start_recovered(
+        dir: &Path,
+        store: LogStore,
+        state_machine: StateMachine,
+        formats: Arc<FormatHeaders>,
+        clock: Arc<dyn Clock>,
+        settings: RaftSettings,
+    ) -> Result<Arc<Self>> {
+        let identity = store.identity();
+        let snapshots = state_machine.snapshots();
+        let own_key = PrivateKey::from_seed(&identity.seed);
+        let cluster_secret = ClusterSecret::open(
+            dir,
+            settings.secret.clone(),
+            settings.is_secret_configured,
+            own_key,
+        )?;
+        let own_member = settings.own_member(&cluster_secret.certificates.public_key());
+        let context = start_raft(
+            dir,
+            &store,
+            state_machine,
+            clock.clone(),
+            cluster_secret,
+            formats,
+            settings.tuning,
+        )
+        .await?;
+
+        let (op_queues, op_tasks) = OpQueues::new(&context);
+        let removal_notice = RemovalNotice::new(dir);
+        let rpc_server = RpcServer::new();
+        let tasks = Tasks::default();
+        tasks.spawn_essential("the membership", context.members.follow(&context.raft));
+        // the founder of a cluster is never a learner
+        if settings.listener.is_some() || identity.is_joiner {
+            let service =
+                PeerService::new(&context, &op_queues, &removal_notice, &store, &snapshots);
+            let token_address = settings.join_token.as_ref().map(|it| it.address.clone());
+            let uplinks = Uplinks::new(&context, settings.is_permanent_learner, token_address);
+            let listener = settings.listener.map(|(listener, _)| listener);
+            rpc_server.start(listener, uplinks, service)?;
+        }
+        tasks.spawn_essential("leadership", op_tasks.leadership_monitor);
+        context.raft.run();
+        let join_request = JoinRequest {
+            id: context.id,
+            member: own_member.clone(),
+            authority: context.cluster_secret.authority(),
+        };
+        let has_just_joined = initialize_or_join(
+            &context,
+            &identity,
+            &join_request,
+            settings.join_token.as_ref(),
+            &settings.report_wait,
+        )
+        .await?;
+
+        let is_only_voter = lead_if_only_voter(&context, &op_queues).await?;
+        let is_learner = context.members.is_permanent_learner(context.id);
+        context.connections.set_own_node_learner(is_learner);
+        let read_indexes = ReadIndexClient {
+            context: context.clone(),
+            leading_term: op_queues.leading_term.clone(),
+        };
+        let freshness = Freshness::start(read_indexes, clock, settings.staleness);
+        tasks.spawn(expire_reads_when_removed(
+            removal_notice.clone(),
+            freshness.clone(),
+        ));
+        tokio::spawn(op_tasks.proposer);
+        tokio::spawn(op_tasks.forwarder);
+        let controller = MembershipController {
+            context: context.clone(),
+            op_queues: op_queues.clone(),
+        };
+        let jobs = new_jobs(&context, &op_queues);
+        let log = Arc::new(Self {
+            context,
+            store,
+            freshness,
+            op_queues,
+            snapshots,
+            membership: LocalMembership {
+                controller,
+                own_member,
+                peers: settings.peers,
+                has_just_joined,
+                removal_notice,
+            },
+            last_statuses: LastStatuses::default(),
+            rpc_server,
+            tasks,
+            jobs,
+        });
+        if is_only_voter && log.context.state.applied() == 0 {
+            // a new cluster has no node that could go back to an older program
+            log.membership
+                .controller
+                .upgrade_format(Duration::ZERO)
+                .await?;
+        }
+        upgrade::follow_format(&log.context, dir).await?;
+        spawn_background_tasks(&log, dir);
+        if is_only_voter {
+            sojourn_store::replicated_log::ReplicatedLog::refresh(&*log).await?;
+        }
+        Ok(log)
+    }
+}
+
+/// Starts openraft on the recovered files, and returns what most parts of `raft` share.
+async fn start_raft(
+    dir: &Path,
+    store: &LogStore,
+    mut state_machine: StateMachine,
+    clock: Arc<dyn Clock>,
+    cluster_secret: Arc<ClusterSecret>,
+    formats: Arc<FormatHeaders>,
+    tuning: LogTuning,
+) -> Result<Arc<RaftContext>> {
+    let identity = store.identity();
+    let state = state_machine.state();
+    let contact_file = {
+        let dir = dir.to_owned();
+        let store = store.clone();
+        let snapshot = state_machine.last_applied();
+        run_blocking(move || ContactFile::open(&dir, &store, snapshot)).await?
+    };
+    state_machine.announce_entries_to(contact_file.clone());
+    let dialer = tls::build_member_dialer(&cluster_secret.certificates)?;
+    let connections = Arc::new(ConnectionPool::new(
+        dialer,
+        &identity.cluster,
+        formats.clone(),
+        tuning.timers.answer_timeout(),
+    ));
+    let members = Arc::new(ClusterMembers::empty());
+    let round_trips = Arc::new(RoundTrips::default());
+    let network = PeerClientFactory::new(
+        connections.clone(),
+        members.clone(),
+        round_trips.clone(),
+        store.clone(),
+    );
+    let own_candidacy = network.own_candidacy.clone();
+    let raft = Raft::build(
+        identity.node,
+        Arc::new(raft_config(tuning.timers)?),
+        network,
+        store.clone(),
+        state_machine,
+    )
+    .await
+    .map_err(|e| Error::internal("the log cannot be opened", e))?;
+    Ok(Arc::new(RaftContext {
+        raft,
+        id: identity.node,
+        members,
+        connections,
+        round_trips,
+        own_candidacy,
+        abstentions: 0.into(),
+        is_draining: false.into(),
+        incoming: Transfers::default(),
+        formats,
+        clock: ClusterClock::new(clock, state.stamp()),
+        contact_file,
+        state,
+        cluster_secret,
+        store: store.clone(),
+        tuning,
+        question_handler: std::sync::OnceLock::new(),
+        stream_handler: std::sync::OnceLock::new(),
+        receiver_counter: std::sync::OnceLock::new(),
+    }))
+}
+
+fn new_jobs(context: &RaftContext, op_queues: &OpQueues) -> Jobs {
+    let state = context.state.clone();
+    let leading_term = op_queues.leading_term.clone();
+    let read_role = move || {
+        let leading_term = *leading_term.borrow();
+        NodeRole {
+            leading_term,
+            format: state.format().number,
+        }
+    };
+    Jobs::new(read_role, context.tuning.unscheduled_jobs.clone())
+}
+
+/// Starts the jobs and tasks that run until the log shuts down.
+fn spawn_background_tasks(log: &Arc<RaftLog>, dir: &Path) {
+    log.start_job(Job::Clocks, ClockFollower::default);
+    log.start_job(Job::LastContact, || ContactRecorder);
+    log.start_job(Job::LogMaintenance, Maintenance::default);
+    log.start_job(Job::Members, MemberMonitor::default);
+    log.start_job(Job::SecretRotation, || RotationFollower);
+    log.start_job(Job::ExpiryEvents, || ExpiryPublisher);
+    let dir = dir.to_owned();
+    log.start_job(Job::FormatUpgrade, move || FormatUpgrader::new(dir.clone()));
+    let snapshots = log.snapshots.last_attempt.subscribe();
+    let purging = backup::purge_after_snapshots(snapshots, Arc::downgrade(log));
+    log.tasks.spawn_essential("purging the log", purging);
+}
+
+/// Returns whether this node is the only voter; if so, it leads by then.
+async fn lead_if_only_voter(context: &RaftContext, op_queues: &OpQueues) -> Result<bool> {
+    context
+        .members
+        .update(&wait_for_membership(&context.raft).await?);
+    if context.members.voters() != [context.id] {
+        return Ok(false);
+    }
+    wait_until_leading(&context.raft, op_queues.leading_term.clone()).await?;
+    stamp::expire_after_downtime(context).await?;
+    Ok(true)
+}
+
+/// Makes this node refuse all reads once it is no longer a member.
+async fn expire_reads_when_removed(removal_notice: Arc<RemovalNotice>, freshness: Arc<Freshness>) {
+    removal_notice.wait().await;
+    freshness.expire();
+}
+
+fn raft_config(timers: RaftTimers) -> Result<Config> {
+    let config = Config {
+        cluster_name: "sojourn".into(),
+        heartbeat_interval: timers.heartbeat_ms,
+        election_timeout_min: timers.election_min_ms,
+        election_timeout_max: timers.election_max_ms,
+        enable_elect: timers.elects_by_timeout,
+        install_snapshot_timeout: 60_000,
+        snapshot_policy: SnapshotPolicy::Never,
+        // openraft counts entries only; `snapshot::backup` purges the log by entries and bytes
+        max_in_snapshot_log_to_keep: u64::MAX,
+        replication_lag_threshold: 20_000,
+        enable_leader_restore: Some(false),
+        // keeps a node that was merely slow from unseating the leader
+        enable_pre_vote: Some(true),
+        ..Config::default()
+    };
+    config
+        .validate()
+        .map_err(|e| Error::internal("invalid Raft settings", e))
+}
+
+/// Founds a cluster of one in a new directory, or joins the cluster that the directory was made
+/// for.
+///
+/// The only voter of an existing cluster stands for election at once. Returns whether this node
+/// joined just now.
+async fn initialize_or_join(
+    context: &RaftContext,
+    identity: &NodeIdentity,
+    join_request: &JoinRequest,
+    token: Option<&JoinToken>,
+    report_wait: &WaitReporter,
+) -> Result<bool> {
+    let start_error =
+        |e: &dyn std::fmt::Display| Error::internal("the cluster cannot be started", e);
+    let raft = &context.raft;
+    let JoinRequest { id, member, .. } = join_request;
+    if !identity.is_joiner && !raft.is_initialized().await.map_err(|e| start_error(&e))? {
+        let initialized = raft
+            .initialize(BTreeMap::from([(*id, member.clone())]))
+            .await;
+        return initialized.map(|()| false).map_err(|e| start_error(&e));
+    }
+    // a node that was stopped while it joined may know a leader and no members yet
+    let knows_members = raft
+        .with_raft_state(|state| state.membership_state.effective().nodes().next().is_some())
+        .await;
+    if identity.is_joiner && !knows_members.map_err(|e| start_error(&e))? {
+        context.members.allow_unverified();
+        let response = match token {
+            Some(token) => Some(
+                join::request_membership(
+                    token,
+                    &PrivateKey::from_seed(&identity.seed),
+                    join_request,
+                )
+                .await,
+            ),
+            None => None,
+        };
+        if let Some(Err(e)) = &response {
+            tracing::warn!(error = %e, "the request to join failed; waiting in case this node is a member already");
+        }
+        // The leader contacts a node that was admitted before and stopped without learning of it. A
+        // node that is admitted now may need a snapshot first.
+        let contact_timeout = if let Some(Ok(())) = response {
+            if !wait_for_first_members(context, UNCONTACTED_NOTICE_TIME).await {
+                let reason = explain_missing_contact(member);
+                tracing::warn!("this node waits to join: {reason}");
+                report_wait(reason);
+            }
+            FIRST_SNAPSHOT_TIMEOUT
+        } else {
+            LEADER_CONTACT_TIMEOUT
+        };
+        let refusal = response.and_then(Result::err);
+        if wait_for_first_members(context, contact_timeout).await {
+            return Ok(true);
+        }
+        let not_joined = "this node was made to join a cluster and is not a member yet\nhint: start it with --join TOKEN";
+        return Err(refusal.unwrap_or_else(|| Error::Internal(not_joined.into())));
+    }
+    if wait_for_membership(raft).await?.voter_ids().eq([*id]) {
+        raft.trigger()
+            .elect(false)
+            .await
+            .map_err(|e| start_error(&e))?;
+    }
+    Ok(false)
+}
+
+/// Names no address, because the HTTP port shows this to anyone.
+fn explain_missing_contact(own: &Member) -> &'static str {
+    if own.is_permanent_learner {
+        "it has no connection to the leader; a learner must reach every voter at its cluster.advertise, and needs \
+         an open cluster port until all voters run this version"
+    } else {
+        "the leader does not reach it; open its cluster port, or start it with a new join token and either a \
+         reachable address in cluster.listen or cluster.advertise, or --learner"
+    }
+}
+
+/// Waits until the leader has sent a membership: for `limit`, or longer while data is arriving.
+async fn wait_for_first_members(context: &RaftContext, limit: Duration) -> bool {
+    let wait = context.raft.wait(Some(limit));
+    loop {
+        match wait
+            .metrics(|m| m.membership_config.nodes().next().is_some(), "members")
+            .await
+        {
+            Err(WaitError::Timeout(..)) if context.incoming.is_any_in_progress() => {}
+            waited => return waited.is_ok(),
+        }
+    }
+}
+
+/// Waits until the log is read, and returns the membership in it.
+async fn wait_for_membership(raft: &Raft) -> Result<StoredMembership> {
+    let wait = raft.wait(Some(START_TIMEOUT));
+    let metrics = wait
+        .metrics(|m| m.membership_config.nodes().next().is_some(), "members")
+        .await;
+    metrics
+        .map(|metrics| (*metrics.membership_config).clone())
+        .map_err(|e| Error::internal("the log contains no cluster members", e))
+}
+
+/// Waits until this node leads and may decide Ops.
+async fn wait_until_leading(
+    raft: &Raft,
+    mut leading_term: watch::Receiver<Option<u64>>,
+) -> Result<()> {
+    let led = tokio::time::timeout(START_TIMEOUT, leading_term.wait_for(Option::is_some)).await;
+    if led.is_ok_and(|term| term.is_ok()) {
+        return Ok(());
+    }
+    Err(match &raft.metrics().borrow_watched().running_state {
+        Err(fatal) => Error::internal("the log failed after it was opened", fatal),
+        Ok(()) => {
+            Error::Internal("the log is open, but this node was not elected leader in time".into())
+        }
+    })
+}

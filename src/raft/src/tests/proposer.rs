@@ -1,0 +1,154 @@
+//! Tests of the proposer: one client's Op does not harm the Ops of others.
+
+use std::collections::BTreeMap;
+
+use futures_util::future::{join, join_all};
+use parking_lot::Mutex;
+use sojourn_base::error::Error;
+use sojourn_store::decide::notify;
+use sojourn_store::decide::{Call, Commands, Scope};
+use sojourn_store::state::{Notification, NotificationReceiver};
+
+use super::*;
+
+/// How many expired keys one record contains at most.
+const EXPIRED_KEYS_MAX: usize = 256;
+
+/// A command that an app sends.
+fn command(app: &str, args: &[&str]) -> Op {
+    let scope = Scope::of_app(app, "");
+    Op::RunCommands(Box::new(Commands {
+        scope,
+        calls: vec![Call::new(args)],
+        watched: Vec::new(),
+        is_atomic: true,
+    }))
+}
+
+#[tokio::test]
+async fn panic_in_a_decision_refuses_one_op() {
+    let (_dir, node) = RunningLog::create().await;
+    // session metadata that is too long for an entry, which `identity` never creates
+    let Op::BeginSession(valid) = begin("bad", "eve", 0) else {
+        unreachable!("`begin` begins a session")
+    };
+    let bad = Op::BeginSession(Box::new(BeginSession {
+        client_label: "x".repeat(70_000),
+        ..*valid
+    }));
+    let outcomes =
+        join_all([begin("a", "ada", 0), bad, begin("b", "bob", 0)].map(|op| node.log.submit(op)))
+            .await;
+    assert!(
+        matches!(outcomes[1], Err(Error::Unavailable(_))),
+        "{:?}",
+        outcomes[1]
+    );
+    assert!(node.is_live("a") && node.is_live("b"), "{outcomes:?}");
+    assert!(
+        matches!(node.begin("c", "carol").await, Outcome::Session(_)),
+        "the leader continues"
+    );
+}
+
+#[tokio::test]
+async fn others_overtake_an_app_with_slow_commands() {
+    let (_dir, node) = RunningLog::create().await;
+    let members: Vec<String> = (0..10_000).map(|n| n.to_string()).collect();
+    let add: Vec<&str> = ["SADD", "set"]
+        .into_iter()
+        .chain(members.iter().map(String::as_str))
+        .collect();
+    node.submit(command("slow", &add)).await;
+    // on a busy machine the first pause may be over before both ask; each is twice as long as the
+    // one before
+    for _ in 0..3 {
+        node.submit(command(
+            "slow",
+            &[&["SUNION"], ["set"; 80].as_slice()].concat(),
+        ))
+        .await;
+        let order = Mutex::new(Vec::new());
+        let write = async |app| {
+            node.submit(command(app, &["SET", app, "v"])).await;
+            order.lock().push(app);
+        };
+        join(write("slow"), write("other")).await;
+        if *order.lock() == ["other", "slow"] {
+            return;
+        }
+    }
+    panic!("the app was never paused");
+}
+
+/// Counts the expiry events of each record.
+#[derive(Default)]
+struct ExpirationCounter(Mutex<BTreeMap<u64, usize>>);
+
+impl NotificationReceiver for ExpirationCounter {
+    fn receive(&self, index: u64, _: i64, notification: &Notification) {
+        if matches!(notification, Notification::Message { .. }) {
+            *self.0.lock().entry(index).or_default() += 1;
+        }
+    }
+}
+
+#[tokio::test]
+async fn keys_that_expire_together_are_removed_in_batches() {
+    let (_dir, node) = RunningLog::create().await;
+    let name = notify::KEYSPACE_EVENTS_SETTING.to_owned();
+    let value = Bytes::from_static(b"Ex");
+    node.submit(Op::PutSetting {
+        name,
+        value,
+        only_if_absent: false,
+    })
+    .await;
+    let counter = Arc::new(ExpirationCounter::default());
+    node.state.subscribe(counter.clone());
+    let names: Vec<String> = (0..1_000).map(|n| n.to_string()).collect();
+    join_all(
+        names
+            .iter()
+            .map(|name| node.submit(command("shop", &["SET", name, "v", "PX", "60000"]))),
+    )
+    .await;
+    node.clock.advance(60_000);
+    for _ in 0..1_000 {
+        if counter.0.lock().values().sum::<usize>() == names.len() {
+            break;
+        }
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+    let counts = counter.0.lock().values().copied().collect::<Vec<_>>();
+    assert_eq!(counts.iter().sum::<usize>(), names.len());
+    assert!(
+        counts.iter().all(|count| *count <= EXPIRED_KEYS_MAX),
+        "{counts:?}"
+    );
+}
+
+/// Two sign-ins may use the same recovery code at the same time.
+#[tokio::test]
+async fn refused_user_change_refuses_its_session() {
+    let (_dir, node) = RunningLog::create().await;
+    let used = UserChange::UseFactor {
+        user: "ada".into(),
+        id: "removed".into(),
+        day: 0,
+        counter: 0,
+        recovery_digest: Some([7; 32]),
+    };
+    let op = Box::new(begin("s", "ada", node.state.epoch("ada", node.log.now())));
+    let outcome = node
+        .submit(Op::When {
+            conditions: Vec::new(),
+            op,
+            change: Some(used),
+        })
+        .await;
+    assert!(
+        matches!(&outcome, Outcome::User(answer) if *answer != UserOutcome::Done),
+        "{outcome:?}"
+    );
+}

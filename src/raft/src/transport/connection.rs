@@ -1,0 +1,311 @@
+//! Connection: one connection to one peer, opened on demand and replaced when it fails.
+//!
+//! HTTP/2 over mutual TLS, so that concurrent requests share it. Errors distinguish what happened
+//! to a request: if it was not sent, the caller may retry; if the response was lost, the request
+//! may have taken effect. A learner is dialed only while it has not connected by itself (`reverse`).
+
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+use bytes::{Buf as _, Bytes};
+use futures_util::FutureExt as _;
+use futures_util::future::{BoxFuture, Shared};
+use http_body_util::{BodyExt as _, Full, Limited};
+use hyper::body::{Body as _, Incoming};
+use hyper::client::conn::http2::SendRequest;
+use hyper::{Request, Response, StatusCode};
+use parking_lot::Mutex;
+use serde::{Serialize, de::DeserializeOwned};
+use sojourn_base::error::Result;
+use sojourn_store::state::codec;
+use tokio::time::{sleep, timeout};
+
+use super::certificates::TrustSet;
+use super::connector::{Connector, RpcBody, causes};
+use super::format_headers::FormatHeaders;
+use super::keys::SERVER_NAME;
+use super::stream::{CALL_HEADER, PeerStream};
+use super::tls;
+use crate::hand_off::hand_off_if_long;
+
+/// A longer request takes over a tenth of a second at 1 Mbit/s.
+pub const SHORT_REQUEST_BYTES_MAX: usize = 16 << 10;
+/// How long a request waits for a peer that could not be reached before.
+const UNREACHABLE_WAIT: Duration = Duration::from_secs(1);
+
+/// Why a request has no response.
+#[derive(Debug, Clone, thiserror::Error)]
+pub enum CallError {
+    /// The request was not sent.
+    #[error("not reached: {0}")]
+    NotSent(String),
+    /// The request was not sent, because the server has no certificate of this cluster.
+    #[error("not reached: {0}")]
+    Untrusted(String),
+    /// The response was lost. The peer may have carried the request out.
+    #[error("no answer: {0}")]
+    OutcomeUnknown(String),
+    /// The peer rejected the request, which had no effect.
+    #[error("refused: {reason}")]
+    Refused { status: StatusCode, reason: String },
+    /// The peer cannot carry the request out at the moment, and did nothing.
+    #[error("not now: {0}")]
+    Unavailable(String),
+}
+
+/// The error if the server has no certificate of the cluster.
+pub const NOT_A_CLUSTER_NODE: &str = "the server at this address is not a node of this cluster";
+
+/// An open HTTP/2 connection, and the trust set that it was opened under.
+#[derive(Clone)]
+struct Http2Session {
+    sender: SendRequest<RpcBody>,
+    trust: Option<Arc<TrustSet>>,
+    opened_at: Instant,
+}
+
+/// A session that is being opened, or the result.
+type Opening = Shared<BoxFuture<'static, Result<Http2Session, CallError>>>;
+
+/// A connection to a peer.
+pub struct PeerConnection {
+    pub(super) connector: Arc<Connector>,
+    /// Headers of each request: the cluster, and the node that the request is for.
+    headers: hyper::HeaderMap,
+    formats: Arc<FormatHeaders>,
+    session: Mutex<Option<Opening>>,
+}
+
+impl PeerConnection {
+    /// Creates a connection, which is opened by the first request.
+    pub fn new(
+        connector: Connector,
+        headers: hyper::HeaderMap,
+        formats: Arc<FormatHeaders>,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            connector: Arc::new(connector),
+            headers,
+            formats,
+            session: Mutex::new(None),
+        })
+    }
+
+    /// Whether the last attempt to connect failed, and the peer has not connected either.
+    pub fn is_unreachable(&self) -> bool {
+        self.connector.is_unreachable.load(Ordering::Relaxed)
+            && self.connector.reversed_session().is_none()
+    }
+
+    /// Whether the peer last reported that this node is not a member.
+    pub fn is_revoked(&self) -> bool {
+        self.connector.is_revoked.load(Ordering::Relaxed)
+    }
+
+    /// When the current session was opened; `None` if there is none.
+    pub fn open_since(&self) -> Option<Instant> {
+        if let Some(reversed) = self.connector.reversed_session() {
+            return Some(reversed.opened_at.into_std());
+        }
+        let session = self.session.lock();
+        let session = session.as_ref()?.peek()?.as_ref().ok()?;
+        (!session.sender.is_closed()).then_some(session.opened_at)
+    }
+
+    /// Opens a session in the background, unless there is one.
+    pub fn keep_open(&self) {
+        drop(self.current_opening());
+    }
+
+    /// Like [`call`](Self::call), for a short request that the peer answers at once. Waits as long
+    /// as suits the link.
+    pub async fn ask<Q: Serialize, A: DeserializeOwned>(
+        &self,
+        route: &str,
+        request: &Q,
+    ) -> Result<A, CallError> {
+        let limit = self.connector.timers.answer_timeout;
+        let answer = timeout(limit, self.call(route, request)).await;
+        answer.map_err(|_| CallError::OutcomeUnknown(self.connector.endpoint.address.clone()))?
+    }
+
+    /// Sends a request and decodes the response.
+    ///
+    /// # Errors
+    /// [`CallError`] says whether the request may have taken effect.
+    pub async fn call<Q: Serialize, A: DeserializeOwned>(
+        &self,
+        route: &str,
+        request: &Q,
+    ) -> Result<A, CallError> {
+        let body = Full::new(Bytes::from(codec::encode(request))).map_err(|never| match never {});
+        self.send(route, body.boxed_unsync()).await
+    }
+
+    /// Sends a request with a body of any length, and decodes the response.
+    ///
+    /// # Errors
+    /// [`CallError`] says whether the request may have taken effect.
+    pub async fn send<A: DeserializeOwned>(
+        &self,
+        route: &str,
+        body: RpcBody,
+    ) -> Result<A, CallError> {
+        let mut sender = self.open_session().await?;
+        let bytes = body.size_hint().upper();
+        let is_long = bytes.is_none_or(|bytes| bytes > SHORT_REQUEST_BYTES_MAX as u64);
+        let _transfer = is_long.then(|| self.connector.long_requests.begin());
+        let mut request = Request::post(format!("https://{SERVER_NAME}{route}"))
+            .body(body)
+            .map_err(|e| CallError::NotSent(e.to_string()))?;
+        request.headers_mut().extend(self.headers.clone());
+        self.formats.add_to(request.headers_mut());
+        let lost = |e: &dyn std::fmt::Display| {
+            CallError::OutcomeUnknown(format!("{}: {e}", self.connector.endpoint.address))
+        };
+        let response = match sender.try_send_request(request).await {
+            Ok(response) => response,
+            Err(mut e) => {
+                let is_unsent = e.take_message().is_some();
+                let why = e.into_error();
+                return Err(if is_unsent || is_refused_by_closing_peer(&why) {
+                    CallError::NotSent(why.to_string())
+                } else {
+                    lost(&why)
+                });
+            }
+        };
+        self.connector.is_revoked.store(false, Ordering::Relaxed);
+        let status = response.status();
+        let readable = self.formats.check_message(response.headers());
+        let body = read_body(response).await.map_err(|e| lost(&e))?;
+        let why = || String::from_utf8_lossy(&body).into_owned();
+        match status {
+            StatusCode::OK => {}
+            StatusCode::SERVICE_UNAVAILABLE => return Err(CallError::Unavailable(why())),
+            _ => {
+                return Err(CallError::Refused {
+                    status,
+                    reason: why(),
+                });
+            }
+        }
+        readable.map_err(|why| lost(&why))?;
+        hand_off_if_long(body.len(), || codec::decode(&body)).map_err(|e| lost(&e))
+    }
+
+    /// Opens a stream. `call` must be valid in a header.
+    ///
+    /// # Errors
+    /// Why the peer has not accepted it.
+    pub async fn open_stream(&self, call: &str) -> io::Result<PeerStream> {
+        let mut sender = self.open_session().await.map_err(io::Error::other)?;
+        let mut request = Request::connect(format!("{SERVER_NAME}:443"))
+            .header(CALL_HEADER, call)
+            .body(RpcBody::default())
+            .map_err(io::Error::other)?;
+        request.headers_mut().extend(self.headers.clone());
+        self.formats.add_to(request.headers_mut());
+        let response = sender.send_request(request).await;
+        let response = response.map_err(io::Error::other)?;
+        if response.status() != StatusCode::OK {
+            let why = read_body(response).await?;
+            return Err(io::Error::other(String::from_utf8_lossy(&why).into_owned()));
+        }
+        let stream = hyper::upgrade::on(response).await;
+        stream.map(PeerStream::new).map_err(io::Error::other)
+    }
+
+    /// Returns the open session, or waits a while for a new one.
+    async fn open_session(&self) -> Result<SendRequest<RpcBody>, CallError> {
+        if let Some(reversed) = self.connector.reversed_session() {
+            // closes a dialed session, whose pings would cost traffic
+            *self.session.lock() = None;
+            return Ok(reversed.sender);
+        }
+        let Connector {
+            endpoint, timers, ..
+        } = &*self.connector;
+        let limit = if self.is_unreachable() {
+            UNREACHABLE_WAIT
+        } else {
+            timers.answer_timeout
+        };
+        let late =
+            |_| CallError::NotSent(format!("{}: connecting took too long", endpoint.address));
+        tokio::select! {
+            biased;
+            dialed = timeout(limit, self.current_opening()) => Ok(dialed.map_err(late)??.sender),
+            reversed = self.connector.wait_for_reversed_session() => Ok(reversed.sender),
+        }
+    }
+
+    fn current_opening(&self) -> Opening {
+        let trust = self.connector.dialer.trust();
+        let mut current = self.session.lock();
+        let mut pause = Duration::ZERO;
+        if let Some(opening) = &*current {
+            match opening.peek() {
+                Some(Err(_)) => pause = self.connector.next_backoff(),
+                // requests on the old session can still finish
+                Some(Ok(session)) if session.is_outdated(trust.as_ref()) => {}
+                Some(Ok(_)) | None => return opening.clone(),
+            }
+        }
+        let opening = Http2Session::open(self.connector.clone(), pause)
+            .boxed()
+            .shared();
+        // a task, so that it continues when the callers give up
+        tokio::spawn(opening.clone());
+        current.insert(opening).clone()
+    }
+}
+
+impl Http2Session {
+    async fn open(connector: Arc<Connector>, pause: Duration) -> Result<Self, CallError> {
+        if !pause.is_zero() {
+            sleep(pause).await;
+        }
+        let trust = connector.dialer.trust();
+        let address = &connector.endpoint.address;
+        match connector.connect().await {
+            Ok(sender) => Ok(Self {
+                sender,
+                trust,
+                opened_at: Instant::now(),
+            }),
+            Err(_) if address.is_empty() => Err(CallError::NotSent(
+                "it has not connected to this node".into(),
+            )),
+            Err(e) if tls::is_untrusted_peer(&e) => Err(CallError::Untrusted(format!(
+                "{address}: {NOT_A_CLUSTER_NODE}"
+            ))),
+            Err(e) => Err(CallError::NotSent(format!("{address}: {e}"))),
+        }
+    }
+
+    fn is_outdated(&self, trust: Option<&Arc<TrustSet>>) -> bool {
+        self.sender.is_closed() || self.trust.as_ref().map(Arc::as_ptr) != trust.map(Arc::as_ptr)
+    }
+}
+
+/// Whether a peer that closes the connection has not processed this request. Its GOAWAY frame names
+/// the last request that it has answered or will answer (RFC 9113, section 6.8). `h2` gives this
+/// error to later requests only; if the connection ends without an answer to an earlier one, that
+/// one gets an I/O error.
+fn is_refused_by_closing_peer(error: &hyper::Error) -> bool {
+    causes(error)
+        .filter_map(|cause| cause.downcast_ref::<h2::Error>())
+        .any(|e| e.is_go_away() && e.is_remote() && e.reason() == Some(h2::Reason::NO_ERROR))
+}
+
+async fn read_body(response: Response<Incoming>) -> io::Result<Bytes> {
+    let read = Limited::new(response.into_body(), codec::FRAME_MAX)
+        .collect()
+        .await;
+    let mut parts = read.map_err(io::Error::other)?.aggregate();
+    let bytes = parts.remaining();
+    Ok(hand_off_if_long(bytes, || parts.copy_to_bytes(bytes)))
+}

@@ -1,0 +1,297 @@
+//! Upgrade: has the cluster write a newer format, once every node can read it.
+//!
+//! The log contains the format's number. The leader raises it after all members, learners included,
+//! have reported that they can read the newer format; no node can join meanwhile. Before that, each
+//! node can go back to the previous version of the program, afterwards none can. So the leader
+//! waits until all have run for an hour, unless an operator asks for the upgrade. Every node then
+//! notes the format in its data directory, where an older program finds it first.
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::join_all;
+use hyper::StatusCode;
+use sojourn_base::error::{Error, Result};
+use sojourn_base::fault_injection::{self, Fault};
+use sojourn_store::decide::{CompareAndSet, Op, Outcome};
+use sojourn_store::replicated_log::{ReplicatedLog as _, UpgradeBlock, UpgradeStatus};
+use sojourn_store::state::format::{ClusterFormat, NEWEST, check_readable};
+use sojourn_store::state::{Key, codec, files};
+
+use super::context::RaftContext;
+use super::log_jobs::LogWorker;
+use super::membership::requests::{MembershipController, MembershipRequest};
+use super::rpc::messages::FormatReport;
+use super::rpc::relay::{self, Report};
+use super::transport::connection::CallError;
+use super::transport::format_headers::{format_text, parse_format};
+use super::types::{Member, NodeId};
+use super::{RaftLog, run_blocking};
+
+/// The file in the data directory with the format that the cluster writes. Without it, that is the
+/// first one.
+const FORMAT_FILE: &str = "format";
+/// How often the leader asks whether all members can read a newer format.
+const CHECK_INTERVAL: Duration = Duration::from_secs(60);
+/// How long every node must have run before the leader raises the format by itself.
+pub const UPTIME_MIN: Duration = Duration::from_secs(3_600);
+
+/// Checks that this program can read the data directory `dir`. Must run before any other file there
+/// is opened.
+///
+/// # Errors
+/// `Conflict` names the version that the directory needs; `Internal` when the disk fails.
+pub fn check_format(dir: &Path) -> Result<()> {
+    read_format(dir, NEWEST).map(drop)
+}
+
+/// Reads which format the cluster of the node in `dir` writes, for a program that reads formats up
+/// to `newest`.
+///
+/// # Errors
+/// Those of [`check_format`].
+pub fn read_format(dir: &Path, newest: u32) -> Result<ClusterFormat> {
+    let path = dir.join(FORMAT_FILE);
+    let text = match fs::read_to_string(&path) {
+        Ok(text) => text,
+        Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(ClusterFormat::default()),
+        Err(e) => {
+            return Err(Error::Internal(format!(
+                "{}: {e}\nhint: check the data directory",
+                path.display()
+            )));
+        }
+    };
+    let (number, version) = parse_format(text.trim());
+    let readable = check_readable(number, version, newest);
+    readable.map_err(|reason| Error::Conflict(format!("{}: {reason}", path.display()).into()))?;
+    Ok(ClusterFormat {
+        number,
+        version: version.to_owned(),
+    })
+}
+
+/// Follows the format in the log: notes it in the data directory `dir`, and names it in messages
+/// from then on.
+///
+/// # Errors
+/// `Conflict` if this node cannot read the format; `Internal` when the disk fails. The node must
+/// stop then.
+pub async fn follow_format(context: &RaftContext, dir: &Path) -> Result<()> {
+    let format = context.state.format();
+    if format.number <= context.formats.written() {
+        return Ok(());
+    }
+    let path = dir.join(FORMAT_FILE);
+    let text = format!("{}\n", format_text(&format));
+    run_blocking(move || files::write_private_file(&path, text.as_bytes())).await?;
+    check_readable(format.number, &format.version, context.formats.newest)
+        .map_err(|e| Error::Conflict(e.to_string().into()))?;
+    context.formats.set_written(format);
+    Ok(())
+}
+
+/// Follows the format in the log, and raises it while this node leads.
+pub struct FormatUpgrader {
+    dir: PathBuf,
+    /// The uptime at which the members were last asked.
+    checked_at: Duration,
+}
+
+impl FormatUpgrader {
+    pub fn new(dir: PathBuf) -> Self {
+        Self {
+            dir,
+            checked_at: Duration::ZERO,
+        }
+    }
+}
+
+impl LogWorker for FormatUpgrader {
+    async fn run(&mut self, log: &Arc<RaftLog>) -> Result<()> {
+        let context = &log.context;
+        if let Err(e) = follow_format(context, &self.dir).await {
+            if matches!(e, Error::DiskFull(_)) {
+                log.store.full_disk().set();
+            }
+            log.store.fail(&e.to_string());
+            return Ok(());
+        }
+        let uptime = context.clock.uptime();
+        let is_due = uptime >= UPTIME_MIN && uptime - self.checked_at >= CHECK_INTERVAL;
+        if is_due
+            && log.op_queues.may_propose()
+            && context.formats.written() < context.formats.newest
+        {
+            self.checked_at = uptime;
+            if let Err(e) = log.membership.controller.upgrade_format(UPTIME_MIN).await {
+                tracing::debug!(error = %e, "the cluster cannot write a newer format yet");
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Which formats this node reads, for the leader.
+pub fn report_format(context: &RaftContext) -> FormatReport {
+    FormatReport {
+        newest: context.formats.newest,
+        uptime_secs: context.clock.uptime().as_secs(),
+        version: env!("CARGO_PKG_VERSION").into(),
+    }
+}
+
+impl RaftLog {
+    /// Which format the cluster writes, and which nodes prevent a newer one.
+    pub async fn upgrade_status(&self) -> UpgradeStatus {
+        let format = self.context.state.format();
+        let newest = self.context.formats.newest;
+        let members = self
+            .context
+            .members
+            .all()
+            .into_iter()
+            .map(|(id, member, _)| (id, member));
+        let blocked_by = if format.number < newest {
+            find_blocks(&self.context, members.collect(), Duration::ZERO).await
+        } else {
+            Vec::new()
+        };
+        UpgradeStatus {
+            format: format.number,
+            format_version: format.version,
+            newest,
+            blocked_by,
+        }
+    }
+
+    /// Has the cluster write the newest format that this node reads, unless other nodes prevent it.
+    /// Does not wait until all nodes have run for an hour.
+    ///
+    /// # Errors
+    /// Those of [`RaftLog::change_membership`], and `Conflict` if only the leader finds a node that
+    /// prevents it.
+    pub async fn upgrade(&self) -> Result<UpgradeStatus> {
+        let status = self.upgrade_status().await;
+        if status.format >= status.newest || !status.blocked_by.is_empty() {
+            return Ok(status);
+        }
+        self.change_membership(MembershipRequest::UpgradeFormat)
+            .await?;
+        self.refresh().await?;
+        Ok(self.upgrade_status().await)
+    }
+}
+
+impl MembershipController {
+    /// Has the cluster write the newest format that this node reads. Only the leader can. No node
+    /// can join meanwhile.
+    ///
+    /// # Errors
+    /// `Conflict` names a member that cannot read the format or has not run for `uptime_min`;
+    /// `Unavailable` on a node that does not lead; errors of
+    /// [`submit`](sojourn_store::replicated_log::ReplicatedLog::submit).
+    pub async fn upgrade_format(&self, uptime_min: Duration) -> Result<()> {
+        let context = &self.context;
+        let _membership_lock = context.members.change_lock.lock().await;
+        if !self.op_queues.may_propose() {
+            return Err(Error::Unavailable("this node does not lead".into()));
+        }
+        let newest = context.formats.newest;
+        if context.state.format().number >= newest {
+            return Ok(());
+        }
+        let blocks = find_blocks(context, context.members_in_log().await?, uptime_min).await;
+        if let Some(UpgradeBlock {
+            id,
+            address,
+            reason,
+        }) = blocks.first()
+            && !fault_injection::is_injected(Fault::EarlyUpgrade)
+        {
+            return Err(Error::Conflict(
+                format!("the upgrade waits for node {id} at {address}: {reason}").into(),
+            ));
+        }
+        let is_new_cluster = context.state.applied() == 0;
+        let key = Key::setting("format");
+        let expected = context
+            .state
+            .generation()
+            .entries
+            .get(&key)
+            .map(|entry| Bytes::copy_from_slice(entry.value()));
+        let format = ClusterFormat {
+            number: newest,
+            version: env!("CARGO_PKG_VERSION").into(),
+        };
+        match self
+            .op_queues
+            .submit(Op::CompareAndSet(CompareAndSet {
+                key,
+                expected,
+                value: Some(Bytes::from(codec::encode(&format))),
+            }))
+            .await?
+        {
+            Outcome::Done if is_new_cluster => {}
+            Outcome::Done => tracing::info!(
+                format = newest,
+                "the cluster was upgraded; no node can go back now"
+            ),
+            _ => {
+                return Err(Error::Unavailable(
+                    "another node has just changed the format".into(),
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Finds the members that cannot read this node's newest format, do not answer, or have not run for
+/// `uptime_min`.
+async fn find_blocks(
+    context: &RaftContext,
+    members: Vec<(NodeId, Member)>,
+    uptime_min: Duration,
+) -> Vec<UpgradeBlock> {
+    let newest = context.formats.newest;
+    let requests = members.into_iter().map(|(id, member)| async move {
+        let report = if id == context.id {
+            Ok(report_format(context))
+        } else {
+            relay::ask(context, id, &member, Report::Format).await
+        };
+        let reason = match report {
+            Ok(FormatReport {
+                newest: readable,
+                version,
+                ..
+            }) if readable < newest => {
+                format!("version {version} reads only up to format {readable}")
+            }
+            Ok(report) if report.uptime_secs < uptime_min.as_secs() => {
+                "it has run for less than an hour".into()
+            }
+            Ok(_) => return None,
+            // the first version of the program does not know the request
+            Err(CallError::Refused {
+                status: StatusCode::NOT_FOUND,
+                ..
+            }) => "it runs the previous version, which reads only format 1".into(),
+            Err(CallError::OutcomeUnknown(_)) => "it does not answer".into(),
+            Err(e) => e.to_string(),
+        };
+        Some(UpgradeBlock {
+            id,
+            address: member.address,
+            reason,
+        })
+    });
+    join_all(requests).await.into_iter().flatten().collect()
+}
