@@ -12,7 +12,7 @@ use regex_lite::Regex;
 use sha2::{Digest as _, Sha256};
 
 /// The Rust code that pages and mails get their words from.
-const FOR_PEOPLE: &[&str] = &["src/web", "src/mail", "src/identity"];
+const FOR_PEOPLE: &[&str] = &["src/web", "src/mail", "src/identity", "src/access"];
 
 /// Files in there whose sentences are for operators and for the developers of apps. They name
 /// parameters and commands, and stay in English.

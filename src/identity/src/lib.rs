@@ -1,7 +1,7 @@
-//! Accounts, sign-in, sessions, OIDC, access rules and cluster-wide settings.
+//! Accounts, sign-in, sessions, OIDC and cluster-wide settings.
 //!
 //! It reads the state of `sojourn-store`, and submits every change to the replicated log as an `Op`.
-//! It uses only that crate and `sojourn-base`, and serves neither HTTP nor the Redis protocol.
+//! It serves neither HTTP nor the Redis protocol.
 //!
 //! # Services
 //!
@@ -27,9 +27,9 @@
 //! [`Activity`] is in `audit`, but comes after `users`, because it looks up the people in events.
 //! [`ldap::LdapSync`] comes after `account_changes`.
 //!
-//! Decisions are pure functions beside the services: [`access`] for a request, `access::impact` for a
-//! change of the settings, [`restore`] for a backup. Four types are shared by all: [`Actor`],
-//! [`Permission`], [`Event`] and [`access::Subject`].
+//! Decisions are pure functions beside the services: [`sojourn_access`] for a request or a change of
+//! the settings, [`restore`] for a backup. Four types are shared by all: [`Actor`],
+//! [`Permission`], [`Event`] and [`sojourn_access::Subject`].
 //!
 //! # Decisions and their cost
 //!
@@ -55,7 +55,6 @@
 //! - **Known and unknown email addresses get the same answer after the same time**, so sign-in does
 //!   not reveal who has an account. The cost is a hash for each unknown address.
 
-pub mod access;
 mod account_changes;
 mod actor;
 mod audit;

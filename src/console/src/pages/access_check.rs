@@ -6,10 +6,10 @@
 use std::sync::Arc;
 
 use serde::Serialize;
+use sojourn_access::MACHINE_PREFIX;
 use sojourn_base::config::{Config, Site, Target};
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::Text;
-use sojourn_identity::access::MACHINE_PREFIX;
 use sojourn_identity::settings::{
     AccessCheck, AccessQuestion, AccessReason, Census, GroupChange, RuleView, membership_edit,
 };

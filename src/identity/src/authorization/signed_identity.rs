@@ -10,6 +10,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use serde_json::{Map, Value, json};
 use sha2::{Digest as _, Sha256};
+use sojourn_access::MACHINE_PREFIX;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::RemoteUser;
 use sojourn_base::error::{Error, Result};
@@ -17,7 +18,6 @@ use sojourn_base::random;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::User;
 
-use crate::access::MACHINE_PREFIX;
 use crate::authorization::oauth::signing_keys::SigningKeyStore;
 use crate::local::live_config::{ActiveSettings, LiveConfig};
 

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use sojourn_access::{AccessDecision, AccessTarget, Caller, ServiceRequest, Subject};
 use sojourn_base::config::Demand;
 use sojourn_store::state::User;
 
-use crate::access::{AccessDecision, AccessTarget, Caller, ServiceRequest, Subject};
 use crate::local::live_config::LiveConfig;
 
 /// Decides who may reach a service.

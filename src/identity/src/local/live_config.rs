@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use arc_swap::{ArcSwap, Guard};
+use sojourn_access::{AccessRules, Routes};
 use sojourn_base::config::{Config, MfaPolicy, SettingsProblem};
 use sojourn_base::random;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{Key, ProviderAccount, State, User, format};
 
-use crate::access::{AccessRules, Routes};
 use crate::authentication::providers::list::ProviderList;
 use crate::local::cookie::Signer;
 use crate::local::http_client::HttpClient;

@@ -33,7 +33,7 @@ const TICKET_LIFETIME: Duration = Duration::from_secs(60);
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Ticket {
-    /// As [`crate::access::AccessTarget::host`] returns it.
+    /// As [`sojourn_access::AccessTarget::host`] returns it.
     host: String,
     admission: Admission,
 }

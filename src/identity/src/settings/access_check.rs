@@ -1,13 +1,13 @@
 //! Access check: the answer whether a person or a machine may open something, and its reason in words.
 
 use serde::{Deserialize, Serialize};
+use sojourn_access::Ruling;
 use sojourn_base::config::Site;
 use utoipa::ToSchema;
 
 use super::access_step::AccessStep;
 use super::views::RuleView;
 use crate::User;
-use crate::access::Ruling;
 
 /// Whether a person may open something, and why.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

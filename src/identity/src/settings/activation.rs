@@ -7,13 +7,13 @@
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
+use sojourn_access::Routes;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::Config;
 use sojourn_base::error::Result;
 use sojourn_store::state::{Effect, Entries, Key, Notification, NotificationReceiver, Record};
 
 use super::Settings;
-use crate::access::Routes;
 use crate::local::live_config::{ActiveSettings, read_generated_secret};
 use crate::settings_store::{cookie_secret_key, has_redis_app, settings_key};
 

@@ -2,6 +2,9 @@
 //!
 //! Operators name an app, and not the rule that decides about it. They can also do so in the place of a host.
 
+use sojourn_access::OptionsEdit;
+use sojourn_access::edit::{Intent, give};
+use sojourn_access::entries::entries;
 use sojourn_base::config::{
     AppConfig, Collection, Member, Policy, SettingValues, SettingsProblem, Site, Target, Value,
     ValueKey,
@@ -11,9 +14,6 @@ use sojourn_base::text::text;
 
 use super::check::check_entered_networks;
 use super::invalid_setting;
-use crate::access::OptionsEdit;
-use crate::access::edit::{Intent, give};
-use crate::access::entries::entries;
 
 /// Turns each rule that names an app in the place of a host into the groups and options of that app. If
 /// `options` is empty, the app gets those of the rule besides its own.

@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
+use sojourn_access::edit::EditKind;
+use sojourn_access::entries::{find_groups, rule_on_app};
 use sojourn_base::config::{
     AccessRule, AppConfig, Collection, Member, OwnValues, Policy, SettingValues, Site, Target,
     Value, ValueKey,
@@ -15,8 +17,6 @@ use super::Settings;
 use super::last_start::{LastStart, digest_all};
 use super::merge::{Cluster, find_replaced_rules};
 use super::views::SettingsChange;
-use crate::access::edit::EditKind;
-use crate::access::entries::{find_groups, rule_on_app};
 use crate::actor::Actor;
 use crate::settings_store::is_in_app_record;
 

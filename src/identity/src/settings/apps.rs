@@ -6,6 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
+use sojourn_access::entries::{find_groups, rule_on_app};
+use sojourn_access::impact::find_options;
+use sojourn_access::table::Table;
+use sojourn_access::{OptionsEdit, OptionsView};
 use sojourn_base::config::{
     AppConfig, Collection, Member, ProxyRoute, SettingValues, Site, Value, ValueKey, WebhookConfig,
 };
@@ -18,10 +22,6 @@ use super::app_access::enter_options;
 use super::views::{RuleView, SettingsChange};
 use super::webhooks::WebhookView;
 use super::{Settings, check_is_unchanged};
-use crate::access::entries::{find_groups, rule_on_app};
-use crate::access::impact::find_options;
-use crate::access::table::Table;
-use crate::access::{OptionsEdit, OptionsView};
 use crate::actor::Actor;
 use crate::authorization::apps::digest_password;
 use crate::users::group_names::normalize_groups;

@@ -5,11 +5,11 @@
 
 use std::collections::HashMap;
 
+use sojourn_access::AudienceView;
+use sojourn_access::impact::AccessChange;
 use sojourn_base::error::Result;
 
 use super::Settings;
-use crate::access::AudienceView;
-use crate::access::impact::AccessChange;
 use crate::users::index::People;
 use crate::users::index::person::Person;
 

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use sojourn_access::MACHINE_PREFIX;
 use sojourn_base::backend_rights::UsersRight;
 use sojourn_base::config::{
     Config, Member, Network, SettingValues, SettingsProblem, Value, ValueKey,
@@ -15,7 +16,6 @@ use sojourn_store::state::format;
 
 use super::webhooks::{drop_needless_webhooks, warn_of_webhooks};
 use super::{Settings, invalid_setting};
-use crate::access::MACHINE_PREFIX;
 use crate::actor::Actor;
 use crate::authorization::apps::check_app_connection;
 use crate::settings_store::{Draft, StoredSettings, is_in_app_record, since_format};

@@ -3,6 +3,11 @@
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
+use sojourn_access::entries::rule_on_app;
+use sojourn_access::{
+    AccessDecision, AccessRules, AccessTarget, ClientHeaders, Credential, Ruling, ServiceRequest,
+    Subject, encode_typed_url, split_web_uri,
+};
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{AppConfig, SettingValues, Site, Target};
 use sojourn_base::error::{Error, ObjectKind, Result};
@@ -18,11 +23,6 @@ use super::explain_credentials::AskedCredential;
 use super::explain_machines::check_machine;
 use super::views::RuleView;
 use crate::User;
-use crate::access::entries::rule_on_app;
-use crate::access::{
-    AccessDecision, AccessRules, AccessTarget, ClientHeaders, Credential, Ruling, ServiceRequest,
-    Subject, encode_typed_url, split_web_uri,
-};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccessQuestion {

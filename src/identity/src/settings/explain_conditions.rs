@@ -2,10 +2,10 @@
 
 use std::net::IpAddr;
 
+use sojourn_access::{OptionsView, Ruling};
 use sojourn_base::config::RuleOptions;
 
 use super::access_step::AccessStep;
-use crate::access::{OptionsView, Ruling};
 
 /// What the check knows of the person and the request.
 #[derive(Debug, Clone, Copy)]

@@ -3,10 +3,10 @@
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
+use sojourn_access::{Credential, Ruling, Subject};
 use sojourn_base::config::Who;
 
 use super::access_step::AccessStep;
-use crate::access::{Credential, Ruling, Subject};
 
 /// A credential that the user has just made for the URL, with every factor of their account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

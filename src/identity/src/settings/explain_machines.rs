@@ -2,13 +2,13 @@
 
 use std::net::IpAddr;
 
+use sojourn_access::{AccessDecision, Ruling};
 use sojourn_base::config::{Demand, RuleOptions};
 
 use super::access_check::{AccessCheck, AccessReason, describe, describe_match};
 use super::access_step::AccessStep;
 use super::explain_conditions::{Circumstances, describe_proxy_address, list_condition_steps};
 use super::views::RuleView;
-use crate::access::{AccessDecision, Ruling};
 
 /// Puts a decision into words. `from` is the address for the rules, and `proxy` the one of the question if it
 /// belongs to a proxy.

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
+use sojourn_access::entries::target_of_url;
 use sojourn_base::config::{
     Collection, Member, Policy, Setting, SettingValues, Site, Target, Value, ValueKey,
     group_name_error,
@@ -19,7 +20,6 @@ use utoipa::ToSchema;
 use super::app_access::{find_named_app, not_a_host_error};
 use super::views::{RuleView, SettingsChange};
 use super::{Settings, invalid_setting};
-use crate::access::entries::target_of_url;
 use crate::actor::Actor;
 use crate::settings_store::StoredSettings;
 use crate::{AccountSearchResult, PeopleFilter, UserEdit};

@@ -17,14 +17,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use sojourn_access::table::Table;
+use sojourn_access::table::rows::policy_for;
 use sojourn_base::config::{
     Aspect, Collection, Member, OwnValues, Policy, Setting, SettingValues, Site, Target, Value,
     ValueKey,
 };
 
 use super::last_start::{LastStart, digest, digest_all, digest_implied_rules};
-use crate::access::table::Table;
-use crate::access::table::rows::policy_for;
 use crate::settings_store::SettingsRecord;
 
 /// The settings of the cluster, as a file is compared with them.

@@ -5,7 +5,7 @@
 //! 1. A page, a command or the JSON API sends values; `groups` and `apps` express their changes as
 //!    values, too. At startup, a node submits the edits in its configuration file (`offer`,
 //!    `merge`), and an operator can `apply` a whole file.
-//! 2. `access::impact` completes the change, and finds who gains and who loses access.
+//! 2. `sojourn_access::impact` completes the change, and finds who gains and who loses access.
 //! 3. `check` looks at the settings as they would be, as a whole.
 //! 4. `settings_store` writes them, unless another change came first. Then steps 2 and 3 run again.
 //! 5. Each node activates them while it applies the log entry (`activation`).
@@ -65,6 +65,13 @@ pub use offer::{Conflict, Disagreements};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 pub use services::ServiceView;
+use sojourn_access::edit::{EditKind, Intent};
+use sojourn_access::impact;
+pub use sojourn_access::impact::AccessChange;
+use sojourn_access::table::Table;
+pub use sojourn_access::table::describe_sources;
+use sojourn_access::table::nested::{Gap, list_gaps};
+pub use sojourn_access::{AudienceView, OptionsEdit, OptionsView, invalid_setting};
 use sojourn_base::config::{
     Collection, Config, Member, OwnValues, Policy, Setting, SettingValues, SettingsProblem, Value,
     ValueKey,
@@ -76,13 +83,6 @@ use sojourn_store::state::{State, format};
 pub use views::{RuleView, SettingView, SettingsChange, SettingsView, TrialView, ValueChange};
 pub use webhooks::WebhookView;
 
-use crate::access::edit::{EditKind, Intent};
-use crate::access::impact;
-pub use crate::access::impact::AccessChange;
-use crate::access::table::Table;
-pub use crate::access::table::describe_sources;
-use crate::access::table::nested::{Gap, list_gaps};
-pub use crate::access::{AudienceView, OptionsEdit, OptionsView, invalid_setting};
 use crate::account_changes::accounts::Accounts;
 use crate::account_changes::administration::Administration;
 use crate::account_changes::invitations::Invitations;

@@ -5,6 +5,11 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
+use sojourn_access::Audience;
+use sojourn_access::edit::EditKind;
+use sojourn_access::entries::{rule_on_entry, target_of_url};
+use sojourn_access::table::nested::list_gaps;
+use sojourn_access::table::rows::policy_for;
 use sojourn_base::config::{Member, SettingValues, ValueKey};
 use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_store::state::format;
@@ -15,11 +20,6 @@ use super::last_start::LastStart;
 use super::merge::{Cluster, Merge, merge, select_or_unset, unit_of};
 use super::old_copies::list_open_copies;
 use super::views::SettingsChange;
-use crate::access::Audience;
-use crate::access::edit::EditKind;
-use crate::access::entries::{rule_on_entry, target_of_url};
-use crate::access::table::nested::list_gaps;
-use crate::access::table::rows::policy_for;
 use crate::actor::Actor;
 use crate::settings_store::StoredSettings;
 

@@ -2,10 +2,10 @@
 //!
 //! Nothing records which rules were copies, so `status` only names them. `settings keep` accepts them.
 
+use sojourn_access::Audience;
+use sojourn_access::table::rows::{list_covering, policy_for, tighten};
 use sojourn_base::config::{Aspect, OwnAccess, Policy, SettingValues, Target};
 
-use crate::access::Audience;
-use crate::access::table::rows::{list_covering, policy_for, tighten};
 use crate::settings_store::StoredSettings;
 
 /// Each copy in words, with the command that removes it. A rule in the node's `file` is no copy.

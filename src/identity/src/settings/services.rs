@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use serde::Serialize;
+use sojourn_access::entries::rule_on_app;
+use sojourn_access::{AccessDecision, AccessRules, AccessTarget, AudienceView, Ruling, Subject};
 use sojourn_base::config::{AccessRule, SettingValues, Site};
 use sojourn_base::error::Result;
 
 use super::explain::{best_session, find_reason};
 use super::explain_conditions::Circumstances;
 use super::{AccessReason, Settings};
-use crate::access::entries::rule_on_app;
-use crate::access::{AccessDecision, AccessRules, AccessTarget, AudienceView, Ruling, Subject};
 
 /// An app, or the target of a rule that decides for no app.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

@@ -7,6 +7,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
+use sojourn_access::OptionsView;
+use sojourn_access::impact::AccessChange;
+use sojourn_access::table::Table;
 use sojourn_base::clock::{Millis, rfc3339};
 use sojourn_base::config::{
     AccessRule, Collection, HIDDEN_VALUE, Member, Setting, SettingValues, ValueKey,
@@ -16,9 +19,6 @@ use sojourn_store::state::format;
 use utoipa::ToSchema;
 
 use super::Settings;
-use crate::access::OptionsView;
-use crate::access::impact::AccessChange;
-use crate::access::table::Table;
 use crate::audit::activity::name_account;
 use crate::settings_store::{
     ChangeWay, Draft, SettingsRecord, SettingsRevision, StoredSettings, StoredValue,

@@ -3,11 +3,10 @@
 use std::sync::OnceLock;
 
 use sha2::{Digest as _, Sha256};
+use sojourn_access::impact::AccessChange;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::hex;
 use sojourn_base::text::text;
-
-use crate::access::impact::AccessChange;
 
 /// The gains of access that an admin has seen and accepted. If a change has others, it is not made, and
 /// leaves them here for the page to show.

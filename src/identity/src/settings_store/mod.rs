@@ -4,7 +4,7 @@
 //! the settings that it replaces. What follows from it is written in the same step (`write`): the
 //! records of apps (`app_records`), logos, and the memory limit that the leader enforces.
 //!
-//! No draft is written before `access::impact` has assessed it; `settings` has all other checks.
+//! No draft is written before `sojourn_access::impact` has assessed it; `settings` has all other checks.
 //! Secrets are encrypted with the data key, each by itself, so that a lost key loses no access rule.
 
 mod activity;
@@ -23,6 +23,8 @@ pub use consent::Consent;
 use parking_lot::Mutex;
 pub use record::ChangeWay;
 pub(super) use record::{SettingsRecord, SettingsRevision, StoredValue, Trial};
+use sojourn_access::edit::EditKind;
+use sojourn_access::impact;
 use sojourn_base::config::{Config, Logo, OwnValues, SettingValues, Value, ValueKey, ValueKind};
 use sojourn_base::error::Result;
 use sojourn_base::random;
@@ -32,8 +34,6 @@ pub(crate) use stored::{Draft, StoredSettings, cookie_secret_key, settings_key};
 use tokio::sync::Semaphore;
 pub(super) use write::{has_redis_app, since_format};
 
-use crate::access::edit::EditKind;
-use crate::access::impact;
 use crate::audit::recorder::Recorder;
 use crate::users::admins::Admins;
 

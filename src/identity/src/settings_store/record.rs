@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
+use sojourn_access::stored_rule::StoredRule;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{Value, ValueKey, ValueKind, ViaNodes};
 use sojourn_base::error::{Error, Result};
@@ -15,7 +16,6 @@ use sojourn_store::state::codec::{self, Framed};
 use sojourn_store::state::format;
 use utoipa::ToSchema;
 
-use crate::access::stored_rule::StoredRule;
 use crate::actor::{Actor, Author};
 use crate::local::sealed::{decrypt, encrypt};
 

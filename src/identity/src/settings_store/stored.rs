@@ -4,15 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
+use sojourn_access::edit::Intent;
+use sojourn_access::impact::AccessReport;
+use sojourn_access::table::Table;
 use sojourn_base::config::{Setting, SettingValues, Site, Target, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_store::state::{AppRecord, Key};
 
 use super::record::{SettingsRecord, StoredValue};
-use crate::access::edit::Intent;
-use crate::access::impact::AccessReport;
-use crate::access::table::Table;
 
 pub(crate) fn settings_key() -> Key {
     Key::setting("settings")

@@ -4,14 +4,14 @@
 //! the apps of a removed one by having its name, not even from a file that is applied again. A file may
 //! name a node that has yet to join. An undo restores the earlier id, whichever node has the name by then.
 
+use sojourn_access::edit::EditKind;
+use sojourn_access::invalid_setting;
 use sojourn_base::config::{Member, SettingsProblem, ValueKey, ViaNodes};
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::format;
 
 use super::SettingsStore;
 use super::stored::{Draft, StoredSettings};
-use crate::access::edit::EditKind;
-use crate::access::invalid_setting;
 use crate::actor::Actor;
 
 impl SettingsStore {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
+use sojourn_access::stored_rule;
 use sojourn_base::config::{Member, ProxyRoute, Setting, SettingValues, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
@@ -18,7 +19,6 @@ use super::record::{ChangeWay, RecordedValue, SettingsRevision, Slot, StoredValu
 use super::{
     Draft, SettingsStore, StoredSettings, cookie_secret_key, logo_key, read_bytes, settings_key,
 };
-use crate::access::stored_rule;
 use crate::actor::Actor;
 use crate::audit::security_log::event::Event;
 use crate::permission::{Permission, not_admin_error};

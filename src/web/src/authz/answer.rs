@@ -7,8 +7,8 @@
 use std::sync::Arc;
 
 use hyper::{HeaderMap, StatusCode, header};
+use sojourn_access::AccessDecision;
 use sojourn_base::error::Result;
-use sojourn_identity::access::AccessDecision;
 use sojourn_identity::{Event, User};
 
 use super::check::Check;

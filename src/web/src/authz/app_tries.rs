@@ -1,8 +1,8 @@
 //! App tries: brings an admin who tries an app back to its page in the console, with the outcome.
 
 use hyper::StatusCode;
+use sojourn_access::AccessDecision;
 use sojourn_base::error::Result;
-use sojourn_identity::access::AccessDecision;
 use sojourn_identity::apps::{AppTry, TryOutcome};
 
 use super::check::Check;

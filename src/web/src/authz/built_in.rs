@@ -6,9 +6,9 @@
 use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::http::uri::PathAndQuery;
 use hyper::{Method, StatusCode};
+use sojourn_access::{AccessDecision, Ambiguity};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
-use sojourn_identity::access::{AccessDecision, Ambiguity};
 
 use super::check::{Check, Occasion};
 use super::dialect::ProxyDialect;

@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 
+use sojourn_access::{Credential, Fit, ServiceRequest};
 use sojourn_base::error::{Error, Result};
-use sojourn_identity::access::{Credential, Fit, ServiceRequest};
 use sojourn_identity::keys::ValidKey;
 use sojourn_identity::{
     AGENT_TOKEN_PREFIX, DEVICE_TOKEN_PREFIX, MachineClaims, MachineToken, Proof, Scopes, User,

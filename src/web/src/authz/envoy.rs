@@ -5,8 +5,8 @@
 //! that is already there comes from the client or an earlier proxy, and must agree.
 
 use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
+use sojourn_access::is_same_host;
 use sojourn_base::error::Result;
-use sojourn_identity::access::is_same_host;
 
 use super::client_headers::KEY_HEADER;
 use super::original_request::{FORWARDED_HOST, FORWARDED_URI, ORIGINAL_METHOD};

@@ -4,10 +4,10 @@
 
 use hyper::StatusCode;
 use serde::Serialize;
+use sojourn_access::{AccessTarget, encode_typed_url};
 use sojourn_base::config::Demand;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
-use sojourn_identity::access::{AccessTarget, encode_typed_url};
 use sojourn_identity::keys::ValidKey;
 
 use super::arrival_url::{arrival_url, with_sign_in};

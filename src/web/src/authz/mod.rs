@@ -9,7 +9,7 @@
 //! than 401 and 403.
 //!
 //! A check has four steps. `original_request` reads what the proxy asks about, and `credentials` who
-//! sends it. `verdict` puts both to [`sojourn_identity::access::AccessRules::decide`], and `answer`
+//! sends it. `verdict` puts both to [`sojourn_access::AccessRules::decide`], and `answer`
 //! writes the result in the proxy's dialect. `built_in` takes the same steps for our own proxy.
 
 mod allowed_users;

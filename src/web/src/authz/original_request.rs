@@ -7,7 +7,7 @@
 //! may differ, because TLS may end in front of the proxy.
 
 use hyper::header::{self, HeaderMap, HeaderName};
-use sojourn_identity::access::{AccessTarget, Ambiguity, ServiceRequest, is_same_host};
+use sojourn_access::{AccessTarget, Ambiguity, ServiceRequest, is_same_host};
 
 use super::dialect::ProxyDialect;
 use super::doctor_log::MARK;

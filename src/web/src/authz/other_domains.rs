@@ -8,9 +8,9 @@
 //! again without seeing a page. A page that passes anonymously would not begin them, so a sign-in
 //! returns to it by way of the arrival URL.
 
+use sojourn_access::AccessTarget;
 use sojourn_base::error::Result;
 use sojourn_base::{limits, random};
-use sojourn_identity::access::AccessTarget;
 use sojourn_identity::{BindDigest, Cookies, Visitor};
 
 use super::arrival_url::{arrival_url, is_arrival_url, sign_in_url};

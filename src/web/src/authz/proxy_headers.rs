@@ -1,8 +1,8 @@
 //! Proxy headers: reads single headers and URLs from a reverse proxy, and rejects ambiguous ones.
 
 use hyper::header::{HeaderName, HeaderValue};
+use sojourn_access::Ambiguity;
 use sojourn_base::text::{Text, text};
-use sojourn_identity::access::Ambiguity;
 
 /// Why the original request cannot be determined.
 #[derive(Debug)]

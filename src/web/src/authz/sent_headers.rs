@@ -4,7 +4,7 @@
 //! up would hash each of their names.
 
 use hyper::header::HeaderMap;
-use sojourn_identity::access::{ClientHeaders, is_same_host};
+use sojourn_access::{ClientHeaders, is_same_host};
 
 use super::client_headers::is_spelling_of;
 use super::proxy_headers::{AmbiguousRequest, SingleHeader, split_url};

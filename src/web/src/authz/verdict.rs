@@ -1,7 +1,7 @@
 //! Verdict: puts a request and its sender to the access decision, and records what came of it.
 
+use sojourn_access::{AccessDecision, Caller, Subject};
 use sojourn_base::error::Result;
-use sojourn_identity::access::{AccessDecision, Caller, Subject};
 use sojourn_identity::activity::Way;
 use sojourn_identity::{Event, MachineCall};
 

@@ -5,10 +5,10 @@
 
 use hyper::StatusCode;
 use serde::Serialize;
+use sojourn_access::AppAccess;
 use sojourn_base::config::Setting;
 use sojourn_base::error::Result;
 use sojourn_base::text::{Text, text};
-use sojourn_identity::access::AppAccess;
 use sojourn_identity::{AgentPrompt, AgentRefusal, Permission, User};
 
 use super::MessagePage;

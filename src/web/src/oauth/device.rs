@@ -5,9 +5,9 @@
 
 use hyper::StatusCode;
 use serde::Serialize;
+use sojourn_access::AppAccess;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::{Text, text};
-use sojourn_identity::access::AppAccess;
 use sojourn_identity::{DEVICE_PATH, DevicePrompt, DeviceStep};
 
 use super::MessagePage;

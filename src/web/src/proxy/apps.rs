@@ -12,11 +12,11 @@ use std::time::Duration;
 use hyper::http::uri::Authority;
 use hyper::{StatusCode, header};
 use metrics::Counter;
+use sojourn_access::{RoutedApp, parse_host};
 use sojourn_base::config::Config;
 use sojourn_base::logging::LogLimit;
 use sojourn_http::HttpLimits;
 use sojourn_http::upstream::{GroupSettings, UpstreamGroup, UpstreamGroups};
-use sojourn_identity::access::{RoutedApp, parse_host};
 
 use super::permits::{AppLimits, NodeLimits};
 use crate::server::metrics::{PROXY_REQUESTS, STATUS_CLASSES, install_recorder, status_class};

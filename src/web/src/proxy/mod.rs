@@ -30,11 +30,11 @@ use hyper::{Method, StatusCode};
 use permits::RequestPermits;
 use record::RequestRecord;
 use routes::{check_and_route, refuse_unrouted};
+use sojourn_access::{Routing, is_same_host};
 use sojourn_base::error::Error;
 use sojourn_base::limits;
 use sojourn_http::upstream::{Outgoing, asks_for_websocket};
 use sojourn_http::{ResponseBody, complete_body};
-use sojourn_identity::access::{Routing, is_same_host};
 use tokio::time::{sleep, timeout};
 use visit::Visit;
 

@@ -3,9 +3,9 @@
 //! Otherwise a request that the rules of one app allow could reach another app that has just taken its path.
 
 use hyper::{StatusCode, header};
+use sojourn_access::{AccessTarget, Routing};
 use sojourn_base::error::Result;
 use sojourn_base::text::text;
-use sojourn_identity::access::{AccessTarget, Routing};
 
 use crate::authz::built_in::{Admission, ProxiedRequest};
 use crate::authz::denied_page;

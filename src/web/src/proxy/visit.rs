@@ -5,9 +5,9 @@
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use sojourn_access::{RoutedApp, Routing};
 use sojourn_base::limits;
 use sojourn_http::upstream::{Access, Affinity, AllowedRequest, ExchangeState, UpstreamGroup};
-use sojourn_identity::access::{RoutedApp, Routing};
 use tokio::time::{sleep, timeout};
 
 use super::apps::{ProxiedApp, TABLE_LAG};

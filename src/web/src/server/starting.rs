@@ -11,9 +11,9 @@ use std::sync::Arc;
 
 use hyper::header::{self, HeaderValue};
 use hyper::{Method, Request, StatusCode, Version};
+use sojourn_access::is_same_host;
 use sojourn_base::text::text;
 use sojourn_http::{Handler, HttpListener, complete_body, serve_listener};
-use sojourn_identity::access::is_same_host;
 
 use super::metrics::open_connections_gauge;
 use super::{problem, response};

@@ -9,10 +9,10 @@
 //! without a question, and reads the reason there.
 
 use serde::Serialize;
+use sojourn_access::{Credential, Subject};
 use sojourn_base::config::Demand;
 use sojourn_base::error::Result;
 use sojourn_base::limits;
-use sojourn_identity::access::{Credential, Subject};
 use sojourn_identity::{FactorType, SecondStep};
 
 use super::destination::{find_service, find_titled_host};

@@ -12,10 +12,10 @@ use std::sync::Arc;
 use hyper::Uri;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
+use sojourn_access::{AccessDecision, AccessTarget, Subject};
 use sojourn_base::config::{AccessRule, AppConfig, Config, Site, Target, web_origin};
 use sojourn_base::error::Result;
 use sojourn_identity::User;
-use sojourn_identity::access::{AccessDecision, AccessTarget, Subject};
 
 use super::layout::assets::Asset;
 use super::layout::templates_in;

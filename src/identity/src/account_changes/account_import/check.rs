@@ -2,13 +2,13 @@
 //!
 //! Messages never quote an address or a name: in a file with a wrong header, it may be a password.
 
+use sojourn_access::MACHINE_PREFIX;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::group_name_error;
 use sojourn_base::error::Error;
 use sojourn_store::state::{Expiry, LanguageEdit, UserEdit};
 
 use super::{AccountImport, ImportOptions, ImportRow};
-use crate::access::MACHINE_PREFIX;
 use crate::email::invitation_epoch::is_epoch_owner;
 use crate::local::uuid_v7::new_uuid;
 use crate::users::email_address::normalize_email;

@@ -5,13 +5,13 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use sojourn_access::impact::AccessChange;
+use sojourn_access::{AccessDecision, AppAccess};
 use sojourn_base::clock::Millis;
 use sojourn_base::text::Text;
 use sojourn_store::state::{AuthMethods, Factor, PersonalAccessToken, UserChange};
 
 use super::ldap_action::LdapAction;
-use crate::access::impact::AccessChange;
-use crate::access::{AccessDecision, AppAccess};
 use crate::account_changes::administration::action::AdminAction;
 use crate::actor::Actor;
 use crate::email::mail_link_purpose::MailLinkPurpose;

@@ -1,10 +1,10 @@
 //! The line that each event writes. Log collectors depend on its message and its fields.
 
+use sojourn_access::impact::AccessChange;
 use sojourn_base::clock::format_rfc3339;
 use sojourn_store::state::{Factor, UserChange};
 
 use super::event::{AccountChange, AgentGrant, Event, MachineCall};
-use crate::access::impact::AccessChange;
 use crate::actor::Actor;
 use crate::authentication::factors::factor_type::FactorType;
 use crate::settings_store::record::SettingsRevision;

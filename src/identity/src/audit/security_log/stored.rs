@@ -5,13 +5,13 @@
 
 use std::net::IpAddr;
 
+use sojourn_access::{AccessDecision, AppAccess, MACHINE_PREFIX};
 use sojourn_base::clock::format_rfc3339;
 use sojourn_store::state::activity::{Action, ActivityEvent, Detail, DetailKey, Way};
 use sojourn_store::state::{AuthMethods, Factor, PersonalAccessToken, TokenKind};
 
 use super::event::{AccountChange, AgentGrant, Event, MachineCall};
 use super::ldap_action::LdapAction;
-use crate::access::{AccessDecision, AppAccess, MACHINE_PREFIX};
 use crate::account_changes::administration::action::AdminAction;
 use crate::actor::Actor;
 use crate::authentication::factors::factor_type::FactorType;

@@ -10,6 +10,9 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
+use sojourn_access::{
+    AccessDecision, AccessTarget, Ambiguity, Credential, Subject, encode_typed_url,
+};
 use sojourn_base::clock::{DAY_MS, Millis};
 use sojourn_base::config::Target;
 use sojourn_base::error::{Error, Result};
@@ -20,9 +23,6 @@ use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{GuestLink, Key, PersonalAccessToken, TokenKind, format};
 
 use super::{Keys, Maker, ValidKey, add_key_change, obstacle_error, targets, typed_targets};
-use crate::access::{
-    AccessDecision, AccessTarget, Ambiguity, Credential, Subject, encode_typed_url,
-};
 use crate::audit::security_log::event::Event;
 use crate::authorization::access_tokens::{IssuedToken, TokenDetails, invalid_field};
 use crate::sessions::tickets::{Admission, NewGuestCookie};

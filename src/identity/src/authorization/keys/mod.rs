@@ -14,6 +14,7 @@ use std::sync::Arc;
 
 pub use guest_links::{GuestArrival, GuestLinkRequest};
 use serde::{Deserialize, Serialize};
+use sojourn_access::{Credential, Fit, ServiceRequest};
 use sojourn_base::config::{Target, Who};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
@@ -26,7 +27,6 @@ use sojourn_store::state::{PersonalAccessToken, TokenKind, User, UserChange, for
 use self::targets::Obstacle;
 pub(crate) use self::targets::{Coverage, find_obstacle};
 use crate::Client;
-use crate::access::{Credential, Fit, ServiceRequest};
 use crate::actor::Actor;
 use crate::audit::recorder::Recorder;
 use crate::audit::security_log::event::Event;

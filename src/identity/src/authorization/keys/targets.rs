@@ -5,12 +5,11 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_base::config::{AccessRule, Policy, Site, Target};
-use sojourn_store::state::User;
-
-use crate::access::{
+use sojourn_access::{
     AccessDecision, AccessRules, AccessTarget, Credential, Fit, ServiceRequest, Subject,
 };
+use sojourn_base::config::{AccessRule, Policy, Site, Target};
+use sojourn_store::state::User;
 
 /// The methods that IANA's registry lists as safe.
 const READING_METHODS: [&str; 7] = [

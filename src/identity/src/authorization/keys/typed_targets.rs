@@ -6,13 +6,13 @@
 use std::collections::BTreeSet;
 
 use percent_encoding::percent_decode_str;
+use sojourn_access::AccessTarget;
 use sojourn_base::config::{Site, Target};
 use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_base::text::{Text, text};
 
 use super::targets::Coverage;
-use crate::access::AccessTarget;
 use crate::authorization::access_tokens::invalid_field;
 
 /// Parses targets on one host. Errors name `field`.

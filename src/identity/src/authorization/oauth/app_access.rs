@@ -1,18 +1,18 @@
 //! App access: whether a user may enter an app, by the rules that also apply to services behind a
 //! proxy.
 //!
-//! `access::clients` says which rules decide.
+//! `sojourn_access::clients` says which rules decide.
 
 use std::collections::BTreeSet;
 
+use sojourn_access::clients::AppAccess;
+use sojourn_access::{AccessDecision, OidcClient, Subject, is_on_device, split_web_uri};
 use sojourn_base::config::{Demand, web_origin};
 use sojourn_base::error::Result;
 
 use super::OAuth;
 use super::client::OauthApp;
 use crate::User;
-use crate::access::clients::AppAccess;
-use crate::access::{AccessDecision, OidcClient, Subject, is_on_device, split_web_uri};
 
 impl OAuth {
     /// The origins of the web apps that the user may enter, sorted. An app with several callbacks

@@ -9,6 +9,8 @@
 //! could otherwise sign in to other apps with it.
 
 use sha2::{Digest as _, Sha256};
+use sojourn_access::clients::AppAccess;
+use sojourn_access::{Credential, Subject};
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{Demand, SignupPolicy};
 use sojourn_base::error::Result;
@@ -23,8 +25,6 @@ use super::request::{
     AuthorizationRequest, FormAnswer, RedirectTarget, STARTED, append_query, known_fields,
 };
 use super::{Fields, OAuth, OauthError, OauthScopes, find_field, refuse};
-use crate::access::clients::AppAccess;
-use crate::access::{Credential, Subject};
 use crate::audit::security_log::event::Event;
 use crate::local::sealed::Purpose;
 use crate::visitor::Session;

@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use sojourn_access::{parse_host, split_web_uri};
 use sojourn_base::config::{AppConfig, Site};
 
 use super::{Fields, OauthError, refuse};
-use crate::access::{parse_host, split_web_uri};
 
 /// The host in the parameters with these names; `None` if none of them was sent.
 ///

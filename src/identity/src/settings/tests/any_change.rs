@@ -7,6 +7,8 @@ use std::sync::Arc;
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use serde_json::{Value as Json, json};
+use sojourn_access::clients::DEVICE_CALLBACK;
+use sojourn_access::{AccessDecision, AccessTarget, Credential, Subject};
 use sojourn_base::config::{
     AppConfig, Config, Policy, RuleOptions, SettingValues, SettingsFile, SettingsSources, Site,
     Target, Value, ValueKey, is_at_or_below,
@@ -14,8 +16,6 @@ use sojourn_base::config::{
 use sojourn_base::error::{Error, ObjectKind, Result};
 
 use super::{found_and_follow, with_cases};
-use crate::access::clients::DEVICE_CALLBACK;
-use crate::access::{AccessDecision, AccessTarget, Credential, Subject};
 use crate::actor::Actor;
 use crate::authorization::apps::OauthChange;
 use crate::settings::*;

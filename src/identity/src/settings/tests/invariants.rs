@@ -7,14 +7,14 @@ use std::collections::BTreeMap;
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use serde_json::{Value as Json, json};
+use sojourn_access::entries::rule_on_app;
+use sojourn_access::{AccessTarget, AudienceView};
 use sojourn_base::config::{Aspect, Member, SettingValues};
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::format;
 
 use super::{found_and_follow, with_cases};
 use crate::Identity;
-use crate::access::entries::rule_on_app;
-use crate::access::{AccessTarget, AudienceView};
 use crate::actor::Actor;
 use crate::settings::{ChosenFile, LastStart, SettingsChange, SettingsEdit};
 

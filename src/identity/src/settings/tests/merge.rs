@@ -2,11 +2,11 @@
 
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
+use sojourn_access::edit::{EditKind, Intent};
+use sojourn_access::table::Table;
 use sojourn_base::config::{OwnValues, Setting, SettingValues, Value, ValueKey};
 
 use super::with_cases;
-use crate::access::edit::{EditKind, Intent};
-use crate::access::table::Table;
 use crate::settings::LastStart;
 use crate::settings::merge::{Cluster, Merge, merge};
 use crate::settings_store::SettingsRecord;
@@ -51,7 +51,7 @@ impl World {
         };
         let before = self.values.clone();
         self.values.apply(change);
-        crate::access::impact::assess((&before, &Table::of(&before)), &mut self.values, &intent)
+        sojourn_access::impact::assess((&before, &Table::of(&before)), &mut self.values, &intent)
             .expect("assess the change");
         self.record.revision += 1;
         for key in before.differences(&self.values) {

@@ -8,14 +8,14 @@ use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use proptest::test_runner::RngSeed;
 use serde_json::{Value as Json, json};
+use sojourn_access::table::Table;
+use sojourn_access::{AccessRules, AccessTarget, AudienceView};
 use sojourn_base::config::{Member, Policy, SettingValues, Target};
 use sojourn_base::error::Error;
 
 use super::invariants::values;
 use super::{found_and_follow, with_cases};
 use crate::Identity;
-use crate::access::table::Table;
-use crate::access::{AccessRules, AccessTarget, AudienceView};
 use crate::actor::Actor;
 use crate::settings::{ChosenFile, LastStart};
 

@@ -6,13 +6,13 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use sojourn_access::{AccessTarget, Credential, Fit, Routing, ServiceRequest, split_web_uri};
 use sojourn_base::config::Who;
 use sojourn_base::error::Result;
 use sojourn_store::state::{Key, codec};
 
 use super::{AgentResource, Agents};
 use crate::User;
-use crate::access::{AccessTarget, Credential, Fit, Routing, ServiceRequest, split_web_uri};
 use crate::audit::security_log::event::{AgentGrant, Event};
 use crate::authorization::keys::find_obstacle;
 use crate::authorization::oauth::grant::Grant;

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use sojourn_access::is_on_device;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::{hex, limits};
@@ -9,7 +10,6 @@ use sojourn_store::decide::{Op, Outcome};
 
 use super::{Agents, name_service};
 use crate::Visitor;
-use crate::access::is_on_device;
 use crate::actor::Actor;
 use crate::audit::security_log::event::{AgentGrant, Event};
 use crate::authorization::oauth::OAuth;

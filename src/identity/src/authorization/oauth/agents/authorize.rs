@@ -5,6 +5,8 @@
 //! on the user's device. Until the agent is known to own its callback, errors are shown and never
 //! redirected.
 
+use sojourn_access::clients::AppAccess;
+use sojourn_access::{AccessDecision, AccessTarget, Credential, Subject, is_on_device};
 use sojourn_base::config::{check_agent_callback, is_own_callback};
 use sojourn_base::error::Result;
 use sojourn_base::limits;
@@ -13,8 +15,6 @@ use super::client_id::digest_callback;
 use super::prompt::{AgentPrompt, AgentRefusal};
 use super::resource::names_only;
 use super::{AgentId, AgentResource, Agents};
-use crate::access::clients::AppAccess;
-use crate::access::{AccessDecision, AccessTarget, Credential, Subject, is_on_device};
 use crate::audit::security_log::event::Event;
 use crate::authorization::oauth::app_access::redirect_host;
 use crate::authorization::oauth::authorize::{

@@ -8,6 +8,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
+use sojourn_access::split_web_uri;
 use sojourn_base::config::{check_redirect_uri, split_loopback};
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::limits::openid::{
@@ -17,7 +18,6 @@ use sojourn_store::state::{OauthClient, format};
 use utoipa::ToSchema;
 
 use super::Agents;
-use crate::access::split_web_uri;
 use crate::authorization::oauth::client::OauthApp;
 use crate::authorization::oauth::{OauthError, refuse};
 

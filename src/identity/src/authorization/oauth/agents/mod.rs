@@ -36,11 +36,11 @@ pub use prompt::{AgentPrompt, AgentRefusal};
 pub use resource::AgentResource;
 pub(super) use resource::{check_same_resource, name_service};
 use serde_json::{Value, json};
+use sojourn_access::AccessTarget;
 use sojourn_base::config::{AgentCallbacks, Setting, ValueKey, Who};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{State, format};
 
-use crate::access::AccessTarget;
 use crate::audit::recorder::Recorder;
 use crate::audit::security_log::SecurityLog;
 use crate::authorization::apps::Apps;

@@ -1,7 +1,8 @@
 //! Prompt: what a user sees when an agent asks for access, either the question or a refusal.
 
+use sojourn_access::clients::AppAccess;
+
 use super::AgentResource;
-use crate::access::clients::AppAccess;
 
 /// The question whether an agent may use a service.
 #[derive(Debug)]

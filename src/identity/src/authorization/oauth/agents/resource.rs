@@ -3,10 +3,10 @@
 //! A resource covers its host at its path and below. Like access rules, it ignores the scheme and
 //! the port.
 
+use sojourn_access::{AccessTarget, split_web_uri};
 use sojourn_base::config::web_origin;
 use sojourn_base::limits;
 
-use crate::access::{AccessTarget, split_web_uri};
 use crate::authorization::keys::Coverage;
 use crate::authorization::oauth::{Fields, OauthError, refuse};
 

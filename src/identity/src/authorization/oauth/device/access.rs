@@ -4,12 +4,12 @@
 
 use std::sync::Arc;
 
+use sojourn_access::clients::AppAccess;
+use sojourn_access::{Credential, Fit, Ruling, ServiceRequest, Subject};
 use sojourn_base::error::Result;
 
 use super::DeviceFlow;
 use crate::User;
-use crate::access::clients::AppAccess;
-use crate::access::{Credential, Fit, Ruling, ServiceRequest, Subject};
 use crate::authorization::oauth::app_access::to_app_access;
 use crate::authorization::oauth::grant::LiveGrant;
 use crate::authorization::oauth::token_format::{AccessToken, AccessTokenKind};

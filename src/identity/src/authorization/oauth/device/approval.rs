@@ -6,6 +6,8 @@
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
+use sojourn_access::clients::{AppAccess, DEVICE_CALLBACK};
+use sojourn_access::{Credential, Subject};
 use sojourn_base::config::Demand;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::openid::{DEVICE_CODE_ATTEMPTS, DEVICE_CODE_LIFETIME};
@@ -19,8 +21,6 @@ use super::DeviceFlow;
 use super::access::decide_host_access;
 use super::codes::UserCode;
 use super::request::{DeviceAnswer, DeviceRequest, StoredRequest};
-use crate::access::clients::{AppAccess, DEVICE_CALLBACK};
-use crate::access::{Credential, Subject};
 use crate::audit::security_log::event::Event;
 use crate::authorization::oauth::client::OauthApp;
 use crate::local::sealed::Purpose;

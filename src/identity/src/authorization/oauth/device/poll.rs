@@ -5,6 +5,7 @@
 
 use std::collections::HashMap;
 
+use sojourn_access::clients::DEVICE_CALLBACK;
 use sojourn_base::clock::Millis;
 use sojourn_base::limits::openid::{DEVICE_POLL_INTERVAL, DEVICE_REQUESTS_MAX};
 use sojourn_base::random;
@@ -14,7 +15,6 @@ use sojourn_store::state::Key;
 use super::DeviceFlow;
 use super::codes::{UserCode, digest_device_code};
 use super::request::{DeviceAnswer, StoredRequest};
-use crate::access::clients::DEVICE_CALLBACK;
 use crate::audit::security_log::event::Event;
 use crate::authorization::oauth::client::{ClientRequest, OauthApp};
 use crate::authorization::oauth::grant::{Grant, LiveGrant, StoredGrant};

@@ -16,6 +16,7 @@ use std::sync::Arc;
 
 use parking_lot::RwLock;
 use serde::Serialize;
+use sojourn_access::MACHINE_PREFIX;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
 use sojourn_store::replicated_log::ReplicatedLog;
@@ -26,7 +27,6 @@ use super::client::{ClientRequest, read_credentials};
 use super::signing_keys::SigningKeyStore;
 use super::token_host::is_for_asker;
 use super::{OAuth, OauthError, refuse};
-use crate::access::MACHINE_PREFIX;
 use crate::audit::recorder::Recorder;
 use crate::audit::security_log::SecurityLog;
 use crate::audit::security_log::event::{Event, MachineCall};

@@ -1,6 +1,7 @@
 //! Resource: the one host for which a machine asks for a token (RFC 8707).
 
-use crate::access::AccessRules;
+use sojourn_access::AccessRules;
+
 use crate::authorization::oauth::token_host::find_asked_host;
 use crate::authorization::oauth::{Fields, OauthError, refuse};
 

@@ -8,9 +8,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::hmac;
 use serde::Deserialize;
+use sojourn_access::{Fit, MACHINE_PREFIX, ServiceRequest};
 use sojourn_base::random;
 
-use crate::access::{Fit, MACHINE_PREFIX, ServiceRequest};
 use crate::authorization::apps::AppPasswordDigest;
 
 /// Most characters of a token. Ours have about 750.

@@ -1,0 +1,85 @@
+//! Machines and devices: the two ways in that an app's own settings turn on.
+//!
+//! Rules name only machines that exist. So a new app never inherits the access of an earlier one with its
+//! name, and a machine gains access only by a change of a rule, which `report` finds.
+
+use std::collections::BTreeSet;
+
+use sojourn_base::config::{AppConfig, SettingValues, SettingsProblem, Target};
+use sojourn_base::error::Result;
+
+use super::comparison::{AccessChange, DEVICE_PREFIX};
+use super::{Snapshot, invalid_setting};
+use crate::clients::DEVICE_CALLBACK;
+
+/// Refuses a rule that names anything but a machine, and so also the removal of a machine that a rule names.
+pub(super) fn check_named(values: &SettingValues, apps: &[AppConfig]) -> Result<()> {
+    let machines = apps.iter().filter(|app| app.connection.machine);
+    let machines: BTreeSet<&str> = machines.map(|app| app.name.as_str()).collect();
+    for (target, policy) in values.rules() {
+        if let Some(name) = policy.clients().find(|name| !machines.contains(name)) {
+            let message = format!(
+                "the rule for {target} would name {name} in clients, but there would be no such machine"
+            );
+            let hint = format!(
+                "take {name} out of the rule first, or add it with `sojourn app add {name} --machine`"
+            );
+            return Err(invalid_setting(
+                "clients",
+                SettingsProblem::new(message, hint),
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Warns of each machine that could leave out `resource`, and no longer can.
+pub(super) fn warn_of_second_hosts(
+    before: &Snapshot<'_>,
+    after: &Snapshot<'_>,
+    changed: &BTreeSet<&Target>,
+) -> Vec<String> {
+    let policies = changed.iter().filter_map(|it| after.values.policy_at(it));
+    let names: BTreeSet<&str> = policies.flat_map(|it| it.clients()).collect();
+    let describe = |name: &str| {
+        let host = before.rules.find_only_host_of(name)?;
+        let is_stopped = after.rules.find_only_host_of(name).is_none()
+            && after.rules.admits_machine_at(name, host);
+        is_stopped.then(|| format!(
+            "rules now name the machine {name} at several hosts, so it gets no token without resource\n  \
+                 hint: have it send resource=https://{host}, or take it out of the other rules"
+        ))
+    };
+    names.into_iter().filter_map(describe).collect()
+}
+
+/// One change for each existing app whose device flow is turned on or off. The same people may enter, but a
+/// stranger can now ask them to type a code.
+pub(super) fn compare_device_flows(
+    before: &Snapshot<'_>,
+    after: &Snapshot<'_>,
+) -> Vec<AccessChange> {
+    let describe = |app: &AppConfig| {
+        let opens = app.connection.device;
+        let earlier = before
+            .app(&app.name)
+            .filter(|it| it.connection.device != opens)?;
+        let (with_flow, moment) = if opens {
+            (app, after)
+        } else {
+            (earlier, before)
+        };
+        let ruling = moment
+            .rules
+            .rule_on_sign_in(with_flow.into(), DEVICE_CALLBACK);
+        let audience = ruling.audience().to_view();
+        Some(AccessChange {
+            target: format!("{DEVICE_PREFIX}{}", app.name),
+            opens,
+            closes: !opens,
+            before: audience.clone(),
+            after: audience,
+        })
+    };
+    after.apps.iter().filter_map(describe).collect()
+}

@@ -1,0 +1,388 @@
+//! Impact: checks how a settings change affects access. Every change goes through it, whatever its
+//! source.
+//!
+//! [`assess`] is a pure function of the settings before and after. `edit` completes the change, and the two tables
+//! are then compared with the code that decides real requests: `apps` compares who may enter each app, and `report`
+//! who may open each host and path. A move is refused if anybody new could enter the app, and `scope` refuses
+//! any gain at an app or a host that the change does not name.
+//!
+//! `agents` adds the callbacks of AI agents to the report, `upstreams` the servers behind the built-in proxy, and
+//! `directory` the users from LDAP. `machines` checks whom rules name in `clients`, and reports the device flow.
+//! `app_options` confirms that new options apply, and `path_warnings` says where a change has another reach than
+//! it seems to have. `user_groups` keeps the groups that an app assigns within that app.
+
+mod agents;
+mod app_options;
+mod apps;
+mod comparison;
+mod directory;
+mod machines;
+mod path_warnings;
+mod report;
+mod scope;
+#[cfg(test)]
+mod tests;
+mod upstreams;
+mod user_groups;
+
+use std::cell::LazyCell;
+use std::collections::BTreeSet;
+
+pub use app_options::find_options;
+pub use comparison::AccessChange;
+use sojourn_base::config::{
+    AppConfig, Collection, Member, Policy, SettingValues, SettingsProblem, Site, Target, Value,
+    ValueKey,
+};
+use sojourn_base::error::{Error, Result};
+use sojourn_base::text::text;
+use sojourn_store::state::format;
+
+use crate::edit::{self, EditKind, Intent};
+use crate::entries::{audiences, rule_on_app};
+use crate::table::Table;
+use crate::table::nested::{GAPS_MAX, list_gaps};
+use crate::{AccessRules, Audience, Routes, invalid_setting};
+
+/// What a change does to access.
+#[derive(Debug, Clone, Default)]
+pub struct AccessReport {
+    pub changes: Vec<AccessChange>,
+    /// Where the change has less effect than its author may think.
+    pub warnings: Vec<String>,
+    /// The settings after it, as [`Table::rows`] has them.
+    pub rows: SettingValues,
+    /// The paths and the apps that somebody new can open, by any method.
+    pub gains: BTreeSet<Target>,
+}
+
+/// The rules and the apps at one moment.
+struct Snapshot<'a> {
+    table: &'a Table,
+    values: &'a SettingValues,
+    rules: AccessRules,
+    routes: Routes,
+    /// Sorted by name.
+    apps: &'a [AppConfig],
+}
+
+impl<'a> Snapshot<'a> {
+    fn new(table: &'a Table, apps: &'a [AppConfig]) -> Self {
+        Self {
+            table,
+            routes: Routes::new(apps, &table.hosts),
+            values: &table.rows,
+            rules: table.rules(),
+            apps,
+        }
+    }
+
+    /// Whether a page belongs to another app than this one.
+    fn is_of_other(&self, name: &str, host: &str, path: &str) -> bool {
+        let page = Target {
+            path: path.to_owned(),
+            ..Site::Host(host.to_owned()).into()
+        };
+        let owner = self.table.owner(&page).and_then(|it| it.place.as_ref());
+        owner.is_some_and(|place| {
+            !place.is_whole_site()
+                && self
+                    .table
+                    .tenancies(name)
+                    .iter()
+                    .all(|it| it.place.as_ref() != Some(place))
+        })
+    }
+
+    fn app(&self, name: &str) -> Option<&'a AppConfig> {
+        let at = self
+            .apps
+            .binary_search_by(|app| app.name.as_str().cmp(name));
+        self.apps.get(at.ok()?)
+    }
+}
+
+/// Completes the values `after` a change, and reports who gains and who loses access. Before format 11, it leaves
+/// only complete rules in them.
+///
+/// # Errors
+/// `Invalid` if the change would let people into an app for which it names none; `Conflict` if it needs format 11.
+pub fn assess(
+    (before, earlier): (&SettingValues, &Table),
+    after: &mut SettingValues,
+    intent: &Intent,
+) -> Result<AccessReport> {
+    check_entered(after, intent)?;
+    upstreams::check_paths_are_free(earlier, after, &intent.entered)?;
+    check_keeps_sign_in(earlier, after, intent)?;
+    let scope = scope::Scope::new((before, earlier), after, intent);
+    let notes = edit::complete((before, earlier), after, intent)?;
+    let entered = intent
+        .entered
+        .rules()
+        .filter(|(target, rule)| before.policy_at(target) != Some(*rule));
+    let written: BTreeSet<&Target> = entered.map(|it| it.0).collect();
+    let apps = after.to_apps();
+    drop_rules_without_client(after, &apps, &written)?;
+    let table = intent.table(after);
+    if matches!(intent.kind, EditKind::File | EditKind::Replace) {
+        check_borrowers(earlier, &table, after, &intent.file)?;
+    }
+    let mut report = assess_rules(earlier, &table, intent, &written)?;
+    if !report.changes.is_empty() {
+        let gaps = list_gaps(&table.rows, after);
+        scope.check(&report.gains, &gaps, &table)?;
+        let warnings = gaps.iter().map(|it| it.to_warning().to_string());
+        report.warnings.extend(warnings.take(GAPS_MAX));
+    }
+    if !report.changes.is_empty() || earlier.apps.len() < table.apps.len() {
+        let conflicts = table.list_conflicts(after);
+        report
+            .warnings
+            .extend(conflicts.iter().take(GAPS_MAX).map(ToString::to_string));
+    }
+    report.warnings.extend(notes);
+    report.warnings.extend(user_groups::check(earlier, &table)?);
+    report
+        .changes
+        .extend(agents::compare_callbacks(before, after));
+    report
+        .changes
+        .extend(directory::compare(before, &table.rows));
+    report.changes.sort_by_key(|change| !change.opens);
+    if intent.format < format::OWN_ACCESS {
+        after.clone_from(&table.rows);
+    }
+    Ok(AccessReport {
+        rows: table.rows,
+        ..report
+    })
+}
+
+fn assess_rules(
+    earlier: &Table,
+    table: &Table,
+    intent: &Intent,
+    written: &BTreeSet<&Target>,
+) -> Result<AccessReport> {
+    let keys = earlier.rows.differences(&table.rows);
+    let [earlier_nodes, nodes] = &intent.via_nodes;
+    if !keys.iter().any(affects_access)
+        && earlier_nodes == nodes
+        && !intent.entered.keys().any(ValueKey::is_own_access)
+        && upstreams::list_blocked(earlier).eq(upstreams::list_blocked(table))
+    {
+        return Ok(AccessReport::default());
+    }
+    // only the groups that this change names are its author's consent
+    let mut apps = table.apps.clone();
+    for app in &mut apps {
+        app.bind_via(nodes);
+        app.wanted
+            .take_if(|_| !intent.entered.sets(&Member::AppGroups.of(&app.name)));
+    }
+    machines::check_named(&table.rows, &apps)?;
+    let mut earlier_apps = earlier.apps.clone();
+    for app in &mut earlier_apps {
+        app.bind_via(earlier_nodes);
+    }
+    let before = Snapshot::new(earlier, &earlier_apps);
+    let after = Snapshot::new(table, &apps);
+    for app in &apps {
+        if edit::has_rival(&app.name, table) {
+            return Err(edit::neighbour_error(&app.name));
+        }
+        if let Some(options) = intent.options.get(&app.name) {
+            app_options::check_holds(options, &after.rules, app)?;
+        }
+        if let Some(earlier) = before.app(&app.name)
+            && apps::has_moved(earlier, app)
+            && intent.kind != EditKind::UndoLast
+        {
+            // so are new options, for the app's own rows
+            let own = Target::from(Site::App(app.name.clone()));
+            let places = table
+                .tenancies(&app.name)
+                .into_iter()
+                .filter_map(|it| it.place.as_ref());
+            let places = places
+                .chain([&own])
+                .filter(|_| opens_by_options(earlier, app, intent));
+            apps::check_move(
+                (earlier, &before),
+                (app, &after),
+                &written.iter().copied().chain(places).collect(),
+            )?;
+        }
+        upstreams::check_own_rule(app, &before, &after)?;
+    }
+    let changed = list_rules(&keys).collect();
+    let mut report = report::compare(&before, &after, &changed);
+    report
+        .warnings
+        .extend(path_warnings::list_all(&before, &after, &changed));
+    report
+        .warnings
+        .extend(machines::warn_of_second_hosts(&before, &after, &changed));
+    report.changes.extend(upstreams::compare(&before, &after));
+    report
+        .changes
+        .extend(machines::compare_device_flows(&before, &after));
+    Ok(report)
+}
+
+/// Refuses a file in which the groups of one app would open another that has none: further than the rules do, or
+/// at all, unless the `file` itself leaves that app without groups.
+fn check_borrowers(
+    earlier: &Table,
+    table: &Table,
+    values: &SettingValues,
+    file: &SettingValues,
+) -> Result<()> {
+    let lent = table
+        .hosts
+        .values()
+        .filter(|tenants| tenants.iter().any(|it| it.lends && !it.is_remnant));
+    let apps = lent
+        .flatten()
+        .filter(|it| !it.is_remnant)
+        .filter_map(|it| table.app(&it.name));
+    let rules = LazyCell::new(|| {
+        let written = Table::of(&values.select(|key| !key.is_own_access()));
+        [earlier, table, &written].map(Table::rules)
+    });
+    for app in apps.filter(|app| app.wanted.is_none()) {
+        let [then, now, written] = rules.each_ref().map(|it| audiences(it, app));
+        let exceeds = |one: &[Audience], other: &[Audience]| {
+            let mut pairs = one.iter().zip(other);
+            pairs.any(|(one, other)| one.people().exceeds(&other.people()))
+        };
+        let is_new = earlier.app(&app.name).is_none();
+        let may_borrow = is_new
+            || file.contains(&Collection::Apps.of(&app.name))
+                && !file.contains(&Member::AppGroups.of(&app.name));
+        let has_own_rule = rule_on_app(&rules[2], app).is_some_and(|ruling| {
+            let mut targets = ruling.rules().map(|it| &it.target);
+            targets.any(|it| !it.is_whole_site() || matches!(it.site, Site::App(_)))
+        });
+        if (exceeds(&now, &written) || !may_borrow && !has_own_rule)
+            && (is_new || exceeds(&now, &then))
+        {
+            return Err(edit::neighbour_error(&app.name));
+        }
+    }
+    Ok(())
+}
+
+fn opens_by_options(earlier: &AppConfig, app: &AppConfig, intent: &Intent) -> bool {
+    intent.options.get(&app.name).is_some_and(|edit| {
+        let was = earlier.access.apply_to(&Policy::everyone());
+        Audience::from(&edit.to_access().apply_to(&was)).exceeds(&Audience::from(&was))
+    })
+}
+
+fn affects_access(key: &ValueKey) -> bool {
+    let of_app = matches!(
+        key.member(),
+        Some(
+            Member::AppUrl
+                | Member::AppUpstream
+                | Member::AppVia
+                | Member::AppCallbacks
+                | Member::AppMachine
+                | Member::AppDevice
+        )
+    );
+    of_app || matches!(key, ValueKey::Rule(_))
+}
+
+fn list_rules(keys: &[ValueKey]) -> impl Iterator<Item = &Target> {
+    keys.iter().filter_map(|key| match key {
+        ValueKey::Rule(target) => Some(target),
+        ValueKey::Setting(_)
+        | ValueKey::Table(..)
+        | ValueKey::Remnant(_)
+        | ValueKey::Member(..) => None,
+    })
+}
+
+/// Refuses invalid values of apps, and new ones that the cluster cannot store yet.
+fn check_entered(values: &SettingValues, intent: &Intent) -> Result<()> {
+    let keys = intent
+        .entered
+        .keys()
+        .filter(|key| key.is_own_access() && intent.entered.sets(key));
+    let mut is_new =
+        intent.kind != EditKind::Command && intent.entered.rules().any(|it| !it.1.is_plain());
+    for key in keys {
+        is_new |=
+            key.member() != Some(Member::AppGroups) && !intent.options.contains_key(key.name());
+        if let Err(problem) = values.read_app(key.name()) {
+            let mut members = Collection::Apps.members();
+            let named = members.find(|it| {
+                problem
+                    .message
+                    .starts_with(&format!("{} ", it.of(key.name())))
+            });
+            return Err(invalid_setting(named.map_or("", Member::name), problem));
+        }
+    }
+    if is_new && intent.format < format::OWN_ACCESS {
+        return Err(Error::Conflict(format::UPGRADE_NEEDED.into()));
+    }
+    Ok(())
+}
+
+/// Refuses to turn off the last way to sign in to a device app or a machine that has its own rule. That would
+/// drop the rule, and the app would be open to everyone once sign-in is turned on again.
+fn check_keeps_sign_in(before: &Table, values: &SettingValues, intent: &Intent) -> Result<()> {
+    for app in values.to_apps().iter().filter(|app| !app.is_client()) {
+        let name = &app.name;
+        // a machine keeps its record, so the grants of its users would return, too
+        let is_guarded = |it: &AppConfig| it.connection.device || app.connection.machine;
+        let client = before.app(name).filter(|it| it.is_client());
+        let own = ValueKey::Rule(Site::App(name.clone()).into());
+        let loses_values = !app.access.is_empty()
+            && app.url.is_empty()
+            && before.rows.contains(&own)
+            && !intent.entered.contains(&own);
+        if client.is_some_and(is_guarded) && (values.contains(&own) || loses_values) {
+            let message =
+                format!("without callbacks or device, {name} would lose its rule app:{name}");
+            let hint = format!(
+                "remove the app with `sojourn app remove {name}`, or first remove the rule with `sojourn settings \
+                 unset access.app:{name}`"
+            );
+            return Err(invalid_setting("", SettingsProblem::new(message, hint)));
+        }
+    }
+    Ok(())
+}
+
+/// The rule of a client goes with it. For any other app, it would look closed and protect nothing.
+fn drop_rules_without_client(
+    values: &mut SettingValues,
+    apps: &[AppConfig],
+    written: &BTreeSet<&Target>,
+) -> Result<()> {
+    let clients = apps.iter().filter(|app| app.is_client());
+    let clients: BTreeSet<&String> = clients.map(|app| &app.name).collect();
+    let is_orphan =
+        |target: &&Target| matches!(&target.site, Site::App(name) if !clients.contains(name));
+    let orphans: Vec<Target> = values
+        .rules()
+        .map(|it| it.0)
+        .filter(is_orphan)
+        .cloned()
+        .collect();
+    for target in orphans {
+        if written.contains(&target) {
+            return Err(Error::Invalid {
+                field: "place",
+                message: text!("refusal-rule-no-client", target = target.to_string()),
+            });
+        }
+        values.set(&ValueKey::Rule(target), Value::UNSET);
+    }
+    Ok(())
+}

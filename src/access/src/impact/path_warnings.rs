@@ -1,0 +1,154 @@
+//! Path warnings: where rules for paths make a change do less, or more, than its author may think.
+
+use std::collections::BTreeSet;
+
+use sojourn_base::config::{AppConfig, Site, Target};
+
+use super::Snapshot;
+use super::report::{find_restriction, list};
+use super::upstreams::list_blocked;
+use crate::Audience;
+use crate::table::Table;
+use crate::table::rows::policy_for;
+
+pub(super) fn list_all(
+    before: &Snapshot<'_>,
+    after: &Snapshot<'_>,
+    changed: &BTreeSet<&Target>,
+) -> Vec<String> {
+    let table = after.table;
+    let has_new_groups = |app: &&AppConfig| {
+        before
+            .app(&app.name)
+            .is_none_or(|it| it.wanted != app.wanted)
+    };
+    let apps = after.apps.iter().filter(has_new_groups);
+    let mut warnings: Vec<String> = apps
+        .filter_map(|app| warn_of_wider_pages(app, table))
+        .collect();
+    warnings.extend(warn_of_missed_apps(before, after, changed));
+    warnings.extend(warn_of_first_paths(before, after, changed));
+    warnings.extend(warn_of_shared_origins(before, after));
+    warnings.extend(warn_of_blocked_paths(before.table, table));
+    warnings
+}
+
+/// The path that an app leaves does not return to the enclosing app by itself.
+fn warn_of_blocked_paths(before: &Table, after: &Table) -> Vec<String> {
+    list_blocked(after)
+        .filter(|place| !list_blocked(before).any(|it| it == *place))
+        .map(|place| {
+            format!(
+                "{place} now reaches no upstream\n  hint: `sojourn settings unset access.{place}` gives it to the \
+                 enclosing app"
+            )
+        })
+        .collect()
+}
+
+fn list_proxied(snapshot: &Snapshot<'_>, host: &str) -> BTreeSet<String> {
+    let tenants = snapshot.routes.tenants(host).iter();
+    let apps = tenants.filter(|it| !it.is_remnant);
+    apps.map(|it| it.name.clone()).collect()
+}
+
+/// Browsers do not keep apps apart by their paths.
+fn warn_of_shared_origins(before: &Snapshot<'_>, after: &Snapshot<'_>) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for host in after.table.hosts.keys().map(Site::to_string) {
+        let earlier = list_proxied(before, &host);
+        let apps = list_proxied(after, &host);
+        if apps.len() > 1 && !apps.is_subset(&earlier) {
+            warnings.push(format!(
+                "the apps {} share the origin of {host}, its cookies and the audience of Remote-Jwt, so the scripts \
+                 of one can call the others as the user\n  hint: give an app a host of its own if you trust it less, \
+                 or if it needs paths with %2F or //",
+                list(&apps)
+            ));
+        }
+    }
+    warnings
+}
+
+/// New groups for an app do not reach its paths and methods that have rules of their own.
+fn warn_of_wider_pages(app: &AppConfig, table: &Table) -> Option<String> {
+    let wanted = Audience::from(app.wanted.as_ref()?);
+    let rows = app
+        .sites()
+        .into_iter()
+        .flat_map(|site| table.rows.rules_at(site));
+    let wider: BTreeSet<String> = rows
+        .filter(|(_, row)| Audience::from(&row.people()).exceeds(&wanted))
+        .filter(|(page, _)| {
+            table
+                .owner(page)
+                .is_some_and(|it| it.is_app(&app.name) && it.url != **page)
+        })
+        .map(|(page, _)| page.to_string())
+        .collect();
+    (!wider.is_empty()).then(|| {
+        format!(
+            "other users can still open {}\n  hint: `sojourn app show {}` lists these rules",
+            list(&wider),
+            app.name
+        )
+    })
+}
+
+/// The rule for a host or a wildcard misses the apps at a path that have values or a rule of their own.
+fn warn_of_missed_apps(
+    before: &Snapshot<'_>,
+    after: &Snapshot<'_>,
+    changed: &BTreeSet<&Target>,
+) -> Option<String> {
+    let table = after.table;
+    let mut missed = BTreeSet::new();
+    for tenant in table
+        .hosts
+        .values()
+        .flatten()
+        .filter(|it| !it.is_remnant && !it.claim.is_client && !it.url.is_whole_site())
+    {
+        let mut sites = tenant.url.site.with_wildcards().map(Target::from);
+        if let Some(rule) = sites.find(|it| changed.contains(it))
+            && after
+                .app(&tenant.name)
+                .is_some_and(|it| it.wanted.is_none())
+            && Audience::from(&policy_for(&tenant.url, &table.rows)).exceeds(&Audience::from(
+                &find_restriction(before, &rule, &policy_for(&rule, &table.rows)),
+            ))
+        {
+            missed.insert(tenant.name.clone());
+        }
+    }
+    let name = missed.first()?;
+    Some(format!(
+        "this does not restrict {}: an app's own values, and the rule for its path, outrank its host\n  hint: `sojourn app show {name}` names them",
+        list(&missed)
+    ))
+}
+
+/// With its first rule for a path, a host refuses ambiguous paths for all its apps.
+fn warn_of_first_paths(
+    before: &Snapshot<'_>,
+    after: &Snapshot<'_>,
+    changed: &BTreeSet<&Target>,
+) -> Vec<String> {
+    let has_paths = |moment: &Snapshot<'_>, site: &Site| {
+        let rules = moment.values.rules_of(site.with_wildcards());
+        rules.iter().any(|rule| !rule.target.path.is_empty())
+    };
+    let with_paths = changed.iter().filter(|target| !target.path.is_empty());
+    let sites: BTreeSet<&Site> = with_paths.map(|target| &target.site).collect();
+    sites
+        .into_iter()
+        .filter(|site| before.table.is_shared(site))
+        .filter(|site| !has_paths(before, site) && has_paths(after, site))
+        .map(|site| {
+            format!(
+                "{site} now has a rule for a path, so it refuses paths with %2F or // for all its apps\n  hint: GitLab, \
+                 RabbitMQ and npm registries need such paths; give them a host of their own"
+            )
+        })
+        .collect()
+}

@@ -1,0 +1,226 @@
+//! Report: who gains and who loses access by a change, and where.
+//!
+//! It sends probes through the rules before and after, only where a changed rule can have an effect: to
+//! its hosts, for each path and method that a rule there names, and for one that none names. A path stands
+//! for all below it that have no rule of their own.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sojourn_base::config::{Policy, RuleOptions, Site, Target};
+
+use super::comparison::Comparison;
+use super::{AccessReport, Snapshot, apps};
+use crate::entries::audiences;
+use crate::{AccessTarget, Audience, OTHER_METHOD};
+
+/// Hosts or apps that one warning names.
+const NAMED_MAX: usize = 10;
+
+/// The report of a change of these rules, and of any apps.
+pub(super) fn compare(
+    before: &Snapshot<'_>,
+    after: &Snapshot<'_>,
+    changed: &BTreeSet<&Target>,
+) -> AccessReport {
+    let mut changes = Vec::new();
+    let mut gains = BTreeSet::new();
+    for (site, changed_paths) in list_affected(after, changed) {
+        let host = site.to_string();
+        let (mut paths, mut methods) = (BTreeSet::new(), BTreeSet::new());
+        before.rules.list_named(&host, &mut paths, &mut methods);
+        after.rules.list_named(&host, &mut paths, &mut methods);
+        paths.retain(|path| is_below_any(path, &changed_paths));
+        // the first rule for a host closes its other paths, and the last one opens them
+        paths.insert("");
+        for path in paths {
+            let probes =
+                Comparison::of_methods([(&host, path); 2], &methods, &before.rules, &after.rules);
+            if probes.iter().any(Comparison::opens) {
+                gains.insert(Target {
+                    path: path.to_owned(),
+                    ..site.clone().into()
+                });
+            }
+            changes.extend(probes.into_iter().filter_map(Comparison::into_change));
+        }
+    }
+    for app in after.apps {
+        let earlier = before.app(&app.name);
+        let mut probes = apps::compare_entries((earlier, &before.rules), (app, &after.rules));
+        if let Some(earlier) = earlier.filter(|it| apps::has_moved(it, app)) {
+            let pages = apps::compare_pages((earlier, before), (app, after));
+            probes.extend(pages.into_iter().filter(Comparison::opens));
+        }
+        if probes.iter().any(Comparison::opens) {
+            gains.insert(Target::from(Site::App(app.name.clone())));
+        }
+        changes.extend(probes.into_iter().filter_map(Comparison::into_change));
+    }
+    changes.dedup();
+    let mut warnings = warn_of_outranking_hosts(before, after, changed);
+    warnings.extend(warn_of_unaffected_clients(after, changed));
+    warnings.extend(warn_of_wider_apps(after));
+    AccessReport {
+        changes,
+        warnings,
+        gains,
+        ..AccessReport::default()
+    }
+}
+
+/// The hosts and wildcards on which these rules can have an effect, each with their paths in lower case.
+fn list_affected(
+    after: &Snapshot<'_>,
+    changed: &BTreeSet<&Target>,
+) -> BTreeMap<Site, BTreeSet<String>> {
+    let mut paths: BTreeMap<Site, BTreeSet<String>> = BTreeMap::new();
+    for target in changed.iter().filter(|it| !matches!(it.site, Site::App(_))) {
+        let of_site = paths.entry(target.site.clone()).or_default();
+        of_site.insert(target.path.to_ascii_lowercase());
+    }
+    if !paths.keys().any(|site| matches!(site, Site::Subdomains(_))) {
+        return paths;
+    }
+    let named = after.values.rules().map(|(target, _)| &target.site);
+    let sites: BTreeSet<&Site> = named.chain(paths.keys()).collect();
+    let with_paths = sites.into_iter().map(|site| {
+        let inherited = site.with_wildcards().filter_map(|it| paths.get(&it));
+        (
+            site.clone(),
+            inherited.flatten().cloned().collect::<BTreeSet<_>>(),
+        )
+    });
+    with_paths.filter(|(_, paths)| !paths.is_empty()).collect()
+}
+
+fn is_below_any(path: &str, prefixes: &BTreeSet<String>) -> bool {
+    let path = path.to_ascii_lowercase();
+    let mut ends = path
+        .match_indices('/')
+        .map(|(at, _)| at)
+        .chain([path.len()]);
+    ends.any(|end| prefixes.contains(&path[..end]))
+}
+
+pub(super) fn list(names: &BTreeSet<String>) -> String {
+    let named: Vec<&str> = names.iter().take(NAMED_MAX).map(String::as_str).collect();
+    match names.len() - named.len() {
+        0 => named.join(", "),
+        more => format!("{} and {more} more", named.join(", ")),
+    }
+}
+
+/// What a changed rule is meant to restrict: only its conditions, if it has some and its groups stay the same.
+pub(super) fn find_restriction(before: &Snapshot<'_>, target: &Target, rule: &Policy) -> Policy {
+    let options = rule.options();
+    let earlier = before.values.policy_at(target);
+    if options.has_conditions()
+        && !rule.is_clients_only()
+        && earlier.is_some_and(|it| it.people() == rule.people())
+    {
+        Policy::everyone().with_options(&options)
+    } else {
+        rule.clone()
+    }
+}
+
+/// A restriction for a wildcard misses the hosts whose own rules outrank it.
+fn warn_of_outranking_hosts(
+    before: &Snapshot<'_>,
+    after: &Snapshot<'_>,
+    changed: &BTreeSet<&Target>,
+) -> Vec<String> {
+    let mut restrictions: BTreeMap<&Site, Vec<(&Target, Policy)>> = BTreeMap::new();
+    for target in changed
+        .iter()
+        .filter(|it| matches!(it.site, Site::Subdomains(_)))
+    {
+        let policy = after.values.policy_at(target);
+        let policy = policy.filter(|policy| policy.restricts());
+        restrictions
+            .entry(&target.site)
+            .or_default()
+            .extend(policy.map(|it| (*target, find_restriction(before, target, it))));
+    }
+    if restrictions.is_empty() {
+        return Vec::new();
+    }
+    let mut missed: BTreeMap<&Target, BTreeSet<String>> = BTreeMap::new();
+    let sites: BTreeSet<&Site> = after.values.rules().map(|it| &it.0.site).collect();
+    for site in sites {
+        let host = site.to_string();
+        for (target, policy) in site
+            .wildcards()
+            .filter_map(|it| restrictions.get(&it))
+            .flatten()
+        {
+            let is_wider = |method: &str| {
+                let ruling = after
+                    .rules
+                    .rule_on(&AccessTarget::probe(&host, &target.path, method));
+                // only groups and conditions restrict
+                let lenient = RuleOptions {
+                    keys: true,
+                    passes: true,
+                    agents: true,
+                    device_tokens: true,
+                    ..policy.options()
+                };
+                ruling
+                    .audience()
+                    .exceeds(&Audience::from(&policy.people().with_options(&lenient)))
+            };
+            let all = target.methods.is_empty().then_some([OTHER_METHOD, "GET"]);
+            let mut methods = target
+                .methods
+                .iter()
+                .map(String::as_str)
+                .chain(all.into_iter().flatten());
+            if methods.any(is_wider) {
+                missed.entry(target).or_default().insert(host.clone());
+            }
+        }
+    }
+    let describe = |(target, hosts): (&Target, BTreeSet<String>)| {
+        format!(
+            "the rule for {target} does not restrict {}, because more specific rules decide there\n  hint: to restrict \
+             these, give each the same rule, or change what its app sets",
+            list(&hosts)
+        )
+    };
+    missed.into_iter().map(describe).collect()
+}
+
+/// A rule for a host says nothing about the clients there that have their own.
+fn warn_of_unaffected_clients(after: &Snapshot<'_>, changed: &BTreeSet<&Target>) -> Option<String> {
+    let sites: BTreeSet<&Site> = changed.iter().map(|target| &target.site).collect();
+    let mut names = BTreeSet::new();
+    for app in after.apps {
+        let own = Site::App(app.name.clone());
+        let has_own = !sites.contains(&own) && after.values.policy_at(&own.into()).is_some();
+        let is_changed = |site: &Site| site.with_wildcards().any(|it| sites.contains(&it));
+        if has_own && app.wanted.is_none() && app.sites().iter().any(is_changed) {
+            names.insert(app.name.clone());
+        }
+    }
+    let name = names.first()?;
+    Some(format!(
+        "this does not change who may sign in to {}: a client with a rule of its own is judged by that alone\n  \
+         hint: to change that too, name the app, as in `sojourn app set {name} --allow GROUPS` or `sojourn app set {name} --factor 2`",
+        list(&names)
+    ))
+}
+
+/// A more specific rule can outrank the one that `groups` stands for.
+fn warn_of_wider_apps(after: &Snapshot<'_>) -> impl Iterator<Item = String> {
+    after.apps.iter().filter_map(|app| {
+        let wanted = Audience::from(app.wanted.as_ref()?);
+        let audiences = audiences(&after.rules, app);
+        let wider = audiences.iter().find(|it| it.people().exceeds(&wanted))?;
+        Some(format!(
+            "the app {0} stays open to {1}, because a more specific rule decides\n  hint: `sojourn app show {0}` names it",
+            app.name,
+            wider.to_view()
+        ))
+    })
+}

@@ -1,0 +1,137 @@
+//! Scope: refuses a change that opens an app or a host that it does not name.
+//!
+//! `edit` tries to complete a change so that it has no such effect. This check does not rely on that: it compares
+//! the gains of the report with what the author has asked for.
+
+use std::collections::BTreeSet;
+
+use sojourn_base::config::{
+    AppConfig, Collection, Setting, SettingValues, SettingsProblem, Site, Target, ValueKey,
+};
+use sojourn_base::error::Result;
+
+use crate::edit::{EditKind, Intent};
+use crate::table::nested::Gap;
+use crate::table::{Table, Tenant};
+use crate::{AccessTarget, invalid_setting};
+
+/// What a change names.
+pub(super) struct Scope<'a> {
+    intent: &'a Intent,
+    earlier: &'a Table,
+    /// Apps, and the hosts and wildcards of rules and remnants.
+    sites: BTreeSet<Site>,
+}
+
+impl<'a> Scope<'a> {
+    /// `asked` are the values after the change, before `edit` completes them.
+    pub fn new(
+        (before, earlier): (&SettingValues, &'a Table),
+        asked: &SettingValues,
+        intent: &'a Intent,
+    ) -> Self {
+        let is_command = intent.kind == EditKind::Command;
+        // a rule that a file only repeats explains no gain
+        let entered = intent
+            .entered
+            .keys()
+            .filter(|key| is_command || !intent.entered.agrees_with(&earlier.rows, key));
+        let changed = before.differences(asked);
+        let mut sites: BTreeSet<Site> = entered.filter_map(site_of).collect();
+        sites.extend(changed.iter().filter_map(site_of));
+        if !is_command {
+            let apps = intent.file.of_setting(Setting::Apps);
+            sites.extend(apps.filter_map(|it| site_of(it.0)));
+        }
+        Self {
+            intent,
+            earlier,
+            sites,
+        }
+    }
+
+    /// `gains` are the pages and apps that `table` opens to somebody new.
+    pub fn check(&self, gains: &BTreeSet<Target>, gaps: &[Gap], table: &Table) -> Result<()> {
+        match self.intent.kind {
+            // it restores exactly the previous settings
+            EditKind::UndoLast => return Ok(()),
+            EditKind::Command | EditKind::UndoEarlier => self.check_gaps(gains, gaps)?,
+            EditKind::File | EditKind::Replace => {}
+        }
+        let Some(gain) = gains.iter().find(|it| !self.names(it, table)) else {
+            return Ok(());
+        };
+        let problem = SettingsProblem::new(
+            format!("this change would also open {gain}, which it does not name"),
+            "first give that app its own groups and conditions with `sojourn app set`, or that host a rule with \
+             `sojourn settings allow`; for a file, add them there",
+        );
+        Err(invalid_setting("", problem))
+    }
+
+    fn check_gaps(&self, gains: &BTreeSet<Target>, gaps: &[Gap]) -> Result<()> {
+        for gap in gaps {
+            let path = Target {
+                methods: Vec::new(),
+                ..gap.page.clone()
+            };
+            let key = ValueKey::Rule(gap.page.clone());
+            if gains.contains(&path) && !self.intent.entered.contains(&key) {
+                let problem = SettingsProblem::new(
+                    format!(
+                        "this change would open {} further than the nested rule {} allows",
+                        gap.page, gap.rule
+                    ),
+                    format!("first repeat that rule for the host: `{}`", gap.command()),
+                );
+                return Err(invalid_setting("", problem));
+            }
+        }
+        Ok(())
+    }
+
+    fn names(&self, gain: &Target, table: &Table) -> bool {
+        self.names_site(&gain.site)
+            || match &gain.site {
+                Site::App(name) => table.app(name).is_some_and(|it| self.names_host_of(it)),
+                Site::Host(_) | Site::Subdomains(_) => self.names_app_at(gain, table),
+            }
+    }
+
+    fn names_site(&self, site: &Site) -> bool {
+        site.with_wildcards().any(|it| self.sites.contains(&it))
+    }
+
+    fn names_host_of(&self, app: &AppConfig) -> bool {
+        let urls = app.connection.callbacks.iter().chain([&app.url]);
+        urls.filter_map(|url| AccessTarget::of_url(url).ok())
+            .map(|it| Site::Host(it.host().to_owned()))
+            .chain(app.sites())
+            .any(|it| self.names_site(&it))
+    }
+
+    /// Whether a page belongs to a named app, or lies on its host and belongs to no other.
+    fn names_app_at(&self, page: &Target, table: &Table) -> bool {
+        let is_named = |it: &Tenant| self.sites.contains(&Site::App(it.name.clone()));
+        let is_claimed = |it: &Tenant| {
+            !it.is_remnant
+                && (!it.claim.access.is_empty() || !it.claim.is_client && it.url.includes(page))
+        };
+        let tables = [self.earlier, table];
+        let mut owners = tables.into_iter().filter_map(|it| it.owner(page));
+        let mut tenants = tables.into_iter().flat_map(|it| it.tenants(&page.site));
+        owners.clone().any(is_named) || tenants.any(is_named) && !owners.any(is_claimed)
+    }
+}
+
+fn site_of(key: &ValueKey) -> Option<Site> {
+    match key {
+        ValueKey::Rule(target) => Some(target.site.clone()),
+        ValueKey::Remnant(name) => Some(Target::parse(name.split_once('@')?.1).ok()?.site),
+        ValueKey::Table(..) | ValueKey::Member(..) => {
+            let is_app = key.table() == Collection::Apps.of(key.name());
+            is_app.then(|| Site::App(key.name().to_owned()))
+        }
+        ValueKey::Setting(_) => None,
+    }
+}

@@ -1,0 +1,284 @@
+//! Upstreams: who can reach a server through the built-in proxy.
+//!
+//! A new upstream publishes a server that nobody could reach through Sojourn. If another app has the same
+//! upstream, the server may not tell their hosts apart, so the wider rules of the two open both apps.
+//! Each upstream is compared within the paths that reach it, so one that takes over a path gains its users.
+//! With another `via`, the same URL is another server.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sojourn_base::config::{
+    AppConfig, Member, Origin, ProxyRoute, SettingValues, SettingsProblem, Site, Target,
+    is_at_or_below,
+};
+use sojourn_base::error::{Error, Result};
+
+use super::Snapshot;
+use super::comparison::{AccessChange, UPSTREAM_PREFIX};
+use crate::table::Table;
+use crate::table::rows::with_conditions_of;
+use crate::{AccessTarget, Audience, OTHER_METHOD, Routing, invalid_setting};
+
+/// Who may send a method to a path at the host of an app, if that is more people than before.
+struct Gain<'a> {
+    path: &'a str,
+    method: &'a str,
+    audience: Audience,
+    /// Whether the path did not reach the upstream before.
+    is_new: bool,
+}
+
+/// The gains at new and changed upstreams, and at the apps that share an upstream with another one.
+pub(super) fn compare<'a>(before: &'a Snapshot<'a>, after: &'a Snapshot<'a>) -> Vec<AccessChange> {
+    let with_route = |app: &'a AppConfig| Some((app, app.route.as_ref()?));
+    let proxied: Vec<_> = after.apps.iter().filter_map(with_route).collect();
+    let mut changes: Vec<AccessChange> = Vec::new();
+    for &(app, route) in &proxied {
+        for upstream in &route.upstreams {
+            let earlier = before.app(&app.name).and_then(|it| it.route.as_ref());
+            let earlier = earlier.filter(|it| it.has_same_site(route) && has_server(it, upstream));
+            let find = |beside: &ProxyRoute| {
+                find_gains(&app.name, (earlier, before), (route, after), beside)
+            };
+            let mut own_gains = find(route);
+            if own_gains.is_empty() {
+                continue;
+            }
+            own_gains.retain(|gain| gain.is_new);
+            let name = |gain: &Gain<'_>| {
+                format!(
+                    "{UPSTREAM_PREFIX}{}",
+                    route.name_upstream(&gain.place_at(&upstream.to_string()))
+                )
+            };
+            changes.extend(describe(&own_gains, name, |_| Audience::nobody()));
+            for &(other, other_route) in &proxied {
+                if other.name != app.name
+                    && other_route.shares_node_with(route)
+                    && has_server(other_route, upstream)
+                {
+                    let mut shared =
+                        describe_shared(find(other_route), &other.name, other_route, after);
+                    shared.retain(|change| !changes.contains(change));
+                    changes.extend(shared);
+                }
+            }
+        }
+    }
+    changes
+}
+
+/// The gains at the pages of an `app` whose server another app reaches, too.
+fn describe_shared(
+    mut gains: Vec<Gain<'_>>,
+    app: &str,
+    route: &ProxyRoute,
+    after: &Snapshot<'_>,
+) -> Vec<AccessChange> {
+    let host = host_of(route);
+    gains.retain(|gain| reaches(after, &host, gain.path, app));
+    let name = |gain: &Gain<'_>| {
+        if gain.path == route.path && gain.method == OTHER_METHOD {
+            format!("app:{app}")
+        } else {
+            gain.place_at(&host)
+        }
+    };
+    describe(&gains, name, |gain| {
+        audience_at(after, &host, gain.path, gain.method)
+    })
+}
+
+/// The places that remnants keep from the enclosing upstreams. They need not have a row.
+pub(super) fn list_blocked(table: &Table) -> impl Iterator<Item = &Target> {
+    let tenants = table.hosts.values().flatten();
+    tenants.filter(|it| it.blocks_path()).map(|it| &it.url)
+}
+
+/// Refuses a second app with an upstream at one path. It comes first, because no access rule could resolve that.
+pub(super) fn check_paths_are_free(
+    earlier: &Table,
+    values: &SettingValues,
+    entered: &SettingValues,
+) -> Result<()> {
+    let mut members = entered.keys().filter_map(|key| key.member());
+    if !members.any(|it| matches!(it, Member::AppUrl | Member::AppUpstream)) {
+        return Ok(());
+    }
+    let mut apps = values.to_apps();
+    // the apps that stay where they are come first
+    apps.sort_by_cached_key(|app| earlier.app(&app.name).and_then(place_of) != place_of(app));
+    let mut owners = BTreeMap::new();
+    for app in &apps {
+        if let Some(place) = place_of(app)
+            && let Some(owner) = owners.insert(place.to_string().to_ascii_lowercase(), &app.name)
+        {
+            let problem = SettingsProblem::new(
+                format!("{place} is taken by the app {owner}"),
+                format!(
+                    "give {} a host or a path of its own; another port is not enough",
+                    app.name
+                ),
+            );
+            return Err(invalid_setting("url", problem));
+        }
+    }
+    Ok(())
+}
+
+fn place_of(app: &AppConfig) -> Option<Target> {
+    app.route.as_ref()?.place()
+}
+
+/// Refuses a change after which an OIDC client's own rule would only seem to protect its upstream.
+pub(super) fn check_own_rule(
+    app: &AppConfig,
+    before: &Snapshot<'_>,
+    after: &Snapshot<'_>,
+) -> Result<()> {
+    let Some(place) = find_laxer_place(app, after) else {
+        return Ok(());
+    };
+    let earlier = before.app(&app.name);
+    if earlier.and_then(|it| find_laxer_place(it, before)).as_ref() == Some(&place) {
+        return Ok(());
+    }
+    let name = &app.name;
+    let message = format!(
+        "the built-in proxy reads only the rule for {place}, which would admit more than the rule \
+         app:{name}\nhint: give the rule for {place} the same groups and conditions, or make it public \
+         if the app's own sign-in protects all its pages"
+    );
+    Err(Error::Invalid {
+        field: "upstream",
+        message: message.into(),
+    })
+}
+
+/// The proxied place of an app, if its start page lacks a restriction of the app's own rule. A public one
+/// leaves the sign-in to the app.
+fn find_laxer_place(app: &AppConfig, snapshot: &Snapshot<'_>) -> Option<Target> {
+    let place = place_of(app)?;
+    let own = snapshot
+        .values
+        .policy_at(&Site::of_app(&app.name)?.into())?;
+    let admitted = audience_at(snapshot, &place.site.to_string(), &place.path, OTHER_METHOD);
+    let options = admitted.options()?;
+    let lacks_conditions = with_conditions_of(options.clone(), &own.options()) != options;
+    let admits_others = admitted.people().exceeds(&Audience::from(&own.people()));
+    let is_guarded = !admitted.to_view().public && admitted.people() != Audience::nobody();
+    (is_guarded && (admits_others || lacks_conditions)).then_some(place)
+}
+
+/// Probes an app at each path and method that a rule or a route names, at its host or at that of `beside`.
+fn find_gains<'a>(
+    app: &str,
+    (earlier, before): (Option<&ProxyRoute>, &'a Snapshot<'a>),
+    (route, after): (&ProxyRoute, &'a Snapshot<'a>),
+    beside: &ProxyRoute,
+) -> Vec<Gain<'a>> {
+    let mut paths = BTreeSet::new();
+    let mut methods = BTreeSet::from([OTHER_METHOD]);
+    for host in [route, beside].into_iter().chain(earlier).map(host_of) {
+        for snapshot in [before, after] {
+            snapshot.rules.list_named(&host, &mut paths, &mut methods);
+            paths.extend(
+                snapshot
+                    .routes
+                    .tenants(&host)
+                    .iter()
+                    .map(|it| it.url.path.as_str()),
+            );
+        }
+    }
+    let host = host_of(route);
+    paths.retain(|path| reaches(after, &host, path, app));
+    let mut gains = Vec::new();
+    for path in paths {
+        let old_host = earlier
+            .map(host_of)
+            .filter(|it| reaches(before, it, path, app));
+        for &method in &methods {
+            let audience = audience_at(after, &host, path, method);
+            let admitted = old_host
+                .as_ref()
+                .map_or_else(Audience::nobody, |it| audience_at(before, it, path, method));
+            if audience.exceeds(&admitted) {
+                gains.push(Gain {
+                    path,
+                    method,
+                    audience,
+                    is_new: old_host.is_none(),
+                });
+            }
+        }
+    }
+    gains
+}
+
+/// As rules name it.
+fn host_of(route: &ProxyRoute) -> String {
+    route
+        .place()
+        .map(|it| it.site.to_string())
+        .unwrap_or_default()
+}
+
+fn reaches(snapshot: &Snapshot<'_>, host: &str, path: &str, app: &str) -> bool {
+    let probe = AccessTarget::probe(host, path, OTHER_METHOD);
+    matches!(snapshot.routes.find(&probe), Routing::App(it) if it.name == app)
+}
+
+fn audience_at(snapshot: &Snapshot<'_>, host: &str, path: &str, method: &str) -> Audience {
+    let probe = AccessTarget::probe(host, path, method);
+    snapshot.rules.rule_on(&probe).audience()
+}
+
+/// The gains that exceed those who are `admitted` there anyway, without those that a wider place implies.
+fn describe(
+    gains: &[Gain<'_>],
+    name: impl Fn(&Gain<'_>) -> String,
+    admitted: impl Fn(&Gain<'_>) -> Audience,
+) -> Vec<AccessChange> {
+    let mut listed: Vec<(&Gain<'_>, Audience)> = Vec::new();
+    for gain in gains {
+        let before = admitted(gain);
+        let is_implied = listed
+            .iter()
+            .any(|(wider, audience)| wider.implies(gain) && *audience == before);
+        if gain.audience.exceeds(&before) && !is_implied {
+            listed.push((gain, before));
+        }
+    }
+    let to_change = |(gain, before): (&Gain<'_>, Audience)| AccessChange {
+        target: name(gain),
+        opens: true,
+        closes: false,
+        before: before.to_view(),
+        after: gain.audience.to_view(),
+    };
+    listed.into_iter().map(to_change).collect()
+}
+
+/// `localhost` and `127.0.0.1` are one server. Other names would need DNS, which differs between nodes.
+fn has_server(route: &ProxyRoute, server: &Origin) -> bool {
+    let mut on_port = route
+        .upstreams
+        .iter()
+        .filter(|it| it.port() == server.port());
+    on_port.any(|it| it.host() == server.host() || it.is_local() && server.is_local())
+}
+
+impl Gain<'_> {
+    /// As the key of a rule names it.
+    fn place_at(&self, host: &str) -> String {
+        let place = format!("{} {host}{}", self.method, self.path);
+        place.trim_start().to_owned()
+    }
+
+    fn implies(&self, narrower: &Gain<'_>) -> bool {
+        is_at_or_below(narrower.path, self.path)
+            && [OTHER_METHOD, narrower.method].contains(&self.method)
+            && !narrower.audience.exceeds(&self.audience)
+    }
+}

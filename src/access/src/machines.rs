@@ -1,0 +1,61 @@
+//! Machines: the hosts for which a machine or a device gets tokens.
+//!
+//! A service that verifies tokens itself sees no rules. So a machine gets a token only for a host where it
+//! can pass, and not for one whose own rules outrank the wildcard that names it.
+
+use std::collections::BTreeSet;
+
+use sojourn_base::config::{AccessRule, Site, Who};
+
+use super::ruling::Ruling;
+use super::site_rules::SiteRules;
+use super::{AccessRules, AccessTarget, OTHER_METHOD};
+
+impl AccessRules {
+    /// Whether a rule that names the machine decides any request to `host`, which is as
+    /// [`AccessTarget::host`] returns it.
+    pub fn admits_machine_at(&self, name: &str, host: &str) -> bool {
+        let who = Who::Client(name.to_owned());
+        !self.list_accepting(&who, host).is_empty()
+    }
+
+    /// The rulings for the parts of `host` that a device's token can open. No token meets `max_age`.
+    pub fn list_open_to_devices(&self, host: &str) -> Vec<Ruling<'_>> {
+        let mut rulings = self.list_accepting(&Who::Device, host);
+        rulings.retain(|it| it.demand().max_age_secs.is_none());
+        rulings
+    }
+
+    fn list_accepting(&self, who: &Who, host: &str) -> Vec<Ruling<'_>> {
+        let mut rulings = Vec::new();
+        let rules = self.lists_for(host).flat_map(SiteRules::all);
+        for rule in rules.filter(|rule| rule.policy.admits(who)) {
+            let methods = rule.target.methods.iter().map(String::as_str);
+            for method in methods.chain([OTHER_METHOD]) {
+                rulings.push(self.rule_on(&AccessTarget::probe(host, &rule.target.path, method)));
+            }
+        }
+        rulings.retain(|it| it.accepts(who));
+        rulings
+    }
+
+    /// The host for a machine that names none: the only one whose rules name it.
+    pub fn find_only_host_of(&self, name: &str) -> Option<&str> {
+        let mut sites = self.list_sites_of_machine(name);
+        match sites.pop_first()? {
+            Site::Host(host) => sites.is_empty().then_some(host.as_str()),
+            Site::Subdomains(_) | Site::App(_) => None,
+        }
+    }
+
+    /// The hosts and wildcards whose rules name the machine.
+    pub fn list_sites_of_machine(&self, name: &str) -> BTreeSet<&Site> {
+        let lists = self.by_host.values().chain(self.by_domain.values());
+        let naming = lists.flat_map(SiteRules::all).filter(|it| names(it, name));
+        naming.map(|rule| &rule.target.site).collect()
+    }
+}
+
+fn names(rule: &AccessRule, machine: &str) -> bool {
+    rule.policy.clients().any(|it| it == machine)
+}

@@ -1,0 +1,146 @@
+//! Options edit: a change of some options of a rule, as commands, pages and the API send it.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json};
+use sojourn_base::config::{Aspect, OwnAccess, Policy, RuleOptions};
+use sojourn_base::error::Result;
+use utoipa::ToSchema;
+
+use super::invalid_setting;
+use super::options_view::OptionsView;
+
+/// Changes to the conditions of a rule, and to who passes besides its people. A missing member keeps its value.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct OptionsEdit {
+    /// Whether people need a passkey or a TOTP code: `factor = 2`.
+    pub second_factor: Option<bool>,
+    /// How recently people must have authenticated; `""` removes the condition.
+    #[schema(example = "15m")]
+    pub max_age: Option<String>,
+    /// People, keys, guests and machines pass only from these; empty: from anywhere.
+    pub networks: Option<Vec<String>>,
+    /// Requests from these pass without a sign-in.
+    pub public_networks: Option<Vec<String>>,
+    /// Whether the keys of these people pass.
+    pub keys: Option<bool>,
+    /// Whether their guest links pass.
+    pub passes: Option<bool>,
+    /// Whether the AI agents that they have allowed pass.
+    pub agents: Option<bool>,
+    /// Whether the tokens pass that they have approved for this host in the device flow.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub device_tokens: Option<bool>,
+    /// The machines that pass.
+    pub clients: Option<Vec<String>>,
+    /// Whether the service gets a signed identity.
+    pub sign: Option<bool>,
+}
+
+impl OptionsEdit {
+    /// The edit that adds the options of this policy, and removes none.
+    pub fn adding(policy: &Policy) -> Self {
+        let view = OptionsView::from(&policy.options());
+        let flag = |is_on: bool| is_on.then_some(true);
+        let list = |items: Vec<String>| Some(items).filter(|it| !it.is_empty());
+        Self {
+            second_factor: flag(view.second_factor),
+            max_age: view.max_age,
+            networks: list(view.networks),
+            public_networks: list(view.public_networks),
+            keys: flag(view.keys),
+            passes: flag(view.passes),
+            agents: flag(view.agents),
+            device_tokens: flag(view.device_tokens),
+            clients: list(view.clients),
+            sign: flag(policy.signs),
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// The part that is about conditions.
+    pub(super) fn conditions(&self) -> Self {
+        Self {
+            second_factor: self.second_factor,
+            max_age: self.max_age.clone(),
+            networks: self.networks.clone(),
+            ..Self::default()
+        }
+    }
+
+    /// The part that applies only behind a proxy.
+    pub(super) fn without_conditions(&self) -> Self {
+        Self {
+            second_factor: None,
+            max_age: None,
+            networks: None,
+            ..self.clone()
+        }
+    }
+
+    /// The values that it gives an app.
+    pub fn to_access(&self) -> OwnAccess {
+        let values = self
+            .members()
+            .map(|(it, value)| (it, value.unwrap_or_else(|| it.empty())));
+        OwnAccess(values.collect())
+    }
+
+    /// Changes the table of a rule.
+    pub fn write_to(&self, table: &mut Map<String, Json>) {
+        for (aspect, value) in self.members() {
+            let name = aspect.name();
+            match value {
+                Some(value) => table.insert(name.to_owned(), value),
+                None => table.remove(name),
+            };
+        }
+    }
+
+    /// # Errors
+    /// `Invalid` for the first wrong value, with the name that it has in a rule as the field.
+    pub fn check(&self) -> Result<()> {
+        for (aspect, value) in self.members() {
+            let name = aspect.name();
+            let alone = Map::from_iter(value.map(|value| (name.to_owned(), value)));
+            RuleOptions::read(&alone).map_err(|problem| invalid_setting(name, problem))?;
+        }
+        Ok(())
+    }
+
+    /// These options after the edit.
+    pub fn apply(&self, options: &RuleOptions) -> Result<RuleOptions> {
+        let mut table = options.to_table();
+        self.write_to(&mut table);
+        RuleOptions::read(&table).map_err(|problem| invalid_setting("", problem))
+    }
+
+    /// The members of a rule that it names, each with its new value or `None` for the default.
+    fn members(&self) -> impl Iterator<Item = (Aspect, Option<Json>)> {
+        let flag = |is_on: bool| is_on.then_some(Json::Bool(true));
+        let text = |text: &String| (!text.is_empty()).then(|| text.as_str().into());
+        let list = |items: &Vec<String>| (!items.is_empty()).then(|| items.clone().into());
+        let factor = |is_on: bool| is_on.then(|| 2.into());
+        let members = [
+            (Aspect::Factor, self.second_factor.map(factor)),
+            (Aspect::MaxAge, self.max_age.as_ref().map(text)),
+            (Aspect::Networks, self.networks.as_ref().map(list)),
+            (
+                Aspect::PublicNetworks,
+                self.public_networks.as_ref().map(list),
+            ),
+            (Aspect::Keys, self.keys.map(flag)),
+            (Aspect::Passes, self.passes.map(flag)),
+            (Aspect::Agents, self.agents.map(flag)),
+            (Aspect::DeviceTokens, self.device_tokens.map(flag)),
+            (Aspect::Clients, self.clients.as_ref().map(list)),
+            (Aspect::Sign, self.sign.map(flag)),
+        ];
+        members
+            .into_iter()
+            .filter_map(|(name, value)| Some((name, value?)))
+    }
+}
