@@ -77,7 +77,7 @@ const OWNED: &[(&str, &[&str])] = &[
     ("redb", &["raft/"]),
     ("moka", &["store/src/state"]),
     ("rusqlite", &["store/src/state"]),
-    ("argon2", &["identity/src/users/passwords"]),
+    ("argon2", &["passwords/"]),
     // it only creates keys: its signatures take a time that depends on the key
     ("rsa", &["identity/src/authorization/oauth/signing_keys"]),
     ("instant_acme", &["identity/src/certificates"]),

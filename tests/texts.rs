@@ -12,7 +12,13 @@ use regex_lite::Regex;
 use sha2::{Digest as _, Sha256};
 
 /// The Rust code that pages and mails get their words from.
-const FOR_PEOPLE: &[&str] = &["src/web", "src/mail", "src/identity", "src/access"];
+const FOR_PEOPLE: &[&str] = &[
+    "src/web",
+    "src/mail",
+    "src/identity",
+    "src/access",
+    "src/passwords",
+];
 
 /// Files in there whose sentences are for operators and for the developers of apps. They name
 /// parameters and commands, and stay in English.
@@ -50,9 +56,9 @@ const FOR_DEVELOPERS: &[&str] = &[
     "src/identity/src/audit/security_log/stored.rs",
     // imports
     "src/identity/src/account_changes/account_import/",
-    "src/identity/src/users/passwords/exported/",
-    "src/identity/src/users/passwords/bounds.rs",
-    "src/identity/src/users/passwords/hash.rs",
+    "src/passwords/src/exported/",
+    "src/passwords/src/bounds.rs",
+    "src/passwords/src/hash.rs",
     // names of browsers and systems
     "src/web/src/layout/device.rs",
     "src/identity/src/sessions/user_agent.rs",

@@ -13,7 +13,6 @@ pub use sojourn_identity::activity::{ActivityPage, ActivityQuery, ActivityView, 
 pub use sojourn_identity::apps::{OauthChange, OauthDetails};
 pub use sojourn_identity::keys::{GuestLinkRequest, KeyRequest};
 pub use sojourn_identity::ldap::{LdapAction, LdapReport};
-pub use sojourn_identity::passwords::{ExportedHash, HASH_SCHEMES};
 pub use sojourn_identity::settings::{
     AccessChange, AccessCheck, AccessQuestion, AppChange, AppView, AskedCredential, ChangedApp,
     ChosenFile, GroupChange, GroupView, OptionsEdit, RuleView, SecretRotation, SettingView,
@@ -28,6 +27,7 @@ pub use sojourn_identity::{
     RejectedRow, Role as UserRole, RoleFilter, RowResult, Since, TokenDetails, TokenKind, UserEdit,
     is_in_family_first_script, parse_expiry,
 };
+pub use sojourn_passwords::{ExportedHash, HASH_SCHEMES};
 pub use sojourn_redis::keyspace::imported_key::{
     Base64Bytes, ImportedKey, ImportedValue, KeyImportChunk, KeyImportResult, OverwriteCondition,
 };

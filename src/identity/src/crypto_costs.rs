@@ -6,9 +6,10 @@
 use std::num::NonZeroU32;
 use std::sync::Arc;
 
+use sojourn_passwords::{Argon2Cost, Argon2Memory, CompareHash};
+
 use crate::authentication::factors::recovery_codes;
 use crate::authorization::oauth::signing_keys::{KeyGenerator, generate_key};
-use crate::users::passwords::{Argon2Cost, Argon2Memory, CompareHash};
 
 #[derive(Clone)]
 pub struct CryptoCosts {

@@ -192,7 +192,6 @@ pub use users::full_name::split_full_name;
 pub use users::index::filter::{PeopleFilter, PeopleView, RoleFilter, Since};
 pub use users::index::folding::SearchWords;
 pub use users::index::pasted::{ListedPerson, split_pasted_list};
-pub use users::passwords;
 pub use users::person_name::is_in_family_first_script;
 pub use users::rate_limit::{DeviceCookie, RateLimits};
 pub use users::user_store::UserStore;

@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use parking_lot::Mutex;
 use sojourn_base::error::Result;
+use sojourn_passwords::{Argon2Cost, Argon2Memory, PasswordHash};
 
 use crate::authorization::oauth::signing_keys::generate_key;
 use crate::crypto_costs::CryptoCosts;
-use crate::users::passwords::{Argon2Cost, Argon2Memory, PasswordHash};
 
 /// The signing keys that the tests of this process share.
 static KEY_POOL: Mutex<Vec<Vec<u8>>> = Mutex::new(Vec::new());
@@ -24,10 +24,7 @@ impl CryptoCosts {
     pub fn insecure_for_tests() -> Self {
         let taken = KEYS_TAKEN.with(Arc::clone);
         Self {
-            passwords: Argon2Cost {
-                memory_kib: 8,
-                passes: 1,
-            },
+            passwords: Argon2Cost::insecure_for_tests(),
             compare_hash: Argon2Memory::matches,
             recovery_code_iterations: NonZeroU32::MIN,
             key_generator: Arc::new(move || pooled_key(taken.fetch_add(1, Ordering::Relaxed))),

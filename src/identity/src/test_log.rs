@@ -10,6 +10,8 @@ use sha2::Digest as _;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{Config, SettingsFile, SettingsSources};
 use sojourn_base::error::{Error, Result};
+#[cfg(test)]
+use sojourn_passwords::HashPool;
 use sojourn_store::decide::{Op, Outcome, Overlay, decide};
 use sojourn_store::replicated_log::{BoxFuture, Confirmation, Consistency, ReplicatedLog};
 use sojourn_store::state::format::NEWEST;
@@ -19,8 +21,6 @@ use sojourn_store::state::{
 use tokio::sync::Notify;
 
 use crate::local::live_config::ActiveSettings;
-#[cfg(test)]
-use crate::users::passwords::HashPool;
 use crate::{
     Client, CryptoCosts, DeviceCookie, EarlierRows, Identity, IdentitySettings, ImportOptions,
     ImportRow,

@@ -18,6 +18,7 @@ use std::time::Instant;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_base::logging::captured_log::capture_thread_log;
+use sojourn_passwords::{HashPool, Requester};
 use sojourn_store::decide::{EndUserSessions, Op};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{NewUser, UserChange};
@@ -26,7 +27,6 @@ use super::*;
 use crate::authentication::factors::AddedFactor;
 use crate::authentication::factors::test_device::TestDevice;
 use crate::test_log::{InMemoryLog, client};
-use crate::users::passwords::{HashPool, Requester};
 
 const ADA: &str = "ada@example.com";
 const PASSWORD: &str = "correct horse battery";

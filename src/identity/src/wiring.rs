@@ -7,6 +7,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::config::Config;
 use sojourn_base::error::Result;
 use sojourn_base::limits;
+use sojourn_passwords::HashPool;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::State;
 use tokio::sync::Semaphore;
@@ -48,7 +49,6 @@ use crate::settings::Settings;
 use crate::settings_store::SettingsStore;
 use crate::users::admins::Admins;
 use crate::users::index::UserIndex;
-use crate::users::passwords::HashPool;
 use crate::users::rate_limit::RateLimits;
 use crate::users::user_store::UserStore;
 

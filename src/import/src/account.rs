@@ -6,8 +6,8 @@
 use std::collections::BTreeSet;
 
 use sojourn_base::locale::Locale;
-use sojourn_identity::passwords::ExportedHash;
 use sojourn_identity::{ImportRow, split_full_name};
+use sojourn_passwords::ExportedHash;
 use unicode_normalization::UnicodeNormalization;
 
 use super::column_names::{Field, Meaning, quote};

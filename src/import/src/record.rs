@@ -5,7 +5,7 @@
 
 use std::io;
 
-use sojourn_identity::passwords::ExportedHash;
+use sojourn_passwords::ExportedHash;
 
 use super::FileError;
 

@@ -7,10 +7,10 @@
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
+use sojourn_passwords::scheme_name;
 use sojourn_store::state::{Role, User, UserRow};
 
 use crate::account_changes::accounts::history::HistoryView;
-use crate::users::passwords::scheme_name;
 use crate::{Attributes, FactorView, LiveSession, Profile, ProviderAccountView};
 
 /// An account as operators and admins see it.

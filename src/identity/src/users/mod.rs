@@ -1,4 +1,4 @@
-//! Stored accounts: finds them, checks their values and passwords, and limits attempts at them.
+//! Stored accounts: finds them, checks their values, and limits attempts at them.
 //!
 //! What people and admins do with an account is in `account_changes`.
 
@@ -8,7 +8,6 @@ pub(crate) mod email_address;
 pub(crate) mod full_name;
 pub(crate) mod group_names;
 pub(crate) mod index;
-pub mod passwords;
 pub(crate) mod person_name;
 pub(crate) mod rate_limit;
 pub(crate) mod user_store;

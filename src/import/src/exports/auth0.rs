@@ -4,7 +4,7 @@
 //! part after the bar, so the prefix is added: both exports then name the same accounts.
 
 use serde_json::Value as Json;
-use sojourn_identity::passwords::ExportedHash;
+use sojourn_passwords::ExportedHash;
 
 use crate::column_names::Field;
 use crate::json::members;

@@ -3,7 +3,7 @@
 //! The CSV has no header. Its last cell is JSON without quotes around it, so a row may seem to have
 //! more cells than there are columns.
 
-use sojourn_identity::passwords::ExportedHash;
+use sojourn_passwords::ExportedHash;
 
 use crate::ReadOptions;
 use crate::column_names::Field;

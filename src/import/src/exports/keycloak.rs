@@ -4,7 +4,7 @@
 //! group, with other rights. Roles and second factors are left out.
 
 use serde_json::Value as Json;
-use sojourn_identity::passwords::ExportedHash;
+use sojourn_passwords::ExportedHash;
 
 use crate::column_names::Field;
 use crate::json::members;

@@ -16,7 +16,7 @@ use std::io::Cursor;
 use std::ops::ControlFlow;
 
 use sojourn_identity::ImportRow;
-use sojourn_identity::passwords::ExportedHash;
+use sojourn_passwords::ExportedHash;
 
 use super::{FileError, FileRecord, ReadOptions, read_accounts};
 

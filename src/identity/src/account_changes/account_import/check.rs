@@ -6,13 +6,13 @@ use sojourn_access::MACHINE_PREFIX;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::group_name_error;
 use sojourn_base::error::Error;
+use sojourn_passwords::ImportedHash;
 use sojourn_store::state::{Expiry, LanguageEdit, UserEdit};
 
 use super::{AccountImport, ImportOptions, ImportRow};
 use crate::email::invitation_epoch::is_epoch_owner;
 use crate::local::uuid_v7::new_uuid;
 use crate::users::email_address::normalize_email;
-use crate::users::passwords::ImportedHash;
 use crate::users::username::normalize_username;
 
 /// The longest imported id, in bytes.

@@ -28,6 +28,7 @@ pub use row::{ImportRow, RejectedRow};
 use serde::{Deserialize, Serialize};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
+use sojourn_passwords::{HashPool, ImportedHash, Requester};
 use sojourn_store::decide::Op;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog};
 use sojourn_store::state::codec::Framed;
@@ -48,7 +49,6 @@ use crate::email::outbox::Outbox;
 use crate::permission::Permission;
 use crate::users::admins::Admins;
 use crate::users::group_names::normalize_groups;
-use crate::users::passwords::{HashPool, ImportedHash, Requester};
 use crate::users::user_store::UserStore;
 
 /// What the operator wants of an import.

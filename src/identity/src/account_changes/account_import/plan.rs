@@ -9,13 +9,13 @@ use std::io;
 
 use sojourn_base::clock::format_rfc3339;
 use sojourn_base::limits;
+use sojourn_passwords::{ImportedHash, scheme_name};
 use sojourn_store::state::{Expiry, User, UserEdit, UserRow, Users};
 
 use super::check::CheckedRow;
 use super::{ImportOptions, RejectedRow};
 use crate::account_changes::invitations::welcome::can_sign_in;
 use crate::permission::{Permission, is_privileged};
-use crate::users::passwords::{ImportedHash, scheme_name};
 use crate::users::person_name::is_in_family_first_script;
 use crate::users::user_store::changes::too_many_groups_error;
 use crate::users::username::derive_usernames;

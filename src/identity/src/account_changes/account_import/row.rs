@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
-
-use crate::users::passwords::ExportedHash;
+use sojourn_passwords::ExportedHash;
 
 /// An account in a file. Texts are trimmed, but not checked yet. An empty text says nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

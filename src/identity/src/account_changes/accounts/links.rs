@@ -21,6 +21,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_base::{limits, random};
+use sojourn_passwords::Requester;
 use sojourn_store::decide::{Condition, Op};
 use sojourn_store::state::{ChangeKind, LinkUse, NewUser, UserChange, codec, format};
 
@@ -31,7 +32,6 @@ use crate::email::outbox::MailKind;
 use crate::permission::Permission;
 use crate::users::admins::role::AdminRole;
 use crate::users::email_address::normalize_email;
-use crate::users::passwords::Requester;
 use crate::users::user_store::changes::{all_sessions_of, check_user_outcome};
 use crate::{AuthMethod, Browser, PasswordSignIn, SessionGrant, SignInStep, SignUp};
 

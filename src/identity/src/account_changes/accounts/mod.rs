@@ -16,6 +16,8 @@ use std::sync::Arc;
 
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
+use sojourn_passwords::HashPool;
+use sojourn_passwords::{Requester, rules};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{NewUser, State, UserChange, UserEdit};
 
@@ -36,8 +38,6 @@ use crate::local::uuid_v7::new_uuid;
 use crate::sessions::Sessions;
 use crate::users::admins::Admins;
 use crate::users::email_address::normalize_email;
-use crate::users::passwords::HashPool;
-use crate::users::passwords::{Requester, rules};
 use crate::users::rate_limit::RateLimits;
 use crate::users::user_store::UserStore;
 use crate::users::user_store::changes::check_user_outcome;

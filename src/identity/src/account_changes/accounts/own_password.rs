@@ -9,12 +9,12 @@
 
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
+use sojourn_passwords::Requester;
 use sojourn_store::state::{AuthMethods, UserChange, UserRow, format};
 
 use super::Accounts;
 use crate::audit::security_log::event::Event;
 use crate::email::outbox::MailKind;
-use crate::users::passwords::Requester;
 use crate::users::rate_limit::DeviceAccount;
 use crate::{Browser, Client, SessionGrant, UserOutcome, Visitor};
 

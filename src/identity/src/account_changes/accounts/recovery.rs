@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
+use sojourn_passwords::Requester;
 use sojourn_store::state::{AccountStatus, AuthMethods, NewUser, Profile, UserChange, UserRow};
 
 use super::Accounts;
@@ -23,7 +24,6 @@ use crate::email::mail_link_purpose::MailLinkPurpose;
 use crate::email::mail_links::OpenedLink;
 use crate::email::outbox::{MailAsker, MailKind, MailTicket};
 use crate::local::uuid_v7::new_uuid;
-use crate::users::passwords::Requester;
 use crate::users::user_store::changes::all_sessions_of;
 use crate::users::user_store::replaceable::{is_replaceable, replace_user};
 use crate::{Browser, Client, SessionGrant, User};

@@ -13,6 +13,7 @@ use sojourn_base::config::SignupPolicy;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::random;
 use sojourn_base::text::text;
+use sojourn_passwords::Requester;
 use sojourn_store::decide::EndUserSessions;
 use sojourn_store::state::{AccountStatus, AuthMethods, NewUser, UserChange, UserEdit};
 
@@ -22,7 +23,6 @@ use crate::authentication::factors::FactorProof;
 use crate::email::mail_link_purpose::MailLinkPurpose;
 use crate::email::mail_links::{LinkContent, OpenedLink};
 use crate::email::outbox::{MailAsker, MailKind, MailTicket};
-use crate::users::passwords::Requester;
 use crate::users::user_store::replaceable::replace_user;
 use crate::{AuthMethod, Browser, Client, SessionGrant, User, Visitor};
 

@@ -21,6 +21,7 @@ use std::sync::Arc;
 
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
+use sojourn_passwords::HashPool;
 use sojourn_store::decide::Op;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{AccountStatus, ChangeKind, LinkUse, UserChange, UserRow, format};
@@ -47,7 +48,6 @@ use crate::users::admins::Admins;
 use crate::users::email_address::normalize_email;
 use crate::users::group_names::normalize_groups;
 use crate::users::index::UserIndex;
-use crate::users::passwords::HashPool;
 use crate::users::user_store::UserStore;
 use crate::users::user_store::changes::{address_taken_error, all_sessions_of, check_user_outcome};
 use crate::users::user_store::replaceable::is_replaceable;

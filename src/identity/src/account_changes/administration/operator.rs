@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
+use sojourn_passwords::Requester;
 use sojourn_store::decide::Op;
 use sojourn_store::state::{
     Attributes, ChangeKind, NewUser, UserChange, UserEdit, UserRow, format,
@@ -22,7 +23,6 @@ use crate::actor::Actor;
 use crate::audit::security_log::event::{AccountChange, Event};
 use crate::email::outbox::MailKind;
 use crate::users::group_names::normalize_groups;
-use crate::users::passwords::Requester;
 use crate::users::user_store::changes::all_sessions_of;
 use crate::{AdminAction, SignUp, User};
 

@@ -9,6 +9,7 @@
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_base::text::text;
+use sojourn_passwords::Requester;
 use sojourn_store::decide::RefundAttempts;
 use sojourn_store::state::{AuthMethods, UserRow};
 use tokio::time::Instant;
@@ -17,7 +18,6 @@ use super::SignIn;
 use crate::audit::security_log::event::Event;
 use crate::authentication::checked_proof::CheckedProof;
 use crate::authentication::factors::FactorProof;
-use crate::users::passwords::Requester;
 use crate::users::rate_limit::ConsumedAttempt;
 use crate::{Browser, Client, SessionGrant, Visitor};
 

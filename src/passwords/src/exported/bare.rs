@@ -3,11 +3,11 @@
 //! The operator names it with `--hash-scheme`. Only these hashes use the column with the salt.
 
 use super::{Reading, unsupported_error};
-use crate::users::passwords::bounds::damaged_hash_error;
-use crate::users::passwords::digest::DigestKind;
-use crate::users::passwords::encoding::{decode_any_base64, decode_hex_or_base64};
-use crate::users::passwords::imported::ImportedHash;
-use crate::users::passwords::recipe::{Method, Recipe};
+use crate::bounds::damaged_hash_error;
+use crate::digest::DigestKind;
+use crate::encoding::{decode_any_base64, decode_hex_or_base64};
+use crate::imported::ImportedHash;
+use crate::recipe::{Method, Recipe};
 
 /// The values of `--hash-scheme`, each with its meaning.
 pub const HASH_SCHEMES: &[(&str, &str)] = &[

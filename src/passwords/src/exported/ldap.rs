@@ -3,11 +3,11 @@
 //! The digests follow RFC 2307. The salted ones hash password and salt, and encode digest and salt.
 
 use super::{Reading, crypt, unsupported_error};
-use crate::users::passwords::bounds::damaged_hash_error;
-use crate::users::passwords::digest::DigestKind;
-use crate::users::passwords::encoding::{decode_any_base64, decode_hex_or_base64};
-use crate::users::passwords::imported::ImportedHash;
-use crate::users::passwords::recipe::{Method, Recipe};
+use crate::bounds::damaged_hash_error;
+use crate::digest::DigestKind;
+use crate::encoding::{decode_any_base64, decode_hex_or_base64};
+use crate::imported::ImportedHash;
+use crate::recipe::{Method, Recipe};
 
 /// The sizes in 389 Directory Server's `{PBKDF2_SHA256}`.
 const DS_389_SALT_BYTES: usize = 64;

@@ -5,11 +5,11 @@
 //! they work only if the app kept Spring's defaults.
 
 use super::{Reading, ldap, split_braces, unsupported_error};
-use crate::users::passwords::bounds::damaged_hash_error;
-use crate::users::passwords::digest::DigestKind;
-use crate::users::passwords::encoding::{decode_any_base64, decode_hex, decode_hex_or_base64};
-use crate::users::passwords::imported::{ImportedHash, ScryptParams};
-use crate::users::passwords::recipe::{Method, Recipe};
+use crate::bounds::damaged_hash_error;
+use crate::digest::DigestKind;
+use crate::encoding::{decode_any_base64, decode_hex, decode_hex_or_base64};
+use crate::imported::{ImportedHash, ScryptParams};
+use crate::recipe::{Method, Recipe};
 
 /// The bytes of hash after the salt, in `{pbkdf2}` and `{sha256}`.
 const HASH_BYTES: usize = 32;

@@ -5,9 +5,9 @@
 //! stream: it is enough to verify a password, and the signer key stays out of the database.
 
 use super::{Reading, unsupported_error};
-use crate::users::passwords::bounds::damaged_hash_error;
-use crate::users::passwords::encoding::{decode_any_base64, parse_decimal};
-use crate::users::passwords::imported::{ImportedHash, ScryptParams};
+use crate::bounds::damaged_hash_error;
+use crate::encoding::{decode_any_base64, parse_decimal};
+use crate::imported::{ImportedHash, ScryptParams};
 
 const PARAMETERS_HINT: &str = "save the \"Password hash parameters\" of Firebase's console in a file, \
     and name it with --firebase-parameters";

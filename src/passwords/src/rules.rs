@@ -16,7 +16,7 @@ use super::{to_nfc, too_long_error};
 
 /// The first four bytes of the SHA-256 of each leaked password in lower case, sorted; see
 /// `data/README.md`. One of 28,000 other passwords matches by accident.
-static LEAKED: &[u8] = include_bytes!("../../../../../data/leaked-passwords.bin");
+static LEAKED: &[u8] = include_bytes!("../../../data/leaked-passwords.bin");
 
 /// A leaked word with up to this many digits and signs around it still counts as leaked:
 /// `Summer2024!` has five.

@@ -8,10 +8,10 @@ use base64::Engine as _;
 use serde::Deserialize;
 
 use super::{Reading, unsupported_error};
-use crate::users::passwords::bounds::damaged_hash_error;
-use crate::users::passwords::digest::DigestKind;
-use crate::users::passwords::encoding::{BASE64, decode_any_base64, parse_decimal};
-use crate::users::passwords::imported::ImportedHash;
+use crate::bounds::damaged_hash_error;
+use crate::digest::DigestKind;
+use crate::encoding::{BASE64, decode_any_base64, parse_decimal};
+use crate::imported::ImportedHash;
 
 #[derive(Deserialize)]
 struct SecretData {

@@ -21,6 +21,8 @@ mod hash;
 mod imported;
 mod recipe;
 pub mod rules;
+#[cfg(any(test, feature = "test-helpers"))]
+mod test_pool;
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::hint::black_box;
@@ -31,7 +33,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 pub use cost::Argon2Cost;
-pub(crate) use derive::Argon2Memory;
+pub use derive::Argon2Memory;
 pub use exported::{ExportedHash, HASH_SCHEMES};
 use hash::SALT_BYTES;
 pub use hash::{PasswordHash, parse_hash, scheme_name};
@@ -77,7 +79,7 @@ pub struct Requester<'a> {
 }
 
 /// Tells whether a password derives a hash. Tests of old data replace it by one that remembers its results.
-pub(crate) type CompareHash = fn(&mut Argon2Memory, &[u8], &PasswordHash) -> Result<bool>;
+pub type CompareHash = fn(&mut Argon2Memory, &[u8], &PasswordHash) -> Result<bool>;
 
 /// The threads that hash passwords. They use at most 19 MiB each, and nothing after some idle time.
 pub struct HashPool {
@@ -114,14 +116,8 @@ impl HashPool {
         })
     }
 
-    pub(crate) fn comparing_by(self, compare: CompareHash) -> Self {
+    pub fn comparing_by(self, compare: CompareHash) -> Self {
         Self { compare, ..self }
-    }
-
-    /// One thread with a queue for `queue_max` passwords.
-    #[cfg(test)]
-    pub(crate) fn single_threaded(queue_max: usize) -> Self {
-        Self::with_queue(1, queue_max, Argon2Cost::PRODUCTION).expect("a thread")
     }
 
     /// Whether a password could be hashed now. Checked before an attempt is counted, so that a

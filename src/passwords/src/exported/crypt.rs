@@ -3,11 +3,11 @@
 //! argon2, bcrypt and scrypt are stored in this form already.
 
 use super::{Reading, unsupported_error};
-use crate::users::passwords::bounds::damaged_hash_error;
-use crate::users::passwords::digest::DigestKind;
-use crate::users::passwords::encoding::{decode_any_base64, parse_decimal};
-use crate::users::passwords::imported::ImportedHash;
-use crate::users::passwords::recipe::{MD5_CRYPT_ROUNDS, Method, Recipe};
+use crate::bounds::damaged_hash_error;
+use crate::digest::DigestKind;
+use crate::encoding::{decode_any_base64, parse_decimal};
+use crate::imported::ImportedHash;
+use crate::recipe::{MD5_CRYPT_ROUNDS, Method, Recipe};
 
 /// The rounds of SHA-crypt if the hash names none.
 const SHA_CRYPT_ROUNDS: u32 = 5_000;

@@ -6,11 +6,11 @@
 use serde::Deserialize;
 
 use super::{Reading, read_named, unsupported_error};
-use crate::users::passwords::bounds::damaged_hash_error;
-use crate::users::passwords::digest::DigestKind;
-use crate::users::passwords::encoding::{decode_any_base64, decode_hex};
-use crate::users::passwords::imported::{ImportedHash, ScryptParams};
-use crate::users::passwords::recipe::{Method, Recipe};
+use crate::bounds::damaged_hash_error;
+use crate::digest::DigestKind;
+use crate::encoding::{decode_any_base64, decode_hex};
+use crate::imported::{ImportedHash, ScryptParams};
+use crate::recipe::{Method, Recipe};
 
 /// Auth0's defaults for scrypt.
 const SCRYPT_COST: u32 = 16_384;

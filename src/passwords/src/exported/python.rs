@@ -4,11 +4,11 @@
 //! Werkzeug before version 2.3. The text does not show which, so the stored hash accepts both.
 
 use super::{Reading, unsupported_error};
-use crate::users::passwords::bounds::damaged_hash_error;
-use crate::users::passwords::digest::DigestKind;
-use crate::users::passwords::encoding::{decode_any_base64, decode_hex, parse_decimal};
-use crate::users::passwords::imported::{ImportedHash, ScryptParams};
-use crate::users::passwords::recipe::{Method, Recipe};
+use crate::bounds::damaged_hash_error;
+use crate::digest::DigestKind;
+use crate::encoding::{decode_any_base64, decode_hex, parse_decimal};
+use crate::imported::{ImportedHash, ScryptParams};
+use crate::recipe::{Method, Recipe};
 
 /// `None` unless the text begins with a name that one of the two programs uses.
 pub fn read(text: &str) -> Option<Reading> {

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use super::super::encoding::{BASE64, encode_hex};
 use super::*;
 
-const ROWS: &str = include_str!("../../../../../../tests/data/password-hashes/hashes.jsonl");
+const ROWS: &str = include_str!("../../../../tests/data/password-hashes/hashes.jsonl");
 
 /// MD5 of `password`.
 const MD5: &str = "5f4dcc3b5aa765d61d8327deb882cf99";

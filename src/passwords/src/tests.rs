@@ -10,13 +10,6 @@ mod worker_pool;
 
 const COST: Argon2Cost = Argon2Cost::PRODUCTION;
 
-impl HashPool {
-    /// How long the costliest hash of another program has taken so far.
-    pub(crate) fn slowest_check(&self) -> Duration {
-        Duration::from_nanos(self.slowest_nanos.load(Ordering::Relaxed))
-    }
-}
-
 /// In form C. The hashes below are based on its UTF-8.
 const PASSWORD: &str = "correct horse battery st\u{e5}ple";
 
