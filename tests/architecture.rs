@@ -80,7 +80,7 @@ const OWNED: &[(&str, &[&str])] = &[
     ("argon2", &["passwords/"]),
     // it only creates keys: its signatures take a time that depends on the key
     ("rsa", &["identity/src/authorization/oauth/signing_keys"]),
-    ("instant_acme", &["identity/src/certificates"]),
+    ("instant_acme", &["certificates/"]),
     ("ldap3", &["identity/src/ldap/connection"]),
     ("bincode", &["store/src/state/codec"]),
     ("mlua", &["store/src/decide/redis/scripts"]),

@@ -48,7 +48,6 @@ const FOR_DEVELOPERS: &[&str] = &[
     "src/web/src/authz/proxy_headers.rs",
     "src/web/src/proxy/",
     // `certificate renew` and `settings check`
-    "src/identity/src/certificates/mod.rs",
     "src/identity/src/settings/explain.rs",
     "src/identity/src/settings/explain_credentials.rs",
     // the audit log

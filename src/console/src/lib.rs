@@ -17,8 +17,8 @@
 //!   apps or proxies wait for therefore belongs in `sojourn-web`.
 //! - Only this crate sees all routes. So it also has the OpenAPI document, and the tests of what all
 //!   pages share, including the pages of `sojourn-web`.
-//! - `WebContext` cannot name the types of this crate, so it carries the [`ClusterOverview`] as an
-//!   extension.
+//! - `WebContext` cannot name the types of this crate, so it carries the [`ClusterOverview`] and the
+//!   [`Certificates`] as extensions.
 //! - The console is written in English. Its words are in its templates and handlers.
 
 mod admin;
@@ -32,12 +32,18 @@ mod tests;
 use std::sync::Arc;
 
 pub use cluster_overview::ClusterOverview;
+use sojourn_certificates::Certificates;
 use sojourn_web::{Route, WebContext};
 
 /// Adds the console to the server that is built from this context.
-pub fn attach(context: &mut WebContext, cluster: Arc<dyn ClusterOverview>) {
+pub fn attach(
+    context: &mut WebContext,
+    cluster: Arc<dyn ClusterOverview>,
+    certificates: Arc<Certificates>,
+) {
     context.console_routes = routes();
     context.extensions.insert(cluster);
+    context.extensions.insert(certificates);
 }
 
 /// The routes of the admin console and of the API for admins.

@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
-use sojourn_identity::StolenKeyView;
+use sojourn_certificates::StolenKeyView;
 
 /// The kind of the finding that most voters do not answer.
 pub const MAJORITY_LOST: &str = "majority_lost";

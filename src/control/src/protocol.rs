@@ -9,6 +9,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 pub use sojourn_base::locale::Locale;
+pub use sojourn_certificates::{CertificateHealth, CertificateView};
 pub use sojourn_identity::activity::{ActivityPage, ActivityQuery, ActivityView, CSV_HEADER};
 pub use sojourn_identity::apps::{OauthChange, OauthDetails};
 pub use sojourn_identity::keys::{GuestLinkRequest, KeyRequest};
@@ -20,12 +21,12 @@ pub use sojourn_identity::settings::{
     membership_edit,
 };
 pub use sojourn_identity::{
-    AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, CertificateHealth,
-    CertificateView, ChangeWay, Expiry, FactorType, FactorView, ImportOptions, ImportRow,
-    ImportedAccount, Invitation, Invite, IssuedToken, LanguageEdit, LiveSession, MailDelivery,
-    OneTimeLink, OneTimeLinkPurpose, OpenInvitation, OwnedToken, PeopleFilter, PeopleView, Profile,
-    RejectedRow, Role as UserRole, RoleFilter, RowResult, Since, TokenDetails, TokenKind, UserEdit,
-    is_in_family_first_script, parse_expiry,
+    AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, ChangeWay, Expiry,
+    FactorType, FactorView, ImportOptions, ImportRow, ImportedAccount, Invitation, Invite,
+    IssuedToken, LanguageEdit, LiveSession, MailDelivery, OneTimeLink, OneTimeLinkPurpose,
+    OpenInvitation, OwnedToken, PeopleFilter, PeopleView, Profile, RejectedRow, Role as UserRole,
+    RoleFilter, RowResult, Since, TokenDetails, TokenKind, UserEdit, is_in_family_first_script,
+    parse_expiry,
 };
 pub use sojourn_passwords::{ExportedHash, HASH_SCHEMES};
 pub use sojourn_redis::keyspace::imported_key::{

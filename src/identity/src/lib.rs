@@ -13,7 +13,6 @@
 //! | `local` | [`LiveConfig`], [`Replica`], [`AccessControl`], [`Sealer`] |
 //! | `audit` | [`Recorder`], [`SecurityLog`] |
 //! | `users` | [`UserStore`], [`RateLimits`], [`Admins`] |
-//! | `certificates` | [`Certificates`] |
 //! | `sessions` | [`Tickets`], [`Sessions`] |
 //! | `email` | [`MailLinks`], [`Outbox`] |
 //! | `settings_store` | [`SettingsStore`] |
@@ -60,7 +59,6 @@ mod actor;
 mod audit;
 mod authentication;
 mod authorization;
-mod certificates;
 mod crypto_costs;
 mod email;
 pub mod ldap;
@@ -153,9 +151,6 @@ pub use authorization::oauth::{
 };
 pub use authorization::signed_identity::SignedIdentities;
 pub use authorization::webhooks::Webhooks;
-pub use certificates::{
-    CertificateHealth, CertificateView, Certificates, StolenKeyView, temporary_certificate,
-};
 pub use crypto_costs::CryptoCosts;
 pub use email::mail_link_purpose::MailLinkPurpose;
 pub use email::mail_links::{MailLinks, OldMailLink};
@@ -165,10 +160,11 @@ pub use email::outbox::{
 };
 pub use local::access_control::AccessControl;
 pub use local::cookie;
+pub use local::http_client::HttpClient;
 pub use local::live_config::LiveConfig;
 pub use local::metrics::describe_sign_ins;
 pub use local::replica::Replica;
-pub use local::sealed::Sealer;
+pub use local::sealed::{Sealer, decrypt, encrypt};
 pub use permission::{Permission, is_privileged};
 pub use sessions::events::{
     Delivery, EventId, EventStream, SessionEventBuffer, StoredSessionEvent,

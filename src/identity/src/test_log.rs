@@ -287,6 +287,11 @@ impl ReplicatedLog for InMemoryLog {
 }
 
 impl Identity {
+    /// The state and the log, from which a test builds a service of a higher crate.
+    pub fn store_for_tests(&self) -> (Arc<State>, Arc<dyn ReplicatedLog>) {
+        (self.replica.state.clone(), self.log.clone())
+    }
+
     /// An empty service with the default settings, and its log. Needs a tokio runtime.
     pub fn with_in_memory_log() -> (Self, Arc<InMemoryLog>) {
         let sources = SettingsSources {

@@ -31,7 +31,6 @@ use crate::authorization::oauth::signing_keys::SigningKeyStore;
 use crate::authorization::oauth::{Agents, DeviceFlow, Machines, OAuth};
 use crate::authorization::signed_identity::SignedIdentities;
 use crate::authorization::webhooks::Webhooks;
-use crate::certificates::Certificates;
 use crate::crypto_costs::CryptoCosts;
 use crate::email::mail_links::MailLinks;
 use crate::email::outbox::Outbox;
@@ -66,6 +65,7 @@ pub struct IdentitySettings {
 /// All services, from the bottom layer to the top. Protocols and commands call them through this.
 pub struct Identity {
     pub(crate) log: Arc<dyn ReplicatedLog>,
+    pub http_client: HttpClient,
     pub config: Arc<LiveConfig>,
     pub recorder: Arc<Recorder>,
     pub security_log: Arc<SecurityLog>,
@@ -76,7 +76,6 @@ pub struct Identity {
     pub rate_limits: Arc<RateLimits>,
     pub admins: Arc<Admins>,
     pub activity: Arc<Activity>,
-    pub certificates: Arc<Certificates>,
     pub tickets: Arc<Tickets>,
     pub sessions: Arc<Sessions>,
     pub mail_links: Arc<MailLinks>,
@@ -188,15 +187,6 @@ impl Identity {
             config: config.clone(),
             users: users.clone(),
             totals: Default::default(),
-        });
-        let certificates = Arc::new(Certificates {
-            state: state.clone(),
-            log: log.clone(),
-            http_client: http_client.clone(),
-            config: config.clone(),
-            recorder: recorder.clone(),
-            admins: admins.clone(),
-            cache: Default::default(),
         });
         let tickets = Arc::new(Tickets {
             issued: Default::default(),
@@ -509,6 +499,7 @@ impl Identity {
         });
         Ok(Self {
             log,
+            http_client,
             config,
             recorder,
             security_log,
@@ -519,7 +510,6 @@ impl Identity {
             rate_limits,
             admins,
             activity,
-            certificates,
             tickets,
             sessions,
             mail_links,

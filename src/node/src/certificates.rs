@@ -1,4 +1,4 @@
-//! Certificates: the leader's job that orders them by ACME. `identity::Certificates` has the steps.
+//! Certificates: the leader's job that orders them by ACME. `sojourn-certificates` has the steps.
 //!
 //! The leader need not serve HTTPS itself, so every node has the job. It orders only while some
 //! node has `web.acme`, because no other presents the certificates.
@@ -8,7 +8,7 @@ use std::sync::Arc;
 use sojourn_base::config::Config;
 use sojourn_base::error::Result;
 use sojourn_base::listen::{AcmeAcceptor, CertificateSource as _};
-use sojourn_identity::{Certificates, temporary_certificate};
+use sojourn_certificates::{Certificates, temporary_certificate};
 use sojourn_raft::RaftLog;
 use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog as _};

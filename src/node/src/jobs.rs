@@ -58,12 +58,13 @@ impl RunningNode {
             calling(backup_maker, |it| Box::pin(it.make_if_due())),
         );
         let orders = CertificateWorker {
-            certificates: self.identity.certificates.clone(),
+            certificates: self.certificates.clone(),
             log: self.log.clone(),
         };
         self.start_job(Job::Certificates, move || orders.clone());
         let withdrawal = WithdrawalWorker {
             identity: self.identity.clone(),
+            certificates: self.certificates.clone(),
             log: self.log.clone(),
         };
         self.start_job(Job::StolenNodes, move || withdrawal.clone());
@@ -132,10 +133,12 @@ impl RunningNode {
             Job::Counts,
             calling(&identity, |it| Box::pin(status::measure_people(it))),
         );
-        let new_prober = status::watch_hosts(&identity, &log, self.upstreams.clone());
+        let certificates = self.certificates.clone();
+        let new_prober =
+            status::watch_hosts(&identity, &certificates, &log, self.upstreams.clone());
         self.start_job(Job::UpstreamProbes, new_prober);
         self.start_job(Job::Metrics, move || {
-            MetricsUpkeep::new(identity.clone(), log.clone())
+            MetricsUpkeep::new(identity.clone(), certificates.clone(), log.clone())
         });
     }
 

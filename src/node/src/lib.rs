@@ -88,6 +88,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_base::listen::{self, PortTls};
 use sojourn_base::tasks::Tasks;
+use sojourn_certificates::Certificates;
 use sojourn_control::ControlServer;
 use sojourn_http::upstream::UpstreamGroups;
 pub use sojourn_identity::restore::{RestoreOptions, RestoreReport};
@@ -126,6 +127,7 @@ pub struct RunningNode {
     pub dev: Option<DevServer>,
     log: Arc<RaftLog>,
     identity: Arc<Identity>,
+    certificates: Arc<Certificates>,
     drain: Arc<Drain>,
     /// Those of the HTTP server, once its port is open.
     upstreams: Arc<UpstreamGroups>,
@@ -432,8 +434,9 @@ impl Startup {
         if let Some(tls) = &ports.tls {
             status::watch_coverage(&identity, &log, tls.certificate.clone());
         }
+        let certificates = Arc::new(Certificates::new(state.clone(), log.clone(), &identity));
         if let Some(acceptor) = &ports.acme {
-            acceptor.set_source(identity.certificates.clone());
+            acceptor.set_source(certificates.clone());
         }
         let keyspace = Arc::new(Keyspace::open(
             state.clone(),
@@ -463,6 +466,7 @@ impl Startup {
             dev: config.development.is_some().then(DevServer::default),
             log: log.clone(),
             identity: identity.clone(),
+            certificates: certificates.clone(),
             drain: Arc::new(Drain::new(log.clone(), identity.clone())),
             upstreams: Arc::default(),
             progress: progress.clone(),
@@ -476,13 +480,14 @@ impl Startup {
         let doctor_log = node.open_ports(&config, ports, keyspace, servers)?;
         if config.web.acme {
             let has_link = node.first_admin_link.is_some();
-            certificates::log_missing(&identity.certificates, &config, has_link);
+            certificates::log_missing(&certificates, &config, has_link);
         }
         let backup_maker = BackupMaker::new(log.clone(), &config);
         node.start_jobs(keeper, &backup_maker);
         node.start_alert_job(observations);
         servers.commands.open(ControlService {
             identity,
+            certificates,
             log,
             state,
             doctor_log,

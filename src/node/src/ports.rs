@@ -120,7 +120,7 @@ impl RunningNode {
         let settings = sojourn_web::WebSettings::new(config);
         let mut context = WebContext::new(self.identity.clone(), settings);
         let cluster = Arc::new(cluster::StatusForPages(self.log.clone()));
-        sojourn_console::attach(&mut context, cluster);
+        sojourn_console::attach(&mut context, cluster, self.certificates.clone());
         if let Some(server) = &self.dev {
             dev::routes::attach(&mut context, server.inbox.clone(), self.log.clone());
         }

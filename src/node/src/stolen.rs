@@ -14,6 +14,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::random;
+use sojourn_certificates::Certificates;
 use sojourn_identity::Identity;
 use sojourn_raft::{MembershipRequest, RaftLog};
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
@@ -104,16 +105,17 @@ impl Withdrawal {
 #[derive(Clone)]
 pub struct WithdrawalWorker {
     pub identity: Arc<Identity>,
+    pub certificates: Arc<Certificates>,
     pub log: Arc<RaftLog>,
 }
 
 impl Worker for WithdrawalWorker {
     fn run(&mut self) -> BoxFuture<'_, Result<()>> {
-        Box::pin(take_steps(&self.identity, &self.log))
+        Box::pin(take_steps(&self.identity, &self.certificates, &self.log))
     }
 }
 
-async fn take_steps(identity: &Identity, log: &RaftLog) -> Result<()> {
+async fn take_steps(identity: &Identity, certificates: &Certificates, log: &RaftLog) -> Result<()> {
     while log.is_leader() {
         let (expected, mut withdrawal) = Withdrawal::read(log)?;
         let mut members = log.other_nodes();
@@ -130,7 +132,7 @@ async fn take_steps(identity: &Identity, log: &RaftLog) -> Result<()> {
         let Some(step) = withdrawal.next_step else {
             break;
         };
-        withdrawal.next_step = take_step(identity, log, step).await?;
+        withdrawal.next_step = take_step(identity, certificates, log, step).await?;
         withdrawal.index = log.state().applied();
         withdrawal.write_if_unchanged(log, expected).await?;
     }
@@ -138,7 +140,12 @@ async fn take_steps(identity: &Identity, log: &RaftLog) -> Result<()> {
 }
 
 /// Returns the next step.
-async fn take_step(identity: &Identity, log: &RaftLog, step: Step) -> Result<Option<Step>> {
+async fn take_step(
+    identity: &Identity,
+    certificates: &Certificates,
+    log: &RaftLog,
+    step: Step,
+) -> Result<Option<Step>> {
     match step {
         Step::TokenKeys => {
             for name in [KEY_SALT_SETTING, "cookie_secret"] {
@@ -164,7 +171,7 @@ async fn take_step(identity: &Identity, log: &RaftLog, step: Step) -> Result<Opt
             Ok(Some(Step::Certificates))
         }
         Step::Certificates => {
-            identity.certificates.mark_keys_stolen().await?;
+            certificates.mark_keys_stolen().await?;
             tracing::info!("the sessions, tokens and signing keys of a stolen node are withdrawn");
             Ok(None)
         }

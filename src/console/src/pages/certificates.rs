@@ -1,8 +1,10 @@
 //! Certificates: those from ACME, as the page System lists them, and the button that renews one.
 
+use std::sync::Arc;
+
 use serde::Serialize;
-use sojourn_base::error::{Hinted, Result};
-use sojourn_identity::{CertificateHealth, CertificateView};
+use sojourn_base::error::{Error, Hinted, Result};
+use sojourn_certificates::{CertificateHealth, CertificateView, Certificates};
 use sojourn_web::layout::time_format::DisplayTime;
 use sojourn_web::{HttpResponse, WebContext};
 
@@ -49,10 +51,17 @@ impl CertificateRow {
     }
 }
 
+/// # Errors
+/// `Internal` if the context has not passed through [`crate::attach`].
+pub(super) fn find_certificates(context: &WebContext) -> Result<&Arc<Certificates>> {
+    let missing = || Error::Internal("the console has no certificate service".to_owned());
+    context.extensions.get().ok_or_else(missing)
+}
+
 /// `POST /admin/system/renew`. Field: `host`.
 pub async fn renew(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let form = admin.request.parse_form()?;
-    let certificates = &context.identity.certificates;
+    let certificates = find_certificates(context)?;
     certificates.renew(actor(admin), form.text("host")?).await?;
     redirect_with_notice(SYSTEM_PATH, "renew")
 }

@@ -7,13 +7,14 @@ use sojourn_base::clock::Millis;
 use sojourn_base::config::SettingsProblem;
 use sojourn_base::error::Result;
 use sojourn_base::text::Text;
+use sojourn_certificates::{CertificateHealth, CertificateView};
 use sojourn_control::protocol::{ClusterFinding, ClusterNodeDetails, ClusterReport};
-use sojourn_identity::{CertificateHealth, CertificateView, FailedMail, MailKind};
+use sojourn_identity::{FailedMail, MailKind};
 use sojourn_web::layout::time_format::DisplayTime;
 use sojourn_web::server::request::find_untrusted_proxy;
 use sojourn_web::{HttpResponse, Page, WebContext};
 
-use super::certificates::CertificateRow;
+use super::certificates::{CertificateRow, find_certificates};
 use super::settings_frame::SettingsFrame;
 use super::sites::{SiteRow, list_sites};
 use crate::admin::Admin;
@@ -136,7 +137,7 @@ impl SystemReport {
             });
         }
         let backups = cluster.backup.as_ref();
-        let acme = context.identity.certificates.list()?;
+        let acme = find_certificates(context)?.list()?;
         Ok(Self {
             findings,
             ticks: list_ticks(&cluster, &acme, context.identity.now()),

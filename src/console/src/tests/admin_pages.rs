@@ -1,7 +1,6 @@
 //! What admins see: all accounts, single ones, invitations, apps, and a cluster with problems.
 
 use std::pin::Pin;
-use std::sync::Arc;
 
 use sojourn_base::config::Config;
 use sojourn_control::protocol::{
@@ -13,8 +12,8 @@ use sojourn_identity::{
 };
 use sojourn_web::test_browser::{ADA, PASSWORD, TestBrowser, context, read_after};
 
-use super::album::{Album, path_of};
-use crate::{ClusterOverview, attach};
+use super::album::{Album, path_of, with_console_of};
+use crate::ClusterOverview;
 
 /// A cluster in which one node does not answer.
 struct TroubledCluster(String);
@@ -78,8 +77,7 @@ impl ClusterOverview for TroubledCluster {
 }
 
 pub(super) async fn open_all(album: &mut Album, text: &str) {
-    let mut context = context();
-    attach(&mut context, Arc::new(TroubledCluster(text.to_owned())));
+    let context = with_console_of(TroubledCluster(text.to_owned()), context());
     let identity = &context.identity;
     let mut ada = TestBrowser::of_ada(&context).await;
     ada.post("/account/profile", &[("first_name", text)]).await;

@@ -11,6 +11,7 @@ use hyper::{StatusCode, header};
 use parking_lot::Mutex;
 use regex_lite::Regex;
 use sojourn_base::config::Config;
+use sojourn_certificates::Certificates;
 use sojourn_control::protocol::{
     ClusterFinding, ClusterReport, UpstreamOnNode, UpstreamReport, UpstreamState,
 };
@@ -121,8 +122,18 @@ impl ClusterOverview for EmptyCluster {
 }
 
 /// This context with the admin console.
-pub(super) fn with_console(mut context: WebContext) -> WebContext {
-    attach(&mut context, Arc::new(EmptyCluster));
+pub(super) fn with_console(context: WebContext) -> WebContext {
+    with_console_of(EmptyCluster, context)
+}
+
+/// This context with an admin console that shows `cluster`.
+pub(super) fn with_console_of(
+    cluster: impl ClusterOverview,
+    mut context: WebContext,
+) -> WebContext {
+    let (state, log) = context.identity.store_for_tests();
+    let certificates = Certificates::new(state, log, &context.identity);
+    attach(&mut context, Arc::new(cluster), Arc::new(certificates));
     context
 }
 

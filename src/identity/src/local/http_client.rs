@@ -40,7 +40,7 @@ const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
 
 /// Sends requests to other servers. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct HttpClient {
+pub struct HttpClient {
     tls: TlsConnector,
     proxy: Option<Arc<OutboundProxy>>,
     /// Which checked addresses use the proxy. A field, so that tests can stay on this machine.
@@ -104,7 +104,7 @@ pub(crate) fn parse_json<T: DeserializeOwned>(json: &[u8]) -> Result<T, String> 
 }
 
 impl HttpClient {
-    pub fn new(ca_file: Option<&Path>) -> Self {
+    pub(crate) fn new(ca_file: Option<&Path>) -> Self {
         let slots = Arc::new(Semaphore::new(limits::openid::OUTGOING_REQUESTS_MAX));
         Self {
             tls: TlsConnector::from(tls::client_config(ca_file)),
@@ -115,13 +115,13 @@ impl HttpClient {
         }
     }
 
-    pub fn with_proxy(mut self, proxy: Option<OutboundProxy>) -> Self {
+    pub(crate) fn with_proxy(mut self, proxy: Option<OutboundProxy>) -> Self {
         self.proxy = proxy.map(Arc::new);
         self
     }
 
     /// The same trusted authorities, for another protocol.
-    pub fn tls_config(&self) -> Arc<ClientConfig> {
+    pub(crate) fn tls_config(&self) -> Arc<ClientConfig> {
         self.tls.config().clone()
     }
 
@@ -129,7 +129,11 @@ impl HttpClient {
     ///
     /// # Errors
     /// Why there is no answer.
-    pub async fn get(&self, url: &str, authorization: Option<&str>) -> Result<HttpAnswer, String> {
+    pub(crate) async fn get(
+        &self,
+        url: &str,
+        authorization: Option<&str>,
+    ) -> Result<HttpAnswer, String> {
         self.send(Method::GET, url, authorization, String::new())
             .await
     }
@@ -139,7 +143,7 @@ impl HttpClient {
     ///
     /// # Errors
     /// Why there is no answer of at most `bytes_max`. Do not show it to the visitor.
-    pub async fn get_public(
+    pub(crate) async fn get_public(
         &self,
         url: &str,
         bytes_max: usize,
@@ -158,7 +162,7 @@ impl HttpClient {
     ///
     /// # Errors
     /// Why there is no answer. The server may have received the form.
-    pub async fn post_form(
+    pub(crate) async fn post_form(
         &self,
         url: &str,
         fields: &[(&str, &str)],
@@ -188,7 +192,7 @@ impl HttpClient {
     ///
     /// # Errors
     /// Why there is no response of at most `bytes_max`. The server may have received the request.
-    pub async fn send_request(
+    pub(crate) async fn send_request(
         &self,
         request: Request<Bytes>,
         bytes_max: usize,

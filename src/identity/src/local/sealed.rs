@@ -227,7 +227,7 @@ fn open_token<T: DeserializeOwned>(
 
 /// Encrypts and authenticates `content`. Only the same `context` decrypts it, so that a text cannot
 /// be used in the place of another.
-pub(crate) fn encrypt(key: &[u8; 32], context: &[u8], content: &[u8]) -> Vec<u8> {
+pub fn encrypt(key: &[u8; 32], context: &[u8], content: &[u8]) -> Vec<u8> {
     let salt = random::bytes::<SALT_BYTES>();
     let mut sealed = content.to_vec();
     let result =
@@ -237,7 +237,7 @@ pub(crate) fn encrypt(key: &[u8; 32], context: &[u8], content: &[u8]) -> Vec<u8>
 }
 
 /// Reverses [`encrypt`]. `None` if the text was changed, or encrypted with another key or context.
-pub(crate) fn decrypt(key: &[u8; 32], context: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
+pub fn decrypt(key: &[u8; 32], context: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
     let (salt, sealed) = sealed.split_at_checked(SALT_BYTES)?;
     let mut content = sealed.to_vec();
     let length = cipher(key, salt)

@@ -1,8 +1,9 @@
-//! Executes `sojourn certificate` by calling `identity`.
+//! Executes `sojourn certificate` by calling `certificates`.
 
 use sojourn_base::error::{Error, Result};
+use sojourn_certificates::Certificates;
 use sojourn_control::{CertificateRequest, ControlResponse};
-use sojourn_identity::{Actor, Identity};
+use sojourn_identity::Actor;
 use sojourn_raft::RaftLog;
 
 use crate::status;
@@ -10,13 +11,12 @@ use crate::status;
 /// Executes a request. The list is that of this node, so that it also works without a quorum.
 ///
 /// # Errors
-/// Those of `identity`; `Conflict` if no node would answer the challenge.
+/// Those of `certificates`; `Conflict` if no node would answer the challenge.
 pub async fn execute(
-    identity: &Identity,
+    certificates: &Certificates,
     log: &RaftLog,
     request: CertificateRequest,
 ) -> Result<ControlResponse> {
-    let certificates = &identity.certificates;
     match request {
         CertificateRequest::List => certificates.list().map(ControlResponse::Certificates),
         CertificateRequest::Renew { host } => {

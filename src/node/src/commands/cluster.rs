@@ -6,6 +6,7 @@ use std::time::Duration;
 use sojourn_base::config::Config;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
+use sojourn_certificates::Certificates;
 use sojourn_control::protocol::{
     ClusterFinding, ClusterReport, ClusterRequest, ControlResponse, Password,
     UnauthenticatedRedisClient, UpstreamReport,
@@ -29,6 +30,7 @@ const UNAUTHENTICATED_CLIENTS_MAX: usize = 100;
 /// Those of `raft` and `identity`.
 pub async fn execute(
     identity: &Identity,
+    certificates: &Certificates,
     log: &RaftLog,
     drain: &Arc<Drain>,
     request: ClusterRequest,
@@ -78,7 +80,7 @@ pub async fn execute(
             .await
             .map(|()| ControlResponse::Done),
         ClusterRequest::RemoveStolen { node, is_unlisted } => {
-            let report = stolen::remove(identity, log, &node, is_unlisted).await?;
+            let report = stolen::remove(identity, certificates, log, &node, is_unlisted).await?;
             Ok(ControlResponse::Stolen(report))
         }
         ClusterRequest::Transfer { id } => log

@@ -23,6 +23,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use sojourn_base::error::{Error, Result};
+use sojourn_certificates::Certificates;
 use sojourn_control::{BackupScope, Caller, ControlRequest, ControlResponse, ProgressSender};
 use sojourn_identity::{Event, Identity};
 use sojourn_raft::RaftLog;
@@ -37,6 +38,7 @@ use audit::AuditEntry;
 
 pub struct ControlService {
     pub identity: Arc<Identity>,
+    pub certificates: Arc<Certificates>,
     pub log: Arc<RaftLog>,
     pub state: Arc<State>,
     pub doctor_log: Arc<DoctorLog>,
@@ -61,14 +63,21 @@ impl ControlService {
             ControlRequest::App(request) => app::execute(&self.identity, &self.log, request).await,
             ControlRequest::Token(request) => token::execute(&self.identity, request).await,
             ControlRequest::Cluster(request) => {
-                cluster::execute(&self.identity, &self.log, &self.drain, request).await
+                cluster::execute(
+                    &self.identity,
+                    &self.certificates,
+                    &self.log,
+                    &self.drain,
+                    request,
+                )
+                .await
             }
             ControlRequest::Settings(request) => {
                 settings::execute(&self.identity, &self.log, &self.data, request).await
             }
             ControlRequest::Activity(request) => activity::execute(&self.identity, request).await,
             ControlRequest::Certificate(request) => {
-                certificate::execute(&self.identity, &self.log, request).await
+                certificate::execute(&self.certificates, &self.log, request).await
             }
             ControlRequest::Ldap(request) => ldap::execute(&self.identity, request).await,
             ControlRequest::Group(request) => {

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use sojourn_base::error::{Error, Result};
+use sojourn_certificates::Certificates;
 use sojourn_control::protocol::StolenReport;
 use sojourn_identity::Identity;
 use sojourn_raft::RaftLog;
@@ -21,6 +22,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// `Conflict` if nothing was changed; `Unavailable` if the steps are not complete yet; those of the log.
 pub async fn remove(
     identity: &Identity,
+    certificates: &Certificates,
     log: &RaftLog,
     called: &str,
     is_unlisted: bool,
@@ -56,7 +58,7 @@ pub async fn remove(
                 unconfirmed,
                 is_secret_rotated,
                 secret_set_on: log.rotation_progress().await.configured_on,
-                acme_keys: identity.certificates.list_stolen_keys()?,
+                acme_keys: certificates.list_stolen_keys()?,
                 settings: identity.settings_store.list_readable_secrets(),
             });
         }

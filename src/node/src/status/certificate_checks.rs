@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use sojourn_base::error::Hinted;
 use sojourn_base::limits::certificates::WITHDRAWAL_FAILURES_REPORTED;
-use sojourn_identity::{CertificateHealth, CertificateView, Certificates, StolenKeyView};
+use sojourn_certificates::{CertificateHealth, CertificateView, Certificates, StolenKeyView};
 
 use super::ClusterFacts;
 use super::finding::{Finding, describe_time};

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use sojourn_base::listen::PortCertificate;
+use sojourn_certificates::Certificates;
 use sojourn_http::upstream::UpstreamGroups;
 use sojourn_identity::Identity;
 use sojourn_raft::RaftLog;
@@ -31,6 +32,7 @@ pub fn watch_coverage(identity: &Identity, log: &Arc<RaftLog>, certificate: Arc<
 /// Adds the notes to the status of this node. Returns what makes the workers that probe the upstreams.
 pub fn watch_hosts(
     identity: &Identity,
+    certificates: &Arc<Certificates>,
     log: &RaftLog,
     upstreams: Arc<UpstreamGroups>,
 ) -> impl Fn() -> UpstreamProber + use<> {
@@ -41,7 +43,7 @@ pub fn watch_hosts(
         ))]
     });
     let uses_acme = identity.config.snapshot().web.acme;
-    let service = Arc::downgrade(&identity.certificates);
+    let service = Arc::downgrade(certificates);
     StatusNote::publish(log, move || {
         let note = service
             .upgrade()

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use metrics::describe_gauge;
 use sojourn_base::error::Result;
-use sojourn_identity::{CertificateHealth, Identity};
+use sojourn_certificates::{CertificateHealth, Certificates};
+use sojourn_identity::Identity;
 use sojourn_raft::RaftLog;
 use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::BoxFuture;
@@ -17,15 +18,21 @@ const ACME_LIFETIME: &str = "sojourn_acme_certificate_lifetime_seconds";
 
 pub struct MetricsUpkeep {
     identity: Arc<Identity>,
+    certificates: Arc<Certificates>,
     log: Arc<RaftLog>,
     expiries: LabelledGauge<1>,
     lifetimes: LabelledGauge<1>,
 }
 
 impl MetricsUpkeep {
-    pub fn new(identity: Arc<Identity>, log: Arc<RaftLog>) -> Self {
+    pub fn new(
+        identity: Arc<Identity>,
+        certificates: Arc<Certificates>,
+        log: Arc<RaftLog>,
+    ) -> Self {
         Self {
             identity,
+            certificates,
             log,
             expiries: LabelledGauge::new(ACME_EXPIRES, ["host"]),
             lifetimes: LabelledGauge::new(ACME_LIFETIME, ["host"]),
@@ -41,7 +48,7 @@ impl MetricsUpkeep {
             ACME_LIFETIME,
             "total lifetime of the ACME certificate of the host; NaN once the host is no longer served"
         );
-        let mut certificates = self.identity.certificates.list()?;
+        let mut certificates = self.certificates.list()?;
         certificates.retain(|it| it.health != CertificateHealth::Unused);
         let lifetimes = certificates.iter().filter_map(|it| {
             let lifetime_ms = it.expires_at? - it.begins_at?;

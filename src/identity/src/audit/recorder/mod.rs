@@ -90,7 +90,7 @@ impl Recorder {
     }
 
     /// `op`, which also stores the event if it has an effect.
-    pub(crate) fn with_event(&self, op: Op, event: Event<'_>) -> Op {
+    pub fn with_event(&self, op: Op, event: Event<'_>) -> Op {
         self.with_stored(op, event.to_stored())
     }
 

@@ -31,7 +31,7 @@ pub struct Admins {
 
 impl Admins {
     /// `op`, refused if its actor loses their session or role before the leader decides it.
-    pub(crate) async fn guard_op(&self, actor: Actor<'_>, op: Op) -> Result<Op> {
+    pub async fn guard_op(&self, actor: Actor<'_>, op: Op) -> Result<Op> {
         match actor {
             Actor::User(_) => Err(not_admin_error()),
             Actor::Admin(visitor, _) => {

@@ -20,8 +20,7 @@ use sojourn_base::error::Error;
 use sojourn_base::limits::certificates::{
     ASKED_WAIT_MAX, ERROR_CHARS_MAX, RESPONSE_BYTES_MAX, SHARED_WAIT_MAX,
 };
-
-use crate::local::http_client::HttpClient;
+use sojourn_identity::HttpClient;
 
 const ERROR_PREFIX: &str = "urn:ietf:params:acme:error:";
 

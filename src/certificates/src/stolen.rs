@@ -198,7 +198,7 @@ impl Certificates {
     }
 
     fn is_served(&self, host: &str, issued: &Issued) -> bool {
-        let config = self.config.load();
+        let config = self.config.snapshot();
         let mut hosts = config.certificate_hosts();
         hosts.retain(|it| it.ends_with(host.trim_start_matches('*')));
         let stolen = issued.chain.first().map(|der| &der[..]);

@@ -32,6 +32,9 @@ use std::sync::Arc;
 
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::certificates::HOSTS_MAX;
+use sojourn_identity::{
+    Actor, Admins, Event, HttpClient, Identity, LiveConfig, Permission, Recorder,
+};
 use sojourn_store::decide::Outcome;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{State, format};
@@ -41,29 +44,36 @@ use self::schedule::{AT_ONCE, Situation};
 pub use self::stolen::StolenKeyView;
 pub use self::view::{CertificateHealth, CertificateView};
 pub use self::x509::temporary_certificate;
-use crate::actor::Actor;
-use crate::audit::recorder::Recorder;
-use crate::audit::security_log::event::Event;
-use crate::local::http_client::HttpClient;
-use crate::local::live_config::LiveConfig;
-use crate::permission::Permission;
-use crate::users::admins::Admins;
 
 /// How often a request for a renewal is repeated if the leader writes the same record.
 const RENEWAL_TRIES: usize = 4;
 
 /// Orders, stores and presents the certificates of the cluster's hosts.
 pub struct Certificates {
-    pub(crate) state: Arc<State>,
-    pub(crate) log: Arc<dyn ReplicatedLog>,
-    pub(crate) http_client: HttpClient,
-    pub(crate) config: Arc<LiveConfig>,
-    pub(crate) recorder: Arc<Recorder>,
-    pub(crate) admins: Arc<Admins>,
-    pub(crate) cache: RecordCache,
+    state: Arc<State>,
+    log: Arc<dyn ReplicatedLog>,
+    http_client: HttpClient,
+    config: Arc<LiveConfig>,
+    recorder: Arc<Recorder>,
+    admins: Arc<Admins>,
+    cache: RecordCache,
 }
 
 impl Certificates {
+    /// Creates the service over `state` and the log that feeds it. It shares the settings and the
+    /// audit log of `identity`.
+    pub fn new(state: Arc<State>, log: Arc<dyn ReplicatedLog>, identity: &Identity) -> Self {
+        Self {
+            state,
+            log,
+            http_client: identity.http_client.clone(),
+            config: identity.config.clone(),
+            recorder: identity.recorder.clone(),
+            admins: identity.admins.clone(),
+            cache: RecordCache::default(),
+        }
+    }
+
     /// Has the leader order a certificate with a new key at once, and repeat that until it succeeds.
     ///
     /// It does not wait for the result, which [`Self::list`] shows once `is_ordering` is false.
@@ -125,7 +135,7 @@ impl Certificates {
 
     /// The hosts that need a certificate, that of `public_url` first.
     fn configured_hosts(&self) -> Vec<String> {
-        let config = self.config.load();
+        let config = self.config.snapshot();
         if !config.acme.accepts_terms {
             return Vec::new();
         }
@@ -150,6 +160,6 @@ impl Certificates {
     }
 
     fn directory(&self) -> String {
-        self.config.load().acme.directory.to_string()
+        self.config.snapshot().acme.directory.to_string()
     }
 }

@@ -13,7 +13,7 @@ use super::{Certificates, x509};
 impl Certificates {
     /// After a change of `acme.wildcard`, the other certificate serves until the wanted one arrives.
     pub(super) fn find_covering(&self, host: &str) -> Option<Arc<CertifiedKey>> {
-        let config = self.config.load();
+        let config = self.config.snapshot();
         self.find_issued(config.acme.certificate_name(host))
             .or_else(|| self.find_issued(host))
             .or_else(|| self.find_issued(&format!("*.{}", host.split_once('.')?.1)))
@@ -29,7 +29,7 @@ impl CertificateSource for Certificates {
         if let Some(certificate) = host.and_then(|host| self.find_covering(host)) {
             return Some(certificate);
         }
-        let config = self.config.load();
+        let config = self.config.snapshot();
         if host.is_some_and(|host| config.certificate_hosts().contains(&host)) {
             return None;
         }

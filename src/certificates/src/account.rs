@@ -9,13 +9,13 @@ use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 use sojourn_base::config::AcmeConfig;
 use sojourn_base::error::{Hinted, Result};
+use sojourn_identity::{decrypt, encrypt};
 use sojourn_store::decide::{CompareAndSet, Op};
 use sojourn_store::state::{Key, codec};
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 
 use super::Certificates;
 use super::authority::{Authority, Failure, problem_kind};
-use crate::local::sealed::{decrypt, encrypt};
 
 /// A frame: add new fields at the end.
 #[derive(Serialize, Deserialize)]

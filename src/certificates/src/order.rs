@@ -14,6 +14,7 @@ use instant_acme::{Error as AcmeError, Identifier, NewOrder, Order, OrderStatus}
 use sojourn_base::clock::Millis;
 use sojourn_base::config::AcmeConfig;
 use sojourn_base::error::{Hinted, Result};
+use sojourn_identity::Event;
 use sojourn_store::state::format;
 
 use super::account::OpenAccount;
@@ -21,7 +22,6 @@ use super::authority::Failure;
 use super::record::{HostRecord, Issued, PendingOrder, StoredRecord, open_key, seal_key};
 use super::validation::{POLLING, Validation, read_digest};
 use super::{Certificates, x509};
-use crate::audit::security_log::event::Event;
 
 /// Let's Encrypt sometimes responds with 404 for an order or a certificate that it has just created.
 const DOWNLOAD_PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(3)];
@@ -92,7 +92,7 @@ impl Certificates {
     }
 
     async fn attempt_order(&self, host: &str) -> Result<()> {
-        let acme = self.config.load().acme.clone();
+        let acme = self.config.snapshot().acme.clone();
         let directory = acme.directory.to_string();
         // first, so that a record is not taken for empty because this node lacks the key
         let data_key = self.log.data_key().await?;

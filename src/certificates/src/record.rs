@@ -13,14 +13,13 @@ use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
+use sojourn_identity::{Event, decrypt, encrypt};
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::state::codec::{self, Framed};
 use sojourn_store::state::{Key, format};
 use tokio_rustls::rustls::sign::CertifiedKey;
 
 use super::{Certificates, x509};
-use crate::audit::security_log::event::Event;
-use crate::local::sealed::{decrypt, encrypt};
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct HostRecord {
@@ -239,9 +238,10 @@ impl Certificates {
         event: Option<Event<'_>>,
     ) -> Result<()> {
         let op = self.replacement(host, stored, Some(new))?;
-        let op = self
-            .recorder
-            .with_stored(op, event.and_then(Event::to_stored));
+        let op = match event {
+            Some(event) => self.recorder.with_event(op, event),
+            None => op,
+        };
         self.submit_swap(op).await?;
         event.into_iter().for_each(Event::log);
         let current = self.load(host)?;
