@@ -9,6 +9,7 @@
 
 #[cfg(any(test, feature = "test-helpers"))]
 pub mod captured_log;
+mod filter;
 mod writer;
 
 use std::io::{self, IsTerminal};
@@ -16,6 +17,7 @@ use std::panic::PanicHookInfo;
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use filter::parse_filter;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 use tracing::Subscriber;
@@ -150,40 +152,6 @@ pub fn report_failure(message: &str) {
             .queue
             .push_last("", format!("error: {message}\n").as_bytes()),
     }
-}
-
-fn parse_filter(filter: &str) -> Result<Targets, String> {
-    // `Targets` takes an empty part for the level `error`, and a blank for a part of the name
-    let parts = filter
-        .split(',')
-        .map(str::trim)
-        .filter(|part| !part.is_empty());
-    let parts = std::iter::once("openraft=error").chain(parts);
-    let parts: Vec<String> = parts.flat_map(with_current_targets).collect();
-    parts.join(",").parse().map_err(|e| {
-        format!(
-            "invalid log filter \"{filter}\": {e}\n  hint: SOJOURN_LOG=info, or SOJOURN_LOG=info,sojourn_web=debug"
-        )
-    })
-}
-
-/// Rewrites a part of a filter that names a module as version 0.2 did, such as `sojourn::web=debug`.
-fn with_current_targets(part: &str) -> Vec<String> {
-    if let Some(level) = part.strip_prefix("sojourn_core=") {
-        let crates = ["base", "store", "identity", "redis", "control"];
-        return crates.map(|it| format!("sojourn_{it}={level}")).into();
-    }
-    let Some(("sojourn" | "sojourn_core", path)) = part.split_once("::") else {
-        return vec![part.to_owned()];
-    };
-    let prefix = match path.split([':', '=']).next().unwrap_or_default() {
-        "security" => "sojourn::",
-        "config" | "listen" | "logging" => "sojourn_base::",
-        "decide" | "raft" | "state" => "sojourn_store::",
-        "keyspace" | "resp" => "sojourn_redis::",
-        _ => "sojourn_",
-    };
-    vec![format!("{prefix}{path}")]
 }
 
 fn build_subscriber<W>(
@@ -322,28 +290,6 @@ mod tests {
             line.trim_end().ends_with("WARN late cause=\"rain\""),
             "{line}"
         );
-    }
-
-    #[test]
-    fn filters_of_earlier_versions_select_the_same_modules() {
-        for (filter, target) in [
-            ("sojourn=debug", "sojourn_web::authz"),
-            ("sojourn::web::authz=debug", "sojourn_web::authz"),
-            ("sojourn::security=debug", "sojourn::security"),
-            ("sojourn_core=debug", "sojourn_identity::outbox"),
-            ("sojourn_core::raft=debug", "sojourn_store::raft::upgrade"),
-            ("sojourn::resp=debug", "sojourn_redis::resp"),
-        ] {
-            let parsed = parse_filter(filter).expect("parse the filter");
-            assert!(
-                parsed.would_enable(target, &tracing::Level::DEBUG),
-                "{filter}"
-            );
-            assert!(
-                !parsed.would_enable("h2", &tracing::Level::ERROR),
-                "{filter}"
-            );
-        }
     }
 
     #[test]
