@@ -9,8 +9,8 @@
 //!
 //! 1. `sojourn-http` accepts the connection; it bounds how many there are, how long they idle, and
 //!    how they end.
-//! 2. `server/mod` takes the head of the request and finds its endpoint in the table of
-//!    `server/route`.
+//! 2. The warp filter of `server/listener`, which session checks bypass, passes the request to
+//!    `server/mod`. That finds its endpoint in the table of `server/route`.
 //! 3. It refuses cross-site requests that change state (CSRF); `server/body` then reads the body
 //!    within limits.
 //! 4. It catches up with the leader if this node may lack what the client has just written

@@ -167,3 +167,26 @@ fn cookie_names_follow_the_scheme() {
         );
     }
 }
+
+#[tokio::test]
+async fn only_session_checks_bypass_warp() {
+    let routes = crate::test_browser::context().routes();
+    let table = crate::server::route::RouteTable::new(routes.clone());
+    let paths = routes.iter().map(|route| route.path);
+    let mut checks: Vec<&str> = paths.filter(|path| table.is_session_check(path)).collect();
+    checks.sort_unstable();
+    checks.dedup();
+    assert_eq!(
+        checks,
+        [
+            "/api/authz/auth-request",
+            "/api/authz/ext-authz/{path}",
+            "/api/authz/forward-auth",
+            "/api/v1/profile",
+            "/api/v1/session",
+            "/api/verify",
+            "/oauth2/auth",
+            "/profile"
+        ]
+    );
+}

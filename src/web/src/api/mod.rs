@@ -34,9 +34,9 @@ pub fn routes() -> Vec<Route> {
     let delete = |path, handler| Route::json(Method::DELETE, path, Empty, handler);
     let post = |path, body_type, handler| Route::json(Method::POST, path, body_type, handler);
     vec![
-        get("/profile", handler!(profile::profile)),
-        get("/api/v1/profile", handler!(profile::profile_v1)),
-        get("/api/v1/session", handler!(session::show)),
+        Route::session_check("/profile", handler!(profile::profile)),
+        Route::session_check("/api/v1/profile", handler!(profile::profile_v1)),
+        Route::session_check("/api/v1/session", handler!(session::show)),
         Route::json(
             Method::PATCH,
             "/api/v1/session",

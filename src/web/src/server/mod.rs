@@ -1,7 +1,6 @@
 //! Server: the path of a request from the connection to its response.
 //!
-//! `sojourn-http` passes on each request, and warp its body if it has one. The headers are taken from
-//! the request before warp sees it, because warp only lends them. Everything after that happens here:
+//! `listener` passes on each request, usually through a warp filter. Everything after that happens here:
 //! routing, the cross-site check, the body and its content type, the handler with a time limit and
 //! a guard against panics, errors, security headers, and metrics. The order matters: the body of a
 //! request that is refused anyway is never read.
@@ -13,6 +12,7 @@
 
 pub mod authenticate;
 pub(crate) mod body;
+mod filters;
 pub mod form;
 pub(crate) mod json;
 pub(crate) mod listener;

@@ -15,7 +15,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::stream::BoxStream;
 use futures_util::{Stream, StreamExt as _};
-use http_body_util::{BodyExt as _, Either};
 use hyper::StatusCode;
 use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
 use parking_lot::Mutex;
@@ -23,7 +22,6 @@ use serde::Serialize;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_base::text::text;
-use sojourn_http::{ResponseBody, complete_body};
 use sojourn_identity::{DeviceCookie, SessionGrant};
 use warp::Reply as _;
 
@@ -132,20 +130,6 @@ impl<T> Stream for SyncStream<T> {
     fn poll_next(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         self.get_mut().0.get_mut().poll_next_unpin(cx)
     }
-}
-
-/// Converts a response for hyper, with its stream if it has one.
-pub(crate) fn into_hyper_response(response: HttpResponse) -> hyper::Response<ResponseBody> {
-    if response.extensions().get::<StreamExtension>().is_some() {
-        from_warp_response(into_warp_response(response))
-    } else {
-        response.map(complete_body)
-    }
-}
-
-/// Converts a response of warp for hyper.
-pub(crate) fn from_warp_response(response: warp::reply::Response) -> hyper::Response<ResponseBody> {
-    response.map(|body| Either::Right(body.map_err(Into::into).boxed_unsync()))
 }
 
 /// Converts a response for warp, with its stream if it has one.

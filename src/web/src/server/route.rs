@@ -154,6 +154,9 @@ pub struct Route {
     /// Whether a proxy may send the response from a service's host. A final `{name}` then matches
     /// any rest of the path, which the handler judges.
     pub serves_other_hosts: bool,
+    /// Whether apps or proxies call it for each of their own requests, so that it bypasses warp. No
+    /// route with this path can stream its response.
+    pub is_session_check: bool,
     /// The page that has the form or the link to this route.
     pub form_page: Option<&'static str>,
     /// Fields of the form that people find filled in if they must sign in first.
@@ -184,6 +187,15 @@ impl Route {
         Self {
             kind: RouteKind::AuthCheck,
             serves_other_hosts: true,
+            is_session_check: true,
+            ..Self::json(Method::GET, path, BodyType::Empty, handler)
+        }
+    }
+
+    /// A route at which apps ask who is signed in.
+    pub fn session_check(path: &'static str, handler: RouteHandler) -> Self {
+        Self {
+            is_session_check: true,
             ..Self::json(Method::GET, path, BodyType::Empty, handler)
         }
     }
@@ -204,6 +216,7 @@ impl Route {
             is_cross_origin: false,
             has_free_params: false,
             serves_other_hosts: false,
+            is_session_check: false,
             form_page: None,
             kept_fields: &[],
             handler,
@@ -300,6 +313,8 @@ pub struct RouteTable {
     patterns: Vec<(Vec<Segment>, PathRoutes)>,
     /// Routes for proxies that end in a `{name}`. It matches any rest, which the handler judges.
     prefixes: Vec<(&'static str, PathRoutes)>,
+    /// The paths of the session checks, without a final `{name}`.
+    session_checks: Vec<&'static str>,
     /// Counts requests that match no route.
     pub unmatched_metrics: RouteMetrics,
 }
@@ -381,6 +396,11 @@ impl RouteTable {
     /// If two routes have the same method and path. This is a programming error that every start
     /// reveals.
     pub fn new(routes: Vec<Route>) -> Self {
+        let session_checks = routes
+            .iter()
+            .filter(|route| route.is_session_check)
+            .filter_map(|route| route.path.split('{').next())
+            .collect();
         let mut by_path: HashMap<&'static str, Vec<Endpoint>> = HashMap::new();
         for route in routes {
             let endpoints = by_path.entry(route.path).or_default();
@@ -408,6 +428,7 @@ impl RouteTable {
         exact.sort_unstable_by_key(|(path, _)| sort_key(path));
         Self {
             exact,
+            session_checks,
             patterns: patterns
                 .into_iter()
                 .map(|(path, endpoints)| (parse_segments(path), PathRoutes::new(endpoints)))
@@ -420,6 +441,17 @@ impl RouteTable {
                 .collect(),
             unmatched_metrics: RouteMetrics::new("other", "other"),
         }
+    }
+
+    /// Whether a session check has this path. This is much cheaper than [`Self::find`].
+    pub fn is_session_check(&self, path: &str) -> bool {
+        self.session_checks.iter().any(|check| {
+            if check.ends_with('/') {
+                path.starts_with(check)
+            } else {
+                path == *check
+            }
+        })
     }
 
     /// Finds the route for a method and a path as sent.

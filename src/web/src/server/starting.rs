@@ -13,10 +13,11 @@ use hyper::header::{self, HeaderValue};
 use hyper::{Method, Request, StatusCode, Version};
 use sojourn_access::is_same_host;
 use sojourn_base::text::text;
-use sojourn_http::{Handler, HttpListener, complete_body, serve_listener};
+use sojourn_http::{HttpListener, serve_listener};
+use warp::{Filter as _, Reply as _};
 
 use super::metrics::open_connections_gauge;
-use super::{problem, response};
+use super::{filters, problem, response};
 use crate::authz::denied_page::problem_response;
 use crate::layout::Reader;
 use crate::proxy::requested_hosts;
@@ -32,32 +33,27 @@ pub async fn serve(
     port.exempt_networks
         .extend_from_slice(&settings.trusted_proxies);
     let settings = Arc::new(settings);
-    let make_handler = Box::new(move |_| refusing_handler(settings.clone(), reason.clone()));
+    let filter = filters::head().map(move |request| {
+        let mut response = respond(&request, &settings, &reason());
+        add_headers(&mut response, &request, &settings);
+        response.into_response()
+    });
+    let make_handler = filters::handle_all_with(filter.boxed());
     serve_listener(port, open_connections_gauge(), Box::pin(stop), make_handler).await;
 }
 
-fn refusing_handler(
-    settings: Arc<WebSettings>,
-    reason: impl Fn() -> String + Send + Sync + 'static,
-) -> Handler {
-    Box::new(move |request| {
-        let mut response = respond(&request, &settings, &reason());
-        if is_for_own_host(&request, &settings) {
-            response::add_security_headers(response.headers_mut(), &settings);
-        } else {
-            response::add_content_headers(
-                response.headers_mut(),
-                &settings.content_security_policy,
-            );
-        }
-        if request.version() < Version::HTTP_2 {
-            // the next request on this connection should reach the node when it is ready
-            response
-                .headers_mut()
-                .insert(header::CONNECTION, HeaderValue::from_static("close"));
-        }
-        Box::pin(std::future::ready(response.map(complete_body)))
-    })
+fn add_headers(response: &mut HttpResponse, request: &Request<()>, settings: &WebSettings) {
+    if is_for_own_host(request, settings) {
+        response::add_security_headers(response.headers_mut(), settings);
+    } else {
+        response::add_content_headers(response.headers_mut(), &settings.content_security_policy);
+    }
+    if request.version() < Version::HTTP_2 {
+        // the next request on this connection should reach the node when it is ready
+        response
+            .headers_mut()
+            .insert(header::CONNECTION, HeaderValue::from_static("close"));
+    }
 }
 
 fn respond<B>(request: &Request<B>, settings: &WebSettings, reason: &str) -> HttpResponse {

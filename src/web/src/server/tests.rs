@@ -604,6 +604,13 @@ async fn metrics_listener_serves_only_metrics() {
     assert!(!page.contains("nowhere"));
     assert_eq!(status(&send(address, "GET /", b"").await), 404);
     assert_eq!(status(&send(address, "GET /profile", b"").await), 404);
-    assert_eq!(status(&send(address, "POST /metrics", b"").await), 405);
+    assert!(page.contains("content-type: text/plain; version=0.0.4\r\n"));
+    assert_eq!(status(&send(address, "HEAD /metrics?a=b", b"").await), 200);
+    for unknown in ["GET /metrics/", "POST /", "OPTIONS *", "CONNECT here:80"] {
+        assert_eq!(status(&send(address, unknown, b"").await), 404, "{unknown}");
+    }
+    let refusal = send(address, "POST /metrics", b"").await;
+    assert_eq!(status(&refusal), 405);
+    assert!(refusal.contains("allow: GET, HEAD\r\n"), "{refusal}");
     assert_eq!(status(&send(web, "GET /metrics", b"").await), 404);
 }
