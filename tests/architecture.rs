@@ -4,7 +4,10 @@
 //! crate, and `OWNED` lists the libraries that belong to one module. Further tests forbid `unwrap`
 //! and glob re-exports, and compare the security log and the list of security tests with their
 //! documentation. `cycles` forbids import cycles. All of them read the text of the sources.
+//! `builds` checks what Cargo compiles into the program, the tests and the packages.
 
+#[path = "architecture/builds.rs"]
+mod builds;
 #[path = "architecture/cycles.rs"]
 mod cycles;
 
@@ -48,9 +51,6 @@ const FORBIDDEN: &[(&str, &[&str])] = &[
     ("redis/src/keyspace", &["sojourn_identity::"]),
     // the protocol reaches the store only through `keyspace`
     ("redis/src/resp", &["sojourn_store::"]),
-    // the program cannot choose cheap cryptography or other timers
-    ("cli/", &["start_tuned", "Tuning"]),
-    ("node/", &["insecure_for_tests", "cached_for_tests"]),
     // the state machine gets settings and random values from its callers
     (
         "store/src/decide",
@@ -75,12 +75,13 @@ const OWNED: &[(&str, &[&str])] = &[
     ),
     ("openraft", &["raft/"]),
     ("redb", &["raft/"]),
+    ("sojourn_raft", &["node/"]),
+    ("argon2", &["passwords/"]),
+    ("instant_acme", &["certificates/"]),
     ("moka", &["store/src/state"]),
     ("rusqlite", &["store/src/state"]),
-    ("argon2", &["passwords/"]),
     // it only creates keys: its signatures take a time that depends on the key
     ("rsa", &["identity/src/authorization/oauth/signing_keys"]),
-    ("instant_acme", &["certificates/"]),
     ("ldap3", &["identity/src/ldap/connection"]),
     ("bincode", &["store/src/state/codec"]),
     ("mlua", &["store/src/decide/redis/scripts"]),

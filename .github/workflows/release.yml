@@ -28,7 +28,7 @@ jobs:
       - name: Build the binary for Apple silicon
         run: |
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
-          cargo build --locked --profile dist --bin sojourn
+          cargo build --locked --no-default-features --profile dist --bin sojourn
 
       - name: Test the Express example with the npm package
         run: |

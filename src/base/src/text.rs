@@ -132,7 +132,7 @@ fn without_translator(NamedText { id, arguments }: &NamedText) -> String {
 #[cfg(any(test, feature = "test-helpers"))]
 fn without_translator(NamedText { id, arguments }: &NamedText) -> String {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../templates/texts/en.ftl");
-    let file = std::fs::read_to_string(path).expect("read the texts");
+    let file = std::fs::read_to_string(path).unwrap_or_default();
     let start = format!("{id} = ");
     let line = file.lines().find_map(|line| line.strip_prefix(&start));
     let mut words = line
