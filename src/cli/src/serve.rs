@@ -138,6 +138,9 @@ pub(super) fn run(common: &CommonArgs, args: &ServeArgs) -> Result<(), Failure> 
 
 fn run_process(config: Config, args: &ServeArgs) -> Result<(), Failure> {
     let plan = JoinPlan::choose(&config, args)?;
+    if cfg!(debug_assertions) {
+        info!("this is a debug build; for production and benchmarks, build with --release");
+    }
     for SettingsProblem { message, hint } in config.warnings() {
         warn!("{message}; hint: {hint}");
     }

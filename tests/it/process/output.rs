@@ -154,6 +154,14 @@ fn reason_of_a_failed_start_is_a_log_line() {
 }
 
 #[test]
+fn only_debug_build_recommends_release_once() {
+    let setup = NodeSetup::new();
+    let log = setup.start().log();
+    let expected = usize::from(cfg!(debug_assertions));
+    assert_eq!(log.matches("--release").count(), expected, "{log}");
+}
+
+#[test]
 fn journald_learns_the_level_of_each_line() {
     let (reader, writer) = io::pipe().expect("create a pipe");
     let duplicate = writer
