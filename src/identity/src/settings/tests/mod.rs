@@ -1,6 +1,7 @@
 //! Properties of all changes of the settings (`any_change`, `invariants`), and of the merge of a file (`merge`).
 
 mod any_change;
+mod every_key;
 mod invariants;
 mod merge;
 mod old_format;
