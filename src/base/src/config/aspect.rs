@@ -85,9 +85,4 @@ impl Member {
     pub fn aspect(self) -> Option<Aspect> {
         Aspect::ALL.into_iter().find(|it| it.member() == self)
     }
-
-    /// Whether it says who may open an app.
-    pub fn is_access(self) -> bool {
-        self == Self::AppWholeHost || self.aspect().is_some()
-    }
 }

@@ -22,7 +22,10 @@ const LIFETIME_MAX: u64 = limits::SESSION_LIFETIME_MAX.as_secs() * SECOND;
 macro_rules! schema {
     (
         $(#[$doc:meta])* enum $type:ident in $place_type:ident;
-        $($variant:ident = $name:literal in $place:ident: $kind:expr, $default:tt, $meaning:literal;)*
+        $(
+            $variant:ident = $name:literal in $place:ident $(($role:ident))?:
+            $kind:expr, $default:tt, $meaning:literal;
+        )*
     ) => {
         $(#[$doc])*
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,7 +44,7 @@ macro_rules! schema {
 
             pub fn place(self) -> $place_type {
                 match self {
-                    $(Self::$variant => $place_type::$place),*
+                    $(Self::$variant => $place_type::$place $((AppRole::$role))?),*
                 }
             }
 
@@ -290,9 +293,36 @@ schema! {
          configuration files can change them";
 }
 
+/// The tables that have a member. A member of an app must name its role.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MemberPlace {
+    Providers,
+    Attributes,
+    Groups,
+    Apps(AppRole),
+    Texts,
+}
+
+/// What a member of `[apps.NAME]` is for. It decides where the cluster stores the value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum AppRole {
+    /// How users see and find the app.
+    Profile,
+    /// How the built-in reverse proxy reaches the app.
+    Route,
+    /// How the app connects as a client of OIDC or of the Redis port.
+    Client,
+    /// What the app's backend may do with accounts.
+    Backend,
+    /// How the app is notified of changed accounts.
+    Webhook,
+    /// Who may open the app.
+    Access,
+}
+
 schema! {
     /// A setting within the table of a provider, an attribute, a group, an app or a text.
-    enum Member in Collection;
+    enum Member in MemberPlace;
 
     // no name of a provider's member is the end of another one, so that variables are unambiguous
     ProviderKind = "kind" in Providers:
@@ -336,68 +366,68 @@ schema! {
     GroupMembers = "members" in Groups: List, [],
         "email addresses of the members; a user joins once their email address is verified, and removing it here \
          removes them from the group";
-    AppTitle = "title" in Apps: Text, "", "display name of the app";
-    AppDescription = "description" in Apps: Text, "", "one-line description, shown below the display name";
-    AppUrl = "url" in Apps: Text, "", "URL at which users open the app";
-    AppUpstream = "upstream" in Apps: TextOrList, "",
+    AppTitle = "title" in Apps(Profile): Text, "", "display name of the app";
+    AppDescription = "description" in Apps(Profile): Text, "", "one-line description, shown below the display name";
+    AppUrl = "url" in Apps(Profile): Text, "", "URL at which users open the app";
+    AppUpstream = "upstream" in Apps(Route): TextOrList, "",
         "server to which the built-in reverse proxy passes allowed requests, such as http://10.0.0.5:8080, or a list \
          of its instances; empty: none";
-    AppHealth = "health" in Apps: Text, "",
+    AppHealth = "health" in Apps(Route): Text, "",
         "path that answers 2xx or 3xx when an upstream is ready, such as /healthz; empty: connecting is enough";
-    AppUpstreamCert = "upstream_cert" in Apps: TextOrList, [],
+    AppUpstreamCert = "upstream_cert" in Apps(Route): TextOrList, [],
         "SHA-256 fingerprints of the only certificates that https upstreams may have; empty: any from a trusted CA";
-    AppVia = "via" in Apps: Text, "",
+    AppVia = "via" in Apps(Route): Text, "",
         "name or id of the only node that connects to the upstreams, such as an edge site; empty: every node does";
-    AppLogo = "logo" in Apps: Logo, "", "an SVG, PNG, WebP or JPEG file";
-    AppCallbacks = "callbacks" in Apps: Lines, [],
+    AppLogo = "logo" in Apps(Profile): Logo, "", "an SVG, PNG, WebP or JPEG file";
+    AppCallbacks = "callbacks" in Apps(Client): Lines, [],
         "OIDC redirect URIs, where the browser returns after sign-in";
-    AppLogoutUrl = "logout_url" in Apps: Text, "", "OIDC back-channel logout URL, which Sojourn calls when a session \
+    AppLogoutUrl = "logout_url" in Apps(Client): Text, "", "OIDC back-channel logout URL, which Sojourn calls when a session \
                                                     is over";
-    AppPostLogoutUrls = "post_logout_urls" in Apps: Lines, null,
+    AppPostLogoutUrls = "post_logout_urls" in Apps(Client): Lines, null,
         "OIDC post-logout redirect URIs, where the browser returns after sign-out; by default, the app's start page";
-    AppPublic = "public" in Apps: Boolean, false,
+    AppPublic = "public" in Apps(Client): Boolean, false,
         "whether this is a public OIDC client without a secret, such as a single-page app";
-    AppNative = "native" in Apps: Boolean, false, "whether this is a native OIDC client without a secret, such as a \
+    AppNative = "native" in Apps(Client): Boolean, false, "whether this is a native OIDC client without a secret, such as a \
                                                    desktop or mobile app";
-    AppMachine = "machine" in Apps: Boolean, false,
+    AppMachine = "machine" in Apps(Client): Boolean, false,
         "whether the app gets tokens for itself (client credentials), for the hosts whose access rules name it in clients";
-    AppDevice = "device" in Apps: Boolean, false,
+    AppDevice = "device" in Apps(Client): Boolean, false,
         "whether users can sign in to the app by typing a code in another browser (device flow)";
-    AppPreferredUsername = "preferred_username" in Apps: Choice(&["username", "email"]), "username",
+    AppPreferredUsername = "preferred_username" in Apps(Client): Choice(&["username", "email"]), "username",
         "what the app receives as preferred_username";
-    AppGroupsClaim = "groups_claim" in Apps: Choice(&["asked", "always"]), "asked",
+    AppGroupsClaim = "groups_claim" in Apps(Client): Choice(&["asked", "always"]), "asked",
         "when the app receives the user's groups: if it asks for them, or always";
-    AppMayReadTokens = "may_read_tokens" in Apps: Boolean, false,
+    AppMayReadTokens = "may_read_tokens" in Apps(Client): Boolean, false,
         "whether the app may read the access token that the user's identity provider issued";
-    AppPrefixes = "prefixes" in Apps: Lines, [], "prefixes of the keys that the app may use at the Redis port";
-    AppMaySignIn = "may_sign_in" in Apps: Boolean, false,
+    AppPrefixes = "prefixes" in Apps(Client): Lines, [], "prefixes of the keys that the app may use at the Redis port";
+    AppMaySignIn = "may_sign_in" in Apps(Client): Boolean, false,
         "whether the app can sign users in by writing them into a session";
-    AppShare = "share" in Apps: Number(1, 100), 50, "share of sessions.memory_max that its keys may use, in percent";
-    AppUsers = "users" in Apps: Choice(UsersRight::NAMES), "none",
+    AppShare = "share" in Apps(Client): Number(1, 100), 50, "share of sessions.memory_max that its keys may use, in percent";
+    AppUsers = "users" in Apps(Backend): Choice(UsersRight::NAMES), "none",
         "what the app's secret may do at /api/v1/users; read: look up all accounts; manage: also create, change and \
          delete plain accounts";
-    AppUserGroups = "user_groups" in Apps: List, [],
+    AppUserGroups = "user_groups" in Apps(Backend): List, [],
         "groups that the app may assign to users; they must not give access to anything but this app";
-    AppOwnForm = "own_form" in Apps: Boolean, false,
+    AppOwnForm = "own_form" in Apps(Backend): Boolean, false,
         "whether the app relays sign-ins from its own form, and may name the visitor's IP address";
-    AppWebhook = "webhook" in Apps: Text, "",
+    AppWebhook = "webhook" in Apps(Webhook): Text, "",
         "URL that Sojourn calls when an account is created, changed or deleted; it needs users";
-    AppWebhookSecret = "webhook_secret" in Apps: Secrets, [],
+    AppWebhookSecret = "webhook_secret" in Apps(Webhook): Secrets, [],
         "secret that signs the webhooks: whsec_ and 24 to 64 bytes in base64; two during a rotation";
-    AppSecret = "secret" in Apps: AppSecret, [], "the app's OIDC client secret or Redis password";
+    AppSecret = "secret" in Apps(Client): AppSecret, [], "the app's OIDC client secret or Redis password";
     // an app inherits those that it does not set, so they have no defaults
-    AppGroups = "groups" in Apps: List, null, "groups that can access the app; empty: every approved user";
-    AppFactor = "factor" in Apps: Number(1, 2), null, "2: the app requires MFA; 1: it does not, even if its host does";
-    AppMaxAge = "max_age" in Apps: Text, null, "how recently users must have authenticated, such as 15m; empty: at any time";
-    AppNetworks = "networks" in Apps: List, null, "networks from which the app can be opened; empty: all";
-    AppPublicNetworks = "public_networks" in Apps: List, null, "networks from which requests pass without a sign-in";
-    AppKeys = "keys" in Apps: Boolean, null, "whether the keys of allowed users pass";
-    AppPasses = "passes" in Apps: Boolean, null, "whether the guest links of allowed users pass";
-    AppAgents = "agents" in Apps: Boolean, null, "whether the AI agents of allowed users pass";
-    AppDeviceTokens = "device_tokens" in Apps: Boolean, null, "whether the device flow tokens of allowed users pass";
-    AppClients = "clients" in Apps: List, null, "machines that pass";
-    AppSign = "sign" in Apps: Boolean, null, "whether the app's host receives a signed identity";
-    AppWholeHost = "whole_host" in Apps: Boolean, null,
+    AppGroups = "groups" in Apps(Access): List, null, "groups that can access the app; empty: every approved user";
+    AppFactor = "factor" in Apps(Access): Number(1, 2), null, "2: the app requires MFA; 1: it does not, even if its host does";
+    AppMaxAge = "max_age" in Apps(Access): Text, null, "how recently users must have authenticated, such as 15m; empty: at any time";
+    AppNetworks = "networks" in Apps(Access): List, null, "networks from which the app can be opened; empty: all";
+    AppPublicNetworks = "public_networks" in Apps(Access): List, null, "networks from which requests pass without a sign-in";
+    AppKeys = "keys" in Apps(Access): Boolean, null, "whether the keys of allowed users pass";
+    AppPasses = "passes" in Apps(Access): Boolean, null, "whether the guest links of allowed users pass";
+    AppAgents = "agents" in Apps(Access): Boolean, null, "whether the AI agents of allowed users pass";
+    AppDeviceTokens = "device_tokens" in Apps(Access): Boolean, null, "whether the device flow tokens of allowed users pass";
+    AppClients = "clients" in Apps(Access): List, null, "machines that pass";
+    AppSign = "sign" in Apps(Access): Boolean, null, "whether the app's host receives a signed identity";
+    AppWholeHost = "whole_host" in Apps(Access): Boolean, null,
         "whether the app also has the pages outside its URL; by default, if it is alone on a host without a rule";
     TextEnglish = "en" in Texts: Text, "", "the text in English";
     TextGerman = "de" in Texts: Text, "", "the text in German";
@@ -446,6 +476,18 @@ impl Setting {
     }
 }
 
+impl Member {
+    pub fn collection(self) -> Collection {
+        match self.place() {
+            MemberPlace::Providers => Collection::Providers,
+            MemberPlace::Attributes => Collection::Attributes,
+            MemberPlace::Groups => Collection::Groups,
+            MemberPlace::Apps(_) => Collection::Apps,
+            MemberPlace::Texts => Collection::Texts,
+        }
+    }
+}
+
 impl Collection {
     pub fn setting(self) -> Setting {
         match self {
@@ -460,7 +502,7 @@ impl Collection {
     /// All members that its tables can have.
     pub fn members(self) -> impl Iterator<Item = Member> {
         let all = Member::ALL.iter().copied();
-        all.filter(move |member| member.place() == self)
+        all.filter(move |member| member.collection() == self)
     }
 }
 
@@ -476,6 +518,15 @@ mod tests {
         sections.dedup();
         let unique: BTreeSet<_> = sections.iter().collect();
         assert_eq!(unique.len(), sections.len(), "{sections:?}");
+    }
+
+    #[test]
+    fn members_for_access_are_aspects_of_rules() {
+        for &member in Member::ALL {
+            let affects_rules = member.aspect().is_some() || member == Member::AppWholeHost;
+            let has_role = member.place() == MemberPlace::Apps(AppRole::Access);
+            assert_eq!(has_role, affects_rules, "{member:?}");
+        }
     }
 
     #[test]

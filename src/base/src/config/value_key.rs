@@ -14,7 +14,7 @@ use serde_json::Value as Json;
 
 use super::kind::{Collection, ValueKind};
 use super::problem::{HIDDEN_VALUE, SettingsProblem, hide_unusual_names};
-use super::schema::{Member, Setting};
+use super::schema::{AppRole, Member, MemberPlace, Setting};
 use super::spelling::suggest;
 use super::target::Target;
 use super::value::{Value, parse_text_value};
@@ -74,7 +74,7 @@ impl ValueKey {
             Self::Setting(setting) => *setting,
             Self::Rule(_) | Self::Remnant(_) => Setting::Access,
             Self::Table(collection, _) => collection.setting(),
-            Self::Member(member, _) => member.place().setting(),
+            Self::Member(member, _) => member.collection().setting(),
         }
     }
 
@@ -97,7 +97,7 @@ impl ValueKey {
     #[must_use]
     pub fn table(&self) -> Self {
         match self {
-            Self::Member(member, name) => member.place().of(name),
+            Self::Member(member, name) => member.collection().of(name),
             Self::Setting(_) | Self::Rule(_) | Self::Remnant(_) | Self::Table(..) => self.clone(),
         }
     }
@@ -112,9 +112,14 @@ impl ValueKey {
         members.map(|member| member.of(self.name()))
     }
 
+    /// Whether it is a member of an app, and has this role.
+    pub fn has_role(&self, role: AppRole) -> bool {
+        self.member().map(Member::place) == Some(MemberPlace::Apps(role))
+    }
+
     /// Whether it is a value of an app or a remnant from which rules are computed.
     pub fn is_own_access(&self) -> bool {
-        matches!(self, Self::Remnant(_)) || self.member().is_some_and(Member::is_access)
+        matches!(self, Self::Remnant(_)) || self.has_role(AppRole::Access)
     }
 
     /// Whether a wrong value can keep admins from signing in.

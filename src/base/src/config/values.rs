@@ -142,7 +142,7 @@ impl SettingValues {
 
     /// The names of the tables that have this member.
     pub fn names_with(&self, member: Member) -> impl Iterator<Item = &str> {
-        let values = self.of_setting(member.place().setting());
+        let values = self.of_setting(member.collection().setting());
         let found =
             values.filter(move |(key, value)| key.member() == Some(member) && !value.is_unset());
         found.map(|(key, _)| key.name())

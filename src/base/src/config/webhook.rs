@@ -30,12 +30,6 @@ impl WebhookConfig {
     }
 }
 
-impl Member {
-    pub fn is_of_webhook(self) -> bool {
-        matches!(self, Self::AppWebhook | Self::AppWebhookSecret)
-    }
-}
-
 /// Standard Webhooks defines the form and the lengths.
 fn decode_key(secret: &str) -> Option<Vec<u8>> {
     let key = STANDARD.decode(secret.strip_prefix(SECRET_PREFIX)?).ok()?;

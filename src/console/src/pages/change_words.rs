@@ -92,7 +92,7 @@ pub(super) fn describe_changes(values: &[ValueChange], config: &Config) -> Vec<S
         ValueKey::Member(member, name) => Some(format!(
             "“{}” of the {} {}.",
             label(key),
-            name_table(member.place(), name),
+            name_table(member.collection(), name),
             describe_value(key, change)
         )),
     };

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use sojourn_access::edit::EditKind;
 use sojourn_access::entries::{find_groups, rule_on_app};
 use sojourn_base::config::{
-    AccessRule, AppConfig, Collection, Member, OwnValues, Policy, SettingValues, Site, Target,
-    Value, ValueKey,
+    AccessRule, AppConfig, AppRole, Collection, Member, OwnValues, Policy, SettingValues, Site,
+    Target, Value, ValueKey,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
@@ -222,15 +222,11 @@ fn plan_removals(
         }
         ValueKey::Rule(target) => target.is_whole_site() && closed_hosts.contains(&target.site),
         ValueKey::Table(Collection::Apps, name) => has_own_secret(name),
-        ValueKey::Member(member, name) if member.is_of_webhook() => {
-            is_own_secret(Member::AppWebhookSecret.of(name))
+        _ if key.has_role(AppRole::Webhook) => {
+            is_own_secret(Member::AppWebhookSecret.of(key.name()))
         }
         // a file that names an app decides its backend rights, wherever its secret came from
-        ValueKey::Member(Member::AppUsers | Member::AppUserGroups | Member::AppOwnForm, _)
-            if named.contains(&key.table()) =>
-        {
-            false
-        }
+        _ if key.has_role(AppRole::Backend) && named.contains(&key.table()) => false,
         _ if is_of_backend(key) => true,
         _ if key.is_own_access() => table.app(key.name()).filter(is_kept).is_some(),
         _ if is_in_app_record(key) => has_own_secret(key.name()),

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use sojourn_access::MACHINE_PREFIX;
 use sojourn_base::backend_rights::UsersRight;
 use sojourn_base::config::{
-    Config, Member, Network, SettingValues, SettingsProblem, Value, ValueKey,
+    AppRole, Config, Member, Network, SettingValues, SettingsProblem, Value, ValueKey,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
@@ -271,7 +271,7 @@ fn check_logos(before: &StoredSettings, draft: &Draft) -> Result<()> {
 fn names_of_changed_apps(keys: &BTreeSet<ValueKey>) -> BTreeSet<&str> {
     let of_apps = keys
         .iter()
-        .filter(|key| is_in_app_record(key) || key.member().is_some_and(Member::is_of_webhook));
+        .filter(|key| is_in_app_record(key) || key.has_role(AppRole::Webhook));
     of_apps.map(ValueKey::name).collect()
 }
 

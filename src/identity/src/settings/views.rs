@@ -12,7 +12,7 @@ use sojourn_access::impact::AccessChange;
 use sojourn_access::table::Table;
 use sojourn_base::clock::{Millis, rfc3339};
 use sojourn_base::config::{
-    AccessRule, Collection, HIDDEN_VALUE, Member, Setting, SettingValues, ValueKey,
+    AccessRule, AppRole, Collection, HIDDEN_VALUE, Setting, SettingValues, ValueKey,
 };
 use sojourn_base::error::Result;
 use sojourn_store::state::format;
@@ -173,15 +173,9 @@ impl SettingsView {
 impl SettingsChange {
     /// The names of the apps that got an upstream or another one, or check theirs in a new way.
     pub fn apps_with_new_upstream(&self) -> Vec<String> {
-        let members = [
-            Member::AppUpstream,
-            Member::AppHealth,
-            Member::AppUpstreamCert,
-            Member::AppVia,
-        ];
         let values = self.values.iter().filter(|value| value.after != "");
         let keys = values.filter_map(|value| value.key.parse::<ValueKey>().ok());
-        let keys = keys.filter(|key| key.member().is_some_and(|it| members.contains(&it)));
+        let keys = keys.filter(|key| key.has_role(AppRole::Route));
         let mut names: Vec<String> = keys.map(|key| key.name().to_owned()).collect();
         names.dedup();
         names
@@ -221,7 +215,7 @@ impl Settings {
     pub async fn show_settings(&self) -> Result<SettingsView> {
         let (said, table) = self.load_shown_table().await?;
         let mut values = table.rows.clone();
-        values.extend(&said.select(|key| key.member().is_some_and(Member::is_access)));
+        values.extend(&said.select(|key| key.has_role(AppRole::Access)));
         let stored = self.settings_store.stored_settings();
         // the commands of older versions do not know these keys
         let is_known = |key: &ValueKey| {

@@ -5,30 +5,14 @@
 
 use serde_json::Value as Json;
 use sojourn_base::clock::Millis;
-use sojourn_base::config::{AppConfig, Collection, Member, SettingValues, ValueKey, start_pages};
+use sojourn_base::config::{AppConfig, AppRole, Member, SettingValues, ValueKey, start_pages};
 use sojourn_base::hex;
 use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{AppRecord, OauthClient};
 
-/// What is stored about an app like any other setting.
-const ORDINARY_VALUES: [Member; 10] = [
-    Member::AppTitle,
-    Member::AppDescription,
-    Member::AppUrl,
-    Member::AppUpstream,
-    Member::AppHealth,
-    Member::AppUpstreamCert,
-    Member::AppVia,
-    Member::AppLogo,
-    Member::AppWebhook,
-    Member::AppWebhookSecret,
-];
-
-/// Whether an app's record has this value.
+/// Whether an app's record has this value. Its other members are stored like any setting.
 pub fn is_in_app_record(key: &ValueKey) -> bool {
-    key.member().is_some_and(|it| {
-        it.place() == Collection::Apps && !it.is_access() && !ORDINARY_VALUES.contains(&it)
-    })
+    key.has_role(AppRole::Client) || key.has_role(AppRole::Backend)
 }
 
 /// Replaces the values of an app by those of its record.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use sojourn_access::stored_rule;
-use sojourn_base::config::{Member, ProxyRoute, Setting, SettingValues, Value, ValueKey};
+use sojourn_base::config::{AppRole, Member, ProxyRoute, Setting, SettingValues, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_base::{limits, random};
@@ -285,7 +285,7 @@ pub(crate) fn since_format(key: &ValueKey, values: &SettingValues) -> u32 {
             ValueKey::Member(Member::AppUsers | Member::AppUserGroups | Member::AppOwnForm, _),
             Some(_),
         ) => format::OWN_APP,
-        (ValueKey::Member(member, _), Some(_)) if member.is_of_webhook() => format::OWN_APP,
+        (key, Some(_)) if key.has_role(AppRole::Webhook) => format::OWN_APP,
         (ValueKey::Setting(Setting::AcmeWildcard), Some(_)) => format::ALERTS,
         (ValueKey::Member(member, _), Some(_)) if member.is_only_for_ldap() => format::LDAP_SOURCE,
         (key, Some(_)) if key.setting() == Setting::Texts => format::LANGUAGES,
