@@ -13,29 +13,12 @@ use super::aspect::Aspect;
 use super::policy::{Permit, Policy, group_name_error};
 use super::problem::{SettingsProblem, hide_unusual_names};
 use super::rule_options::{RuleOptions, read_flag};
+use super::schema::{RULE_OPTIONS, Setting};
 use super::spelling::suggest;
 use super::target::{Site, Target, parse_methods, parse_path};
 use super::value::as_texts;
 
 const TARGET_KEYS: [&str; 3] = ["host", "path", "methods"];
-const POLICY_KEYS: [&str; 16] = [
-    "groups",
-    "public",
-    "send_groups",
-    "factor",
-    "max_age",
-    "networks",
-    "public_networks",
-    "keys",
-    "passes",
-    "agents",
-    "device_tokens",
-    "clients",
-    "clients_only",
-    "sign",
-    "inherit",
-    "exempt",
-];
 
 type Table = Map<String, Json>;
 
@@ -51,6 +34,21 @@ impl fmt::Display for AccessRule {
         let is_root = self.target.path.is_empty() && !matches!(self.target.site, Site::App(_));
         write!(f, "{}{}", self.target, if is_root { "/" } else { "" })
     }
+}
+
+impl Policy {
+    /// The data format of the first release that knows all options that this policy uses.
+    pub fn since(&self) -> u32 {
+        options_in(&self.to_json())
+            .map(|(_, since)| since)
+            .fold(Setting::Access.since(), u32::max)
+    }
+}
+
+/// The rows of [`RULE_OPTIONS`] that the table of a rule names.
+pub(super) fn options_in(rule: &Json) -> impl Iterator<Item = (&'static str, u32)> {
+    let options = RULE_OPTIONS.iter().copied();
+    options.filter(move |(name, _)| rule.get(name).is_some())
 }
 
 /// Reverses [`Policy::to_json`].
@@ -255,7 +253,10 @@ fn expect_table(value: &Json) -> Result<&Table, SettingsProblem> {
 }
 
 fn find_unknown_keys(table: &Table) -> impl Iterator<Item = SettingsProblem> {
-    let known = || TARGET_KEYS.into_iter().chain(POLICY_KEYS);
+    let known = || {
+        let options = RULE_OPTIONS.iter().map(|(name, _)| *name);
+        TARGET_KEYS.into_iter().chain(options)
+    };
     let unknown = table
         .keys()
         .filter(move |key| !known().any(|it| it == *key));

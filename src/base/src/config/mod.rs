@@ -136,7 +136,7 @@ pub use problem::{
 pub use providers::{ProviderConfig, ProviderKind};
 pub use proxy::{ProxyConfig, ProxyRoute};
 pub use rule_options::{Demand, RuleOptions};
-pub use schema::{AppRole, Member, Setting};
+pub use schema::{AppRole, Member, RULE_OPTIONS, Setting};
 pub use secret::{Secret, hide_secrets, is_valid_app_secret};
 pub use settings_file::SettingsFile;
 pub use sources::SettingsSources;

@@ -6,8 +6,8 @@
 //!
 //! # Growing
 //! A new kind of asker or condition is the last variant of its enum. Each place that must know of it
-//! matches exhaustively: the decision, the comparison of two policies, the JSON form, and the format in
-//! which the cluster may store it.
+//! matches exhaustively: the decision, the comparison of two policies, and the JSON form. The keys of that
+//! form are rows of `RULE_OPTIONS` in `schema`, which say from which format the cluster may store a rule.
 
 use std::collections::BTreeSet;
 

@@ -16,7 +16,7 @@ use super::kind::{Collection, ValueKind};
 use super::problem::{HIDDEN_VALUE, SettingsProblem, hide_unusual_names};
 use super::schema::{AppRole, Member, MemberPlace, Setting};
 use super::spelling::suggest;
-use super::target::Target;
+use super::target::{Site, Target};
 use super::value::{Value, parse_text_value};
 
 const REMNANTS: &str = "remnants";
@@ -157,6 +157,19 @@ impl ValueKey {
 
     pub fn kind(&self) -> ValueKind {
         self.member().map_or(self.setting().kind(), Member::kind)
+    }
+
+    /// The data format of the first release that knows this key. Some values need a later one.
+    pub fn since(&self) -> u32 {
+        match self {
+            Self::Setting(_) | Self::Table(..) => self.setting().since(),
+            Self::Member(member, _) => member.since(),
+            Self::Rule(target) => match target.site {
+                Site::Host(_) | Site::Subdomains(_) => Setting::Access.since(),
+                Site::App(_) => 9,
+            },
+            Self::Remnant(_) => 11,
+        }
     }
 
     /// One line for operators.

@@ -12,7 +12,7 @@ use sojourn_access::impact::AccessChange;
 use sojourn_access::table::Table;
 use sojourn_base::clock::{Millis, rfc3339};
 use sojourn_base::config::{
-    AccessRule, AppRole, Collection, HIDDEN_VALUE, Setting, SettingValues, ValueKey,
+    AccessRule, AppRole, Collection, HIDDEN_VALUE, SettingValues, ValueKey,
 };
 use sojourn_base::error::Result;
 use sojourn_store::state::format;
@@ -217,28 +217,13 @@ impl Settings {
         let mut values = table.rows.clone();
         values.extend(&said.select(|key| key.has_role(AppRole::Access)));
         let stored = self.settings_store.stored_settings();
-        // the commands of older versions do not know these keys
-        let is_known = |key: &ValueKey| {
-            if key.setting() == Setting::AcmeWildcard {
-                return self.log.format() >= format::ALERTS;
-            }
-            if key.setting().section() == Setting::AcmeDirectory.section() {
-                return self.log.format() >= format::CERTIFICATES;
-            }
-            if key.setting() == Setting::ClusterEdgeStaleReads {
-                return self.log.format() >= format::SITES;
-            }
-            if key.setting().section() == Setting::AlertsEnabled.section() {
-                return self.log.format() >= format::ALERTS;
-            }
-            let is_new = key.setting() == Setting::Locked || key.setting().is_for_operators();
-            !is_new || self.log.format() >= format::APP_RULES
-        };
+        // the commands of older versions cannot parse newer keys
+        let known_format = self.log.format().max(format::SETTINGS);
         let in_collections = values
             .keys()
             .filter(|key| key.setting().kind().is_collection());
         let keys = ValueKey::all_settings()
-            .filter(is_known)
+            .filter(|key| key.since() <= known_format)
             .chain(in_collections.cloned());
         let describe = |key: ValueKey| SettingView {
             value: key.show(values.get(&key)),

@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use sojourn_access::stored_rule;
-use sojourn_base::config::{AppRole, Member, ProxyRoute, Setting, SettingValues, Value, ValueKey};
+use sojourn_base::config::{Member, ProxyRoute, Setting, SettingValues, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_base::{limits, random};
@@ -246,51 +245,19 @@ impl SettingsStore {
 
 /// The first format whose programs would not ignore this value.
 pub(crate) fn since_format(key: &ValueKey, values: &SettingValues) -> u32 {
-    match (key, values.get(key)) {
-        (ValueKey::Rule(target), Some(Value::Rule(policy))) => {
-            stored_rule::since_format(target, policy)
-        }
-        (key, Some(_)) if key.is_own_access() => format::OWN_ACCESS,
-        (ValueKey::Setting(Setting::Locked), Some(_)) => format::APP_RULES,
-        (ValueKey::Setting(Setting::ClusterEdgeStaleReads), Some(_)) => format::SITES,
-        (ValueKey::Setting(Setting::AlertsEnabled | Setting::AlertsRecipients), Some(_)) => {
-            format::ALERTS
-        }
-        (ValueKey::Setting(Setting::AgentsCallbacks | Setting::AgentsDocuments), Some(_)) => {
-            format::AGENTS
-        }
-        (ValueKey::Setting(setting), Some(_)) if setting.is_for_operators() => format::ACTIVITY,
-        (ValueKey::Member(Member::AttributeType, _), Some(_)) => format::ATTRIBUTE_TYPES,
-        (ValueKey::Setting(Setting::LanguagesDefault | Setting::LanguagesOffered), Some(_)) => {
-            format::LANGUAGES
-        }
-        (ValueKey::Member(Member::AppHealth | Member::AppUpstreamCert, _), Some(_)) => {
-            format::ROUTES
-        }
-        (ValueKey::Member(Member::AppUrl | Member::AppUpstream, app), Some(_))
-            if has_path_or_several_upstreams(app, values) =>
+    let of_value = match (key.member(), values.get(key)) {
+        (_, None) => return format::SETTINGS,
+        (_, Some(Value::Rule(policy))) => policy.since(),
+        // files had it earlier, but nodes stored it as a rule for the app's host
+        (Some(Member::AppGroups), _) => format::OWN_ACCESS,
+        (Some(Member::AppUrl | Member::AppUpstream), _)
+            if has_path_or_several_upstreams(key.name(), values) =>
         {
             format::ROUTES
         }
-        (ValueKey::Member(Member::AppUpstream, _), Some(_)) => format::UPSTREAMS,
-        (ValueKey::Member(Member::AppVia, _), Some(_)) => format::SITES,
-        (ValueKey::Member(Member::AppMachine | Member::AppDevice, _), Some(_)) => format::MACHINES,
-        (
-            ValueKey::Setting(
-                Setting::AcmeAcceptTerms | Setting::AcmeEmail | Setting::AcmeDirectory,
-            ),
-            Some(_),
-        ) => format::CERTIFICATES,
-        (
-            ValueKey::Member(Member::AppUsers | Member::AppUserGroups | Member::AppOwnForm, _),
-            Some(_),
-        ) => format::OWN_APP,
-        (key, Some(_)) if key.has_role(AppRole::Webhook) => format::OWN_APP,
-        (ValueKey::Setting(Setting::AcmeWildcard), Some(_)) => format::ALERTS,
-        (ValueKey::Member(member, _), Some(_)) if member.is_only_for_ldap() => format::LDAP_SOURCE,
-        (key, Some(_)) if key.setting() == Setting::Texts => format::LANGUAGES,
-        _ => format::SETTINGS,
-    }
+        (_, Some(Value::Plain(_))) => format::SETTINGS,
+    };
+    key.since().max(of_value).max(format::SETTINGS)
 }
 
 fn has_path_or_several_upstreams(app: &str, values: &SettingValues) -> bool {

@@ -52,8 +52,6 @@ pub const MAIL_OUTAGES: u32 = 9;
 pub const INVITATION_SECRETS: u32 = 9;
 /// The log and snapshots contain edits of large collections.
 pub const LARGE_COLLECTIONS: u32 = 9;
-/// Attributes have a type in claims.
-pub const ATTRIBUTE_TYPES: u32 = 9;
 /// The log contains the events of the audit log. Users have a role and an expiry date, and tokens
 /// may have the scope `activity`.
 pub const ACTIVITY: u32 = 9;

@@ -207,6 +207,12 @@ async fn alert_settings_wait_for_the_upgrade() {
     assert_waits_for(format::ALERTS, "alerts.enabled", json!(false)).await;
 }
 
+#[tokio::test]
+async fn agent_and_language_settings_wait_for_the_upgrade() {
+    assert_waits_for(format::AGENTS, "agents.documents", json!(false)).await;
+    assert_waits_for(format::LANGUAGES, "languages.default", json!("de")).await;
+}
+
 async fn assert_waits_for(step: u32, name: &str, value: serde_json::Value) {
     let (identity, log) = Identity::with_in_memory_log();
     log.set_format(step - 1);
