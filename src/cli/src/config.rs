@@ -28,7 +28,7 @@ effective cluster-wide settings, use `sojourn settings show`.")]
     /// Validate the configuration and the TLS files that it refers to
     #[command(after_help = "Example:\n  sojourn config check --config sojourn.toml")]
     Check {
-        /// Also list the settings to remove before a downgrade to the first release of 0.2
+        /// Also list the settings to remove before a downgrade, by the data format that introduced them
         #[arg(long)]
         downgrade: bool,
     },
@@ -63,11 +63,13 @@ impl ConfigCommand {
                     .iter()
                     .chain(&access_warnings)
                     .try_for_each(|warning| writeln!(out, "warning: {warning}"))?;
-                config
-                    .notes()
-                    .iter()
-                    .chain(&config.check_way_back().filter(|_| downgrade))
-                    .try_for_each(|note| writeln!(out, "note: {note}"))?;
+                let mut notes = config.notes();
+                if downgrade {
+                    notes.extend(config.check_downgrade());
+                }
+                for note in notes {
+                    writeln!(out, "note: {note}")?;
+                }
                 writeln!(out, "the settings are valid")?;
             }
         }

@@ -100,7 +100,7 @@ async fn check_names_what_is_wrong_with_an_app() {
     assert!(!node.done(&["config", "check"]).await.contains("downgrade"));
     let checked = node.done(&["config", "check", "--downgrade"]).await;
     assert!(
-        checked.contains("(2a1733b) does not start with these settings: groups, apps"),
+        checked.contains("before format 8 do not start with these settings: apps, groups"),
         "{checked}"
     );
     for print in [&["config", "print"][..], &["config", "print", "--json"]] {

@@ -20,48 +20,10 @@ use super::network::Network;
 use super::pem::read_certificates;
 use super::problem::SettingsProblem;
 use super::providers::ProviderKind;
-use super::schema::Setting;
 use super::secret::find_weakness;
 use super::text_file::BYTE_ORDER_MARK;
 use super::typed::{Config, TlsFiles};
 use super::units::format_duration;
-
-/// The settings with which the first release of 0.2 does not start.
-const SINCE_FIRST_RELEASE: [Setting; 33] = [
-    Setting::Attributes,
-    Setting::Groups,
-    Setting::Apps,
-    Setting::WebRemoteUser,
-    Setting::WebAcme,
-    Setting::WebRedirectListen,
-    Setting::AcmeAcceptTerms,
-    Setting::AcmeEmail,
-    Setting::AcmeDirectory,
-    Setting::AcmeWildcard,
-    Setting::AcmeDnsCommand,
-    Setting::AcmeDnsTimeout,
-    Setting::AcmeDnsWait,
-    Setting::ProxyNetworks,
-    Setting::ProxyLogRequests,
-    Setting::ClusterName,
-    Setting::RedisSentinelListen,
-    Setting::RedisAdvertise,
-    Setting::RedisTrustedProxies,
-    Setting::UsersSignupUsername,
-    Setting::AgentsCallbacks,
-    Setting::AgentsDocuments,
-    Setting::ActivityKeep,
-    Setting::ActivitySize,
-    Setting::ActivityTimeZone,
-    Setting::OutboundProxy,
-    Setting::OutboundNoProxy,
-    Setting::BackupFolder,
-    Setting::BackupAt,
-    Setting::BackupKeep,
-    Setting::BackupRecipients,
-    Setting::BackupCommand,
-    Setting::Locked,
-];
 
 /// Finds contradictions in which a shared setting takes part.
 pub(super) fn check_shared_settings(config: &Config) -> Vec<SettingsProblem> {
@@ -210,20 +172,6 @@ impl Config {
             .into_iter()
             .filter_map(|theme| check_accent(self.branding.accent?, theme));
         accents.collect()
-    }
-
-    /// Names the settings that stand in the way back to the first release of 0.2.
-    pub fn check_way_back(&self) -> Option<SettingsProblem> {
-        let is_set = |it: &Setting| self.sources.values.of_setting(*it).next().is_some();
-        let set = SINCE_FIRST_RELEASE.into_iter().filter(is_set);
-        let keys: Vec<&str> = set.map(Setting::name).collect();
-        let message = format!(
-            "the first release of 0.2 (2a1733b) does not start with these settings: {}",
-            keys.join(", ")
-        );
-        let hint = "before you downgrade a node to it, remove them, and each setting that ends with _file except \
-                    outbound.ca_file";
-        (!keys.is_empty()).then(|| SettingsProblem::new(message, hint))
     }
 }
 

@@ -9,7 +9,7 @@
 //!    `table_reader` for `providers`, `attributes`, `groups`, `apps` and the texts of `languages`. An `access`
 //!    rule is a `target` with a `policy`.
 //! 3. `check` finds settings that contradict each other, and warns of unsafe ones. `check_hosts` does that
-//!    for the built-in `proxy` and for `acme`.
+//!    for the built-in `proxy` and for `acme`. `downgrade` lists what older releases would refuse.
 //! 4. A node keeps its per-node settings, and submits the cluster-wide ones to the cluster
 //!    (`own_values`).
 //! 5. The cluster's values take steps 2 and 3 again after each change ([`Config::with_shared`]).
@@ -53,6 +53,7 @@ mod coverage;
 mod dev_options;
 mod development;
 mod digests;
+mod downgrade;
 mod environment;
 mod fingerprint;
 mod groups;

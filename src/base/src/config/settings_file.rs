@@ -205,6 +205,7 @@ impl FileReader<'_> {
 
     /// Keys are read in the order of their names, so the secret itself came first if the file has both.
     fn read_secret(&mut self, key: ValueKey, path: &toml::Value) {
+        self.written.secret_files.insert(key.clone());
         let secret = match path.as_str() {
             _ if self.written.values.contains(&key) => Err(format!("{key} is set, too")),
             Some(path) => read_secret_file(Path::new(path)),

@@ -11,6 +11,7 @@ use super::*;
 mod access;
 mod attributes;
 mod branding;
+mod downgrade;
 mod hosts;
 mod outbound_proxy;
 mod printed;

@@ -1,0 +1,109 @@
+//! Downgrade: lists what older releases would refuse in a node's configuration.
+//!
+//! A release refuses a key that it does not know, even with its default value. So this reads the
+//! settings as the operator wrote them. The schema has the age of each key, and this file that of the
+//! values that are newer than their keys.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value as Json;
+
+use super::access::options_in;
+use super::kind::Collection;
+use super::ldap::LdapKind;
+use super::mail::SmtpOptions;
+use super::problem::SettingsProblem;
+use super::proxy::ProxyRoute;
+use super::schema::{Member, Setting};
+use super::target::Site;
+use super::typed::Config;
+use super::value_key::ValueKey;
+use super::values::SettingValues;
+
+/// No release is older, so nothing that it knows prevents a downgrade.
+const FIRST_FORMAT: u32 = 1;
+/// The format since which a file can give a secret as `NAME_file`.
+const SECRET_FILES_SINCE: u32 = 8;
+
+/// The names of settings, by the format that introduced them.
+#[derive(Default)]
+struct NamesByFormat(BTreeMap<u32, BTreeSet<String>>);
+
+impl NamesByFormat {
+    fn add(&mut self, since: u32, name: String) {
+        if since > FIRST_FORMAT {
+            self.0.entry(since).or_default().insert(name);
+        }
+    }
+
+    fn add_rule(&mut self, rule: &Json) {
+        for (option, since) in options_in(rule) {
+            self.add(since, format!("{option} in [[access]]"));
+        }
+        let host = rule["host"].as_str().unwrap_or_default();
+        if let Ok(site) = Site::parse(host) {
+            let since = ValueKey::Rule(site.into()).since();
+            self.add(since, format!("[[access]] for {host}"));
+        }
+    }
+}
+
+impl Config {
+    /// Lists the settings to remove before a downgrade: one note for each format, the newest first.
+    pub fn check_downgrade(&self) -> Vec<SettingsProblem> {
+        let values = &self.sources.values;
+        let mut names = NamesByFormat::default();
+        for key in values.keys() {
+            let setting = key.setting();
+            if self.sources.secret_files.contains(key) {
+                names.add(key.since().max(SECRET_FILES_SINCE), format!("{key}_file"));
+            } else if key.since() > setting.since() {
+                names.add(key.since(), key.to_string());
+            }
+            // one name such as `apps` covers all its tables and their oldest members
+            names.add(setting.since(), setting.to_string());
+            if let Some((since, what)) = find_newer_value(key, values) {
+                names.add(since, format!("{key} ({what})"));
+            }
+        }
+        let rules = values.plain(&ValueKey::Setting(Setting::Access));
+        for rule in rules.and_then(Json::as_array).into_iter().flatten() {
+            names.add_rule(rule);
+        }
+        names.0.into_iter().rev().map(describe_list).collect()
+    }
+}
+
+/// If the value is newer than its key: the format that introduced it, and what is new about it.
+fn find_newer_value(key: &ValueKey, values: &SettingValues) -> Option<(u32, &'static str)> {
+    let text = values.text(key);
+    match key {
+        ValueKey::Setting(Setting::RedisListen) if text.starts_with('/') => {
+            Some((8, "a Unix socket"))
+        }
+        ValueKey::Setting(Setting::MailSmtp) => {
+            let options = SmtpOptions::parse(&text.parse().ok()?).ok()?;
+            options.oauth.map(|_| (8, "OAuth"))
+        }
+        ValueKey::Table(Collection::Providers, provider) => {
+            let kind = values.text(&Member::ProviderKind.of(provider));
+            LdapKind::find(kind).map(|_| (10, "an LDAP directory"))
+        }
+        ValueKey::Member(Member::AppUpstream, app) => {
+            let route = ProxyRoute::from_table(|member| values.plain(&member.of(app)));
+            if route.is_some_and(|route| !route.path.is_empty()) {
+                return Some((11, "for a url with a path"));
+            }
+            values.texts(key).map(|_| (11, "a list"))
+        }
+        _ => None,
+    }
+}
+
+fn describe_list((since, names): (u32, BTreeSet<String>)) -> SettingsProblem {
+    let names = Vec::from_iter(names).join(", ");
+    SettingsProblem::new(
+        format!("releases before format {since} do not start with these settings: {names}"),
+        "before you downgrade to such a release, remove them and any section that becomes empty",
+    )
+}
