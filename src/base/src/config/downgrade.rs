@@ -66,6 +66,12 @@ impl Config {
                 names.add(since, format!("{key} ({what})"));
             }
         }
+        for section in &self.sources.empty_sections {
+            let settings = Setting::all()
+                .filter(|setting| setting.section() == section || setting.name() == section);
+            let since = settings.map(Setting::since).min();
+            names.add(since.unwrap_or(FIRST_FORMAT), format!("[{section}]"));
+        }
         let rules = values.plain(&ValueKey::Setting(Setting::Access));
         for rule in rules.and_then(Json::as_array).into_iter().flatten() {
             names.add_rule(rule);
@@ -104,6 +110,6 @@ fn describe_list((since, names): (u32, BTreeSet<String>)) -> SettingsProblem {
     let names = Vec::from_iter(names).join(", ");
     SettingsProblem::new(
         format!("releases before format {since} do not start with these settings: {names}"),
-        "before you downgrade to such a release, remove them and any section that becomes empty",
+        "to downgrade, remove them and check again; without its conditions, a rule admits more requests",
     )
 }

@@ -129,6 +129,9 @@ impl FileReader<'_> {
                 "" => name,
                 _ => format!("{section}.{name}"),
             };
+            if value.as_table().is_some_and(toml::Table::is_empty) {
+                self.written.empty_sections.push(path.clone());
+            }
             let find = |name: &str| Setting::find(name).map(ValueKey::Setting);
             let is_section = Setting::all().any(|it| !path.is_empty() && it.section() == path);
             match (find(&path), value) {

@@ -26,6 +26,8 @@ pub(super) struct WrittenSettings {
     pub outside_file: BTreeMap<ValueKey, String>,
     /// The secrets that the file gives as `NAME_file`.
     pub secret_files: BTreeSet<ValueKey>,
+    /// The sections of the file that have no key, such as `[alerts]` above comments.
+    pub empty_sections: Vec<String>,
     /// Problems of tables. They are reported together with invalid values.
     pub problems: Vec<SettingsProblem>,
 }

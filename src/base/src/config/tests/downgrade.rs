@@ -41,6 +41,12 @@ fn newest_settings_come_first_even_with_default_values() {
 }
 
 #[test]
+fn empty_sections_are_listed() {
+    let toml = "[sessions]\n[acme]\n[texts]\n[alerts]\n# enabled = false";
+    assert_eq!(lists(toml), ["11: [alerts]", "10: [acme]", "9: [texts]"]);
+}
+
+#[test]
 fn members_are_listed_if_they_are_newer_than_their_table() {
     let toml = "
         apps.wiki = { url = 'https://a.test/wiki', groups = ['staff'], factor = 2 }
