@@ -45,6 +45,43 @@ fn endless_scripts_are_stopped() {
     }
 }
 
+#[test]
+fn multiplied_strings_are_refused_and_change_nothing() {
+    let world = World::new();
+    let eval = |item: &str, count: &str, last: &str| {
+        let script = format!(
+            "redis.call('SET', KEYS[1], ARGV[1]) local s, copies = string.rep('x', 1e6), {{}} \
+             for i = 1, tonumber(ARGV[1]) do copies[i] = {item} end return {last}"
+        );
+        text(&world.eval(&script, &["count", "list"], &[count]))
+    };
+    let push = "redis.pcall('RPUSH', KEYS[2], unpack(copies))";
+    let stored_count = || {
+        world.eval(
+            "return tonumber(redis.call('GET', KEYS[1]))",
+            &["count"],
+            &[],
+        )
+    };
+    eval("s", "2", push);
+    assert_eq!(stored_count(), Reply::Int(2));
+    for (item, last, reason) in [
+        ("s", push, "command has at most 8 MiB"),
+        ("s", "copies", "result is too large"),
+        ("{ok = s}", "copies", "result is too large"),
+        ("{err = s}", "copies", "result is too large"),
+        (
+            "string.rep('\\1', 1e6)",
+            "cjson.encode(copies)",
+            "not enough memory",
+        ),
+    ] {
+        let reply = eval(item, "20", last);
+        assert!(reply.contains(reason), "{item}, {last}: {reply:.200}");
+        assert_eq!(stored_count(), Reply::Int(2), "{item}, {last}");
+    }
+}
+
 /// Decides an `Op` while each reading of the clock takes a millisecond. Returns the replies and the
 /// number of readings.
 fn decide_timed(world: &World, op: &Op) -> (Vec<Reply>, u64) {

@@ -85,11 +85,17 @@ fn single_argument<'v>(values: &'v MultiValue, function: &str) -> Result<&'v Val
     }
 }
 
+/// Fails as Lua does when its memory is full. Unless the script catches that, its writes are undone.
+fn check_size(out: &[u8]) -> Result<(), CjsonError> {
+    if out.len() > SCRIPT_MEMORY_BYTES_MAX {
+        return Err(mlua::Error::MemoryError("not enough memory".into()).into());
+    }
+    Ok(())
+}
+
 fn write_value(value: &Value, depth: usize, out: &mut Vec<u8>) -> Result<(), CjsonError> {
     budget::spend(1)?;
-    if out.len() > SCRIPT_MEMORY_BYTES_MAX {
-        return invalid("not enough memory");
-    }
+    check_size(out)?;
     match value {
         Value::Nil => out.extend_from_slice(b"null"),
         Value::LightUserData(pointer) if pointer.0.is_null() => out.extend_from_slice(b"null"),
@@ -180,6 +186,8 @@ fn write_string(text: &[u8], out: &mut Vec<u8>) -> Result<(), CjsonError> {
     budget::spend_bytes(text.len())?;
     out.push(b'"');
     for byte in text {
+        // escapes make a string up to six times as long
+        check_size(out)?;
         match byte {
             b'"' | b'\\' | b'/' => out.extend_from_slice(&[b'\\', *byte]),
             b'\n' => out.extend_from_slice(b"\\n"),

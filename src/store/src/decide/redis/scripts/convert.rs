@@ -29,6 +29,16 @@ impl ScriptRespVersion {
     }
 }
 
+/// The bytes that a copy of these values takes. Lua stores a string once, however often it is repeated.
+pub(super) fn copied_bytes(values: &MultiValue) -> usize {
+    values.iter().map(string_length).sum()
+}
+
+/// 0 for values of other types.
+fn string_length(value: &Value) -> usize {
+    value.as_string().map_or(0, |text| text.as_bytes().len())
+}
+
 /// Converts the arguments of `redis.call` to a command.
 ///
 /// # Errors
@@ -173,21 +183,24 @@ struct ReplyContext {
     resp_version: ScriptRespVersion,
 }
 
+impl ReplyContext {
+    /// Counts a part of the reply. Call it before the part is copied.
+    fn reserve(&mut self, length: usize) -> Result<(), &'static str> {
+        budget::spend_bytes(length).map_err(|_| "the script ran for too long")?;
+        self.bytes += 32 + length;
+        if self.bytes > SCRIPT_MEMORY_BYTES_MAX {
+            return Err("the script's result is too large");
+        }
+        Ok(())
+    }
+}
+
 fn value_to_reply(
     value: &Value,
     depth: usize,
     context: &mut ReplyContext,
 ) -> Result<Reply, &'static str> {
-    let length = if let Value::String(text) = value {
-        text.as_bytes().len()
-    } else {
-        0
-    };
-    budget::spend_bytes(length).map_err(|_| "the script ran for too long")?;
-    context.bytes += 32 + length;
-    if context.bytes > SCRIPT_MEMORY_BYTES_MAX {
-        return Err("the script's result is too large");
-    }
+    context.reserve(string_length(value))?;
     Ok(match value {
         Value::String(text) => Reply::bulk(text.as_bytes()),
         Value::Number(n) => Reply::Int(*n as i64),
@@ -207,15 +220,13 @@ fn table_to_reply(
     depth: usize,
     context: &mut ReplyContext,
 ) -> Result<Reply, &'static str> {
-    let text = |name: &str| match table.raw_get::<Value>(name) {
-        Ok(Value::String(text)) => Some(text.as_bytes().to_vec()),
-        _ => None,
-    };
-    if let Some(error) = text("err") {
-        return Ok(Reply::error_from_bytes(&error));
+    if let Ok(Value::String(error)) = table.raw_get("err") {
+        context.reserve(error.as_bytes().len())?;
+        return Ok(Reply::error_from_bytes(&error.as_bytes()));
     }
-    if let Some(status) = text("ok") {
-        return Ok(Reply::status_from_bytes(&status));
+    if let Ok(Value::String(status)) = table.raw_get("ok") {
+        context.reserve(status.as_bytes().len())?;
+        return Ok(Reply::status_from_bytes(&status.as_bytes()));
     }
     match table.raw_get::<Value>("double") {
         Ok(Value::Number(n)) => return Ok(Reply::Double(n)),

@@ -20,7 +20,9 @@ use bytes::Bytes;
 use mlua::{Lua, MultiValue, Value};
 use sha1::{Digest as _, Sha1};
 use sojourn_base::hex;
-use sojourn_base::limits::{SCRIPT_ARGS_MAX, SCRIPT_BYTES_MAX, SCRIPT_STEPS_MAX};
+use sojourn_base::limits::{
+    REDIS_REQUEST_BYTES_MAX, SCRIPT_ARGS_MAX, SCRIPT_BYTES_MAX, SCRIPT_STEPS_MAX,
+};
 
 use super::absent::unknown_command_in_script;
 use super::blocking_call::is_blocking;
@@ -189,6 +191,12 @@ impl Script<'_> {
         mut words: MultiValue,
     ) -> mlua::Result<(Value, bool)> {
         let resp_version = ScriptRespVersion::from_lua(words.pop_front().as_ref());
+        if convert::copied_bytes(&words) > REDIS_REQUEST_BYTES_MAX {
+            let mib = REDIS_REQUEST_BYTES_MAX >> 20;
+            let refusal = Reply::err(format!("ERR a script's command has at most {mib} MiB"));
+            _ = self.stop.set(Stop::CommandRefused(refusal));
+            return Err(budget::exhaust().into());
+        }
         let reply = match convert::command_words(&words).map(Call::from_client) {
             Ok(call) => {
                 budget::spend(command_steps(txn, &call))?;
