@@ -203,6 +203,31 @@ async fn patch_rejects_non_object_session_value() {
 }
 
 #[tokio::test]
+async fn half_an_emoji_survives_patch_and_sign_in() {
+    let members = r#""x":"birthday \ud83d","y":{"\ud83d":1},"z":1234567890123456789012345"#;
+    let node = crate::redis::start_open_node().await;
+    node.approved("ada@example.com").await;
+    let mut ada = node.visitor();
+    assert_eq!(ada.patch(&json!({"a": 1})).await.status(), StatusCode::OK);
+    let mut app = crate::redis::connect(&node).await;
+    let key = format!("sess:{}", ada.sid());
+    let value = format!(r#"{{"cookie":{{}},{members}}}"#);
+    assert_eq!(app.run(&["SET", &key, &value]).await, "+OK");
+    assert_eq!(ada.patch(&json!({"a": 2})).await.status(), StatusCode::OK);
+    ada.sign_in("ada@example.com", PASSWORD).await;
+
+    let key = format!("sess:{}", ada.sid());
+    let stored = app.run(&["GET", &key]).await;
+    let stored = stored.trim_start_matches('$');
+    assert!(stored.contains(members), "{stored}");
+    assert_eq!(app.run(&["SET", &key, stored]).await, "+OK");
+    assert!(ada.is_signed_in().await, "{stored}");
+    let signed_out = format!(r#"{{"cookie":{{}},"passport":{{}},{members}}}"#);
+    app.run(&["SET", &key, &signed_out]).await;
+    assert!(!ada.is_signed_in().await, "{stored}");
+}
+
+#[tokio::test]
 async fn browsers_write_only_the_client_member() {
     let mut node = TestNode::start().await;
     let mut ada = node.approved("ada@example.com").await;

@@ -14,6 +14,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_base::text::text;
 pub use sojourn_store::decide::RESERVED_MEMBERS;
+use sojourn_store::decide::raw_members;
 use sojourn_store::state::{AuthMethods, Entry, Key, SessionMetaRef};
 
 use crate::User;
@@ -193,15 +194,17 @@ impl Session {
 }
 
 /// The app's members of a value: all but `cookie` and `passport`. Empty if the value is no JSON
-/// object.
+/// object. It leaves out members that a `Value` cannot hold, such as half an emoji.
 pub fn decode_app_members(value: &[u8]) -> Map<String, Value> {
-    let Ok(Value::Object(mut members)) = serde_json::from_slice(value) else {
-        return Map::new();
-    };
-    for reserved in RESERVED_MEMBERS {
-        members.remove(reserved);
-    }
+    let members = raw_members::list(value).unwrap_or_default();
     members
+        .iter()
+        .filter(|member| !member.name.is_one_of(&RESERVED_MEMBERS))
+        .filter_map(|member| {
+            let name = serde_json::from_str(member.name.text).ok()?;
+            Some((name, serde_json::from_str(member.value).ok()?))
+        })
+        .collect()
 }
 
 /// The public handle of the session under `key`.

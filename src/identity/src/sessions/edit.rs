@@ -5,10 +5,12 @@ use serde_json::{Map, Value};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::{limits, random};
 use sojourn_store::decide::redis::AppScope;
-use sojourn_store::decide::{EditSession, Op, Outcome, apply_merge_patch, foreign_session};
+use sojourn_store::decide::{
+    EditSession, Op, Outcome, apply_merge_patch, foreign_session, raw_members,
+};
 use sojourn_store::state::format;
 
-use super::{NewSession, SessionGrant, Sessions, raw_members};
+use super::{NewSession, SessionGrant, Sessions};
 use crate::visitor::RESERVED_MEMBERS;
 use crate::{Browser, Client, DeviceCookie, Session, Visitor};
 
@@ -77,11 +79,11 @@ impl Sessions {
             self.check_session_access(app)?;
         }
         let members = raw_members::select(session.entry.value(), |name| match app {
-            Some(_) => !RESERVED_MEMBERS.contains(&name),
-            None => BROWSER_READABLE_MEMBERS.contains(&name),
+            Some(_) => !name.is_one_of(&RESERVED_MEMBERS),
+            None => name.is_one_of(&BROWSER_READABLE_MEMBERS),
         });
         // empty if an app stored something other than an object
-        Ok(format!("{{{}}}", members.unwrap_or_default().join(",")))
+        Ok(members.unwrap_or_else(|| "{}".to_owned()))
     }
 
     /// Refuses an app that could not access all sessions through Redis either.
@@ -158,7 +160,7 @@ impl Sessions {
             Outcome::Gone => self.begin_anonymous_session(patch, increments, client).await,
             Outcome::Full => Err(Error::Full),
             Outcome::ClientQuotaExceeded => Err(Error::ClientQuotaExceeded),
-            Outcome::InvalidValue if serde_json::from_slice::<Map<String, Value>>(session.entry.value()).is_err() => {
+            Outcome::InvalidValue if apply_merge_patch(session.entry.value(), "{}", &[]).is_none() => {
                 Err(invalid_data(
                     "An app stored a value in this session that is no JSON object, so nothing can be merged into it."
                         .into(),

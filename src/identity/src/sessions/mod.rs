@@ -20,7 +20,6 @@ mod local_tickets;
 mod lookup;
 pub(crate) mod own_sessions;
 mod passport;
-mod raw_members;
 pub(crate) mod tickets;
 pub(crate) mod touch_queue;
 pub(crate) mod user_agent;

@@ -58,6 +58,7 @@ mod op;
 mod op_notifications;
 mod overlay;
 mod postpone;
+pub mod raw_members;
 pub mod redis;
 mod run_mode;
 mod sessions;

@@ -19,6 +19,7 @@ use super::txn::{RequestedDeadline, Txn};
 use crate::decide::foreign_session::{self, ClaimedUser};
 use crate::decide::notify::{self, KeyspaceEvent};
 use crate::decide::tombstone::tombstone_deadline;
+use crate::decide::{RESERVED_MEMBERS, raw_members};
 use crate::state::{
     AuthMethod, Effect, Entry, EntryKind, Key, LATE_SAVE_MS, NEVER, Notification, SessionEvent,
     SessionMeta, SignedIn,
@@ -229,12 +230,22 @@ fn names_user(entry: &Entry) -> bool {
 /// after an approval. Then it has signed nobody out. Passport leaves an empty member `passport`
 /// when it does that, and an app that empties the whole session leaves no `cookie` either.
 fn is_read_before_naming(old: &Entry, value: &[u8], now: Millis) -> bool {
-    let old: Value = serde_json::from_slice(old.value()).unwrap_or_default();
-    let named_at = old.pointer("/passport/since").and_then(Value::as_i64);
-    let is_late_save =
-        |saved: Map<String, Value>| saved.contains_key("cookie") && !saved.contains_key("passport");
-    named_at.is_some_and(|named_at| now.abs_diff(named_at) < LATE_SAVE_MS.unsigned_abs())
-        && serde_json::from_slice(value).is_ok_and(is_late_save)
+    let old = reserved_members(old.value());
+    let named_at = old
+        .get("passport")
+        .and_then(|passport| passport["since"].as_i64());
+    if named_at.is_none_or(|named_at| now.abs_diff(named_at) >= LATE_SAVE_MS.unsigned_abs()) {
+        return false;
+    }
+    let saved = reserved_members(value);
+    saved.contains_key("cookie") && !saved.contains_key("passport")
+}
+
+/// Decodes `cookie` and `passport`, whatever the app has stored beside them.
+fn reserved_members(value: &[u8]) -> Map<String, Value> {
+    raw_members::select(value, |name| name.is_one_of(&RESERVED_MEMBERS))
+        .and_then(|json| serde_json::from_str(&json).ok())
+        .unwrap_or_default()
 }
 
 /// The sign-in that an app's value claims. It is trusted only if the app may sign users in, the
