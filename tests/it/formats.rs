@@ -544,18 +544,22 @@ async fn back_up(node: &TestNode) -> PathBuf {
 async fn old_data_directories_open_without_loss() {
     for golden in GoldenData::all() {
         golden.check(&golden.open_directory(&[]).await).await;
-        // accounts come from the snapshot and the log after it
-        golden
-            .check(&golden.open_directory(&["CURRENT", "users-"]).await)
-            .await;
-        // everything comes from the log
-        golden
-            .check(
-                &golden
-                    .open_directory(&["CURRENT", "users-", "snapshots"])
-                    .await,
-            )
-            .await;
+    }
+}
+
+#[tokio::test]
+async fn old_snapshot_and_log_rebuild_the_accounts() {
+    for golden in GoldenData::all() {
+        let lost = ["CURRENT", "users-"];
+        golden.check(&golden.open_directory(&lost).await).await;
+    }
+}
+
+#[tokio::test]
+async fn old_log_alone_rebuilds_everything() {
+    for golden in GoldenData::all() {
+        let lost = ["CURRENT", "users-", "snapshots"];
+        golden.check(&golden.open_directory(&lost).await).await;
     }
 }
 
