@@ -113,7 +113,8 @@ class Survey:
         for name in MACHINES:
             form = {"grant_type": "client_credentials", "client_id": name, "client_secret": SECRET}
             response = self.node.post_form("/oauth/token", {}, form | {"resource": f"https://{host}"})
-            if "invalid_target" not in response.text:
+            # a machine has no secret if `config check` accepts the file, but the cluster refuses to store it
+            if "invalid_target" not in response.text and "invalid_client" not in response.text:
                 callers[f"the machine {name}"] = {"Authorization": f"Bearer {response.json()['access_token']}"}
         return callers
 
