@@ -19,7 +19,7 @@ use super::txn::{RequestedDeadline, Txn};
 use crate::decide::foreign_session::{self, ClaimedUser};
 use crate::decide::notify::{self, KeyspaceEvent};
 use crate::decide::tombstone::tombstone_deadline;
-use crate::decide::{RESERVED_MEMBERS, raw_members};
+use crate::decide::{RESERVED_MEMBERS, apply_merge_patch, raw_members};
 use crate::state::{
     AuthMethod, Effect, Entry, EntryKind, Key, LATE_SAVE_MS, NEVER, Notification, SessionEvent,
     SessionMeta, SignedIn,
@@ -238,7 +238,9 @@ fn is_read_before_naming(old: &Entry, value: &[u8], now: Millis) -> bool {
         return false;
     }
     let saved = reserved_members(value);
-    saved.contains_key("cookie") && !saved.contains_key("passport")
+    // otherwise the user could not be named again, and a later sign-out would go unnoticed
+    let can_be_patched = apply_merge_patch(value, "{}", &[]).is_some();
+    can_be_patched && saved.contains_key("cookie") && !saved.contains_key("passport")
 }
 
 /// Decodes `cookie` and `passport`, whatever the app has stored beside them.
@@ -368,5 +370,19 @@ fn deadline_with_slack(entry: &Entry, deadline: Millis, now: Millis) -> Option<M
         _ if present > latest => Some(deadline),
         _ if present >= deadline => None,
         _ => Some(latest),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn late_save_must_allow_naming_the_user_again() {
+        let old = Entry::plain(br#"{"passport":{"user":"ada","since":7}}"#, 9, 7);
+        let in_value = br#"{"cookie":{},"note":"\ud83d"}"#;
+        let in_name = br#"{"cookie":{},"\ud83d":1}"#;
+        assert!(is_read_before_naming(&old, in_value, 8));
+        assert!(!is_read_before_naming(&old, in_name, 8));
     }
 }
