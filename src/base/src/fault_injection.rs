@@ -29,6 +29,10 @@ pub enum Fault {
     EarlyLeadership,
     /// Operations with an unknown outcome are retried.
     RetryUnknown,
+    /// A node sends an Op again once it knows of a later term, before it has applied an entry of it.
+    EarlyRetry,
+    /// A leader decides an Op that was sent to it in an earlier term.
+    AcceptEarlierTerm,
     /// An installed snapshot is merged into the old state.
     MergeSnapshot,
     /// A start ignores what the snapshot and the account database contain.
@@ -44,7 +48,7 @@ pub enum Fault {
 }
 
 #[cfg(feature = "planted")]
-const NAMES: [(&str, Fault); 15] = [
+const NAMES: [(&str, Fault); 17] = [
     ("ack-before-fsync", Fault::AckBeforeFsync),
     ("skip-freshness", Fault::SkipFreshness),
     ("freshness-first", Fault::FreshnessFirst),
@@ -54,6 +58,8 @@ const NAMES: [(&str, Fault); 15] = [
     ("drop-tombstone", Fault::DropTombstone),
     ("early-tenure", Fault::EarlyLeadership),
     ("retry-unknown", Fault::RetryUnknown),
+    ("early-retry", Fault::EarlyRetry),
+    ("earlier-term", Fault::AcceptEarlierTerm),
     ("merge-snapshot", Fault::MergeSnapshot),
     ("forget-applied", Fault::ForgetApplied),
     ("skip-replay", Fault::SkipReplay),

@@ -10,6 +10,7 @@ use openraft::raft::linearizable_read::{Linearizer, LinearizerOption};
 use parking_lot::Mutex;
 use serde::{Serialize, de::DeserializeOwned};
 use sojourn_base::error::{Error, Result};
+use sojourn_base::fault_injection::{self, Fault};
 use sojourn_store::decide::redis::ReceiverCounter;
 use sojourn_store::replicated_log::QuestionHandler;
 use sojourn_store::state::State;
@@ -20,6 +21,7 @@ use super::cluster_clock::ClusterClock;
 use super::membership::members::ClusterMembers;
 use super::outage::file::ContactFile;
 use super::outage::rule::OutageRule;
+use super::propose::open_attempts::OpenAttempts;
 use super::rpc::rivals::OwnCandidacy;
 use super::rpc::round_trip::RoundTrips;
 use super::secret::cluster_secret::ClusterSecret;
@@ -30,7 +32,7 @@ use super::transport::pool::{ConnectionPool, Priority};
 use super::transport::stream::StreamHandler;
 use super::transport::transfers::Transfers;
 use super::tuning::LogTuning;
-use super::types::{Member, NodeId, TypeConfig};
+use super::types::{LogId, Member, NodeId, TypeConfig};
 
 /// This node, and what it knows about its cluster. It contains no queue of Ops: the tasks that
 /// decide and forward Ops end when the last sender is dropped.
@@ -53,6 +55,7 @@ pub struct RaftContext {
     pub formats: Arc<FormatHeaders>,
     pub clock: ClusterClock,
     pub contact_file: Arc<ContactFile>,
+    pub open_attempts: Arc<OpenAttempts>,
     pub state: Arc<State>,
     pub cluster_secret: Arc<ClusterSecret>,
     pub store: LogStore,
@@ -65,10 +68,27 @@ pub struct RaftContext {
     pub receiver_counter: OnceLock<Arc<dyn ReceiverCounter>>,
 }
 
+/// A node, and a term that it leads.
+#[derive(Clone, Copy)]
+pub struct Leader {
+    pub id: NodeId,
+    pub term: u64,
+}
+
 impl RaftContext {
     /// The leader, as far as this node knows.
     pub fn current_leader(&self) -> Option<NodeId> {
         self.raft.server_metrics().borrow_watched().current_leader
+    }
+
+    /// Like [`current_leader`](Self::current_leader), with its term.
+    pub fn current_leader_with_term(&self) -> Option<Leader> {
+        let metrics = self.raft.server_metrics();
+        let metrics = metrics.borrow_watched();
+        Some(Leader {
+            id: metrics.current_leader?,
+            term: metrics.vote.leader_id.term,
+        })
     }
 
     /// Waits until [`current_leader`](Self::current_leader) is no longer `known`.
@@ -138,6 +158,20 @@ impl RaftContext {
         timeout(limit, is_applied)
             .await
             .is_ok_and(|waited| waited.is_ok())
+    }
+
+    /// Waits until this node has applied an entry of a term after `term`. Returns `false` if the log
+    /// stops first.
+    pub async fn wait_for_later_term(&self, term: u64) -> bool {
+        if fault_injection::is_injected(Fault::EarlyRetry) {
+            let wait = self.raft.wait(None);
+            let begun = wait.metrics(|metrics| metrics.current_term > term, "a term begins");
+            return begun.await.is_ok();
+        }
+        let mut applied = self.raft.watch_apply_progress();
+        let is_later =
+            |last: &Option<LogId>| last.is_some_and(|id| id.committed_leader_id().term > term);
+        applied.wait_until(is_later).await.is_ok()
     }
 
     /// All members, including those of a membership that is in the log but not committed yet.

@@ -41,8 +41,9 @@
 //! - The leader alone evaluates conditions, because nodes remove expired entries at different times
 //!   and would decide differently. One thread of the leader therefore bounds the writes of the
 //!   cluster.
-//! - A write whose outcome is unknown is reported as such and never retried. Callers have to handle
-//!   that answer.
+//! - A node that loses the leader's answer finds the outcome in the log, and repeats only writes that
+//!   certainly had no effect. So each Change carries a `receipt`. If the log cannot tell, the caller
+//!   gets "outcome unknown", and has to handle that.
 //! - A follower that cannot reach the leader refuses reads after `max_staleness` rather than accept
 //!   a revoked session.
 //! - A failing disk under the log stops the node; an fsync is never retried.
@@ -69,6 +70,7 @@ mod node_names;
 mod outage;
 mod propose;
 mod read_index;
+mod receipt;
 mod recovery;
 mod rpc;
 mod secret;

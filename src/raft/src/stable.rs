@@ -11,7 +11,7 @@ use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sojourn_store::state::Record;
 
-use super::types::{LogEntry, LogId, Member, Membership, NodeId, StoredMembership, Vote};
+use super::types::{LogEntry, LogId, Member, Membership, NodeId, Proposal, StoredMembership, Vote};
 
 /// A value that is serialized in its [`StableLayout`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -128,6 +128,8 @@ pub enum EntryContent {
     Blank,
     Record(Arc<Record>),
     Membership(Stable<Membership>),
+    /// Needs `format::RECEIPTS`.
+    RecordWithReceipts(Proposal),
 }
 
 impl StableLayout for LogEntry {
@@ -136,7 +138,10 @@ impl StableLayout for LogEntry {
     fn to_layout(&self) -> Self::Layout {
         let content = match &self.payload {
             EntryPayload::Blank => EntryContent::Blank,
-            EntryPayload::Normal(record) => EntryContent::Record(record.clone()),
+            EntryPayload::Normal(proposal) if proposal.receipts.is_empty() => {
+                EntryContent::Record(proposal.record.clone())
+            }
+            EntryPayload::Normal(proposal) => EntryContent::RecordWithReceipts(proposal.clone()),
             EntryPayload::Membership(members) => EntryContent::Membership(Stable(members.clone())),
         };
         (Stable(self.log_id), content)
@@ -145,7 +150,11 @@ impl StableLayout for LogEntry {
     fn from_layout((Stable(log_id), content): Self::Layout) -> Option<Self> {
         let payload = match content {
             EntryContent::Blank => EntryPayload::Blank,
-            EntryContent::Record(record) => EntryPayload::Normal(record),
+            EntryContent::Record(record) => EntryPayload::Normal(Proposal {
+                record,
+                receipts: Arc::default(),
+            }),
+            EntryContent::RecordWithReceipts(proposal) => EntryPayload::Normal(proposal),
             EntryContent::Membership(Stable(members)) => EntryPayload::Membership(members),
         };
         Some(Self { log_id, payload })

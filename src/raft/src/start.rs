@@ -298,6 +298,7 @@ async fn start_raft(
 ) -> Result<Arc<RaftContext>> {
     let identity = store.identity();
     let state = state_machine.state();
+    let open_attempts = state_machine.open_attempts();
     let contact_file = {
         let dir = dir.to_owned();
         let store = store.clone();
@@ -343,6 +344,7 @@ async fn start_raft(
         formats,
         clock: ClusterClock::new(clock, state.stamp()),
         contact_file,
+        open_attempts,
         state,
         cluster_secret,
         store: store.clone(),

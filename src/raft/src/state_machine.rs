@@ -27,6 +27,7 @@ use super::snapshot::paths::{
 };
 use super::stable::Stable;
 use crate::full_disk::FullDiskFlag;
+use crate::propose::open_attempts::OpenAttempts;
 use crate::rpc::body::TempFile;
 use crate::store::approx_entry_bytes;
 use crate::types::{self, Applied, LogId, SnapshotMeta, StoredMembership, TypeConfig};
@@ -72,6 +73,7 @@ pub struct StateMachine {
     membership: StoredMembership,
     full_disk: FullDiskFlag,
     contact_file: Option<Arc<ContactFile>>,
+    open_attempts: Arc<OpenAttempts>,
 }
 
 impl StateMachine {
@@ -90,6 +92,7 @@ impl StateMachine {
             membership: StoredMembership::default(),
             full_disk: FullDiskFlag::default(),
             contact_file: None,
+            open_attempts: Arc::new(OpenAttempts::new()),
         };
         if let Some(path) = newest_snapshot(dir)? {
             let head = machine.state.load(&path)?;
@@ -110,6 +113,11 @@ impl StateMachine {
     /// Makes it announce entries to this file before it applies them.
     pub fn announce_entries_to(&mut self, file: Arc<ContactFile>) {
         self.contact_file = Some(file);
+    }
+
+    /// The attempts whose callers it answers when it applies their receipts.
+    pub fn open_attempts(&self) -> Arc<OpenAttempts> {
+        self.open_attempts.clone()
     }
 
     /// The state that it changes.
@@ -212,18 +220,18 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                 self.snapshots
                     .bytes_since_snapshot
                     .fetch_add(approx_entry_bytes(&entry) as u64, Ordering::Relaxed);
-                let carries_record = match entry.payload {
-                    EntryPayload::Blank => false,
-                    EntryPayload::Normal(record) => {
-                        records.push((entry.log_id.index, record));
-                        true
+                let receipts = match entry.payload {
+                    EntryPayload::Blank => None,
+                    EntryPayload::Normal(proposal) => {
+                        records.push((entry.log_id.index, proposal.record));
+                        Some(proposal.receipts)
                     }
                     EntryPayload::Membership(membership) => {
                         self.membership = StoredMembership::new(Some(entry.log_id), membership);
-                        false
+                        None
                     }
                 };
-                waiting.push((entry.log_id.index, carries_record, responder));
+                waiting.push((entry.log_id.index, receipts, responder));
             }
             if let Some(file) = &self.contact_file {
                 file.prepare_apply(self.last_applied).await?;
@@ -235,17 +243,17 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             let last = self.last_applied.map_or(0, |id| id.index);
             let generation = self.state.generation();
             generation.entries.advance_recent_writes(last);
-            for (index, carries_record, responder) in waiting {
-                let users = if carries_record {
-                    answers.next().unwrap_or_default()
-                } else {
-                    Vec::new()
+            for (index, receipts, responder) in waiting {
+                let mut applied = Applied {
+                    index,
+                    user_outcomes: Vec::new(),
                 };
+                if let Some(receipts) = receipts {
+                    applied.user_outcomes = answers.next().unwrap_or_default();
+                    self.open_attempts.answer_receipts(&receipts, &applied);
+                }
                 if let Some(responder) = responder {
-                    responder.send(Applied {
-                        index,
-                        user_outcomes: users,
-                    });
+                    responder.send(applied);
                 }
             }
         }
@@ -273,6 +281,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         meta: &SnapshotMeta,
         snapshot: SnapshotFile,
     ) -> Result<(), io::Error> {
+        self.open_attempts.note_skipped_entries();
         let state = self.state.clone();
         let kept = path_for_meta(&self.snapshots.dir, meta);
         let install = move || {

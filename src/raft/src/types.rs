@@ -1,6 +1,6 @@
 //! Types: openraft's generic types, with this cluster's parameters.
 //!
-//! The log contains [`Record`]s, and applying one returns [`Applied`]. Records are shared, because
+//! The log contains [`Proposal`]s, and applying one returns [`Applied`]. They are shared, because
 //! the log's writer, the state machine and the requests to followers each read them. A leader id is
 //! only a term, because each term has one leader, as in the Raft paper. `stable` says how these types
 //! are stored and sent.
@@ -12,18 +12,49 @@ use openraft::impls::leader_id_std;
 use serde::{Deserialize, Serialize};
 use sojourn_store::state::{Record, UserOutcome};
 
+use crate::receipt::Receipt;
+
 /// Identifies a node. Created at random with its data directory, and never reused.
 pub type NodeId = u64;
 
 openraft::declare_raft_types!(
     /// The types that openraft is parametrised with.
     pub TypeConfig:
-        D = Arc<Record>,
+        D = Proposal,
         R = Applied,
         NodeId = NodeId,
         Node = Member,
         LeaderId = leader_id_std::LeaderId<Self::Term, Self::NodeId>,
 );
+
+/// What a leader appends to the log.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub struct Proposal {
+    pub record: Arc<Record>,
+    pub receipts: Arc<[Receipt]>,
+}
+
+impl From<Record> for Proposal {
+    fn from(record: Record) -> Self {
+        Self {
+            record: record.into(),
+            receipts: Arc::default(),
+        }
+    }
+}
+
+impl fmt::Display for Proposal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(&self.record, f)
+    }
+}
+
+/// Leaves out the receipts, whose outcomes contain sessions.
+impl fmt::Debug for Proposal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Debug::fmt(&self.record, f)
+    }
+}
 
 /// A node's entry in the membership.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,6 +83,13 @@ pub struct Applied {
     /// The outcome of each Change of the record, in order; `None` for a Change that touches no
     /// user. Empty for entries without a record.
     pub user_outcomes: Vec<Option<UserOutcome>>,
+}
+
+impl Applied {
+    /// SQLite's answer to the Change at this position of the record.
+    pub fn user_outcome(&self, change: usize) -> Option<UserOutcome> {
+        self.user_outcomes.get(change)?.clone()
+    }
 }
 
 /// One entry of the log.

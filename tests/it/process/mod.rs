@@ -25,6 +25,7 @@ mod damage;
 mod dev;
 pub mod disk;
 mod doctor;
+mod failover;
 mod files;
 mod first_admin;
 mod flood;

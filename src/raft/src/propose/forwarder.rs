@@ -5,40 +5,38 @@
 //! - Before the Op is sent: it waits up to [`LEADER_TIMEOUT`] (2 s) for the next leader. An
 //!   election takes about 0.5 s, so the next leader normally carries the Op out. If there is none
 //!   in time, nothing was done: the caller gets `Unavailable`, a Redis client `-TRYAGAIN`.
-//! - After it is sent, before the answer: the leader may have appended it. The caller gets
-//!   `OutcomeUnknown`, a Redis client `-ERR outcome unknown`, and its connection closes. The Op is
-//!   never sent again.
+//! - After it is sent, before the answer: the leader may have appended it. Either this node applies
+//!   its receipt, or it sends the Op to the next leader (`attempt_batch`).
 //! - After the answer: it is done. The caller gets the outcome once the next leader lets this node
 //!   apply the entry.
 //!
-//! "Sent" means handed to an open connection, even if the leader's machine has just vanished. Pings
-//! find that out after about 2 s, and then the caller gets `OutcomeUnknown`. It gets the same if it
-//! has waited 5 s in all, for example because the answer was lost or the entry is not applied here.
+//! The caller gets `OutcomeUnknown`, and a Redis client `-ERR outcome unknown`, after 5 s in all. It
+//! gets the same if the answer is lost and the log cannot replace it: this node has installed a
+//! snapshot, the outcome is too large for a receipt, or the cluster's format has no receipts yet.
 //!
 //! An Op that the leader has certainly not appended, for example because it no longer leads, is
 //! sent again.
 
-use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::Duration;
 
 use sojourn_base::error::Error;
-use sojourn_base::fault_injection::{self, Fault};
-use sojourn_store::decide::Op;
-use sojourn_store::state::format::UPGRADE_NEEDED;
+use sojourn_store::state::codec;
+use sojourn_store::state::format::{RECEIPTS, UPGRADE_NEEDED};
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 
+use super::attempt_batch::AttemptBatch;
 use super::op_formats;
+use super::open_attempts::Attempt;
 use super::pending_op::{
     IndexedOutcome, LEADER_TIMEOUT, PendingOp, PendingOpSender, QUEUE_MAX, stopped_error,
 };
-use crate::context::{RaftContext, no_leader_error};
-use crate::rpc::messages::ForwardedOpResult;
+use crate::context::{Leader, RaftContext, no_leader_error};
+use crate::rpc::messages::{ForwardRequest, ForwardedOpResult};
 use crate::rpc::routes;
 use crate::transport::connection::{CallError, PeerConnection};
 use crate::transport::pool::Priority;
-use crate::types::NodeId;
 
 /// How many Ops one request carries.
 const REQUEST_OPS_MAX: usize = 512;
@@ -119,14 +117,14 @@ impl Forwarder {
                 continue;
             };
             let batch = std::mem::take(&mut batch);
-            if leader == self.context.id {
+            if leader.id == self.context.id {
                 // this node has become the leader meanwhile
                 batch
                     .into_iter()
                     .for_each(|pending| pending.enqueue(&self.local_ops));
                 continue;
             }
-            let Some(connection) = self.context.connection_to(leader, Priority::Log) else {
+            let Some(connection) = self.context.connection_to(leader.id, Priority::Log) else {
                 let error = || {
                     Error::Unavailable(
                         "the leader is not in this node's list of members yet".into(),
@@ -139,7 +137,9 @@ impl Forwarder {
             let permit = in_flight.clone().acquire_owned().await;
             tokio::spawn(async move {
                 for request in split_batch(batch) {
-                    forwarder.forward_batch(request, &connection).await;
+                    forwarder
+                        .forward_batch(request, &connection, leader.term)
+                        .await;
                 }
                 drop((turn, permit));
             });
@@ -179,17 +179,18 @@ impl Forwarder {
         self.leading_term.has_changed().is_err()
     }
 
-    /// Waits for a leader, and returns its id. Refuses the Ops in `batch` that have waited too
-    /// long; `None` if none is left.
-    async fn wait_for_leader(&mut self, batch: &mut Vec<PendingOp>) -> Option<NodeId> {
+    /// Waits for a leader. Refuses the Ops in `batch` that have waited too long; `None` if none is
+    /// left.
+    async fn wait_for_leader(&mut self, batch: &mut Vec<PendingOp>) -> Option<Leader> {
         loop {
-            if self.leading_term.borrow().is_some() {
-                return Some(self.context.id);
+            if let Some(term) = *self.leading_term.borrow() {
+                let id = self.context.id;
+                return Some(Leader { id, term });
             }
             if let Some(leader) = self
                 .context
-                .current_leader()
-                .filter(|leader| *leader != self.context.id)
+                .current_leader_with_term()
+                .filter(|leader| leader.id != self.context.id)
             {
                 return Some(leader);
             }
@@ -211,23 +212,36 @@ impl Forwarder {
 
     /// Sends Ops to the leader in one request, and answers their callers. Ops that were not
     /// appended are queued again.
-    async fn forward_batch(&self, mut batch: Vec<PendingOp>, leader: &PeerConnection) {
+    async fn forward_batch(&self, mut batch: Vec<PendingOp>, leader: &PeerConnection, term: u64) {
         let format = self.context.state.format().number;
         op_formats::refuse_unreadable(&mut batch, format);
         if batch.is_empty() {
             return;
         }
-        let ops: Vec<Cow<'_, Op>> = batch
-            .iter()
-            .map(|pending| op_formats::readable_op(pending.op(), format))
-            .collect();
-        let response = timeout(
-            self.tuned(RESPONSE_TIMEOUT),
-            leader.call::<_, Vec<ForwardedOpResult>>(routes::FORWARD, &ops),
-        )
-        .await;
-        let results = match response {
-            Ok(Ok(results)) if results.len() == batch.len() => results,
+        let attempts = AttemptBatch::new(&self.context, &self.forwards, term);
+        let is_traceable = format >= RECEIPTS;
+        let request = codec::encode(&ForwardRequest {
+            ops: batch
+                .iter()
+                .map(|pending| op_formats::readable_op(pending.op(), format))
+                .collect(),
+            label: is_traceable.then(|| attempts.label()),
+        });
+        let count = batch.len();
+        attempts.open(batch.into_iter().map(|pending| Attempt {
+            pending,
+            decided: None,
+            is_traceable,
+        }));
+        let call = leader.call_encoded::<Vec<ForwardedOpResult>>(routes::FORWARD, request);
+        let call = timeout(self.tuned(RESPONSE_TIMEOUT), call);
+        let Some(response) = attempts.wait_for_response(call).await else {
+            return;
+        };
+        match response {
+            Ok(Ok(results)) if results.len() == count => {
+                self.answer_callers(attempts, results).await
+            }
             Ok(Err(
                 error @ (CallError::NotSent(_)
                 | CallError::Untrusted(_)
@@ -237,47 +251,49 @@ impl Forwarder {
                 // apps may see the reason of the last attempt, but not the leader's address, which
                 // `error` can contain
                 tracing::debug!(%error, "the leader did not take forwarded writes");
-                return self
-                    .retry_all(
-                        batch,
-                        "the leader cannot be reached, or refuses writes from this node",
-                    )
-                    .await;
+                let reason = "the leader cannot be reached, or refuses writes from this node";
+                self.retry_all(attempts.take_all(), reason).await;
             }
-            _ if fault_injection::is_injected(Fault::RetryUnknown) => {
-                return self.retry_all(batch, "the outcome is unknown").await;
-            }
-            _ => {
-                return batch
-                    .into_iter()
-                    .for_each(|pending| pending.fail(Error::OutcomeUnknown));
-            }
-        };
-        let index_of = |result: &ForwardedOpResult| match result {
-            ForwardedOpResult::Done { index, .. } => *index,
-            _ => 0,
-        };
-        let index = results.iter().map(index_of).max().unwrap_or(0);
-        let limit = self.tuned(APPLY_TIMEOUT);
-        let is_applied_here = self.context.wait_until_applied(index, limit).await;
+            Ok(Ok(_) | Err(CallError::OutcomeUnknown(_))) | Err(_) => attempts.leave_to_log(),
+        }
+    }
+
+    /// Passes the leader's results to the callers that the log has not answered yet.
+    async fn answer_callers(&self, attempts: AttemptBatch, results: Vec<ForwardedOpResult>) {
+        let mut done = Vec::new();
         let mut not_appended = Vec::new();
         let mut reason = String::new();
-        for (pending, result) in batch.into_iter().zip(results) {
+        for (position, result) in results.into_iter().enumerate() {
             match result {
-                ForwardedOpResult::Done { index, outcome } if is_applied_here => {
-                    pending.answer(IndexedOutcome { index, outcome })
-                }
-                ForwardedOpResult::Done { .. } | ForwardedOpResult::Unknown => {
-                    pending.fail(Error::OutcomeUnknown)
+                ForwardedOpResult::Done { index, outcome } => {
+                    let outcome = IndexedOutcome { outcome, index };
+                    done.extend(attempts.take(position).map(|pending| (pending, outcome)));
                 }
                 // another attempt would change nothing
                 ForwardedOpResult::NotAppended(why_not) if why_not == UPGRADE_NEEDED => {
-                    pending.fail(op_formats::upgrade_needed_error());
+                    if let Some(pending) = attempts.take(position) {
+                        pending.fail(op_formats::upgrade_needed_error());
+                    }
                 }
                 ForwardedOpResult::NotAppended(why_not) => {
                     reason = why_not;
-                    not_appended.push(pending);
+                    not_appended.extend(attempts.take(position));
                 }
+                ForwardedOpResult::Unknown => {}
+            }
+        }
+        attempts.leave_to_log();
+        let index = done.iter().map(|(_, outcome)| outcome.index).max();
+        let limit = self.tuned(APPLY_TIMEOUT);
+        let is_applied_here = self
+            .context
+            .wait_until_applied(index.unwrap_or(0), limit)
+            .await;
+        for (pending, outcome) in done {
+            if is_applied_here {
+                pending.answer(outcome);
+            } else {
+                pending.fail(Error::OutcomeUnknown);
             }
         }
         if !not_appended.is_empty() {

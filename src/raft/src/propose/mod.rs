@@ -2,14 +2,18 @@
 //!
 //! An Op waits in the fair queue until its keys are free. The proposer decides it and appends the
 //! result to the log. A node that does not lead forwards its Ops to the leader. `op_queues`
-//! connects these tasks with their callers.
+//! connects these tasks with their callers. `attempt_batch` says what becomes of an Op whose leader
+//! fails.
 
+mod attempt_batch;
+mod decided_record;
 pub(crate) mod expiry;
 pub(crate) mod fair_queue;
 pub(crate) mod forwarder;
 pub(crate) mod leadership;
 mod op_formats;
 pub(crate) mod op_queues;
+pub(crate) mod open_attempts;
 pub(crate) mod pending_op;
 pub(crate) mod proposer;
 mod stopwatch;

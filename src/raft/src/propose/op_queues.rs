@@ -16,12 +16,10 @@ use tokio::time::timeout;
 use super::forwarder::Forwarder;
 use super::leadership::LeadershipMonitor;
 use super::op_formats::check_upgraded;
-use super::pending_op::{PendingOp, PendingOpSender, QUEUE_MAX};
+use super::pending_op::{PendingOp, PendingOpSender, QUEUE_MAX, SUBMIT_TIMEOUT};
 use super::proposer::Proposer;
 use crate::context::RaftContext;
 
-/// How long a caller waits for the outcome of an Op. Then it gets "outcome unknown".
-const SUBMIT_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a stopping leader waits for the records that it has proposed. On a slow disk, each
 /// needs some seconds.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);

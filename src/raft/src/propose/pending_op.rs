@@ -5,14 +5,20 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use sojourn_base::error::{Error, Result};
+use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits::LONG_STEP_TIME_MAX;
 use sojourn_store::decide::{Locks, LongStep, Op, Outcome, Reply, RunMode};
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
+use crate::receipt::AttemptId;
+use crate::rpc::messages::BatchLabel;
+
 /// How many Ops may wait in one queue.
 pub const QUEUE_MAX: usize = 8_192;
+/// How long a caller waits for the outcome of an Op. Then it gets "outcome unknown".
+pub const SUBMIT_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long an Op waits for a leader to decide it.
 pub const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
 /// Bytes of Redis replies in a response to a follower, from which on its further Ops are not
@@ -27,6 +33,18 @@ impl ResponseSize {
     pub fn bytes(&self) -> usize {
         self.0.load(Ordering::Relaxed)
     }
+
+    fn add(&self, bytes: usize) {
+        self.0.fetch_add(bytes, Ordering::Relaxed);
+    }
+}
+
+/// The request in which another node has sent an Op.
+pub struct Forwarded {
+    pub label: Option<BatchLabel>,
+    /// The Op's position in the request.
+    pub position: usize,
+    pub response_size: ResponseSize,
 }
 
 /// The outcome of an Op, and the log entry that contains its effects.
@@ -42,9 +60,11 @@ pub struct IndexedOutcome {
 pub struct PendingOp {
     op: Op,
     caller: oneshot::Sender<Result<IndexedOutcome>>,
+    submitted_at: Instant,
+    /// Since when it waits for a leader to decide it.
     queued_at: Instant,
     /// Set if another node sent it. It is then not forwarded again.
-    response_size: Option<ResponseSize>,
+    forwarded: Option<Forwarded>,
     /// The locks that an app's commands need, once computed. They do not depend on the state.
     locks: Option<Locks>,
     run_mode: RunMode,
@@ -58,12 +78,14 @@ impl PendingOp {
     /// Creates a pending Op, and the receiver of its outcome.
     pub fn new(op: Op) -> (Self, oneshot::Receiver<Result<IndexedOutcome>>) {
         let (sender, answer) = oneshot::channel();
+        let now = Instant::now();
         (
             Self {
                 op,
                 caller: sender,
-                queued_at: Instant::now(),
-                response_size: None,
+                submitted_at: now,
+                queued_at: now,
+                forwarded: None,
                 locks: None,
                 run_mode: RunMode::Shared,
                 time_used: Duration::ZERO,
@@ -76,12 +98,12 @@ impl PendingOp {
     /// Creates a pending Op that another node has sent.
     pub fn forwarded(
         op: Op,
-        response_size: ResponseSize,
+        forwarded: Forwarded,
     ) -> (Self, oneshot::Receiver<Result<IndexedOutcome>>) {
         let (pending, answer) = Self::new(op);
         (
             Self {
-                response_size: Some(response_size),
+                forwarded: Some(forwarded),
                 ..pending
             },
             answer,
@@ -89,23 +111,42 @@ impl PendingOp {
     }
 
     pub fn is_forwarded(&self) -> bool {
-        self.response_size.is_some()
+        self.forwarded.is_some()
+    }
+
+    /// The ID under which the node that has forwarded it waits for a receipt.
+    pub fn forwarded_attempt(&self) -> Option<AttemptId> {
+        let forwarded = self.forwarded.as_ref()?;
+        Some(AttemptId {
+            batch: forwarded.label?.batch,
+            position: forwarded.position,
+        })
+    }
+
+    /// Whether it may be decided in this term. In a later one, its node may have sent it again.
+    pub fn is_for_term(&self, term: u64) -> bool {
+        let label = self
+            .forwarded
+            .as_ref()
+            .and_then(|forwarded| forwarded.label);
+        label.is_none_or(|label| label.term == term)
+            || fault_injection::is_injected(Fault::AcceptEarlierTerm)
     }
 
     /// Whether its replies would reach the caller's node. If not, it must not be decided: the
     /// follower sends it again in another request.
     pub fn has_room_for_replies(&self) -> bool {
-        let size = self.response_size.as_ref();
-        size.is_none_or(|size| size.bytes() < RESPONSE_REPLY_BYTES_MAX)
+        let forwarded = self.forwarded.as_ref();
+        forwarded.is_none_or(|forwarded| forwarded.response_size.bytes() < RESPONSE_REPLY_BYTES_MAX)
     }
 
     /// Adds the replies of a decided Op to the size of its response.
     pub fn count_replies(&self, outcome: &Outcome) {
-        if let Some(ResponseSize(size)) = &self.response_size
+        if let Some(forwarded) = &self.forwarded
             && let Outcome::Replies(replies) = outcome
         {
             let bytes = replies.iter().map(Reply::approx_bytes).sum();
-            size.fetch_add(bytes, Ordering::Relaxed);
+            forwarded.response_size.add(bytes);
         }
     }
 
@@ -199,6 +240,17 @@ impl PendingOp {
 
     pub fn waited(&self) -> Duration {
         self.queued_at.elapsed()
+    }
+
+    /// Lets it wait for another [`LEADER_TIMEOUT`], but not for longer than its caller.
+    pub fn restart_wait(&mut self, timeout_factor: u32) {
+        let latest = self.submitted_at + (SUBMIT_TIMEOUT - LEADER_TIMEOUT) * timeout_factor;
+        self.queued_at = Instant::now().min(latest);
+    }
+
+    /// Whether its caller still waits.
+    pub fn is_awaited(&self) -> bool {
+        !self.caller.is_closed()
     }
 
     /// Adds the Op to a queue, or refuses it if the queue is full or its task has ended.

@@ -5,7 +5,7 @@
 //! only in a term whose first entry it has applied, and proposes only in that same term.
 //!
 //! Ops of a record that was not appended are decided again. If the record may have been appended,
-//! their callers get "outcome unknown", and nothing is retried.
+//! each caller's node finds that out from the receipts in the log (`attempt_batch`).
 //!
 //! A script or a transaction that needs more keys or more time is put back with another `RunMode`. A
 //! long step runs on another thread, and returns to the queue to be confirmed.
@@ -22,24 +22,25 @@ use openraft::impls::ProgressResponder;
 use openraft::raft::ClientWriteResult;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Error;
-use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits::STEP_TIME_MAX;
 use sojourn_store::decide::{
-    BRIEF_TIME_MAX, Locks, LongStep, Outcome, Overlay, RunMode, Stopwatch, decide, decide_briefly,
+    BRIEF_TIME_MAX, LongStep, Outcome, Overlay, RunMode, Stopwatch, decide, decide_briefly,
     required_locks,
 };
-use sojourn_store::state::{Change, Entries, Key, Record};
+use sojourn_store::state::{Change, Entries, Key, format};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
+use super::attempt_batch::AttemptBatch;
+use super::decided_record::{DecidedRecord, ProposalResult, RecordOps};
 use super::fair_queue::{BATCH_MAX, FairQueue, KeyLocks, ReadyOp};
-use super::pending_op::{IndexedOutcome, LEADER_TIMEOUT, PendingOp, QUEUE_MAX, stopped_error};
+use super::pending_op::{LEADER_TIMEOUT, PendingOp, QUEUE_MAX, stopped_error};
 use super::stopwatch::start_stopwatch;
 use crate::context::RaftContext;
 use crate::hand_off::hand_off;
 use crate::store::approx_change_bytes;
-use crate::types::{Applied, TypeConfig};
+use crate::types::{Applied, Proposal, TypeConfig};
 
 /// About how many bytes one record contains, and how long deciding it takes. The Op that reaches
 /// either limit is the record's last. Later Ops wait until the record is on disk, so it is a tenth
@@ -68,34 +69,10 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// How long nothing is proposed after a record was not appended.
 const BACKOFF: Duration = Duration::from_millis(10);
 
-/// An Op of a record.
-struct DecidedOp {
-    pending: PendingOp,
-    outcome: Outcome,
-    /// Whether it has a Change in the record.
-    has_change: bool,
-    locks: Locks,
-}
-
-/// A record with the effects of its Ops.
-struct DecidedRecord {
-    record: Record,
-    ops: Vec<DecidedOp>,
-    bytes: usize,
-}
-
 /// A proposed record.
 struct InFlight {
-    ops: Vec<DecidedOp>,
-    bytes: usize,
+    ops: RecordOps,
     result: ProposalResult,
-}
-
-/// What became of a proposed record.
-enum ProposalResult {
-    Applied(Applied),
-    NotAppended,
-    Unknown,
 }
 
 /// Decides and proposes Ops. Owned by one task.
@@ -258,20 +235,25 @@ impl Proposer {
         if self.in_flight_bytes >= IN_FLIGHT_BYTES_MAX {
             return None;
         }
-        let DecidedRecord { record, ops, bytes } = self.decide_next(waiting, locks)?;
-        ops.iter().for_each(|op| locks.lock(&op.locks));
-        self.in_flight_bytes += bytes;
-        let result = if record.changes.is_empty() {
+        let (proposal, ops) = self.decide_next(term, waiting, locks)?.finish();
+        ops.locks.iter().for_each(|of_op| locks.lock(of_op));
+        self.in_flight_bytes += ops.change_bytes;
+        let result = if proposal.record.changes.is_empty() {
             self.confirm_leadership(term, &ops)
         } else {
-            self.propose(record, term).await
+            self.propose(proposal, term).await
         };
-        let in_flight = move |result| InFlight { ops, bytes, result };
+        let in_flight = move |result| InFlight { ops, result };
         Some(result.map(in_flight).boxed())
     }
 
     /// Decides Ops whose keys are free, as many as one record may contain. `None` if there are none.
-    fn decide_next(&mut self, waiting: &mut FairQueue, locks: &KeyLocks) -> Option<DecidedRecord> {
+    fn decide_next(
+        &mut self,
+        term: u64,
+        waiting: &mut FairQueue,
+        locks: &KeyLocks,
+    ) -> Option<DecidedRecord> {
         let generation = self.context.state.generation();
         let stamp = self.context.clock.stamp();
         let mut ready =
@@ -286,20 +268,19 @@ impl Proposer {
         let mut overlay = new_overlay(&self.context, &generation.entries, stamp, stopwatch.clone())
             .with_in_flight(self.in_flight_bytes as u64);
         let mut elapsed = Duration::ZERO;
-        let mut bytes = 0;
-        let mut ops = Vec::<DecidedOp>::new();
         // Ops that need another mode
         let mut dropped = Vec::new();
-        let mut record = Record {
-            stamp,
-            changes: Vec::new(),
-        };
+        let mut record = DecidedRecord::new(stamp, self.new_own_batch(term));
         while let Some(ReadyOp {
             lane,
             mut pending,
             locks,
         }) = ready.next()
         {
+            if !pending.is_for_term(term) {
+                pending.fail(Error::Unavailable("the leader has changed".into()));
+                continue;
+            }
             if !pending.has_room_for_replies() {
                 pending.fail(Error::Unavailable(
                     "other commands on this node have very large replies".into(),
@@ -349,43 +330,44 @@ impl Proposer {
                 pending.set_run_mode(run_mode);
                 dropped.push(pending);
             } else {
-                bytes += change_bytes;
-                pending.count_replies(&outcome);
-                ops.push(DecidedOp {
-                    pending,
-                    outcome,
-                    has_change: !change.is_empty(),
-                    locks,
-                });
+                let without_receipt = record.approx_bytes() + change_bytes;
+                record.push(pending, locks, change, outcome);
+                ready.charge(lane, time_to_write(record.approx_bytes() - without_receipt));
             }
-            if !change.is_empty() {
-                record.changes.push(change);
-            }
-            if bytes >= bytes_max || elapsed >= time_max {
+            if record.approx_bytes() >= bytes_max || elapsed >= time_max {
                 break;
             }
         }
         // the remaining Ops go into the next record
         waiting.put_back_ready(ready);
-        if has_taken_ops && ops.is_empty() {
+        if has_taken_ops && record.is_empty() {
             // other Ops may be ready, and no record will end and wake this task
             self.backoff_until = Some(Instant::now());
         }
         waiting.put_back(dropped.into_iter().rev());
-        (!ops.is_empty()).then_some(DecidedRecord { record, ops, bytes })
+        (!record.is_empty()).then_some(record)
+    }
+
+    /// The batch for this node's own Ops in a record, unless they get no receipts: no other leader
+    /// can replace a single node.
+    fn new_own_batch(&self, term: u64) -> Option<AttemptBatch> {
+        let context = &self.context;
+        let has_receipts =
+            context.members.count() > 1 && context.state.format().number >= format::RECEIPTS;
+        has_receipts.then(|| AttemptBatch::new(context, &self.forwards, term))
     }
 
     /// Appends a record to the log. The returned future waits until it is applied.
     ///
     /// openraft calls `LogStore::append`, sends the entry to the followers, and calls
     /// `StateMachine::apply` once a majority has it.
-    async fn propose(&self, record: Record, term: u64) -> BoxFuture<'static, ProposalResult> {
+    async fn propose(&self, proposal: Proposal, term: u64) -> BoxFuture<'static, ProposalResult> {
         let (responder, result) =
             ProgressResponder::<TypeConfig, ClientWriteResult<TypeConfig>>::complete_only();
         let queued = self
             .context
             .raft
-            .write(record.into())
+            .write(proposal)
             .responder(responder)
             .with_leader(term)
             .await;
@@ -407,16 +389,11 @@ impl Proposer {
 
     /// Confirms with a quorum that this node still leads, before outcomes without any change are
     /// returned. A deposed leader may have decided them on an old state.
-    fn confirm_leadership(
-        &self,
-        term: u64,
-        ops: &[DecidedOp],
-    ) -> BoxFuture<'static, ProposalResult> {
+    fn confirm_leadership(&self, term: u64, ops: &RecordOps) -> BoxFuture<'static, ProposalResult> {
         let context = self.context.clone();
         // The caller's node must have applied what the outcome says, for example that a session has
         // ended already. Apps need not wait for that, because their next read asks the leader.
-        let is_for_apps = ops.iter().all(|op| op.pending.app().is_some());
-        let index = if is_for_apps {
+        let index = if ops.are_from_apps() {
             0
         } else {
             self.context.state.applied()
@@ -437,40 +414,15 @@ impl Proposer {
 
     /// Unlocks the keys of a record that has its result, and answers the callers.
     fn complete(&mut self, in_flight: InFlight, locks: &mut KeyLocks, waiting: &mut FairQueue) {
-        self.in_flight_bytes -= in_flight.bytes;
-        in_flight.ops.iter().for_each(|op| locks.unlock(&op.locks));
-        match in_flight.result {
-            ProposalResult::Applied(applied) => {
-                let index = applied.index;
-                let mut user_outcomes = applied.user_outcomes.into_iter();
-                for op in in_flight.ops {
-                    let user_outcome = if op.has_change {
-                        user_outcomes.next().flatten()
-                    } else {
-                        None
-                    };
-                    op.pending.answer(IndexedOutcome {
-                        outcome: op.outcome.with_user_answer(user_outcome),
-                        index,
-                    });
-                }
-            }
-            ProposalResult::Unknown if fault_injection::is_injected(Fault::RetryUnknown) => {
-                in_flight
-                    .ops
-                    .into_iter()
-                    .for_each(|op| waiting.push(op.pending));
-            }
-            ProposalResult::NotAppended => {
-                // a leader without a majority appends nothing, and an immediate retry would only
-                // keep it busy
-                self.backoff_until = Some(Instant::now() + BACKOFF);
-                waiting.put_back(in_flight.ops.into_iter().map(|op| op.pending).rev());
-            }
-            ProposalResult::Unknown => in_flight
-                .ops
-                .into_iter()
-                .for_each(|op| op.pending.fail(Error::OutcomeUnknown)),
+        let InFlight { ops, result } = in_flight;
+        self.in_flight_bytes -= ops.change_bytes;
+        ops.locks.iter().for_each(|of_op| locks.unlock(of_op));
+        let undecided = ops.complete(&result);
+        if !undecided.is_empty() {
+            // a leader without a majority appends nothing, and an immediate retry would only keep it
+            // busy
+            self.backoff_until = Some(Instant::now() + BACKOFF);
+            waiting.put_back(undecided.into_iter().rev());
         }
     }
 }

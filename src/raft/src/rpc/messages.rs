@@ -2,9 +2,11 @@
 //!
 //! They are encoded by `state::codec`. A message that does not decode is rejected as a whole.
 
+use std::borrow::Cow;
+
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
-use sojourn_store::decide::Outcome;
+use sojourn_store::decide::{Op, Outcome};
 
 use crate::transport::keys::Ed25519PublicKey;
 
@@ -36,6 +38,22 @@ pub struct ClockReading {
     pub wall_ms: Millis,
     /// Cluster time, if the node has known it since its process started.
     pub now: Option<Millis>,
+}
+
+/// Ops that a follower sends to the leader.
+#[derive(Serialize, Deserialize)]
+pub struct ForwardRequest<'a> {
+    pub ops: Vec<Cow<'a, Op>>,
+    /// `None` before `format::RECEIPTS`: an older leader would reject the request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub label: Option<BatchLabel>,
+}
+
+/// Asks the leader to append Ops with receipts, and only in one term.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub struct BatchLabel {
+    pub batch: u64,
+    pub term: u64,
 }
 
 /// The result of a forwarded Op.

@@ -29,7 +29,7 @@ use tokio::time::timeout;
 use super::access::PeerAccess;
 use super::append_order::AppendOrder;
 use super::body::{TempFile, decode_body, decode_body_within, receive_snapshot};
-use super::messages::{ForwardedOpResult, ReadIndexRequest, ReadIndexResponse};
+use super::messages::{ForwardRequest, ForwardedOpResult, ReadIndexRequest, ReadIndexResponse};
 use super::raft_messages::{AppendRequest, AppendResponse, Candidacy};
 use super::streams::IncomingStreams;
 use super::{elections, heartbeat, questions, relay, routes, status};
@@ -43,7 +43,7 @@ use crate::membership::removal::RemovalNotice;
 use crate::membership::requests::{MembershipController, MembershipRequest};
 use crate::membership::uplinks::{Uplinks, list_voters};
 use crate::propose::op_queues::OpQueues;
-use crate::propose::pending_op::{IndexedOutcome, PendingOp, ResponseSize};
+use crate::propose::pending_op::{Forwarded, IndexedOutcome, PendingOp, ResponseSize};
 use crate::snapshot::backup::SnapshotControl;
 use crate::stable::Stable;
 use crate::state_machine::{Snapshot, SnapshotFile};
@@ -455,12 +455,20 @@ impl PeerService {
     /// Queues the Ops that another node has forwarded for the proposer, and returns their results
     /// once they are applied here.
     async fn propose_forwarded(&self, body: Incoming) -> RpcResult {
-        let ops: Vec<Op> = decode_body(body, ENTRIES_BYTES_MAX).await?;
+        let ForwardRequest { ops, label } = decode_body(body, ENTRIES_BYTES_MAX).await?;
         let size = ResponseSize::default();
-        let results = ops.into_iter().map(|op| async {
-            let (mut pending, answer) = PendingOp::forwarded(op, size.clone());
+        let answers = ops.into_iter().enumerate().map(|(position, op)| {
+            let forwarded = Forwarded {
+                label,
+                position,
+                response_size: size.clone(),
+            };
+            let (mut pending, answer) = PendingOp::forwarded(op.into_owned(), forwarded);
             pending.precompute_command_locks();
             pending.enqueue(&self.op_queues.local_ops);
+            answer
+        });
+        let results = answers.map(|answer| async {
             match answer.await {
                 // older followers cannot read this outcome, and would lose those of all other Ops
                 // with it

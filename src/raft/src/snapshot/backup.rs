@@ -222,9 +222,10 @@ fn read_log_records(
 ) -> impl Iterator<Item = std::io::Result<(u64, Record)>> {
     store.iter_entries(range).filter_map(|entry| match entry {
         Ok(entry) => match entry.payload {
-            EntryPayload::Normal(record) => {
-                Some(Ok((entry.log_id.index, Arc::unwrap_or_clone(record))))
-            }
+            EntryPayload::Normal(proposal) => Some(Ok((
+                entry.log_id.index,
+                Arc::unwrap_or_clone(proposal.record),
+            ))),
             _ => None,
         },
         Err(e) => Some(Err(e)),

@@ -14,6 +14,7 @@ use std::time::Instant;
 use openraft::{EntryPayload, LogIdOptionExt as _};
 use sojourn_store::state::{Attributes, Change, Effect, Notification, UserChange};
 
+use crate::receipt::Receipt;
 use crate::types::{LogEntry, LogId, Vote};
 
 /// Most entries that stay in memory after they are in redb.
@@ -190,15 +191,12 @@ impl RecentEntries {
 /// The approximate size of an entry, in memory and on disk.
 pub fn approx_entry_bytes(entry: &LogEntry) -> usize {
     const FIXED: usize = 64;
-    let EntryPayload::Normal(record) = &entry.payload else {
+    let EntryPayload::Normal(proposal) = &entry.payload else {
         return FIXED;
     };
-    FIXED
-        + record
-            .changes
-            .iter()
-            .map(approx_change_bytes)
-            .sum::<usize>()
+    let changes = proposal.record.changes.iter().map(approx_change_bytes);
+    let receipts = proposal.receipts.iter().map(Receipt::approx_bytes);
+    FIXED + changes.chain(receipts).sum::<usize>()
 }
 
 /// The approximate size of a Change.

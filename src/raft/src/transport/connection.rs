@@ -140,7 +140,16 @@ impl PeerConnection {
         route: &str,
         request: &Q,
     ) -> Result<A, CallError> {
-        let body = Full::new(Bytes::from(codec::encode(request))).map_err(|never| match never {});
+        self.call_encoded(route, codec::encode(request)).await
+    }
+
+    /// Like [`call`](Self::call), for a request that is encoded already.
+    pub async fn call_encoded<A: DeserializeOwned>(
+        &self,
+        route: &str,
+        request: Vec<u8>,
+    ) -> Result<A, CallError> {
+        let body = Full::new(Bytes::from(request)).map_err(|never| match never {});
         self.send(route, body.boxed_unsync()).await
     }
 

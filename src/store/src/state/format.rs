@@ -105,6 +105,8 @@ pub const OWN_APP: u32 = 11;
 pub const ALERTS: u32 = 11;
 /// A transaction tells the leader since when a watched key has been missing.
 pub const WATCHED_MISSING_KEYS: u32 = 11;
+/// Forwarded Ops name a term, and log entries carry the receipts of their Ops.
+pub const RECEIPTS: u32 = 12;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

@@ -5,10 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use openraft::EntryPayload;
 use serde::de::DeserializeOwned;
 use sojourn_base::hex;
+use sojourn_store::decide::Outcome;
 use sojourn_store::state::{Change, Effect, Key, Record, codec};
 
 use super::*;
-use crate::types::{Member, Membership};
+use crate::receipt::{AttemptId, Receipt};
+use crate::types::{Member, Membership, Proposal};
 
 fn stable_hex_of<T: StableLayout + Clone>(value: &T) -> String {
     hex_of(&Stable(value.clone()))
@@ -153,4 +155,25 @@ fn hint_is_sent_only_on_request() {
         hex_of(&AppendResponse::new(conflict, true)),
         "01040103fb0201"
     );
+}
+
+#[test]
+fn encoding_of_receipts_is_stable() {
+    let attempt = AttemptId {
+        batch: 9,
+        position: 4,
+    };
+    let record = Record {
+        stamp: 7,
+        changes: Vec::new(),
+    };
+    let proposal = Proposal {
+        receipts: [Receipt::new(attempt, 5, &Outcome::Ended(6))].into(),
+        ..record.into()
+    };
+    let entry = LogEntry {
+        log_id: LogId::new_term_index(3, 8),
+        payload: EntryPayload::Normal(proposal),
+    };
+    assert_eq!(stable_hex_of(&entry), "010308030e00010904050103010206");
 }

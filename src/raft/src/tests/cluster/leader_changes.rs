@@ -4,7 +4,6 @@
 use openraft::EntryPayload;
 use openraft::errors::{ClientWriteError, RaftError};
 use openraft::raft::AppendEntriesRequest;
-use sojourn_base::clock::tick_timer::TickTimer;
 use sojourn_store::decide::EndUserSessions;
 use sojourn_store::state::Record;
 
@@ -24,10 +23,27 @@ fn last_entry(node: &RaftTestNode) -> LogId {
         .expect("find the last entry")
 }
 
-/// Another leader may have committed such a write before it was discarded here, so it must not be
-/// repeated.
+/// Lets `node` receive an entry from another leader, which has committed the log up to `commit`.
+async fn append_as(
+    node: &RaftTestNode,
+    vote: Vote,
+    previous: LogId,
+    entry: LogEntry,
+    commit: Option<LogId>,
+) {
+    let request = AppendEntriesRequest {
+        vote,
+        prev_log_id: Some(previous),
+        entries: vec![entry],
+        leader_commit: commit,
+    };
+    let appended = node.log.context.raft.append_entries(request).await;
+    appended.expect("reach the log").expect("append the entry");
+}
+
+/// With five voters, another node can still have such an entry, and lead later.
 #[tokio::test(flavor = "multi_thread")]
-async fn discarded_write_has_unknown_outcome() {
+async fn discarded_write_succeeds_if_committed_later() {
     let nodes = three_nodes_leader_first().await;
     let leader = &nodes[0];
     leader
@@ -40,11 +56,19 @@ async fn discarded_write_has_unknown_outcome() {
     }
     let before = last_entry(leader);
     let log = leader.log.clone();
-    let started = TickTimer::start();
     let write = tokio::spawn(async move { log.submit(begin("interrupted", "ada", 0)).await });
     leader
         .wait_until("the write is in the log", |node| last_entry(node) > before)
         .await;
+
+    let mut appended = leader
+        .log
+        .store
+        .iter_entries(before.index + 1..=before.index + 1);
+    let discarded = appended
+        .next()
+        .expect("find the entry")
+        .expect("read the entry");
 
     // the next leader has another entry at this index
     let term = before.committed_leader_id().term + 10;
@@ -52,23 +76,19 @@ async fn discarded_write_has_unknown_outcome() {
         log_id: LogId::new_term_index(term, before.index + 1),
         payload: EntryPayload::Blank,
     };
-    let request = AppendEntriesRequest {
-        vote: Vote::new_committed(term, nodes[1].log.node_id()),
-        prev_log_id: Some(before),
-        entries: vec![entry],
-        leader_commit: None,
+    let vote = Vote::new_committed(term, nodes[1].log.node_id());
+    append_as(leader, vote, before, entry, None).await;
+    let vote = Vote::new_committed(term + 1, nodes[2].log.node_id());
+    let restored = discarded.log_id;
+    append_as(leader, vote, before, discarded, None).await;
+    let entry = LogEntry {
+        log_id: LogId::new_term_index(term + 1, before.index + 2),
+        payload: EntryPayload::Blank,
     };
-    leader
-        .log
-        .context
-        .raft
-        .append_entries(request)
-        .await
-        .expect("reach the log")
-        .expect("append the entry of the next leader");
+    let commit = Some(entry.log_id);
+    append_as(leader, vote, restored, entry, commit).await;
     let outcome = write.await.expect("join the task");
-    assert!(matches!(outcome, Err(Error::OutcomeUnknown)), "{outcome:?}");
-    assert!(started.elapsed() < PROMPT, "the caller gave up by itself");
+    assert!(matches!(outcome, Ok(Outcome::Session(_))), "{outcome:?}");
 
     // a write that comes too late is not appended at all
     let last = last_entry(leader);

@@ -1,0 +1,69 @@
+//! Failover: clients of the other nodes notice neither the leader's crash nor its freeze.
+
+use std::cell::Cell;
+
+use futures_util::future::join_all;
+use reqwest::StatusCode;
+use rustix::process::Signal;
+
+use super::cluster::{free_address, leading, place, signed_up, together};
+use crate::harness::{PASSWORD, eventually};
+use crate::wire::RespClient;
+
+/// Writes through both followers without a pause, while the leader gets this signal.
+async fn write_through_failover(signal: Signal) {
+    let addresses = [(); 3].map(|()| free_address());
+    let setups = addresses
+        .each_ref()
+        .map(|address| place().with("SOJOURN_REDIS_LISTEN", address));
+    let nodes = together(&setups);
+    signed_up(&nodes[0]).await;
+    let leader = leading(&setups);
+    let follower = |client: usize| (leader + 1 + client % 2) % 3;
+    let is_done = Cell::new(false);
+    let writes = Cell::new(0);
+    let count = async |client: usize| {
+        let address = addresses[follower(client)].parse();
+        let mut connection = RespClient::connect(address.expect("parse the address")).await;
+        let command = format!("INCR counter{client}");
+        let mut counter = 0;
+        while !is_done.get() {
+            for reply in connection.pipeline(&vec![&*command; 1 + client]).await {
+                counter += 1;
+                assert_eq!(reply, format!(":{counter}"));
+            }
+            writes.set(writes.get() + 1);
+        }
+    };
+    let sign_in = async |client: usize| {
+        while !is_done.get() {
+            let visitor = nodes[follower(client)].visitor();
+            let response = visitor.sign_in("ada@example.com", PASSWORD).await;
+            assert_eq!(response.status(), StatusCode::OK);
+        }
+    };
+    let fail = async {
+        eventually("the clients write", async || writes.get() > 100).await;
+        nodes[leader].signal(signal);
+        writes.set(0);
+        eventually("the clients write again", async || writes.get() > 100).await;
+        is_done.set(true);
+    };
+    tokio::join!(
+        join_all((0..8).map(count)),
+        join_all((0..2).map(sign_in)),
+        fail
+    );
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn killed_leader_fails_no_write_elsewhere() {
+    write_through_failover(Signal::KILL).await;
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn frozen_leader_fails_no_write_elsewhere() {
+    write_through_failover(Signal::STOP).await;
+}
