@@ -12,6 +12,7 @@ mod large_collections;
 mod nodes;
 mod operators;
 mod passwords;
+mod planned_stop;
 mod prefixes;
 mod scripts;
 mod sentinel;

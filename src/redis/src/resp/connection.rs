@@ -45,6 +45,9 @@ const KEPT_READ_BUFFER_BYTES: usize = 256 << 10;
 /// unread input, the system resets the connection and the client may lose that reply.
 const LINGER_TIME: Duration = Duration::from_millis(200);
 const LINGER_BYTES: usize = 256 << 10;
+/// The same when the node stops. A client that lost a reply then would repeat a command that ran.
+const STOP_LINGER_TIME: Duration = Duration::from_secs(2);
+const STOP_LINGER_BYTES: usize = 4 * limits::REDIS_REQUEST_BYTES_MAX;
 
 /// A slot for a connection that has not authenticated. A newer connection may evict it.
 pub type UnauthenticatedSlot = Slot<SocketAddr>;
@@ -57,6 +60,8 @@ pub(super) struct RespConnection<S> {
     decoder: Decoder,
     /// Largest size of `read_buffer` since it was allocated.
     read_buffer_peak: usize,
+    /// Whether the last read has filled `read_buffer`.
+    was_buffer_filled: bool,
     calls: VecDeque<Call>,
     replies: UnreadReplies,
     /// Time that the client has to read what it is sent. A subscriber has more.
@@ -151,7 +156,12 @@ pub async fn serve_client<S>(
     }
     let _ = timeout(limits::REDIS_WRITE_TIMEOUT, connection.stream.shutdown()).await;
     if session.is_closing {
-        let _ = timeout(LINGER_TIME, connection.discard_input()).await;
+        let (time, bytes) = if context.clients.are_stopping() && session.is_authenticated() {
+            (STOP_LINGER_TIME, STOP_LINGER_BYTES)
+        } else {
+            (LINGER_TIME, LINGER_BYTES)
+        };
+        let _ = timeout(time, connection.discard_input(bytes)).await;
     }
 }
 
@@ -171,6 +181,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
             write_buffer: BytesMut::new(),
             decoder: Decoder::default(),
             read_buffer_peak: 0,
+            was_buffer_filled: false,
             calls: VecDeque::new(),
             replies: UnreadReplies::default(),
             write_timeout: limits::REDIS_WRITE_TIMEOUT,
@@ -182,9 +193,14 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         self.read_buffer.len() + self.decoder.args_bytes()
     }
 
-    /// Reads and discards input, within limits.
-    async fn discard_input(&mut self) {
-        let mut left = LINGER_BYTES;
+    /// Whether the last read has ended inside a command, or only because the buffer was full.
+    pub(super) fn has_partial_input(&self) -> bool {
+        self.unfinished_bytes() > 0 || self.decoder.is_partial() || self.was_buffer_filled
+    }
+
+    /// Reads and discards input, until it ends or reaches `bytes_max`.
+    async fn discard_input(&mut self, bytes_max: usize) {
+        let mut left = bytes_max;
         self.read_buffer = BytesMut::with_capacity(READ_BYTES);
         while left > 0 {
             self.read_buffer.clear();
@@ -211,6 +227,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         }
         let read = self.stream.read_buf(&mut self.read_buffer).await;
         self.read_buffer_peak = self.read_buffer_peak.max(self.read_buffer.len());
+        self.was_buffer_filled = self.read_buffer.len() == self.read_buffer.capacity();
         read
     }
 

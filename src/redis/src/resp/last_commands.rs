@@ -4,7 +4,12 @@
 //! reply. So a connection closes while its client is silent. A client that always has a command
 //! under way is served on for a moment, and then its next commands are refused with `LOADING`, as
 //! by a Redis server that starts: go-redis and redis-py repeat such a command, on a new connection.
-//! ioredis and redis-rb would stay on theirs and fail each command, so it closes with that refusal.
+//! redis-rb would stay on its connection and fail each command, so that closes with the refusal.
+//!
+//! ioredis passes `LOADING` on to the app, but repeats unanswered commands after it has reconnected.
+//! So its connection closes without a refusal, once every command that ran has its reply. That must
+//! not happen inside a transaction, whose rest would run without its `WATCH` or `MULTI`, nor inside a
+//! pipeline, whose rest ioredis would fail.
 
 use std::io;
 use std::time::Duration;
@@ -21,6 +26,8 @@ use super::connection::RespConnection;
 const SILENCE: Duration = Duration::from_millis(200);
 /// How long commands are still carried out.
 const SERVED_ON: Duration = Duration::from_millis(500);
+/// How long they are carried out for ioredis, to reach the end of a transaction or a pipeline.
+const FINISHED_WITHIN: Duration = Duration::from_millis(1_500);
 /// How long they are answered at all.
 const ANSWERED: Duration = Duration::from_secs(2);
 /// The first word is what clients look at.
@@ -39,16 +46,26 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         let mut closes_at = stopped + ANSWERED;
         let mut silent_since = session.last_active_at();
         let mut is_refused = false;
-        // reads what has already arrived even if the client has been silent for long
-        while !is_refused
-            && let Ok(read) = timeout_at((silent_since + SILENCE).min(closes_at), self.read()).await
-        {
+        while !is_refused {
+            let must_finish =
+                session.repeats_unanswered_commands() && self.is_inside_request(session);
+            let (deadline, served_on) = if must_finish {
+                (closes_at, FINISHED_WITHIN)
+            } else {
+                (closes_at.min(silent_since + SILENCE), SERVED_ON)
+            };
+            // reads what has already arrived even if the client has been silent for long
+            let Ok(read) = timeout_at(deadline, self.read()).await else {
+                break;
+            };
             if read? == 0 || !session.may_continue() {
                 return Ok(());
             }
             let is_cut_off = context.is_cut_off();
-            if !is_cut_off && stopped.elapsed() < SERVED_ON {
+            if !is_cut_off && stopped.elapsed() < served_on {
                 self.run_received_commands(session, context).await?;
+            } else if session.repeats_unanswered_commands() && !must_finish {
+                break;
             } else {
                 let why = if is_cut_off { CUT_OFF } else { STOPPING };
                 self.refuse_received_commands(session, why).await?;
@@ -66,8 +83,28 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         {
             self.send_messages(session, message).await?;
         }
-        // makes the connection linger, so that a further command cannot reset it before the refusal is read
-        session.is_closing |= is_refused;
+        // makes the connection linger, so that a further command cannot reset it before the last reply is read
+        session.is_closing |= is_refused || session.repeats_unanswered_commands();
         Ok(())
+    }
+
+    /// Whether the next input continues a pipeline or a transaction, as far as a server can tell.
+    fn is_inside_request(&self, session: &ClientSession) -> bool {
+        self.has_partial_input() || session.is_in_transaction()
+    }
+}
+
+impl ClientSession {
+    /// Whether the client is ioredis. Libraries that build on it add their name: `ioredis(name)`.
+    pub(super) fn repeats_unanswered_commands(&self) -> bool {
+        self.client_info
+            .status()
+            .library
+            .name
+            .starts_with("ioredis")
+    }
+
+    pub(super) fn is_in_transaction(&self) -> bool {
+        self.queue.is_some() || !self.watched_keys.is_empty()
     }
 }

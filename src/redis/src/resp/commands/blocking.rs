@@ -62,6 +62,12 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
             WaitEnd::Answered(reply) if is_allowed => {
                 Some(reply.unwrap_or_else(|error| session.error_reply(&error)))
             }
+            WaitEnd::NodeStops
+                if session.repeats_unanswered_commands() && !session.is_in_transaction() =>
+            {
+                session.is_closing = true;
+                None
+            }
             // Null would tell the client that its timeout has passed. Commands that it has sent
             // already get their replies before the connection closes.
             WaitEnd::NodeStops => {
