@@ -92,6 +92,8 @@ pub struct Overlay<'a> {
     pub(super) is_brief: bool,
     /// Set if the last `Op` was dropped, and must be decided again in this mode.
     pub(super) next_run_mode: Option<RunMode>,
+    /// See [`Self::take_own_time_max`].
+    pub(super) own_time_max: Duration,
     /// In a long step, each applied entry as it was first read.
     reads: RefCell<HashMap<Key, Option<Entry>>>,
 }
@@ -118,6 +120,7 @@ impl<'a> Overlay<'a> {
             run_mode: RunMode::Once,
             is_brief: false,
             next_run_mode: None,
+            own_time_max: Duration::ZERO,
             reads: RefCell::default(),
         }
     }
@@ -145,6 +148,12 @@ impl<'a> Overlay<'a> {
             stopwatch: Some(stopwatch),
             ..self
         }
+    }
+
+    /// The most CPU time that Redis commands can have needed since the last call: for their counted
+    /// work, and in Lua. Any more was not their doing: a lookup may have to rebuild the cache's table.
+    pub fn take_own_time_max(&mut self) -> Duration {
+        std::mem::take(&mut self.own_time_max)
     }
 
     pub fn with_receiver_counter(self, receiver_counter: Option<Arc<dyn ReceiverCounter>>) -> Self {

@@ -48,6 +48,7 @@ pub(crate) fn run_commands(
     } else {
         txn.run_pipeline(&commands.calls)
     };
+    txn.overlay.own_time_max += work.time_max() + txn.lua_time;
     let undo = match result {
         Ok(replies) => {
             change.effects = txn.into_effects();

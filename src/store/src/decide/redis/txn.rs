@@ -50,6 +50,8 @@ pub struct Txn<'v, 'e> {
     pub(super) limit_error: Option<Reply>,
     /// The stopwatch at the start of the step.
     started_at: Duration,
+    /// The CPU time of scripts, without that of their commands.
+    pub(super) lua_time: Duration,
     /// The enabled keyspace events, read on first use.
     enabled_events: Option<notify::EnabledKeyspaceEvents>,
     /// The sorted keys of a database, kept between the `SCAN` pages of a script.
@@ -70,6 +72,7 @@ impl<'v, 'e> Txn<'v, 'e> {
             effects: Effects::default(),
             limit_error: None,
             started_at,
+            lua_time: Duration::ZERO,
             enabled_events: None,
             scan_list: None,
         }
@@ -362,6 +365,12 @@ impl<'v, 'e> Txn<'v, 'e> {
         let result = work();
         self.started_at += stopwatch().saturating_sub(before);
         result
+    }
+
+    /// The CPU time of the step so far; zero without a stopwatch.
+    pub(super) fn elapsed(&self) -> Duration {
+        let now = self.overlay.stopwatch().map(|stopwatch| stopwatch());
+        now.unwrap_or_default().saturating_sub(self.started_at)
     }
 
     /// Whether the step has used up its time.

@@ -389,3 +389,26 @@ fn long_keys_do_not_keep_users_signed_in() {
     world.apply(&change);
     assert!((0..150).all(|n| world.call(&["EXISTS", &key(n)]) == Reply::Int(0)));
 }
+
+/// The cache rebuilds its table during some lookup, whichever app makes it.
+#[test]
+fn own_time_covers_counted_work_and_lua() {
+    const STALL: Duration = Duration::from_millis(10);
+    let world = World::new();
+    let own_time_max = |words: &[&str]| {
+        let readings = AtomicU64::new(0);
+        let stopwatch = Arc::new(move || STALL * readings.fetch_add(1, Ordering::Relaxed) as u32);
+        let mut view = Overlay::new(&world.entries, NOW).with_stopwatch(stopwatch);
+        let op = Op::RunCommands(Box::new(Commands {
+            scope: Scope::of_admin(),
+            calls: vec![Call::new(words); 5],
+            watched: Vec::new(),
+            is_atomic: true,
+        }));
+        decide(&mut view, &op);
+        view.take_own_time_max()
+    };
+    assert!(own_time_max(&["SET", "key", "value"]) < STALL);
+    assert!(own_time_max(&[&["MSET"], ["key"; 2_000].as_slice()].concat()) > STALL);
+    assert!(own_time_max(&["EVAL", "while true do end", "0"]) > STALL);
+}
