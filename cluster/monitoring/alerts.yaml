@@ -217,6 +217,15 @@ groups:
           summary: "The webhook of an app has failed for an hour, so the app may not know of changed and deleted accounts."
           action: "`sojourn status` names the app and the last error. Events are retried for 30 days."
 
+      - alert: SojournScriptsStopped
+        expr: max by (job) (sojourn_problem{kind="scripts_stopped"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The Lua scripts of an app keep hitting a limit."
+          action: "`sojourn status` names the app and the limit. Give each script less to do."
+
       # the background job `status` sets sojourn_problem, so it cannot report its own failure there
       - alert: SojournJobFails
         expr: >-

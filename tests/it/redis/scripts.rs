@@ -213,3 +213,26 @@ async fn script_beyond_one_step_finishes() {
     assert_eq!(client.run(&["EVAL", script, "1", "runs"]).await, ":1");
     assert_eq!(client.run_line("INCR runs").await, ":2");
 }
+
+#[tokio::test]
+async fn status_names_app_whose_scripts_hit_limits() {
+    const WRITE_TOO_MUCH: &str =
+        "for n = 1, 9 do redis.call('SET', KEYS[1] .. n, string.rep('x', 1e6)) end";
+    let node = start_node_with_password().await;
+    let (_, mut shop) = connect_new_app(&node, "shop").await;
+    let (_, mut blog) = connect_new_app(&node, "blog").await;
+    let read_status = async || node.run_with(&["status"], "").await.out;
+    for _ in 0..5 {
+        assert!(!read_status().await.contains("Lua"));
+        shop.run(&["EVAL", WRITE_TOO_MUCH, "1", "shop:jobs"]).await;
+        blog.run(&["EVAL", "error('its own bug')", "0"]).await;
+    }
+    let status = read_status().await;
+    assert!(
+        status.contains("user shop keep hitting a limit"),
+        "{status}"
+    );
+    assert!(!status.contains("blog"), "{status}");
+    node.pass(301);
+    assert!(!read_status().await.contains("Lua"));
+}

@@ -383,6 +383,7 @@ pub mod tests {
             upstream_notes: Vec::new(),
             link_notes: Vec::new(),
             silence_notes: Vec::new(),
+            script_notes: Vec::new(),
             job_notes: Vec::new(),
             certificates: Default::default(),
             upgrade,

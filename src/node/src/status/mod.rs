@@ -26,6 +26,7 @@ mod notes;
 mod observation;
 mod problem;
 mod resource_checks;
+mod script_checks;
 mod self_report;
 mod settings;
 mod settings_checks;
@@ -59,6 +60,7 @@ pub use notes::StatusNote;
 use observation::SilenceNote;
 pub use observation::{Observation, Observations};
 pub use problem::{Problem, ProblemId, Subject};
+pub use script_checks::ScriptsNote;
 use self_report::SelfReport;
 use settings::DifferingSetting;
 pub use settings_checks::SettingsNote;
@@ -87,6 +89,7 @@ struct ClusterFacts {
     upstream_notes: Vec<(u64, UpstreamsNote)>,
     link_notes: Vec<(u64, LinksNote)>,
     silence_notes: Vec<(u64, SilenceNote)>,
+    script_notes: Vec<(u64, ScriptsNote)>,
     job_notes: Vec<(u64, JobsNote)>,
     /// Empty unless a node with `web.acme` answers.
     certificates: CertificatesNote,
@@ -119,6 +122,7 @@ impl ClusterFacts {
         let upstream_notes = collect_notes(&members, StatusNote::into_upstreams);
         let link_notes = collect_notes(&members, StatusNote::into_links);
         let silence_notes = collect_notes(&members, StatusNote::into_silence);
+        let script_notes = collect_notes(&members, StatusNote::into_scripts);
         let job_notes = collect_notes(&members, StatusNote::into_jobs);
         // all nodes have the same certificates, and this one has seen its own writes
         let mut certificate_notes = collect_notes(&members, StatusNote::into_certificates);
@@ -144,6 +148,7 @@ impl ClusterFacts {
             upstream_notes,
             link_notes,
             silence_notes,
+            script_notes,
             job_notes,
             certificates,
             upgrade,

@@ -12,6 +12,7 @@ use super::https_checks::CoverageNote;
 use super::job_checks::JobsNote;
 use super::link_checks::LinksNote;
 use super::observation::SilenceNote;
+use super::script_checks::ScriptsNote;
 use super::self_report::SelfReport;
 use super::settings_checks::SettingsNote;
 use super::upstream_note::UpstreamsNote;
@@ -33,6 +34,7 @@ pub enum StatusNote {
     Jobs(JobsNote),
     Links(LinksNote),
     Silence(SilenceNote),
+    Scripts(ScriptsNote),
 }
 
 impl StatusNote {
@@ -96,6 +98,7 @@ selectors! {
     into_certificates: Certificates(CertificatesNote);
     into_links: Links(LinksNote);
     into_silence: Silence(SilenceNote);
+    into_scripts: Scripts(ScriptsNote);
     into_jobs: Jobs(JobsNote);
 }
 

@@ -14,6 +14,7 @@ use super::https_checks::check_uncovered_hosts;
 use super::job_checks::{JOB_STUCK, check_failing_jobs, check_stuck_jobs};
 use super::ldap_checks::{check_failed_sync, check_held_sync, check_unlinked_leavers};
 use super::problem::Subject;
+use super::script_checks::check_stopped_scripts;
 use super::upstream_checks::{UPSTREAM_UNREACHABLE, check_upstreams};
 use super::webhook_checks::check_failing_webhooks;
 use crate::backups::{duty, unrestored};
@@ -40,7 +41,7 @@ const BACKUP_LATE_MS_MAX: i64 = HOUR_MS;
 /// How old the last backup may be. There is at least one a day, so two were missed by then.
 const BACKUP_AGE_MS_MAX: i64 = 2 * DAY_MS;
 
-pub const RESOURCE_CHECKS: [Check; 21] = [
+pub const RESOURCE_CHECKS: [Check; 22] = [
     ("disk_low", check_disks),
     ("memory_low", check_memory),
     ("store_full", check_entries),
@@ -62,6 +63,7 @@ pub const RESOURCE_CHECKS: [Check; 21] = [
     ("webhook_fails", check_failing_webhooks),
     ("job_failing", check_failing_jobs),
     (JOB_STUCK, check_stuck_jobs),
+    ("scripts_stopped", check_stopped_scripts),
 ];
 
 /// Reports each node for which `describe` has a message.

@@ -51,10 +51,12 @@ mod password_throttle;
 pub mod sentinel;
 mod server_view;
 mod settings;
+mod stopped_scripts;
 mod topology_hints;
 mod transaction_queue;
 mod unfinished_commands;
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -72,6 +74,7 @@ use sojourn_base::limits::SECURITY_LOG_LINES_PER_MINUTE;
 use sojourn_base::logging::LogLimit;
 use sojourn_base::{hex, random};
 use sojourn_identity::Identity;
+use stopped_scripts::StoppedScripts;
 use tokio::sync::watch;
 
 use crate::keyspace::{Keyspace, PerApp};
@@ -128,6 +131,7 @@ pub struct RedisContext {
     ops_per_second: OpsPerSecond,
     encoding_options: EncodingOptions,
     password_throttle: PasswordThrottle,
+    stopped_scripts: StoppedScripts,
     log_limits: LogLimits,
     metrics: RedisMetrics,
     /// Identifies this run of the program, as in Redis: 40 hexadecimal digits.
@@ -149,6 +153,7 @@ impl RedisContext {
             ops_per_second: OpsPerSecond::new(),
             encoding_options: EncodingOptions::default(),
             password_throttle: PasswordThrottle::default(),
+            stopped_scripts: StoppedScripts::default(),
             log_limits: LogLimits::new(),
             metrics: RedisMetrics::new(),
             run_id: hex::encode(&random::bytes::<20>()),
@@ -176,6 +181,11 @@ impl RedisContext {
     /// can connect.
     fn is_auth_optional(&self) -> bool {
         self.settings().is_auth_optional && !self.identity.apps.has_had_apps()
+    }
+
+    /// The last error of each app whose scripts keep hitting a limit.
+    pub fn report_stopped_scripts(&self) -> BTreeMap<String, String> {
+        self.stopped_scripts.report(self.identity.now())
     }
 
     /// At most `most` clients that connected without credentials. They are refused as soon as there

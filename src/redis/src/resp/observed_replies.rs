@@ -1,9 +1,11 @@
 //! Observed replies: what operators learn from the replies to commands on keys.
 //!
 //! `INFO` counts the reads that found their key and those that did not. The log names writes that
-//! were refused as too large, because session stores hide that error from their apps.
+//! were refused as too large, because session stores hide that error from their apps. `status` names
+//! the apps whose scripts are stopped.
 
 use bytes::Bytes;
+use sojourn_store::decide::redis::is_script_stop;
 
 use super::client_session::ClientSession;
 use crate::keyspace::{Access, Call, KeySpec, Reply, errors, sha1_hex};
@@ -16,6 +18,13 @@ impl ClientSession {
     pub(super) fn observe_reply(&mut self, call: &Call, reply: &Reply) {
         if !reply.is_error() {
             return self.count_lookups(call, reply);
+        }
+        if is_script_stop(reply) {
+            let app = self.scope.app.as_ref().map_or("default", |app| &app.name);
+            let now = self.context.identity.now();
+            self.context
+                .stopped_scripts
+                .record(app, &reply.error_text(), now);
         }
         if *reply == errors::string_too_long() || *reply == errors::collection_too_large() {
             let keys = call.spec().and_then(|spec| spec.keys_of(&call.0));

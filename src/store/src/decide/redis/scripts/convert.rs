@@ -5,6 +5,7 @@ use mlua::{Lua, LuaString, MultiValue, Table, Value};
 use sojourn_base::limits::SCRIPT_MEMORY_BYTES_MAX;
 
 use super::budget;
+use super::stop::RESULT_TOO_LARGE;
 use crate::decide::redis::number::format_double;
 use crate::decide::redis::reply::Reply;
 
@@ -189,7 +190,7 @@ impl ReplyContext {
         budget::spend_bytes(length).map_err(|_| "the script ran for too long")?;
         self.bytes += 32 + length;
         if self.bytes > SCRIPT_MEMORY_BYTES_MAX {
-            return Err("the script's result is too large");
+            return Err(RESULT_TOO_LARGE);
         }
         Ok(())
     }

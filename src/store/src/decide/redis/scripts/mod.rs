@@ -38,6 +38,7 @@ use convert::ScriptRespVersion;
 pub(crate) use sandbox::SANDBOXES_CREATED;
 use sandbox::{Sandbox, ScriptOutcome};
 use stop::Stop;
+pub use stop::is_script_stop;
 
 /// Steps that each command costs, besides those for its bytes.
 const COMMAND_STEPS: u64 = 100;
@@ -46,6 +47,8 @@ const ALL_KEYS_STEPS: u64 = SCRIPT_STEPS_MAX / 1_000;
 
 /// The beginning of the error of a script that has used up its memory.
 const NO_MEMORY: &str = "ERR not enough memory";
+/// The beginning of the error of a script with too much text or too many arguments.
+const OVERSIZED: &str = "ERR a script has at most";
 
 /// Commands that scripts may not call: they belong to a connection, or to the server.
 const NOT_FOR_SCRIPTS: &str = "\
@@ -150,7 +153,7 @@ impl Script<'_> {
             let args = SCRIPT_ARGS_MAX;
             let kib = SCRIPT_BYTES_MAX >> 10;
             return Err(Reply::err(format!(
-                "ERR a script has at most {args} keys and arguments, and {kib} KiB of text"
+                "{OVERSIZED} {args} keys and arguments, and {kib} KiB of text"
             )));
         }
         sandbox::check_words(self.text).map_err(|why| compile_error(&why))

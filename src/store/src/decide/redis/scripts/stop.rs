@@ -7,10 +7,20 @@ use sojourn_base::limits::{
     LONG_STEP_KEYS_MAX, LONG_STEP_TIME_MAX, LONG_STEP_WORK_MIN, SCRIPT_STEPS_MAX, STEP_TIME_MAX,
 };
 
-use super::sha1_hex;
+use super::{NO_MEMORY, OVERSIZED, sha1_hex};
 use crate::decide::RunMode;
 use crate::decide::redis::reply::Reply;
 use crate::decide::redis::txn::Txn;
+
+pub(super) const RESULT_TOO_LARGE: &str = "the script's result is too large";
+const CHANGED_NOTHING: &str = "It changed nothing. script:";
+
+/// Whether this is the error of a script that has hit a limit.
+pub fn is_script_stop(reply: &Reply) -> bool {
+    let error = reply.error_text();
+    let marks = [CHANGED_NOTHING, NO_MEMORY, OVERSIZED, RESULT_TOO_LARGE];
+    marks.iter().any(|mark| error.contains(mark))
+}
 
 #[derive(Debug)]
 pub(super) enum Stop {
@@ -50,6 +60,6 @@ impl Stop {
             Self::CommandRefused(error) => error.error_text().trim_end_matches('.').into(),
         };
         let sha = sha1_hex(script);
-        Reply::err(format!("{why}. It changed nothing. script: {sha}"))
+        Reply::err(format!("{why}. {CHANGED_NOTHING} {sha}"))
     }
 }
