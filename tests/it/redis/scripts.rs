@@ -236,3 +236,54 @@ async fn status_names_app_whose_scripts_hit_limits() {
     node.pass(301);
     assert!(!read_status().await.contains("Lua"));
 }
+
+const INCREMENT: &str = "return redis.call('INCR', KEYS[1])";
+
+#[tokio::test]
+async fn pipelined_evalsha_shares_commits() {
+    let node = start_open_node().await;
+    let mut client = connect(&node).await;
+    let sha = client.run(&["SCRIPT", "LOAD", INCREMENT]).await;
+    let command = format!("EVALSHA {} 1 hits", &sha[1..]);
+    let before = node.status().await.applied;
+    assert_eq!(client.pipeline(&[&*command; 64]).await[63], ":64");
+    // background jobs may write, too
+    let commits = node.status().await.applied - before;
+    assert!(commits <= 8, "{commits}");
+}
+
+#[tokio::test]
+async fn noscript_keeps_its_place_in_a_pipeline() {
+    const NOSCRIPT: &str = "-NOSCRIPT No matching script. Please use EVAL.";
+    let node = start_open_node().await;
+    let mut client = connect(&node).await;
+    let sha = client.run(&["SCRIPT", "LOAD", INCREMENT]).await;
+    let by_hash = format!("EVALSHA {} 1 hits", &sha[1..]);
+    let by_text = format!("EVAL \"{INCREMENT}\" 1 hits");
+    let dialogue = [
+        (&*by_hash, ":1"),
+        ("EVALSHA unknown 0", NOSCRIPT),
+        ("GET hits", "$1"),
+        (&by_hash, ":2"),
+        ("SCRIPT FLUSH", "+OK"),
+        (&by_hash, NOSCRIPT),
+        (&by_text, ":3"),
+        (&by_hash, ":4"),
+    ];
+    let commands = dialogue.map(|(command, _)| format!("{command}\r\n"));
+    client.send_bytes(commands.concat().as_bytes()).await;
+    for (command, reply) in dialogue {
+        assert_eq!(client.read_reply().await, reply, "{command}");
+    }
+}
+
+#[tokio::test]
+async fn each_pipelined_script_has_its_own_limits() {
+    const WRITE_3_MB: &str =
+        "for _, key in ipairs(KEYS) do redis.call('SETRANGE', key, 1e6, 'x') end return 1";
+    let node = start_open_node().await;
+    let mut client = connect(&node).await;
+    let sha = client.run(&["SCRIPT", "LOAD", WRITE_3_MB]).await;
+    let [first, second] = ["a b c", "d e f"].map(|keys| format!("EVALSHA {} 3 {keys}", &sha[1..]));
+    assert_eq!(client.pipeline(&[&first, &second]).await, [":1", ":1"]);
+}

@@ -13,7 +13,7 @@ use sojourn_store::decide::{Commands, Op, Outcome};
 use sojourn_store::replicated_log::Consistency;
 
 use super::fairness::run_blocking;
-use super::script_cache::command_for_text;
+use super::script_cache::is_script_call;
 use super::unread_replies::CloseConnection;
 use super::{Call, KeySpec, Keyspace, Reply, Scope, UnreadReplies, bulk_delete};
 
@@ -44,10 +44,33 @@ impl Keyspace {
             let rest = &calls[out.len() - before..];
             match rest.iter().position(is_special).unwrap_or(rest.len()) {
                 0 => self.run_special(scope, &rest[0], out).await?,
+                plain if rest[..plain].iter().any(is_script_call) => {
+                    self.run_with_scripts(scope, &rest[..plain], out).await?
+                }
                 plain => self.run_plain(scope, &rest[..plain], out).await?,
             }
         }
         Ok(())
+    }
+
+    /// Like [`run_plain`](Self::run_plain), after each script's hash is replaced by its text.
+    async fn run_with_scripts(
+        &self,
+        scope: &Scope,
+        calls: &[Call],
+        out: &mut UnreadReplies,
+    ) -> Result<(), CloseConnection> {
+        let mut calls = calls.to_vec();
+        let mut first = 0;
+        for (unknown, refusal) in self.resolve_evalsha(scope, &mut calls).await {
+            self.run_plain(scope, &calls[first..unknown], out).await?;
+            if out.is_full() {
+                return Ok(());
+            }
+            out.push(refusal);
+            first = unknown + 1;
+        }
+        self.run_plain(scope, &calls[first..], out).await
     }
 
     /// Runs commands that need one read on this node or one `Op`, which the leader decides.
@@ -213,9 +236,6 @@ impl Keyspace {
         let mut rest = calls;
         while !rest.is_empty() && !out.is_full() {
             let batch = &rest[..batch_len(rest)];
-            for call in batch {
-                self.cache_script(scope, call);
-            }
             let published = self.find_published(batch);
             let commands = Commands {
                 scope: scope.clone(),
@@ -253,16 +273,6 @@ impl Keyspace {
         out: &mut UnreadReplies,
     ) -> Result<(), CloseConnection> {
         let name = call.0[0].to_ascii_lowercase();
-        if name.starts_with(b"evalsha") {
-            let mut calls = [call.clone()];
-            return match self.resolve_evalsha(scope, &mut calls).await.pop() {
-                Some((_, refusal)) => {
-                    out.push(refusal);
-                    Ok(())
-                }
-                None => self.run_plain(scope, &calls, out).await,
-            };
-        }
         let result = match &*name {
             b"flushdb" | b"flushall" => self.flush(scope, call).await,
             b"del" | b"unlink" => self.delete_many(scope, call).await,
@@ -343,20 +353,13 @@ fn is_deadline_change(call: &Call) -> bool {
     })
 }
 
-/// Whether the command needs more than one read or `Op`: it may access all keys, removes many, or
-/// names a script by its hash.
+/// Whether the command needs more than one read or `Op`: it may access all keys, or removes many.
 fn is_special(call: &Call) -> bool {
-    match call.spec() {
-        Some(spec) => {
-            let removes_many =
-                || matches!(spec.name, "del" | "unlink") && call.0.len() > bulk_delete::BATCH_KEYS;
-            spec.keys == KeySpec::Any || spec.keys == KeySpec::All && removes_many()
-        }
-        None => call
-            .0
-            .first()
-            .is_some_and(|name| command_for_text(name).is_some()),
-    }
+    call.spec().is_some_and(|spec| {
+        let removes_many =
+            matches!(spec.name, "del" | "unlink") && call.0.len() > bulk_delete::BATCH_KEYS;
+        spec.keys == KeySpec::Any || removes_many
+    })
 }
 
 /// The reply to a command that failed, with Redis's text where it has one.

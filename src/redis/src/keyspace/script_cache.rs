@@ -224,12 +224,20 @@ fn add_loaded_script(old: Option<Bytes>, body: &[u8]) -> Option<Bytes> {
     Some(encode_scripts(&scripts))
 }
 
+/// Whether a command has the text or the hash of a script.
+pub(super) fn is_script_call(call: &Call) -> bool {
+    let name = call.0.first();
+    script_text(call).is_some() || name.is_some_and(|name| command_for_text(name).is_some())
+}
+
 /// The command that runs a script's text instead of its hash: `EVAL` for `EVALSHA`.
 pub(super) fn command_for_text(name: &[u8]) -> Option<&'static [u8]> {
-    match &*name.to_ascii_lowercase() {
-        b"evalsha" => Some(b"eval"),
-        b"evalsha_ro" => Some(b"eval_ro"),
-        _ => None,
+    if name.eq_ignore_ascii_case(b"evalsha") {
+        Some(b"eval")
+    } else if name.eq_ignore_ascii_case(b"evalsha_ro") {
+        Some(b"eval_ro")
+    } else {
+        None
     }
 }
 

@@ -11,11 +11,12 @@ use sojourn_base::limits::{
 };
 
 use super::call::Call;
+use super::command_table::Body;
 use super::commands::{Commands, Refusal};
 use super::reply::{Reply, errors};
 use super::txn::Txn;
 use super::work_limit::WorkLimit;
-use crate::decide::brief::BRIEF_WORK_MAX;
+use crate::decide::brief::{BRIEF_TIME_MAX, BRIEF_WORK_MAX};
 use crate::decide::overlay::Overlay;
 use crate::decide::{Outcome, RunMode};
 use crate::state::Change;
@@ -82,6 +83,11 @@ fn refused_outcome(commands: &Commands, refusal: Refusal, format: u32) -> Outcom
     }
 }
 
+fn is_script(call: &Call) -> bool {
+    call.spec()
+        .is_some_and(|spec| matches!(spec.body, Body::Script))
+}
+
 impl Txn<'_, '_> {
     fn run_transaction(&mut self, calls: &[Call]) -> Result<Vec<Reply>, Undo> {
         let mut replies = Vec::with_capacity(calls.len());
@@ -115,6 +121,9 @@ impl Txn<'_, '_> {
         let mut reply_bytes = 0;
         for (at, call) in calls.iter().enumerate() {
             if at > 0 {
+                if self.must_yield_after_scripts() {
+                    break;
+                }
                 let has_timed_out = self.has_timed_out();
                 if has_timed_out && self.overlay.is_brief {
                     return Err(Undo::RunAgain(self.run_mode()));
@@ -129,6 +138,10 @@ impl Txn<'_, '_> {
                 Err(Undo::RunAgain(run_mode)) if at > 0 && run_mode != self.run_mode() => break,
                 result => result?,
             };
+            // A stopped script has changed nothing. In the next batch, it has the limits to itself.
+            if self.limit_error.take().is_some() && at > 0 && is_script(call) {
+                break;
+            }
             reply_bytes += reply.approx_bytes();
             replies.push(reply);
         }
@@ -140,6 +153,12 @@ impl Txn<'_, '_> {
         self.effects.bytes() > STEP_WRITE_BYTES_MAX
             || self.work.done() > PIPELINE_YIELD_WORK
             || self.run_mode() == RunMode::Long
+    }
+
+    /// The work of Lua is not counted, so a pipeline with scripts yields by time: before a brief
+    /// attempt would be wasted, and long before its app would be paused.
+    fn must_yield_after_scripts(&self) -> bool {
+        !self.lua_time.is_zero() && self.elapsed() > BRIEF_TIME_MAX * 2 / 3
     }
 
     fn run_in_step(&mut self, at: usize, call: &Call) -> Result<Reply, Undo> {
