@@ -81,7 +81,7 @@ pub use reply::{CommandResult, Reply, errors};
 pub use scan::ScanQuery;
 pub use scope::{AppScope, DATABASES, IMPORT_APP_NAME, Scope, parse_select};
 #[cfg(test)]
-pub(crate) use scripts::SANDBOXES_CREATED;
+pub(crate) use scripts::{COMPILATIONS, SANDBOXES_CREATED};
 pub use scripts::{is_script_stop, sha1_hex};
 pub use sorted_keys::{ListVersion, SortedKeys};
 pub(crate) use step::run_commands;

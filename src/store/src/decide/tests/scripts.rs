@@ -6,7 +6,7 @@ use sojourn_base::clock::thread_cpu_time;
 
 use super::*;
 use crate::decide::Locks;
-use crate::decide::redis::SANDBOXES_CREATED;
+use crate::decide::redis::{COMPILATIONS, SANDBOXES_CREATED};
 use crate::decide::required_locks;
 
 impl World {
@@ -471,4 +471,21 @@ fn short_scripts_start_quickly() {
     assert_eq!(SANDBOXES_CREATED.get(), sandboxes_before);
     let each = (thread_cpu_time() - cpu_before) / 1_000;
     assert!(each < Duration::from_millis(20), "{each:?}");
+}
+
+#[test]
+fn cached_script_compiles_once_and_keeps_nothing() {
+    let world = World::new();
+    let body = "local seen = {calls = 0} seen.calls = seen.calls + 1 KEYS[#KEYS + 1] = 'more' \
+                return {seen.calls, #KEYS, math.random(1e9)}";
+    for padding in [0, 3_000] {
+        let script = format!("{body}{}", " ".repeat(padding));
+        let before = COMPILATIONS.get();
+        let first = world.eval(&script, &["key"], &[]);
+        assert_eq!(first.item_count(), 3);
+        for _ in 0..3 {
+            assert_eq!(world.eval(&script, &["key"], &[]), first);
+        }
+        assert_eq!(COMPILATIONS.get(), before + 1);
+    }
 }

@@ -8,6 +8,7 @@
 //! again alone. One that declares none runs alone at once.
 
 mod budget;
+mod bytecode;
 mod cjson;
 mod convert;
 mod sandbox;
@@ -33,6 +34,9 @@ use super::number::parse_int;
 use super::reply::{CommandResult, Reply, errors};
 use super::txn::Txn;
 use crate::decide::RunMode;
+use bytecode::Bytecode;
+#[cfg(test)]
+pub(crate) use bytecode::COMPILATIONS;
 use convert::ScriptRespVersion;
 #[cfg(test)]
 pub(crate) use sandbox::SANDBOXES_CREATED;
@@ -113,16 +117,13 @@ impl Script<'_> {
     /// Runs `text`, the script without its shebang. The reply is void if it sets `stop`.
     fn run(&self, txn: &mut Txn<'_, '_>, text: &[u8]) -> CommandResult {
         self.check_size().map_err(|error| self.exceed(error))?;
-        if txn.overlay.is_brief && !sandbox::compiles_quickly(text) {
-            _ = self.stop.set(Stop::TooLong);
-            return Ok(Reply::Null);
-        }
+        let code = self.compile(txn, text)?;
         let no_memory = |_| Reply::err(NO_MEMORY);
         // a small machine may need more time for a new sandbox than a script has
         budget::reset(SCRIPT_STEPS_MAX, None);
         let sandbox = txn.off_the_clock(Sandbox::acquire).map_err(no_memory)?;
         budget::reset(txn.run_mode().script_steps_max(), txn.time_limit());
-        let body = sandbox.load(text).map_err(|why| compile_error(&why))?;
+        let body = sandbox.load(&code).map_err(|why| compile_error(&why))?;
         let txn = RefCell::new(txn);
         let command = |lua: &Lua, arguments: MultiValue| {
             self.run_command(lua, &mut txn.borrow_mut(), arguments)
@@ -156,7 +157,21 @@ impl Script<'_> {
                 "{OVERSIZED} {args} keys and arguments, and {kib} KiB of text"
             )));
         }
-        sandbox::check_words(self.text).map_err(|why| compile_error(&why))
+        Ok(())
+    }
+
+    /// The bytecode of `text`, from the cache if possible.
+    fn compile(&self, txn: &Txn<'_, '_>, text: &[u8]) -> Result<Bytecode, Reply> {
+        let app = txn.scope.app_name();
+        if let Some(code) = bytecode::find_cached(app, text) {
+            return Ok(code);
+        }
+        if txn.overlay.is_brief && !bytecode::compiles_quickly(text) {
+            _ = self.stop.set(Stop::TooLong);
+            return Err(Reply::Null);
+        }
+        bytecode::check_words(text).map_err(|why| self.exceed(compile_error(&why)))?;
+        bytecode::compile_and_cache(app, text).map_err(|why| compile_error(&why))
     }
 
     /// Stops the script with this error, because it has exceeded a limit of its own.

@@ -5,17 +5,12 @@
 //! script was stopped or its memory has grown.
 
 use std::cell::{Cell, RefCell};
-use std::collections::HashSet;
 use std::rc::Rc;
 use std::sync::OnceLock;
-use std::thread;
 
 use mlua::chunk::{ChunkMode, Compiler};
 use mlua::{Function, Lua, LuaOptions, LuaString, MultiValue, StdLib, Table, Value};
-use sojourn_base::clock::{add_helper_cpu_time, thread_cpu_time};
-use sojourn_base::limits::{
-    SCRIPT_ARGS_MAX, SCRIPT_DISTINCT_TOKENS_MAX, SCRIPT_MEMORY_BYTES_MAX, SCRIPT_SEARCH_WORK_MAX,
-};
+use sojourn_base::limits::{SCRIPT_ARGS_MAX, SCRIPT_MEMORY_BYTES_MAX, SCRIPT_SEARCH_WORK_MAX};
 
 use super::convert::ScriptRespVersion;
 use super::{budget, cjson, sha1_hex};
@@ -25,15 +20,6 @@ const PRELUDE_TEXT: &str = concat!(include_str!("struct.lua"), include_str!("pre
 
 /// Most memory of a sandbox that is used again. An empty one uses about 700 KiB.
 const REUSED_BYTES_MAX: usize = 2 << 20;
-
-/// Put before each script. After it, Luau ignores `--!` directives. The mention of `getfenv` turns
-/// off function inlining, which could turn a line into megabytes.
-const SCRIPT_START: &[u8] = b"if false then getfenv() end ";
-/// Longest script that is compiled on the calling thread.
-const INLINE_COMPILE_MAX: usize = 2 << 10;
-/// Stack for each byte of a script while it is compiled: two bytes may open another level of
-/// nesting.
-const STACK_PER_BYTE: usize = 512;
 
 thread_local! {
     static IDLE_SANDBOX: RefCell<Option<Sandbox>> = const { RefCell::new(None) };
@@ -92,12 +78,11 @@ impl Sandbox {
         Ok(Self { globals, run, lua })
     }
 
-    /// Compiles a script to a function.
+    /// Turns a script's bytecode into a function.
     ///
     /// # Errors
-    /// The compiler's message, with the line.
-    pub fn load(&self, text: &[u8]) -> Result<Function, String> {
-        let code = compile(&[SCRIPT_START, text].concat())?;
+    /// If memory runs out.
+    pub fn load(&self, code: &[u8]) -> Result<Function, String> {
         let script = self
             .lua
             .load(code)
@@ -128,94 +113,6 @@ impl Sandbox {
             line,
         })
     }
-}
-
-/// Compiles a script to bytecode.
-///
-/// Luau limits nesting only within one pair of brackets. A script of 16 KiB can therefore nest
-/// deeper than a thread's stack allows, which would end the process. So longer scripts are compiled
-/// on a thread with a larger stack.
-///
-/// Constant folding is off: `a..b` of 200 short constants can become 9,000 colliding strings.
-fn compile(text: &[u8]) -> Result<Vec<u8>, String> {
-    let compile = || {
-        Compiler::new()
-            .set_optimization_level(0)
-            .compile(text)
-            .map_err(|error| match error {
-                mlua::Error::SyntaxError { message, .. } => format!("user_script:{message}"),
-                other => other.to_string(),
-            })
-    };
-    if compiles_quickly(text) {
-        return compile();
-    }
-    let stack = (1 << 20) + text.len() * STACK_PER_BYTE;
-    let compiled = thread::scope(|scope| {
-        let compile = || (compile(), thread_cpu_time());
-        let thread = thread::Builder::new()
-            .name("compile".into())
-            .stack_size(stack)
-            .spawn_scoped(scope, compile);
-        thread.map(|thread| thread.join())
-    });
-    match compiled {
-        Ok(Ok((code, time))) => {
-            add_helper_cpu_time(time);
-            code
-        }
-        _ => Err("cannot start a thread to compile the script".into()),
-    }
-}
-
-/// Whether a script is too short to take long in the compiler, which nothing can interrupt.
-pub(super) fn compiles_quickly(text: &[u8]) -> bool {
-    text.len() <= INLINE_COMPILE_MAX
-}
-
-/// Limits the number of different names in a script.
-///
-/// Luau's tables of names and constants have no seed, so a script can be written whose names all
-/// collide. Compiling it takes quadratic time.
-///
-/// # Errors
-/// A message like those of the compiler.
-pub(super) fn check_words(text: &[u8]) -> Result<(), String> {
-    if distinct_words(text) > SCRIPT_DISTINCT_TOKENS_MAX {
-        return Err(format!(
-            "user_script: more than {SCRIPT_DISTINCT_TOKENS_MAX} different names, numbers and strings"
-        ));
-    }
-    Ok(())
-}
-
-/// An upper bound of the different names, numbers and strings in a script. It is found without
-/// parsing, so words in comments count, too.
-fn distinct_words(text: &[u8]) -> usize {
-    let is_word = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_';
-    let names = text
-        .split(|byte| !is_word(byte))
-        .filter(|word| !word.is_empty());
-    let numbers = text
-        .split(|byte| !is_word(byte) && *byte != b'.')
-        .filter(|word| {
-            word.contains(&b'.')
-                && word
-                    .iter()
-                    .find(|byte| **byte != b'.')
-                    .is_some_and(u8::is_ascii_digit)
-        });
-    let words: HashSet<&[u8]> = names.chain(numbers).collect();
-    // an upper bound for string literals, counted by their delimiters
-    let quotes = text
-        .iter()
-        .filter(|byte| matches!(byte, b'\'' | b'"' | b'`'))
-        .count();
-    let brackets = text
-        .windows(2)
-        .filter(|pair| matches!(*pair, b"[[" | b"[="))
-        .count();
-    words.len().max(quotes / 2 + brackets)
 }
 
 /// The functions and limits that the prelude gets from Rust.
@@ -258,17 +155,4 @@ fn host_functions(lua: &Lua) -> mlua::Result<Table> {
     };
     rust.raw_set("draw", lua.create_function(draw)?)?;
     Ok(rust)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn compiler_folds_no_string_constants() {
-        let code =
-            compile(b"local a, b = 'left', 'right' return a .. b").expect("compile the script");
-        let has = |text: &[u8]| code.windows(text.len()).any(|part| part == text);
-        assert!(has(b"left") && !has(b"leftright"));
-    }
 }
