@@ -39,7 +39,7 @@ use crate::local::access_control::AccessControl;
 use crate::local::http_client::HttpClient;
 use crate::local::live_config::{ActiveSettings, LiveConfig};
 use crate::local::replica::Replica;
-use crate::local::sealed::Sealer;
+use crate::local::sealed::{Purpose, Sealer, TokenCache};
 use crate::sessions::Sessions;
 use crate::sessions::events::SessionEventBuffer;
 use crate::sessions::tickets::Tickets;
@@ -189,6 +189,7 @@ impl Identity {
             totals: Default::default(),
         });
         let tickets = Arc::new(Tickets {
+            host_cookies: TokenCache::new(Purpose::HostCookie),
             issued: Default::default(),
             local: Default::default(),
             log: log.clone(),

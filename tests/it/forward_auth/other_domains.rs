@@ -104,6 +104,44 @@ async fn host_cookie_opens_nothing_else() {
     assert!(!has_host_cookie(&shop));
 }
 
+/// Returns the cookies of the shop, after the node has decrypted the host cookie and seen it again.
+async fn enter_and_browse(node: &TestNode, person: &mut TestBrowser) -> TestBrowser {
+    let mut shop = enter(node, person, SHOP).await;
+    for _ in 0..2 {
+        assert_eq!(open(&mut shop, SHOP, "/").await.status(), 200);
+    }
+    shop
+}
+
+#[tokio::test]
+async fn remembered_host_cookie_fails_at_another_host() {
+    let node = node().await;
+    let mut ada = person(&node, "ada@example.com", &["staff"]).await;
+    let mut shop = enter_and_browse(&node, &mut ada).await;
+    assert_eq!(open(&mut shop.clone(), WIKI, "/").await.status(), 302);
+    assert_eq!(open(&mut shop, SHOP, "/").await.status(), 200);
+}
+
+#[tokio::test]
+async fn remembered_host_cookie_fails_after_sign_out() {
+    let node = node().await;
+    let mut ada = person(&node, "ada@example.com", &[]).await;
+    let mut shop = enter_and_browse(&node, &mut ada).await;
+    ada.form("/logout", &[]).await;
+    assert_eq!(open(&mut shop, SHOP, "/").await.status(), 302);
+}
+
+#[tokio::test]
+async fn remembered_host_cookie_fails_after_a_rotation() {
+    let node = node().await;
+    let mut ada = person(&node, "ada@example.com", &[]).await;
+    let mut shop = enter_and_browse(&node, &mut ada).await;
+    node.done(&["cluster", "rotate-secret"]).await;
+    assert_eq!(open(&mut shop, SHOP, "/").await.status(), 302);
+    // the session is still valid, so it gets a new host cookie
+    enter_and_browse(&node, &mut ada).await;
+}
+
 #[tokio::test]
 async fn ticket_is_spent_even_if_it_misfits() {
     let node = node().await;

@@ -5,7 +5,7 @@
 //! as *encoded* strings in constant time, because four different last characters decode to the same
 //! bytes and only one of them is valid.
 
-mod recent;
+pub(crate) mod recent;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;

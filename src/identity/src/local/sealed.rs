@@ -30,6 +30,8 @@ use sojourn_store::decide::Condition;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{Entry, Key, NEVER, State, codec, format};
 
+use super::cookie::recent::RecentCookies;
+
 /// Purpose from which the log derives the key.
 const KEY_PURPOSE: &str = "sealed tokens";
 /// Bytes of the random salt at the beginning of each sealed text. With so many, a key is never used
@@ -82,6 +84,29 @@ impl<T> Unsealed<T> {
         Condition::Unused {
             key: Key::used(&self.digest),
             ttl_ms: self.expires_at.saturating_sub(now).max(0),
+        }
+    }
+}
+
+/// Recently decrypted tokens of one purpose, for [`Sealer::read_cached`].
+pub(crate) struct TokenCache<T> {
+    purpose: Purpose,
+    recent: RecentCookies<CachedToken<T>>,
+}
+
+#[derive(Clone)]
+struct CachedToken<T> {
+    content: T,
+    expires_at: Millis,
+    /// The key that has decrypted it. No other key would.
+    key: [u8; 32],
+}
+
+impl<T: Clone> TokenCache<T> {
+    pub fn new(purpose: Purpose) -> Self {
+        Self {
+            purpose,
+            recent: RecentCookies::new(),
         }
     }
 }
@@ -178,6 +203,27 @@ impl Sealer {
     /// Like [`Sealer::unseal`], for a token whose use is not recorded, and which needs no digest.
     pub(crate) fn read<T: DeserializeOwned>(&self, purpose: Purpose, token: &str) -> Option<T> {
         Some(self.open_unexpired::<T>(purpose, token)?.content)
+    }
+
+    /// Like [`Sealer::read`], for a token that arrives with every request.
+    ///
+    /// Only the decryption is skipped. The key and the deadline are checked each time.
+    pub(crate) fn read_cached<T: Clone + DeserializeOwned>(
+        &self,
+        cache: &TokenCache<T>,
+        token: &str,
+    ) -> Option<T> {
+        let key = self.token_key(KEY_PURPOSE);
+        let cached = cache.recent.get_or_verify(token, || {
+            let opened = open_token::<T>(&key, cache.purpose, token)?;
+            Some(CachedToken {
+                content: opened.content,
+                expires_at: opened.expires_at,
+                key,
+            })
+        })?;
+        let is_valid = cached.key == key && cached.expires_at > self.log.now();
+        is_valid.then_some(cached.content)
     }
 
     fn open_unexpired<T: DeserializeOwned>(

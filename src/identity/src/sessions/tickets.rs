@@ -25,7 +25,7 @@ use sojourn_store::state::{Key, format};
 
 use super::local_tickets::LocalTickets;
 use crate::local::live_config::LiveConfig;
-use crate::local::sealed::{Purpose, Sealer, Unsealed};
+use crate::local::sealed::{Purpose, Sealer, TokenCache, Unsealed};
 use crate::visitor::Visitor;
 
 /// Enough for one redirect on a slow network.
@@ -103,8 +103,8 @@ pub struct NewGuestCookie {
     pub max_age_secs: i64,
 }
 
-#[derive(Serialize, Deserialize)]
-struct HostCookie {
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct HostCookie {
     host: String,
     session_cookie: String,
 }
@@ -123,6 +123,7 @@ pub struct Tickets {
     /// The present minute, and how many tickets each user and each guest link has got in it from this node.
     pub(crate) issued: Mutex<(Millis, HashMap<String, u32>)>,
     pub(crate) local: LocalTickets<Ticket>,
+    pub(crate) host_cookies: TokenCache<HostCookie>,
 }
 
 impl Tickets {
@@ -294,7 +295,28 @@ impl Tickets {
 
     /// The session cookie inside a host cookie; `None` if that is forged or belongs to another host.
     pub fn open_host_cookie(&self, value: &str, host: &str) -> Option<String> {
-        let cookie: HostCookie = self.sealer.read(Purpose::HostCookie, value)?;
+        let cookie = self.sealer.read_cached(&self.host_cookies, value)?;
         (cookie.host == host).then_some(cookie.session_cookie)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sojourn_base::limits;
+
+    use crate::wiring::Identity;
+
+    /// A browser cannot show this, because its session never outlives the cookie.
+    #[tokio::test]
+    async fn remembered_host_cookie_fails_after_its_deadline() {
+        const HOST: &str = "shop.example.org";
+        let (identity, log) = Identity::with_in_memory_log();
+        let tickets = &identity.tickets;
+        let cookie = tickets.seal_host_cookie(HOST.to_owned(), "session".to_owned());
+        log.advance(limits::SESSION_LIFETIME_MAX.as_millis() as i64 - 1);
+        let opened = tickets.open_host_cookie(&cookie, HOST);
+        assert_eq!(opened.as_deref(), Some("session"));
+        log.advance(1);
+        assert_eq!(tickets.open_host_cookie(&cookie, HOST), None);
     }
 }

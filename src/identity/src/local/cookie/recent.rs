@@ -1,20 +1,21 @@
-//! Recent cookies: those whose signature this node has verified, because a browser sends the same
-//! cookie with every request.
+//! Recent cookies: those that this node has verified, because a browser sends the same cookie with
+//! every request.
 //!
-//! This replaces only the HMAC: each request still looks up its session. The table belongs to one
-//! [`Signer`](super::Signer), so a change of the secrets empties it. A forged cookie never enters it.
+//! This replaces only the HMAC or the decryption: each request still looks up its session. A forged
+//! cookie never enters a table. That of session cookies belongs to one [`Signer`](super::Signer), so a
+//! change of the secrets empties it. That of host cookies stores the key with each of them.
 
 use std::hash::BuildHasher as _;
 
 use foldhash::fast::RandomState;
 use parking_lot::Mutex;
 
-/// About 1 MB when all are used. A cookie replaces the one that had its slot.
+/// A full table takes about 1 MB, or 2 MB for host cookies. A cookie replaces the one that had its slot.
 pub(super) const SLOTS: usize = 4_096;
 
 type Slot<T> = Mutex<Option<Box<(String, T)>>>;
 
-pub(super) struct RecentCookies<T> {
+pub(crate) struct RecentCookies<T> {
     hasher: RandomState,
     slots: Box<[Slot<T>]>,
 }
