@@ -83,6 +83,18 @@ impl Entry {
         Self::pack(EntryKind::Session, &packed, value, deadline, stamp)
     }
 
+    /// Like [`session`](Self::session), with metadata that was read in place.
+    pub(crate) fn session_from_ref(
+        meta: &SessionMetaRef<'_>,
+        value: &[u8],
+        deadline: Millis,
+        stamp: Millis,
+    ) -> Self {
+        let mut packed = Vec::with_capacity(128);
+        meta.pack(&mut packed);
+        Self::pack(EntryKind::Session, &packed, value, deadline, stamp)
+    }
+
     /// A tombstone: writes to the key are ignored until `deadline`.
     pub fn new_tombstone(deadline: Millis, stamp: Millis) -> Self {
         Self::pack(EntryKind::Tombstone, &[], &[], deadline, stamp)

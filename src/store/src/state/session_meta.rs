@@ -99,21 +99,18 @@ impl SessionMeta {
 
     /// The new deadline when the session is used at `now`, including the slack.
     pub fn extended_deadline(&self, now: Millis) -> Millis {
-        now.saturating_add(self.idle_timeout_ms)
-            .saturating_add(slack_ms(self.idle_timeout_ms))
-            .min(self.absolute_deadline)
+        extended_deadline(now, self.idle_timeout_ms, self.absolute_deadline)
     }
 
     pub(super) fn pack(&self, out: &mut Vec<u8>) {
         let at = out.len();
         out.push(if self.remember { REMEMBER } else { 0 });
-        for number in [
+        write_times(
+            out,
             self.started_at,
-            self.absolute_deadline.wrapping_sub(self.started_at),
+            self.absolute_deadline,
             self.idle_timeout_ms,
-        ] {
-            write_number(out, zigzag(number));
-        }
+        );
         if let Some(signed_in) = &self.signed_in {
             out[at] |= SIGNED_IN | (signed_in.auth_method as u8) << AUTH_METHOD_SHIFT;
             write_number(out, signed_in.epoch);
@@ -154,6 +151,19 @@ impl SessionMeta {
         // because an older leader drops it when it rewrites a session. Before it, a proof without
         // methods stands for a missing one
     }
+}
+
+fn write_times(out: &mut Vec<u8>, started_at: Millis, absolute_deadline: Millis, idle_ms: i64) {
+    let lifetime_ms = absolute_deadline.wrapping_sub(started_at);
+    for number in [started_at, lifetime_ms, idle_ms] {
+        write_number(out, zigzag(number));
+    }
+}
+
+fn extended_deadline(now: Millis, idle_ms: i64, absolute_deadline: Millis) -> Millis {
+    now.saturating_add(idle_ms)
+        .saturating_add(slack_ms(idle_ms))
+        .min(absolute_deadline)
 }
 
 /// How much later than the idle timeout a deadline is set, so that most requests need no commit: a
@@ -215,6 +225,27 @@ impl<'a> SessionMetaRef<'a> {
         })
     }
 
+    /// Reverses [`parse`](Self::parse). The user and the IP address are copied in their packed form.
+    pub(super) fn pack(&self, out: &mut Vec<u8>) {
+        out.push(self.flags);
+        write_times(
+            out,
+            self.started_at,
+            self.absolute_deadline,
+            self.idle_timeout_ms,
+        );
+        if self.flags & SIGNED_IN != 0 {
+            write_number(out, self.epoch);
+            out.extend_from_slice(self.cookie_digest);
+            if self.flags & UUID != 0 {
+                out.extend_from_slice(self.user);
+            } else {
+                write_string(out, self.user);
+            }
+        }
+        out.extend_from_slice(self.rest);
+    }
+
     /// For entries without metadata: anonymous, and expired.
     pub const EMPTY: SessionMetaRef<'static> = SessionMetaRef {
         flags: 0,
@@ -226,6 +257,11 @@ impl<'a> SessionMetaRef<'a> {
         user: &[],
         rest: &[],
     };
+
+    /// See [`SessionMeta::extended_deadline`].
+    pub(crate) fn extended_deadline(&self, now: Millis) -> Millis {
+        extended_deadline(now, self.idle_timeout_ms, self.absolute_deadline)
+    }
 
     /// The slack that an extended deadline includes.
     pub fn slack_ms(&self) -> i64 {

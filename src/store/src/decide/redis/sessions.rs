@@ -22,7 +22,7 @@ use crate::decide::tombstone::tombstone_deadline;
 use crate::decide::{RESERVED_MEMBERS, apply_merge_patch, raw_members};
 use crate::state::{
     AuthMethod, Effect, Entry, EntryKind, Key, LATE_SAVE_MS, NEVER, Notification, SessionEvent,
-    SessionMeta, SignedIn,
+    SessionMeta, SessionMetaRef, SignedIn, UserId,
 };
 
 /// Length of an Express session id: 24 bytes in base64url.
@@ -105,19 +105,19 @@ impl Txn<'_, '_> {
         deadline: Millis,
     ) -> Entry {
         let now = self.now();
-        let meta = old.and_then(Entry::session_meta);
         let claimed = foreign_session::claimed_user(value);
-        // an app that removes Passport's member signs the user out, even if other members still name
-        // the user
-        let is_same_user = |signed_in: &SignedIn, claim: &ClaimedUser| {
-            signed_in.user == claim.user
-                && claim.is_passport_id == (signed_in.auth_method != AuthMethod::UntrustedApp)
-        };
+        if let Some(meta) = old.and_then(Entry::session_meta_ref)
+            && claimed
+                .as_ref()
+                .is_some_and(|claim| is_same_user(&meta, claim))
+        {
+            return session_of_same_user(meta, value, deadline, now);
+        }
+        let meta = old.and_then(Entry::session_meta);
         let signed_in = match (
             meta.as_ref().and_then(|meta| meta.signed_in.clone()),
             claimed,
         ) {
-            (Some(signed_in), Some(claim)) if is_same_user(&signed_in, &claim) => Some(signed_in),
             (_, Some(claim)) => Some(sign_in_by_app(self, raw, claim)),
             // while a demanded second factor is missing, the old value names no user: then the app has
             // not removed one
@@ -159,13 +159,11 @@ impl Txn<'_, '_> {
     ) -> Option<Entry> {
         let now = self.now();
         let (RequestedDeadline::Sliding(deadline) | RequestedDeadline::Exact(deadline)) = requested;
-        match entry.session_meta() {
+        match entry.session_meta_ref() {
             Some(meta) if !meta.is_created_by_app() => {
                 let extended = meta.extended_deadline(now);
                 if deadline >= extended {
-                    let needs_touch = entry
-                        .session_meta_ref()
-                        .is_some_and(|meta_ref| meta_ref.needs_touch(entry.deadline(), now));
+                    let needs_touch = meta.needs_touch(entry.deadline(), now);
                     return needs_touch
                         .then(|| entry.with_deadline(extended.max(entry.deadline()), now));
                 }
@@ -180,15 +178,7 @@ impl Txn<'_, '_> {
                     deadline
                 };
                 Some(match meta {
-                    Some(meta) => Entry::session(
-                        &SessionMeta {
-                            absolute_deadline: deadline,
-                            ..meta
-                        },
-                        entry.value(),
-                        deadline,
-                        now,
-                    ),
+                    Some(meta) => session_of_same_user(meta, entry.value(), deadline, now),
                     None => entry.with_deadline(deadline, now),
                 })
             }
@@ -198,7 +188,7 @@ impl Txn<'_, '_> {
     pub(super) fn notify_session_change(&mut self, raw: &[u8], old: Option<&Entry>, new: &Entry) {
         let before = old.and_then(trusted_user);
         let after = trusted_user(new);
-        if before == after {
+        if before.as_deref() == after.as_deref() {
             return;
         }
         if let Some(user) = before {
@@ -220,6 +210,29 @@ impl Txn<'_, '_> {
         };
         self.add_effect(Effect::Notify(notification));
     }
+}
+
+/// Whether a value names the session's user in the same way as before.
+///
+/// An app that removes Passport's member signs the user out, even if other members still name the user.
+fn is_same_user(meta: &SessionMetaRef<'_>, claim: &ClaimedUser) -> bool {
+    meta.user().as_deref() == Some(claim.user.as_str())
+        && claim.is_passport_id == (meta.auth_method() != AuthMethod::UntrustedApp)
+}
+
+/// A session after a write that keeps its user. Most writes do, so this does not unpack the metadata.
+fn session_of_same_user(
+    mut meta: SessionMetaRef<'_>,
+    value: &[u8],
+    mut deadline: Millis,
+    now: Millis,
+) -> Entry {
+    if meta.is_created_by_app() {
+        meta.absolute_deadline = deadline;
+    } else {
+        deadline = deadline.min(meta.extended_deadline(now));
+    }
+    Entry::session_from_ref(&meta, value, deadline, now)
 }
 
 fn names_user(entry: &Entry) -> bool {
@@ -322,11 +335,11 @@ pub(super) fn removal_effect(txn: &Txn<'_, '_>, raw: &[u8], entry: &Entry) -> Ef
 
 /// The signed-in user, unless only an untrusted app names them: otherwise any app could cause
 /// session events for any user.
-fn trusted_user(entry: &Entry) -> Option<String> {
+fn trusted_user(entry: &Entry) -> Option<UserId<'_>> {
     let meta = entry
         .session_meta_ref()
         .filter(|meta| meta.auth_method() != AuthMethod::UntrustedApp)?;
-    meta.user().map(|user| user.to_string())
+    meta.user()
 }
 
 fn is_express_session(txn: &Txn<'_, '_>, raw: &[u8], entry: &Entry) -> bool {

@@ -89,6 +89,17 @@ proptest! {
     }
 
     #[test]
+    fn repacking_in_place_gives_the_same_bytes(meta in any_session_meta(), absolute_deadline in any::<i64>()) {
+        let before = packed(&meta);
+        let mut parsed = SessionMetaRef::parse(&before).expect("parse packed metadata");
+        parsed.absolute_deadline = absolute_deadline;
+        let mut after = Vec::new();
+        parsed.pack(&mut after);
+        let expected = SessionMeta { absolute_deadline, ..meta };
+        prop_assert_eq!(after, packed(&expected));
+    }
+
+    #[test]
     fn truncated_metadata_is_rejected(meta in any_session_meta(), cut in 1_usize..20) {
         let packed = packed(&meta);
         let short = &packed[..packed.len().saturating_sub(cut)];
