@@ -50,6 +50,7 @@ const WITHHELD_PREFIXES: [&str; 5] = [
 pub(super) fn for_upstream(
     request: &Request,
     identity: HeaderMap,
+    forwarded_for: HeaderValue,
     settings: &WebSettings,
 ) -> HeaderMap {
     let sent = &request.headers;
@@ -70,9 +71,7 @@ pub(super) fn for_upstream(
     {
         headers.insert(header::COOKIE, cookies);
     }
-    if let Ok(address) = HeaderValue::try_from(request.client_address.to_string()) {
-        headers.insert(FORWARDED_FOR, address);
-    }
+    headers.insert(FORWARDED_FOR, forwarded_for);
     let scheme = if request.is_https { "https" } else { "http" };
     headers.insert(FORWARDED_PROTO, HeaderValue::from_static(scheme));
     headers
@@ -187,11 +186,11 @@ mod tests {
     fn passed(lines: &[&str]) -> HeaderMap {
         let request = Request {
             headers: parse(&[&["Host: wiki.example.com:8443"], lines].concat()),
-            client_address: "192.0.2.7".parse().unwrap(),
             is_https: true,
             ..plain()
         };
-        let mut headers = for_upstream(&request, parse(&["Remote-User: ada"]), &settings());
+        let client = HeaderValue::from_static("192.0.2.7");
+        let mut headers = for_upstream(&request, parse(&["Remote-User: ada"]), client, &settings());
         for (name, value) in [
             ("remote-user", "ada"),
             ("host", "wiki.example.com:8443"),

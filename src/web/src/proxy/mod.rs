@@ -117,7 +117,9 @@ async fn check_and_forward(
             return finish_own(&context, &request.head, answer);
         }
     };
-    *raw_request.headers_mut() = headers::for_upstream(&request.head, identity, &context.settings);
+    let forwarded_for = connection.forwarded_for(&request.head);
+    *raw_request.headers_mut() =
+        headers::for_upstream(&request.head, identity, forwarded_for, &context.settings);
     *raw_request.uri_mut() = request.target.clone().into();
     // the upstream may take minutes, and the settings may change meanwhile
     drop(context);

@@ -3,7 +3,7 @@
 //! One warp filter serves the pages and the API. Session checks and proxied requests bypass it: every
 //! request to an app waits for one of them, and warp would copy its headers.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Buf;
 use futures_util::future::BoxFuture;
@@ -27,8 +27,12 @@ pub fn serve(
         .extend_from_slice(&server.context().settings.trusted_proxies);
     let filter = pages_and_api();
     let make_handler = move |peer| {
-        let server = server.clone();
-        connection_handler(Arc::new(ConnectionContext { server, peer }), filter.clone())
+        let connection = ConnectionContext {
+            server: server.clone(),
+            peer,
+            peer_header: OnceLock::new(),
+        };
+        connection_handler(Arc::new(connection), filter.clone())
     };
     let open_connections = metrics::open_connections_gauge();
     sojourn_http::serve_listener(port, open_connections, stop, Box::new(make_handler))

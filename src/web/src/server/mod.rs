@@ -27,7 +27,7 @@ pub mod starting;
 
 use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
-use std::sync::{Arc, Once};
+use std::sync::{Arc, Once, OnceLock};
 use std::task::Poll;
 use std::time::{Duration, Instant};
 
@@ -146,6 +146,8 @@ impl WebServer {
 pub(crate) struct ConnectionContext {
     server: Arc<WebServer>,
     peer: HttpPeer,
+    /// The peer's IP address as text, from the first proxied request on.
+    peer_header: OnceLock<HeaderValue>,
 }
 
 pub(crate) type RawHttpRequest = hyper::Request<Incoming>;
@@ -174,7 +176,22 @@ pub(crate) fn normalize_target(request: &mut RawHttpRequest) {
     }
 }
 
+fn ip_address_header(address: IpAddr) -> HeaderValue {
+    HeaderValue::try_from(address.to_string()).expect("an IP address is ASCII")
+}
+
 impl ConnectionContext {
+    /// The IP address of a request's client, for `X-Forwarded-For`.
+    pub(crate) fn forwarded_for(&self, request: &Request) -> HeaderValue {
+        let address = request.client_address;
+        // a proxy in front sends the requests of many clients over one connection
+        if address != request.peer_address {
+            return ip_address_header(address);
+        }
+        let header = self.peer_header.get_or_init(|| ip_address_header(address));
+        header.clone()
+    }
+
     /// The context with the current settings.
     pub(crate) fn context(&self) -> Guard<Arc<WebContext>> {
         self.server.context()
@@ -406,6 +423,7 @@ impl ConnectionContext {
         let connection = Self {
             server: self.server.clone(),
             peer: self.peer,
+            peer_header: OnceLock::new(),
         };
         let task_route = route.clone();
         let task_request = request.clone();
