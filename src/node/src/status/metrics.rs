@@ -153,19 +153,23 @@ fn measure(facts: &ClusterFacts) -> Vec<GaugeValue> {
     ]
 }
 
-/// Counts people and sessions, and tells whether this node is ready.
-pub async fn measure_people(identity: &Identity) -> Result<()> {
+/// Tells whether this node is ready. It may wait for the leader, as `/readyz` does.
+pub async fn measure_readiness(identity: &Identity) {
     describe_gauge!(
         "sojourn_ready",
         "whether this node can answer requests, as /readyz says"
     );
+    let is_ready = identity.replica.check_serving().await.is_ok();
+    gauge!("sojourn_ready").set(f64::from(u8::from(is_ready)));
+}
+
+/// Counts people and sessions.
+pub async fn measure_people(identity: &Identity) -> Result<()> {
     describe_gauge!("sojourn_accounts", "accounts");
     describe_gauge!(
         "sojourn_sessions",
         "active sessions, including anonymous sessions and those of apps"
     );
-    let is_ready = identity.replica.check_serving().await.is_ok();
-    gauge!("sojourn_ready").set(f64::from(u8::from(is_ready)));
     let accounts = identity.administration.count_accounts().await;
     let sessions = identity.sessions.count_sessions().await;
     if let Ok(sessions) = sessions {

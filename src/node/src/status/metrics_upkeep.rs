@@ -1,4 +1,4 @@
-//! Metrics upkeep: the job for the metrics that need no answer from another node.
+//! Metrics upkeep: the job for the metrics that are cheap to measure.
 
 use std::sync::Arc;
 
@@ -12,6 +12,7 @@ use sojourn_store::replicated_log::BoxFuture;
 
 use super::job_checks::measure_jobs;
 use super::labelled_gauge::LabelledGauge;
+use super::metrics::measure_readiness;
 
 const ACME_EXPIRES: &str = "sojourn_acme_certificate_expires_timestamp_seconds";
 const ACME_LIFETIME: &str = "sojourn_acme_certificate_lifetime_seconds";
@@ -68,6 +69,7 @@ impl Worker for MetricsUpkeep {
         Box::pin(async {
             sojourn_web::server::metrics::run_upkeep();
             measure_jobs(self.log.jobs());
+            measure_readiness(&self.identity).await;
             if self.identity.config.snapshot().web.acme {
                 self.measure_certificates()?;
             }

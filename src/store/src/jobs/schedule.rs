@@ -106,8 +106,12 @@ impl Job {
                 ..millis(500).on_leader().long()
             },
             Self::Clocks => seconds(1).on_leader(),
-            // a million sessions take 0.1 s
-            Self::Counts => seconds(15),
+            // reads every session, on every node
+            Self::Counts => Schedule {
+                pause_factor: 200,
+                pause_max: Duration::from_mins(15),
+                ..seconds(15)
+            },
             // only the leader sends, but a former leader must still record what it has sent
             Self::Email => millis(500).long(),
             // a follower must free its queue of deadlines

@@ -149,6 +149,15 @@ async fn slow_scan_lengthens_the_pause_within_a_limit() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn counting_pauses_200_times_its_duration() {
+    for (run_secs, next_run) in [(0, 15), (3, 603), (10, 910)] {
+        let node = Node::start(Job::Counts);
+        node.script.lock().run_time = Duration::from_secs(run_secs);
+        assert_eq!(node.runs_until(next_run).await, [0, next_run]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn urgent_work_skips_the_pause_without_spinning() {
     let node = Node::start(Job::LdapSync);
     assert_eq!(node.runs_until(10).await, [0]);
