@@ -441,6 +441,7 @@ impl Identity {
             invitations: invitations.clone(),
         });
         let administration = Arc::new(Administration {
+            last_uninvited: Default::default(),
             user_index: Arc::new(UserIndex::new(state.clone())),
             log: log.clone(),
             hash_pool: hash_pool.clone(),

@@ -561,6 +561,51 @@ async fn corrected_address_can_be_invited_at_once() {
     assert_eq!(node.visitor().page(mail.path()).await.0, StatusCode::OK);
 }
 
+/// Checks how many people the overview reports as uninvited, at a first and at a repeated visit.
+async fn assert_uninvited(admin: &mut TestBrowser, expected: &str) {
+    for _ in 0..2 {
+        let (_, page) = admin.page("/admin").await;
+        let shown = find_all(r"(\d+) (?:person|people) cannot sign in", &page);
+        assert_eq!(shown.first().map(String::as_str), Some(expected), "{page}");
+    }
+}
+
+#[tokio::test]
+async fn overview_follows_changes_of_people_and_invitations() {
+    let mailbox = TestMailbox::start().await;
+    let node = node_with_mail(&mailbox).await;
+    let mut root = admin(&node).await;
+    node.import(PEOPLE, &[]).await;
+    assert_uninvited(&mut root, "5").await;
+    node.done(&["user", "disable", "paul@example.com"]).await;
+    assert_uninvited(&mut root, "4").await;
+    invite_all(&mut root).await;
+    node.import("new@example.com", &[]).await;
+    assert_uninvited(&mut root, "1").await;
+    node.done(&["user", "invite", "--withdraw", "emma@example.com"])
+        .await;
+    assert_uninvited(&mut root, "2").await;
+    node.import("new@example.com", &["--invite"]).await;
+    assert_uninvited(&mut root, "1").await;
+    node.done(&["cluster", "rotate-secret"]).await;
+    assert_uninvited(&mut root, "5").await;
+}
+
+#[tokio::test]
+async fn overview_notices_an_expired_invitation_at_once() {
+    let mailbox = TestMailbox::start().await;
+    let node = node_with_mail(&mailbox).await;
+    admin(&node).await;
+    node.import("anna@example.com", &[]).await;
+    node.import("emma@example.com", &["--invite"]).await;
+    mailbox.receive("emma@example.com", "Your invitation").await;
+    node.pass(7 * DAY_SECS - 20);
+    let mut root = node.person_again(ROOT).await;
+    assert_uninvited(&mut root, "1").await;
+    node.pass(40);
+    assert_uninvited(&mut root, "2").await;
+}
+
 #[tokio::test]
 async fn expired_account_gets_no_invitation() {
     let mailbox = TestMailbox::start().await;

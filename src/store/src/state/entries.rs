@@ -65,6 +65,10 @@ pub struct Entries {
     grants: Arc<KeyIndex>,
     /// The deadlines and key hashes of all large collections.
     large: Arc<Mutex<BTreeSet<(Millis, KeyHash)>>>,
+    /// Number of applied writes. Each is counted once readers can see it.
+    pub(super) writes: AtomicU64,
+    /// The same for internal keys only.
+    pub(super) internal_writes: AtomicU64,
     /// Number of random numbers drawn so far.
     random_counter: AtomicU64,
     /// Stops the sweeper thread when dropped.
@@ -133,6 +137,8 @@ impl Entries {
             mails,
             grants,
             large,
+            writes: AtomicU64::new(0),
+            internal_writes: AtomicU64::new(0),
             random_counter: AtomicU64::new(0),
             _alive: alive,
         }
@@ -199,6 +205,12 @@ impl Entries {
             Effect::Remove(key) => self.remove(key),
             Effect::Notify(_) => {}
             Effect::Edit(key, edit) => self.edit(key, edit, index),
+        }
+        if let Effect::Put(key, _) | Effect::Remove(key) | Effect::Edit(key, _) = effect {
+            self.writes.fetch_add(1, Ordering::Release);
+            if key.is_internal() {
+                self.internal_writes.fetch_add(1, Ordering::Release);
+            }
         }
     }
 

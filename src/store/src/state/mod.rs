@@ -150,6 +150,16 @@ pub struct State {
     apply_unlocked: Notify,
 }
 
+/// Tells whether a scan of this node's state must be repeated. Read it before the scan.
+///
+/// It does not change when an entry expires.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct StateVersion {
+    generation: u64,
+    users_applied: u64,
+    writes: u64,
+}
+
 /// Receives the notifications of applied records.
 pub trait NotificationReceiver: Send + Sync + 'static {
     /// Called for each notification of the record at `index`, in log order. `stamp` is the time of
@@ -255,6 +265,28 @@ impl State {
     pub fn apps_version(&self) -> u64 {
         let generation = self.current.load();
         generation.number << 40 | generation.entries.apps_version()
+    }
+
+    /// Changes with each write to an entry or to the users' database.
+    ///
+    /// Unlike [`applied`](Self::applied), it ignores the timestamps that an idle leader writes.
+    pub fn version(&self) -> StateVersion {
+        let generation = self.current.load();
+        StateVersion {
+            generation: generation.number,
+            users_applied: generation.users.applied(),
+            writes: generation.entries.writes.load(Ordering::Acquire),
+        }
+    }
+
+    /// Like [`version`](Self::version), but ignores writes to sessions and to the keys of apps.
+    pub fn internal_version(&self) -> StateVersion {
+        let generation = self.current.load();
+        StateVersion {
+            generation: generation.number,
+            users_applied: generation.users.applied(),
+            writes: generation.entries.internal_writes.load(Ordering::Acquire),
+        }
     }
 
     /// Cluster time of the last applied record; 0 before the first.

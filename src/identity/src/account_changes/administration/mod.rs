@@ -19,6 +19,7 @@ mod uninvited;
 
 use std::sync::Arc;
 
+use parking_lot::Mutex;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_passwords::HashPool;
@@ -69,6 +70,7 @@ pub struct Administration {
     pub(crate) recorder: Arc<Recorder>,
     pub(crate) users: Arc<UserStore>,
     pub(crate) user_index: Arc<UserIndex>,
+    pub(crate) last_uninvited: Mutex<Option<uninvited::UninvitedCount>>,
     pub(crate) admins: Arc<Admins>,
     pub(crate) sessions: Arc<Sessions>,
     pub(crate) outbox: Arc<Outbox>,

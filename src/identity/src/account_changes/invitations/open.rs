@@ -88,6 +88,12 @@ struct StoredInvitation {
     language: String,
 }
 
+/// What the list knows about the link of an invitation.
+pub(super) struct ListedLink {
+    pub is_usable: bool,
+    pub deadline: Millis,
+}
+
 /// An entry, and the address to which it belongs.
 struct ListedInvitation {
     email: String,
@@ -254,10 +260,13 @@ impl Invitations {
         self.replace_entry(email, Some(value)).await
     }
 
-    /// Whether the link of the listed invitation for this address works. `None` if none is listed.
-    pub(super) fn is_listed_link_usable(&self, email: &str) -> Option<bool> {
-        self.find_listed(email)
-            .map(|listed| self.is_usable(&listed))
+    /// The link of the listed invitation for this address. `None` if none is listed.
+    pub(super) fn find_listed_link(&self, email: &str) -> Option<ListedLink> {
+        let listed = self.find_listed(email)?;
+        Some(ListedLink {
+            is_usable: self.is_usable(&listed),
+            deadline: listed.deadline,
+        })
     }
 
     /// The id of the imported account that has an open invitation for this address.

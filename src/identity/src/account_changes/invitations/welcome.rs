@@ -13,7 +13,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::{hex, limits};
 use sojourn_store::decide::{AttemptBudget, RefundAttempts};
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{Generation, Key, UserRow, Users, format};
+use sojourn_store::state::{Generation, Key, NEVER, UserRow, Users, format};
 use tokio::time::{Duration, Instant, sleep};
 
 use super::Invitations;
@@ -31,6 +31,13 @@ const LIFETIME_MS: i64 = limits::INVITATION_LIFETIME.as_millis() as i64;
 const PAGE_MAILS_WAITING_MAX: usize = limits::REQUESTED_MAILS_MAX / 2;
 /// How often an import looks whether mails have left.
 const OUTBOX_CHECK_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Whether a user has a valid invitation by email.
+pub(crate) struct WelcomeStatus {
+    pub is_mailed: bool,
+    /// When the first entry expires on which this answer depends.
+    pub valid_until: Millis,
+}
 
 /// Whether the user has a password, a factor or an account at a provider.
 pub(crate) fn can_sign_in(users: &Users, row: &UserRow) -> io::Result<bool> {
@@ -127,11 +134,23 @@ impl Invitations {
 
     /// Whether an invitation that was emailed to the user with this id and address is still valid.
     pub(crate) fn is_welcome_mailed(&self, id: &str, email: &str) -> bool {
-        let is_marked = self.has_marker(&self.mailed_key(id, email));
-        match self.is_listed_link_usable(email) {
-            // the marker of an older release names no address, so only the list can confirm it
-            Some(is_usable) => is_usable && (is_marked || self.has_marker(&marker_key(id))),
-            None => is_marked,
+        self.welcome_status(id, email).is_mailed
+    }
+
+    /// Like [`is_welcome_mailed`](Self::is_welcome_mailed), for a caller that keeps the answer.
+    pub(crate) fn welcome_status(&self, id: &str, email: &str) -> WelcomeStatus {
+        let marked_until = self.marker_deadline(&self.mailed_key(id, email));
+        let Some(link) = self.find_listed_link(email) else {
+            return WelcomeStatus {
+                is_mailed: marked_until.is_some(),
+                valid_until: marked_until.unwrap_or(NEVER),
+            };
+        };
+        // the marker of an older release names no address, so only the list can confirm it
+        let marked_until = marked_until.or_else(|| self.marker_deadline(&marker_key(id)));
+        WelcomeStatus {
+            is_mailed: link.is_usable && marked_until.is_some(),
+            valid_until: link.deadline.min(marked_until.unwrap_or(NEVER)),
         }
     }
 
@@ -143,8 +162,10 @@ impl Invitations {
         marker_key(&format!("{id} {epoch} {digest}"))
     }
 
-    fn has_marker(&self, key: &Key) -> bool {
-        self.state.live_entry(key, self.log.now()).is_some()
+    /// `None` if the marker is missing or has expired.
+    fn marker_deadline(&self, key: &Key) -> Option<Millis> {
+        let marker = self.state.live_entry(key, self.log.now())?;
+        Some(marker.deadline())
     }
 
     /// Queues the invitation: a link, or the news that the user's password works here.
@@ -160,7 +181,7 @@ impl Invitations {
         event: Option<Event<'_>>,
     ) -> Result<()> {
         let key = self.mailed_key(&user.id, &user.email);
-        if self.has_marker(&key) {
+        if self.marker_deadline(&key).is_some() {
             let refund = RefundAttempts {
                 reset: vec![key.clone()],
                 decrement: Vec::new(),
