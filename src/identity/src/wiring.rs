@@ -197,6 +197,7 @@ impl Identity {
             sealer: sealer.clone(),
         });
         let sessions = Arc::new(Sessions {
+            checked_passports: Default::default(),
             state: state.clone(),
             log: log.clone(),
             touch_queue: touch_queue.clone(),

@@ -17,7 +17,7 @@ pub struct AgentsConfig {
 }
 
 /// The value of `agents.callbacks`. A final `/*` stands for one path segment.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct AgentCallbacks(pub Vec<String>);
 
 impl AgentCallbacks {

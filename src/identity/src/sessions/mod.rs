@@ -28,6 +28,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use sojourn_base::clock::{Millis, format_rfc3339};
@@ -153,6 +154,8 @@ pub struct Sessions {
     pub(crate) users: Arc<UserStore>,
     pub(crate) rate_limits: Arc<RateLimits>,
     pub(crate) events: Arc<SessionEventBuffer>,
+    /// The inputs of the last scan of all sessions, if it has found no wrong value.
+    pub(crate) checked_passports: Mutex<Option<passport::PassportInputs>>,
 }
 
 impl Sessions {

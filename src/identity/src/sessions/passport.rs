@@ -21,13 +21,21 @@ use sojourn_store::decide::foreign_session::claimed_user;
 use sojourn_store::decide::{EditSession, Op, Outcome};
 use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::BoxFuture;
-use sojourn_store::state::{Entry, Key, Proof};
+use sojourn_store::state::{Entry, Key, Proof, StateVersion};
 
 use super::Sessions;
 use crate::{AuthMethod, User};
 
 /// Most sessions that change between two looks.
 const BATCH_MAX: usize = 1_000;
+
+/// What decides whether the values of sessions are right. The passing of time makes none wrong.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct PassportInputs {
+    state: StateVersion,
+    policy: (MfaPolicy, bool),
+    format: u32,
+}
 
 /// Looks through all sessions.
 struct PassportWorker {
@@ -97,11 +105,20 @@ impl Sessions {
     /// Returns how many.
     pub(crate) async fn update_all_passports(self: &Arc<Self>) -> Result<usize> {
         self.log.refresh().await?;
+        let inputs = PassportInputs {
+            state: self.state.version(),
+            policy: self.passport_policy(),
+            format: self.log.format(),
+        };
+        if *self.checked_passports.lock() == Some(inputs) {
+            return Ok(0);
+        }
         let service = self.clone();
         let find = move || service.find_wrong_passports();
         let wrong = tokio::task::spawn_blocking(find)
             .await
             .map_err(|e| Error::internal("reading sessions", e))??;
+        *self.checked_passports.lock() = wrong.is_empty().then_some(inputs);
         let mut changed = 0;
         let mut hidden = 0;
         for key in wrong {

@@ -168,6 +168,24 @@ async fn leader_shows_users_approved_during_sign_in() {
 }
 
 #[tokio::test]
+async fn idle_leader_scans_again_after_a_change() {
+    let (identity, _) = with_ada().await;
+    let visitor = ada(&identity).await;
+    let mut worker = identity.sessions.passport_worker();
+    worker.run().await.expect("find nothing to do");
+    let change = UserChange::Approve {
+        user: user_id(&visitor),
+    };
+    identity
+        .users
+        .change_user(change, None, Event::PasswordRehashed(""))
+        .await
+        .expect("approve the account");
+    worker.run().await.expect("look through the sessions");
+    assert_eq!(passport(&identity, &visitor), name_of(&visitor));
+}
+
+#[tokio::test]
 async fn full_store_keeps_nobody_visible() {
     let (identity, log) = with_ada().await;
     sign_up(&identity, BOB).await.expect("sign up");

@@ -28,7 +28,7 @@ use sojourn_base::limits;
 use sojourn_base::logging::LogLimit;
 use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::BoxFuture;
-use sojourn_store::state::{Entries, Key};
+use sojourn_store::state::{Entries, Key, NEVER, StateVersion};
 
 use super::OAuth;
 use super::client::OauthApp;
@@ -64,6 +64,21 @@ struct AppReport {
     reason: String,
 }
 
+/// The result of reading all grants.
+struct GrantScan {
+    /// The grants whose session has ended, by app.
+    ended: BTreeMap<String, Vec<EndedGrant>>,
+    /// When the first session of the other grants expires.
+    next_expiry: Millis,
+}
+
+/// A scan that has found nothing. Another is needed only after a change, or when a session expires.
+struct EmptyScan {
+    state: StateVersion,
+    callbacks: AgentCallbacks,
+    next_expiry: Millis,
+}
+
 /// The state of the job. A new leader begins without it.
 struct LogoutSender {
     service: Arc<OAuth>,
@@ -72,37 +87,13 @@ struct LogoutSender {
     /// Since when each grant remains because its app fails, by id.
     left_since: HashMap<String, Millis>,
     log_limit: LogLimit,
+    empty_scan: Option<EmptyScan>,
 }
 
 impl OAuth {
     /// The worker that sends logout tokens.
     pub fn logout_worker(self: &Arc<Self>) -> impl Worker + use<> {
         LogoutSender::new(self.clone())
-    }
-
-    /// The grants whose session has ended, by app.
-    async fn find_ended_grants(&self) -> Result<BTreeMap<String, Vec<EndedGrant>>> {
-        let generation = self.state.generation();
-        let now = self.log.now();
-        let callbacks = self.agents.stored_callbacks();
-        let find = move || {
-            let mut by_app: BTreeMap<String, Vec<EndedGrant>> = BTreeMap::new();
-            for (id, entry) in generation.entries.grants() {
-                let stored = StoredGrant::read(id, &entry).filter(|_| entry.is_live(now));
-                if let Some(ended) = stored.and_then(|stored| {
-                    EndedGrant::new(stored, &generation.entries, &callbacks, now)
-                }) {
-                    by_app
-                        .entry(ended.stored.grant.app.clone())
-                        .or_default()
-                        .push(ended);
-                }
-            }
-            by_app
-        };
-        tokio::task::spawn_blocking(find)
-            .await
-            .map_err(|e| Error::internal("reading the grants", e))
     }
 
     /// Notifies an app of ended sessions, until it has failed too often.
@@ -241,6 +232,33 @@ impl OAuth {
     }
 }
 
+fn scan_grants(entries: &Entries, callbacks: &AgentCallbacks, now: Millis) -> GrantScan {
+    let mut scan = GrantScan {
+        ended: BTreeMap::new(),
+        next_expiry: NEVER,
+    };
+    for (id, entry) in entries.grants() {
+        let Some(stored) = StoredGrant::read(id, &entry).filter(|_| entry.is_live(now)) else {
+            continue;
+        };
+        if let Some(deadline) = session_deadline(&stored.grant, entries, now) {
+            scan.next_expiry = scan.next_expiry.min(deadline);
+        } else if let Some(ended) = EndedGrant::new(stored, entries, callbacks, now) {
+            let app = ended.stored.grant.app.clone();
+            scan.ended.entry(app).or_default().push(ended);
+        }
+    }
+    scan
+}
+
+/// When the session of a grant expires; `None` if it has no live session, or was disconnected.
+fn session_deadline(grant: &Grant, entries: &Entries, now: Millis) -> Option<Millis> {
+    if grant.end == GrantEnd::Disconnected {
+        return None;
+    }
+    Some(grant.find_session(entries, now)?.deadline())
+}
+
 impl EndedGrant {
     /// `None` if there is nothing to do.
     fn new(
@@ -250,7 +268,7 @@ impl EndedGrant {
         now: Millis,
     ) -> Option<Self> {
         let grant = &stored.grant;
-        if grant.end != GrantEnd::Disconnected && grant.find_session(entries, now).is_some() {
+        if session_deadline(grant, entries, now).is_some() {
             return None;
         }
         let needs_logout = !grant.is_logout_sent && !grant.is_of_agent();
@@ -288,6 +306,7 @@ impl LogoutSender {
             failing_apps: HashMap::new(),
             left_since: HashMap::new(),
             log_limit: LogLimit::new(LOG_INTERVAL),
+            empty_scan: None,
         }
     }
 
@@ -295,7 +314,7 @@ impl LogoutSender {
         for report in self.tasks.take_reports() {
             self.record(report);
         }
-        let mut ended = self.service.find_ended_grants().await?;
+        let mut ended = self.find_ended_grants().await?;
         self.mark_retries(&mut ended);
         let message = "sending its logout tokens panicked";
         let result = self
@@ -319,6 +338,32 @@ impl LogoutSender {
             }
         }
         result
+    }
+
+    /// The grants whose session has ended, by app.
+    async fn find_ended_grants(&mut self) -> Result<BTreeMap<String, Vec<EndedGrant>>> {
+        let state = self.service.state.version();
+        let callbacks = self.service.agents.stored_callbacks();
+        let now = self.service.log.now();
+        if let Some(last) = &self.empty_scan
+            && last.state == state
+            && last.callbacks == callbacks
+            && now < last.next_expiry
+        {
+            return Ok(BTreeMap::new());
+        }
+        let generation = self.service.state.generation();
+        let allowed = callbacks.clone();
+        let scan =
+            tokio::task::spawn_blocking(move || scan_grants(&generation.entries, &allowed, now))
+                .await
+                .map_err(|e| Error::internal("reading the grants", e))?;
+        self.empty_scan = scan.ended.is_empty().then_some(EmptyScan {
+            state,
+            callbacks,
+            next_expiry: scan.next_expiry,
+        });
+        Ok(scan.ended)
     }
 
     /// Marks the grants for which their app has failed, and gives up on them after an hour.

@@ -203,6 +203,37 @@ async fn equal_requests_sign_nobody_out_of_apps() {
 }
 
 #[tokio::test]
+async fn idle_leader_notices_sign_out_and_expiry() {
+    let receiver = Receiver::start().await;
+    let site = Site::new(receiver.registration()).await;
+    let mut worker = site.identity.oauth.logout_worker();
+    let laptop = site.sign_in(ADA).await;
+    let phone = site.sign_in(ADA).await;
+    for visitor in [&laptop, &phone] {
+        site.redeem(&site.code(&[], visitor).await)
+            .await
+            .expect("redeem the code");
+    }
+    send_logouts(&mut worker).await;
+    site.identity
+        .sessions
+        .sign_out(&laptop)
+        .await
+        .expect("sign out");
+    send_logouts(&mut worker).await;
+    receiver.take_token();
+
+    let (_, session) = phone.require_account_cookie().expect("get the session");
+    site.log
+        .advance(session.entry.deadline() - site.identity.now() - 1);
+    send_logouts(&mut worker).await;
+    assert!(receiver.server.take_requests().is_empty());
+    site.log.advance(1);
+    send_logouts(&mut worker).await;
+    receiver.take_token();
+}
+
+#[tokio::test]
 async fn refused_logout_token_is_sent_again() {
     let receiver = Receiver::start().await;
     receiver.status.store(400, Ordering::SeqCst);
