@@ -91,7 +91,6 @@ fn is_script(call: &Call) -> bool {
 impl Txn<'_, '_> {
     fn run_transaction(&mut self, calls: &[Call]) -> Result<Vec<Reply>, Undo> {
         let mut replies = Vec::with_capacity(calls.len());
-        let mut reply_bytes = 0;
         for (at, call) in calls.iter().enumerate() {
             if at > 0 && self.has_timed_out() {
                 return Err(self.run_longer_or_refuse(at, errors::too_much_time()));
@@ -105,8 +104,8 @@ impl Txn<'_, '_> {
                     Undo::Refuse(Refusal { at, error })
                 });
             }
-            reply_bytes += reply.approx_bytes();
-            if reply_bytes > REDIS_REPLY_BYTES_MAX {
+            self.held_reply_bytes += reply.approx_bytes();
+            if self.held_reply_bytes > REDIS_REPLY_BYTES_MAX {
                 let error = errors::reply_too_large();
                 return Err(Undo::Refuse(Refusal { at, error }));
             }

@@ -48,6 +48,8 @@ pub struct Txn<'v, 'e> {
     pub(super) effects: Effects,
     /// The error of the last command or script that a limit has refused.
     pub(super) limit_error: Option<Reply>,
+    /// Approximate bytes of the earlier replies of a `MULTI`, which share the limit of one reply.
+    pub(super) held_reply_bytes: usize,
     /// The stopwatch at the start of the step.
     started_at: Duration,
     /// The CPU time of scripts, without that of their commands.
@@ -71,6 +73,7 @@ impl<'v, 'e> Txn<'v, 'e> {
             db: scope.db,
             effects: Effects::default(),
             limit_error: None,
+            held_reply_bytes: 0,
             started_at,
             lua_time: Duration::ZERO,
             enabled_events: None,
@@ -207,7 +210,7 @@ impl<'v, 'e> Txn<'v, 'e> {
         let (count, bytes) = lengths.fold((0, 0), |(count, bytes), length| {
             (count + 1, bytes + length + 16)
         });
-        if bytes > REDIS_REPLY_BYTES_MAX {
+        if self.held_reply_bytes + bytes > REDIS_REPLY_BYTES_MAX {
             return Err(errors::reply_too_large());
         }
         self.work

@@ -346,6 +346,29 @@ fn slow_steps_are_split() {
 }
 
 #[test]
+fn transaction_refuses_reply_before_copying_it() {
+    let world = World::new();
+    let value = "x".repeat(1_000_000);
+    world.command(&["SET", "k", &value]);
+    world.command(&["HSET", "h", "f", &value]);
+    // its result is small, so only a check before the copy can refuse it
+    let script = "return #redis.call('HMGET', KEYS[1], 'f', 'f', 'f')";
+    for (copies, is_refused) in [(60, false), (66, true)] {
+        let mget = [vec!["MGET"], vec!["k"; copies]].concat();
+        let op = commands(Scope::of_admin(), &[&mget, &["EVAL", script, "1", "h"]]);
+        let last_reply = match world.run(&op) {
+            Outcome::Refused(refusal) => refusal.error,
+            outcome => replies(outcome).remove(1),
+        };
+        if is_refused {
+            assert!(text(&last_reply).contains("reply would be too large"));
+        } else {
+            assert_eq!(last_reply, Reply::Int(3));
+        }
+    }
+}
+
+#[test]
 fn large_replies_are_refused() {
     let world = World::new();
     let value = "x".repeat(1_000_000);
