@@ -44,15 +44,17 @@ impl RowBuilder {
 
     /// Repeats the cell that was set in `column` down to `last_line`.
     pub fn merge_down(&mut self, column: usize, last_line: u64) {
-        if let Some(value) = self.cells.get(column) {
+        if let Some(value) = self.cells.get(column)
+            && *value != Value::Empty
+        {
             self.merged.insert(column, (last_line, value.clone()));
         }
     }
 
     /// Takes the row, and begins the next one. An empty row stays empty.
     pub fn finish(&mut self, line: u64) -> Result<Row, FileError> {
-        self.merged.retain(|_, (last_line, _)| line <= *last_line);
         if !self.cells.is_empty() {
+            self.merged.retain(|_, (last_line, _)| line <= *last_line);
             for (column, (_, value)) in self.merged.clone() {
                 self.set(line, column, value)?;
             }

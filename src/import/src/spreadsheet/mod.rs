@@ -3,6 +3,7 @@
 //! Both are zip archives with XML, which is read as a stream. The crate `calamine` would hold all
 //! sheets of an .ods file in memory, where a few bytes can repeat a cell a hundred million times.
 
+mod budget;
 mod cells;
 mod ods;
 mod xlsx;
@@ -22,10 +23,10 @@ pub fn read(file: &mut dyn Input, import: &mut Import) -> Step {
             "if it is an archive, unpack it; otherwise save it again as .xlsx or CSV",
         )
     };
-    let mut archive = Archive::new(file).map_err(|_| no_workbook())?;
-    if archive.index_for_name(xlsx::WORKBOOK).is_some() {
+    let mut archive = Archive::open(file).ok_or_else(no_workbook)?;
+    if archive.parts.index_for_name(xlsx::WORKBOOK).is_some() {
         read_xlsx(&mut archive, import)
-    } else if archive.index_for_name(ods::CONTENT).is_some() {
+    } else if archive.parts.index_for_name(ods::CONTENT).is_some() {
         read_ods(&mut archive, import)
     } else {
         Err(no_workbook().into())
@@ -51,12 +52,13 @@ fn read_xlsx(archive: &mut Archive, import: &mut Import) -> Step {
     else {
         return Ok(());
     };
+    archive.budget.begin_pass();
     let merged = xlsx::find_merged_cells(archive, path)?;
-    import_sheet(
-        "an .xlsx workbook",
-        &mut |each| workbook.rows(archive, path, &merged, each),
-        import,
-    )
+    let rows: Rows = &mut |each| {
+        archive.budget.begin_pass();
+        workbook.rows(archive, path, &merged, each)
+    };
+    import_sheet("an .xlsx workbook", rows, import)
 }
 
 fn read_ods(archive: &mut Archive, import: &mut Import) -> Step {
@@ -65,6 +67,7 @@ fn read_ods(archive: &mut Archive, import: &mut Import) -> Step {
         return Ok(());
     };
     let rows: Rows = &mut |each| {
+        archive.budget.begin_pass();
         let mut sheets = ods::Sheets::open(archive)?;
         while sheets.next_sheet()?.ok_or_else(xml::damaged)? != chosen {}
         sheets.rows(each)

@@ -3,8 +3,9 @@
 //! All sheets are in one part. Equal cells and rows are written once with a count, and a sheet
 //! usually ends with a million empty rows, which cost nothing here.
 
+use super::budget::too_large;
 use super::cells::{self, ROWS_MAX, RowBuilder};
-use super::xml::{Archive, Element, Node, Xml, damaged, too_large};
+use super::xml::{Archive, Element, Node, Xml, damaged};
 use crate::record::{Sink, Step, Value};
 use crate::tables::Row;
 use crate::{FileError, RECORD_BYTES_MAX};
@@ -40,7 +41,7 @@ impl<'a> Sheets<'a> {
         loop {
             match self.0.node()?.ok_or_else(damaged)? {
                 Node::Start(element) if element.name() == "table-row" => {
-                    row_count = count(&element, "number-rows-repeated") as u64;
+                    row_count = count(&element, "number-rows-repeated").max(1) as u64;
                     column = 0;
                 }
                 Node::Start(element) if element.name().ends_with("table-cell") => {
@@ -48,6 +49,8 @@ impl<'a> Sheets<'a> {
                     let spanned = count(&element, "number-rows-spanned") as u64;
                     let typed = typed_value(&element);
                     let shown = self.cell_text()?;
+                    // repeated spaces leave no cell, but take time
+                    self.0.budget.spend(shown.len())?;
                     let value = choose_value(typed, &shown);
                     if value != Value::Empty {
                         (column..end)
@@ -66,6 +69,7 @@ impl<'a> Sheets<'a> {
                             return Err(too_large().into());
                         }
                         (line..end).try_for_each(|line| {
+                            self.0.budget.spend_cells(&cells)?;
                             each(Row {
                                 line,
                                 cells: cells.clone(),

@@ -5,8 +5,9 @@
 
 use std::collections::HashMap;
 
+use super::budget::too_large;
 use super::cells::{self, ROWS_MAX, RowBuilder};
-use super::xml::{Archive, Element, Node, SMALL_PART_BYTES_MAX, Xml, damaged, too_large};
+use super::xml::{Archive, Element, Node, SMALL_PART_BYTES_MAX, Xml, damaged};
 use crate::record::{Sink, Step, Value};
 use crate::tables::Row;
 use crate::{FileError, RECORD_BYTES_MAX, dates};
@@ -166,6 +167,11 @@ impl Workbook {
                         .attribute("s")
                         .and_then(|index| self.formats.get(index.parse::<usize>().ok()?));
                     let content = read_content(&mut xml, "c")?;
+                    if kind == "s" {
+                        // a long text of spaces leaves no cell, but takes time
+                        let shared = self.shared_text(&content.text);
+                        xml.budget.spend(shared.map_or(0, str::len))?;
+                    }
                     // a formula whose result is an empty text has the kind `str`
                     let value = if content.has_formula && content.text.is_empty() && kind != "str" {
                         Value::Unusable(
@@ -180,7 +186,11 @@ impl Workbook {
                     }
                     next_column = column + 1;
                 }
-                Node::End(name) if name == "row" => each(row.finish(line)?)?,
+                Node::End(name) if name == "row" => {
+                    let finished = row.finish(line)?;
+                    xml.budget.spend_cells(&finished.cells)?;
+                    each(finished)?;
+                }
                 _ => {}
             }
         }
@@ -272,6 +282,7 @@ fn for_each_element(
     each: &mut dyn FnMut(&Element) -> Option<()>,
 ) -> Result<(), FileError> {
     if archive
+        .parts
         .by_name(path)
         .is_ok_and(|part| part.size() > SMALL_PART_BYTES_MAX)
     {

@@ -4,28 +4,40 @@
 //! limits. Entities of a document type are never expanded.
 
 use std::borrow::Cow;
-use std::io::{BufReader, Read, Take};
+use std::io::{BufReader, Read, SeekFrom, Take};
 
 use quick_xml::Reader;
 use quick_xml::escape::{resolve_xml_entity, unescape};
 use quick_xml::events::{BytesStart, Event};
 use zip::ZipArchive;
 
+use super::budget::{Budget, RATIO_MAX, too_large};
 use crate::{FileError, Input, NESTING_MAX, RECORD_BYTES_MAX};
 
 /// The largest part when unpacked. 200,000 accounts take about 200 MB in an .ods file.
 const PART_BYTES_MAX: u64 = 1 << 30;
-/// How much a part may grow when it is unpacked. Real sheets stay below 100, bombs come near 1,000.
-const RATIO_MAX: u64 = 300;
 /// A part up to this size may have any ratio.
 pub const SMALL_PART_BYTES_MAX: u64 = 16 << 20;
 
-pub type Archive<'a> = ZipArchive<&'a mut dyn Input>;
+pub struct Archive<'a> {
+    pub parts: ZipArchive<&'a mut dyn Input>,
+    pub budget: Budget,
+}
+
+impl<'a> Archive<'a> {
+    /// `None` unless the file is a zip archive.
+    pub fn open(file: &'a mut dyn Input) -> Option<Self> {
+        let budget = Budget::for_file(file.seek(SeekFrom::End(0)).ok()?);
+        let parts = ZipArchive::new(file).ok()?;
+        Some(Self { parts, budget })
+    }
+}
 
 pub struct Xml<'a> {
     reader: Reader<Take<BufReader<Box<dyn Read + 'a>>>>,
     buffer: Vec<u8>,
     depth: usize,
+    pub budget: &'a mut Budget,
 }
 
 pub enum Node<'a> {
@@ -76,16 +88,9 @@ pub fn damaged() -> FileError {
     )
 }
 
-pub fn too_large() -> FileError {
-    FileError::new(
-        "the workbook is too large when unpacked",
-        "save the sheet with the accounts as CSV",
-    )
-}
-
 impl<'a> Xml<'a> {
     pub fn open(archive: &'a mut Archive, path: &str) -> Result<Self, FileError> {
-        let part = archive.by_name(path).map_err(|_| damaged())?;
+        let part = archive.parts.by_name(path).map_err(|_| damaged())?;
         let size = part.size();
         let is_bomb = size > SMALL_PART_BYTES_MAX && size / RATIO_MAX > part.compressed_size();
         if size > PART_BYTES_MAX || is_bomb {
@@ -99,6 +104,7 @@ impl<'a> Xml<'a> {
             reader,
             buffer: Vec::new(),
             depth: 0,
+            budget: &mut archive.budget,
         })
     }
 
@@ -107,9 +113,11 @@ impl<'a> Xml<'a> {
         self.buffer.clear();
         self.reader.get_mut().set_limit(RECORD_BYTES_MAX as u64);
         let event = self.reader.read_event_into(&mut self.buffer);
-        if self.reader.get_ref().limit() == 0 {
+        let read_bytes = RECORD_BYTES_MAX - self.reader.get_ref().limit() as usize;
+        if read_bytes == RECORD_BYTES_MAX {
             return Err(too_large());
         }
+        self.budget.spend(read_bytes)?;
         let node = match event.map_err(|_| damaged())? {
             Event::Start(_) if self.depth == NESTING_MAX => return Err(damaged()),
             Event::Start(start) => {

@@ -142,3 +142,37 @@ fn absurd_workbooks_are_refused() {
         assert_refused(file, &options(), &[why]);
     }
 }
+
+#[test]
+fn repeated_rows_and_spaces_are_limited() {
+    let cell = |text: &str| format!("<t:table-cell><x:p>{text}</x:p></t:table-cell>");
+    let repeated = |count: usize, department: &str| {
+        let header = cell("email") + &cell("department");
+        let cells = cell("a@example.com") + &cell(department);
+        ods(&format!(
+            r#"<t:table-row>{header}</t:table-row><t:table-row t:number-rows-repeated="{count}">{cells}</t:table-row>"#
+        ))
+    };
+    assert_eq!(rows(repeated(100, "Sales")).len(), 100);
+    let spaces = cell(r#"<x:s x:c="100000"/>"#).repeat(200);
+    for file in [repeated(10_000, &"x".repeat(2_000)), ods(&spaces)] {
+        assert_refused(file, &options(), &["too large when unpacked"]);
+    }
+}
+
+#[test]
+fn sheets_that_name_one_part_share_limit() {
+    let mut relations = String::new();
+    let mut sheets = String::new();
+    for id in 0..256 {
+        relations += &format!(r#"<Relationship Id="{id}" Type="x/worksheet" Target="s.xml"/>"#);
+        sheets += &format!(r#"<sheet name="{id}" r:id="{id}"/>"#);
+    }
+    let part = format!("<sheetData>{}</sheetData>", "x".repeat(100_000));
+    let file = archive(&[
+        ("xl/_rels/workbook.xml.rels", relations.as_bytes()),
+        ("xl/workbook.xml", sheets.as_bytes()),
+        ("xl/s.xml", part.as_bytes()),
+    ]);
+    assert_refused(file, &options(), &["too large when unpacked"]);
+}
