@@ -583,6 +583,11 @@ pub const SESSION_LIFETIME_MAX: Duration = Duration::from_secs(400 * 86_400);
 /// Fewest bytes of a secret: the output size of HMAC-SHA256, which it keys.
 pub const SECRET_BYTES_MIN: usize = 32;
 
+// the settings file
+
+/// Most levels of brackets and dotted keys around a value. Real settings need fewer than ten.
+pub const SETTINGS_NESTING_MAX: usize = 32;
+
 // the control socket
 
 /// Most connections at once. The next one waits.

@@ -63,6 +63,7 @@ mod ldap;
 mod listen_address;
 mod load;
 mod mail;
+mod nesting;
 mod network;
 mod node_name;
 mod origin;

@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use serde_json::Value as Json;
 
 use super::kind::{Collection, ValueKind};
+use super::nesting::find_too_deep_line;
 use super::problem::{SettingsProblem, hide_unusual_names};
 use super::schema::Setting;
 use super::text_file::{read_secret_file, read_text_file};
@@ -62,6 +63,12 @@ pub(super) fn read_file(
 }
 
 fn parse_toml(text: &str, source: &str) -> Result<toml::Table, SettingsProblem> {
+    if let Some(number) = find_too_deep_line(text) {
+        return Err(SettingsProblem::new(
+            format!("{source} is nested too deeply: line {number}"),
+            "close each bracket, and write text in quotes",
+        ));
+    }
     text.parse().map_err(|e: toml::de::Error| {
         let start = e.span().map_or(0, |span| span.start.min(text.len()));
         let number = text[..start].matches('\n').count() + 1;

@@ -482,6 +482,31 @@ fn given_settings_file_must_exist_and_be_toml() {
 }
 
 #[test]
+fn deeply_nested_settings_file_is_refused() {
+    for levels in [10, 70] {
+        let table = format!("{{ b = 1, {}a = ", "a.".repeat(levels));
+        let nested = format!("{}1{}", table.repeat(levels), "}".repeat(levels));
+        for before in ["1 # it's", "''", r"'\'", r#""\"""#, r#""""a"b"""""#] {
+            let error = settings_fixture(&format!("x = {before}\ny = {nested}")).load_error();
+            assert!(
+                error.contains("nested too deeply: line 2"),
+                "{before}: {error}"
+            );
+        }
+    }
+}
+
+#[test]
+fn strings_and_comments_are_not_nesting() {
+    let secret = format!("{STRONG_SECRET}{}", "[{.".repeat(40));
+    for quote in ["'", "\"", "'''", "\"\"\""] {
+        let toml = format!("# {secret}\nsessions.secrets = [{quote}{secret}{quote}]");
+        let config = settings_fixture(&toml).load();
+        assert_eq!(config.sessions.secrets[0].expose(), secret);
+    }
+}
+
+#[test]
 fn cookie_name_depends_on_scheme_and_domain() {
     let name = |toml: &str| settings_fixture(toml).load().cookie_name().to_owned();
     assert_eq!(name(""), "sojourn");
