@@ -74,6 +74,7 @@ impl Sessions {
     }
 
     async fn find_visitor(&self, cookies: &Cookies<'_>, renewal: Renewal) -> Result<Visitor> {
+        let confirmed = self.log.last_confirmation();
         let mut signed: SmallVec<[VerifiedCookie; 1]> = SmallVec::new();
         let mut has_forged_cookie = false;
         for raw in cookies.session.iter().take(SESSION_COOKIES_MAX) {
@@ -93,10 +94,29 @@ impl Sessions {
             // boxed because requests rarely carry several
             _ => Box::pin(self.identify_by_cookies(signed, cookies, renewal)).await?,
         };
+        // a node that has caught up meanwhile may have learnt that a secret was removed
+        if self.log.last_confirmation() != confirmed
+            && let Some(session) = &visitor.session
+            && !self.has_signed_cookie(cookies, &session.sid)
+        {
+            return Ok(Visitor {
+                has_forged_cookie: true,
+                ..Visitor::default()
+            });
+        }
         Ok(Visitor {
             has_forged_cookie,
             ..visitor
         })
+    }
+
+    /// Whether one of the present secrets has signed a cookie for this session.
+    #[cold]
+    fn has_signed_cookie(&self, cookies: &Cookies<'_>, sid: &str) -> bool {
+        let settings = self.config.load();
+        let sent = cookies.session.iter().take(SESSION_COOKIES_MAX);
+        sent.filter_map(|raw| settings.signer.verify(raw))
+            .any(|cookie| cookie.sid == sid)
     }
 
     async fn identify_by_cookies(

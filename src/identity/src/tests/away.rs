@@ -96,3 +96,19 @@ async fn session_that_ends_while_its_user_is_read_does_not_count() {
     }
     panic!("the user is never read while the visitor waits");
 }
+
+#[tokio::test]
+async fn cookie_of_secret_replaced_meanwhile_is_refused() {
+    let (identity, log) = with_ada().await;
+    identity.settings.follow_settings();
+    let grant = ada_grant(&identity).await;
+    for (setting, is_valid) in [("greeting", true), ("cookie_secret", false)] {
+        log.miss(&Op::PutSetting {
+            name: setting.to_owned(),
+            value: "another secret for tests, 32 byte".into(),
+            only_if_absent: false,
+        });
+        let visitor = visitor_of(&identity, &grant).await;
+        assert_eq!(visitor.session.is_some(), is_valid, "{setting}");
+    }
+}
