@@ -132,11 +132,8 @@ impl OAuth {
             )
         };
         let kind = AccessTokenKind::of_app(access_token);
-        let token = AccessToken::read(&self.sealer, kind, access_token)
-            .await?
-            .ok_or_else(invalid)?;
-        let live = self
-            .find_live_grant(&token.grant)
+        let find = |id: String| async move { self.find_live_grant(&id).await };
+        let (token, live) = AccessToken::read_with_grant(&self.sealer, kind, access_token, find)
             .await?
             .ok_or_else(invalid)?;
         if !token.scopes.contains(OauthScopes::OPENID) {

@@ -127,12 +127,10 @@ impl OAuth {
         caller: &str,
         resource: &str,
     ) -> Result<Option<IntrospectionResult>> {
-        let Some(token) =
-            AccessToken::read(&self.sealer, AccessTokenKind::of_app(text), text).await?
-        else {
-            return Ok(None);
-        };
-        let Some(live) = self.find_live_grant(&token.grant).await? else {
+        let kind = AccessTokenKind::of_app(text);
+        let find = |id: String| async move { self.find_live_grant(&id).await };
+        let found = AccessToken::read_with_grant(&self.sealer, kind, text, find).await?;
+        let Some((token, live)) = found else {
             return Ok(None);
         };
         if !live.is_active_for(&self.config, caller, resource) {

@@ -108,6 +108,32 @@ impl AccessToken {
         Ok((token.expires_at > sealer.log.now()).then_some(token))
     }
 
+    /// Reads a token, and calls `find_grant` with the id of its grant. `None` if either is invalid.
+    ///
+    /// # Errors
+    /// Those of [`read`](Self::read) and of `find_grant`.
+    pub async fn read_with_grant<T, F>(
+        sealer: &Sealer,
+        kind: AccessTokenKind,
+        text: &str,
+        find_grant: impl FnOnce(String) -> F,
+    ) -> Result<Option<(Self, T)>>
+    where
+        F: Future<Output = Result<Option<T>>>,
+    {
+        let confirmed = sealer.log.last_confirmation();
+        let Some(token) = Self::read(sealer, kind, text).await? else {
+            return Ok(None);
+        };
+        let grant = find_grant(token.grant.clone()).await?;
+        // a node that has caught up meanwhile may have learnt that the key was withdrawn
+        if sealer.log.last_confirmation() != confirmed && Self::verify(sealer, kind, text).is_none()
+        {
+            return Ok(None);
+        }
+        Ok(grant.map(|grant| (token, grant)))
+    }
+
     fn verify(sealer: &Sealer, kind: AccessTokenKind, text: &str) -> Option<Self> {
         let (mac, content) = split(kind.prefix(), text)?;
         hmac::verify(&kind.key(sealer), &content, &mac).ok()?;

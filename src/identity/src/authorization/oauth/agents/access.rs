@@ -91,14 +91,14 @@ impl Agents {
     /// # Errors
     /// `Unavailable` if this node cannot confirm that its data is current.
     pub async fn find_agent(&self, token: &str) -> Result<Option<ValidAgent>> {
-        let Some(token) = AccessToken::read(&self.sealer, AccessTokenKind::Agent, token).await?
-        else {
-            return Ok(None);
+        let find = |id: String| async move {
+            let key = Key::grant(&id);
+            self.log
+                .read_fresh_or_stale(|| self.lookup_agent(&key))
+                .await
         };
-        let key = Key::grant(&token.grant);
-        self.log
-            .read_fresh_or_stale(|| self.lookup_agent(&key))
-            .await
+        let found = AccessToken::read_with_grant(&self.sealer, AccessTokenKind::Agent, token, find);
+        Ok(found.await?.map(|(_, agent)| agent))
     }
 
     async fn lookup_agent(&self, key: &Key) -> Result<Option<ValidAgent>> {

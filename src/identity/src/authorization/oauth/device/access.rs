@@ -56,18 +56,18 @@ impl DeviceFlow {
         token: &str,
         extends_session: bool,
     ) -> Result<Option<ValidDevice>> {
-        let token = AccessToken::read(&self.sealer, AccessTokenKind::Device, token).await?;
-        let Some(token) = token else {
-            return Ok(None);
+        let find = |id: String| async move {
+            if extends_session {
+                self.oauth.find_live_grant(&id).await
+            } else {
+                self.log
+                    .read_fresh_or_stale(|| self.oauth.lookup_live_grant(&id))
+                    .await
+            }
         };
-        let live = if extends_session {
-            self.oauth.find_live_grant(&token.grant).await?
-        } else {
-            self.log
-                .read_fresh_or_stale(|| self.oauth.lookup_live_grant(&token.grant))
-                .await?
-        };
-        Ok(live.and_then(ValidDevice::of))
+        let found =
+            AccessToken::read_with_grant(&self.sealer, AccessTokenKind::Device, token, find);
+        Ok(found.await?.and_then(|(_, live)| ValidDevice::of(live)))
     }
 }
 

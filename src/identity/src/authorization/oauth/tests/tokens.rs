@@ -4,7 +4,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::{Value, json};
 use sojourn_base::limits;
-use sojourn_store::state::format;
+use sojourn_store::decide::{CompareAndSet, Op};
+use sojourn_store::state::{Key, format};
 
 use super::*;
 
@@ -647,4 +648,21 @@ async fn repeated_sign_ins_replace_old_grants() {
         limits::openid::GRANTS_PER_SESSION_MAX
     );
     assert!(!site.is_valid(&all[1]).await && site.is_valid(&all[2]).await);
+}
+
+#[tokio::test]
+async fn token_of_key_replaced_meanwhile_is_refused() {
+    let site = Site::new(registration()).await;
+    let ada = site.sign_in(ADA).await;
+    let code = site.code(&[], &ada).await;
+    let tokens = site.redeem(&code).await.expect("redeem the code");
+    let salt_of_keys = Key::epoch("invitation:");
+    for (key, is_valid) in [(Key::setting("greeting"), true), (salt_of_keys, false)] {
+        site.log.miss(&Op::CompareAndSet(CompareAndSet {
+            key,
+            expected: None,
+            value: Some(vec![7; 8].into()),
+        }));
+        assert_eq!(site.is_valid(&tokens).await, is_valid);
+    }
 }
