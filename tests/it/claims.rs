@@ -293,3 +293,30 @@ async fn sign_in_keeps_only_the_own_data() {
         assert!(!wire.run(&["GET", &key]).await.contains("stout"), "{sid}");
     }
 }
+
+#[tokio::test]
+async fn sign_in_drops_data_of_unreadable_user() {
+    let node = node().await;
+    account(&node, ADA, false).await;
+    let password = app(&node, true).await;
+    let mut wire = RespClient::connect(node.redis()).await;
+    assert_eq!(wire.run(&["AUTH", "blog", &password]).await, "+OK");
+    let long_id = format!(r#""user_id":"{}""#, "7".repeat(200));
+    for (sid, members, is_kept) in [
+        ("unset", r#""passport":{"user":null},"user_id":"""#, true),
+        ("mongo", r#""passport":{"user":{"_id":"7"}}"#, false),
+        ("huge", r#""user_id":18446744073709551615"#, false),
+        ("long", long_id.as_str(), false),
+        ("twice", r#""user_id":null,"user_id":"7""#, false),
+        ("escaped", r#""user\u005fid":"7""#, false),
+    ] {
+        let mut browser = claim_user(&node, &password, sid, &Value::Null).await;
+        let key = format!("sess:{sid}");
+        let value = format!(r#"{{"cart":"stout",{members}}}"#);
+        assert_eq!(wire.run(&["SET", &key, &value, "EX", "600"]).await, "+OK");
+        browser.sign_in(ADA, PASSWORD).await;
+        assert_ne!(browser.sid(), sid);
+        let stored = wire.run(&["GET", &format!("sess:{}", browser.sid())]).await;
+        assert_eq!(stored.contains("stout"), is_kept, "{sid}: {stored}");
+    }
+}

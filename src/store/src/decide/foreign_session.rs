@@ -7,7 +7,7 @@
 //! - MessagePack and pickle, as Flask-Session and Django's cache write them: the member's name as a
 //!   string, followed directly by another string
 //!
-//! In any other format, no user is found. That is always safe: a found user only means that the
+//! In any other format, no user is found. That grants nothing: a found user only means that the
 //! session is listed for this user and ends with theirs. Only an id in `passport.user` itself can
 //! sign a user in, because nothing but the app writes it. Other members may contain a visitor's
 //! input, and an object may be the profile of an external provider, with an id that the provider
@@ -19,6 +19,8 @@ use memchr::memmem;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
+
+use super::raw_members::{self, RawMember};
 
 /// Members that contain a user id, the most specific first.
 pub const USER_ID_MEMBERS: [&str; 3] = ["_auth_user_id", "_user_id", "user_id"];
@@ -141,6 +143,26 @@ pub fn claimed_user(value: &[u8]) -> Option<ClaimedUser> {
         user,
         is_passport_id,
     })
+}
+
+/// Whether a value is a JSON object in which every member for a user is missing or unset.
+///
+/// That [`claimed_user`] finds nobody says less: `{"passport":{"user":{"_id":7}}}` has a user.
+pub(super) fn names_nobody(value: &[u8]) -> bool {
+    raw_members::list(value).is_some_and(|members| !members.iter().any(may_name_user))
+}
+
+fn may_name_user(member: &RawMember<'_>) -> bool {
+    if !is_set(member, &["passport"]) {
+        return is_set(member, &USER_ID_MEMBERS);
+    }
+    raw_members::list(member.value.as_bytes())
+        .is_none_or(|passport| passport.iter().any(|inner| is_set(inner, &["user"])))
+}
+
+/// Whether a member has one of these names, and no value that apps write at sign-out.
+fn is_set(member: &RawMember<'_>, names: &[&str]) -> bool {
+    member.name.is_one_of(names) && !matches!(member.value, "null" | "false" | r#""""#)
 }
 
 /// The user id, and whether it is the value of `passport.user`.

@@ -150,7 +150,7 @@ fn continued_session(begin: &BeginSession, view: &Overlay<'_>) -> Option<(Entry,
 }
 
 /// The browser's previous session, if its data belongs to the user who signs in: it is theirs, or a
-/// visitor's. A session that names another user, in any way that apps do, is not.
+/// visitor's. A session that names another user, or one whose id we cannot read, is not.
 fn own_previous_session(begin: &BeginSession, view: &Overlay<'_>) -> Option<Entry> {
     let user = &begin.signed_in.as_ref()?.user;
     let (entry, meta) = view.session_or_foreign(begin.replaces.as_ref()?)?;
@@ -159,7 +159,10 @@ fn own_previous_session(begin: &BeginSession, view: &Overlay<'_>) -> Option<Entr
     }
     let signed_in = meta.and_then(|meta| meta.signed_in).map(|it| it.user);
     let named = || foreign_session::claimed_user(entry.value()).map(|claim| claim.user);
-    let is_own = signed_in.or_else(named).is_none_or(|owner| owner == *user);
+    let is_own = match signed_in.or_else(named) {
+        Some(owner) => owner == *user,
+        None => foreign_session::names_nobody(entry.value()),
+    };
     is_own.then_some(entry)
 }
 
