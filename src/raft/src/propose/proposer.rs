@@ -291,17 +291,12 @@ impl Proposer {
                 self.begin_long_step(pending, stamp, waiting);
                 break;
             }
-            let is_confirmation = pending.has_long_step();
             let decided = catch_unwind(AssertUnwindSafe(|| {
                 decide_pending(&mut overlay, &mut pending, elapsed)
             }));
             let took = stopwatch().saturating_sub(elapsed);
             elapsed += took;
-            let own_time = if is_confirmation {
-                took
-            } else {
-                took.min(overlay.take_own_time_max())
-            };
+            let own_time = took.saturating_sub(overlay.take_upkeep_time());
             let time_used = pending.add_time_used(own_time);
             let next_run_mode = overlay.take_next_run_mode();
             // a pause in between could outlast the Op, which would then never succeed

@@ -3,7 +3,7 @@
 //! It shows the applied entries, with the changes of earlier Ops of the same record on top. It also
 //! checks the memory limits.
 
-use std::cell::{OnceCell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,6 +19,9 @@ use super::redis::ReceiverCounter;
 use crate::state::format::NEWEST;
 use crate::state::memory_usage::MemoryOwner;
 use crate::state::{Effect, Entries, Entry, Key, KeyPrefixes, SessionMeta, read_epoch};
+
+/// A lookup itself takes a microsecond. One that takes longer than this has done other work.
+const LOOKUP_TIME_MAX: Duration = Duration::from_millis(1);
 
 /// Returns how much CPU time the current decision has taken so far.
 pub type Stopwatch = Arc<dyn Fn() -> Duration + Send + Sync>;
@@ -92,8 +95,8 @@ pub struct Overlay<'a> {
     pub(super) is_brief: bool,
     /// Set if the last `Op` was dropped, and must be decided again in this mode.
     pub(super) next_run_mode: Option<RunMode>,
-    /// See [`Self::take_own_time_max`].
-    pub(super) own_time_max: Duration,
+    /// See [`Self::take_upkeep_time`].
+    upkeep_time: Cell<Duration>,
     /// In a long step, each applied entry as it was first read.
     reads: RefCell<HashMap<Key, Option<Entry>>>,
 }
@@ -120,7 +123,7 @@ impl<'a> Overlay<'a> {
             run_mode: RunMode::Once,
             is_brief: false,
             next_run_mode: None,
-            own_time_max: Duration::ZERO,
+            upkeep_time: Cell::default(),
             reads: RefCell::default(),
         }
     }
@@ -150,10 +153,10 @@ impl<'a> Overlay<'a> {
         }
     }
 
-    /// The most CPU time that Redis commands can have needed since the last call: for their counted
-    /// work, and in Lua. Any more was not their doing: a lookup may have to rebuild the cache's table.
-    pub fn take_own_time_max(&mut self) -> Duration {
-        std::mem::take(&mut self.own_time_max)
+    /// The CPU time since the last call that lookups have spent on the upkeep of the cache. moka has
+    /// whoever comes next remove expired entries and rebuild its table.
+    pub fn take_upkeep_time(&self) -> Duration {
+        self.upkeep_time.take()
     }
 
     pub fn with_receiver_counter(self, receiver_counter: Option<Arc<dyn ReceiverCounter>>) -> Self {
@@ -315,9 +318,22 @@ impl<'a> Overlay<'a> {
         }
         let mut last_read = self.last_read.borrow_mut();
         if last_read.as_ref().is_none_or(|entry| entry.key() != key) {
-            *last_read = self.entries.get_raw(key);
+            *last_read = self.look_up(key);
         }
         last_read.clone()
+    }
+
+    fn look_up(&self, key: &[u8]) -> Option<Entry> {
+        let Some(stopwatch) = &self.stopwatch else {
+            return self.entries.get_raw(key);
+        };
+        let before = stopwatch();
+        let entry = self.entries.get_raw(key);
+        let took = stopwatch().saturating_sub(before);
+        if took > LOOKUP_TIME_MAX {
+            self.upkeep_time.update(|time| time + took);
+        }
+        entry
     }
 
     fn read_and_record(&self, key: &[u8]) -> Option<Entry> {

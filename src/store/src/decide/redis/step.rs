@@ -49,7 +49,6 @@ pub(crate) fn run_commands(
     } else {
         txn.run_pipeline(&commands.calls)
     };
-    txn.overlay.own_time_max += work.time_max() + txn.lua_time;
     let undo = match result {
         Ok(replies) => {
             change.effects = txn.into_effects();
@@ -157,7 +156,7 @@ impl Txn<'_, '_> {
     /// The work of Lua is not counted, so a pipeline with scripts yields by time: before a brief
     /// attempt would be wasted, and long before its app would be paused.
     fn must_yield_after_scripts(&self) -> bool {
-        !self.lua_time.is_zero() && self.elapsed() > BRIEF_TIME_MAX * 2 / 3
+        self.has_run_script && self.elapsed() > BRIEF_TIME_MAX * 2 / 3
     }
 
     fn run_in_step(&mut self, at: usize, call: &Call) -> Result<Reply, Undo> {

@@ -52,8 +52,7 @@ pub struct Txn<'v, 'e> {
     pub(super) held_reply_bytes: usize,
     /// The stopwatch at the start of the step.
     started_at: Duration,
-    /// The CPU time of scripts, without that of their commands.
-    pub(super) lua_time: Duration,
+    pub(super) has_run_script: bool,
     /// The enabled keyspace events, read on first use.
     enabled_events: Option<notify::EnabledKeyspaceEvents>,
     /// The sorted keys of a database, kept between the `SCAN` pages of a script.
@@ -75,7 +74,7 @@ impl<'v, 'e> Txn<'v, 'e> {
             limit_error: None,
             held_reply_bytes: 0,
             started_at,
-            lua_time: Duration::ZERO,
+            has_run_script: false,
             enabled_events: None,
             scan_list: None,
         }

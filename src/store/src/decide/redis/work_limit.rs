@@ -5,7 +5,6 @@
 //! every machine.
 
 use std::cell::Cell;
-use std::time::Duration;
 
 use sojourn_base::limits::STEP_WORK_MAX;
 
@@ -22,10 +21,6 @@ pub(super) const SPLICE_STEPS: usize = 256;
 pub(super) const BUILD_STEPS: usize = 64;
 /// Steps for each entry in a scan of all entries, whichever app they belong to.
 pub(super) const ENTRY_STEPS: usize = 64;
-
-/// The time of a step on a machine that is five times slower than usual. A debug build takes ten
-/// times as long.
-const STEP_NANOS_MAX: u64 = if cfg!(debug_assertions) { 200 } else { 20 };
 
 /// The steps that are allowed, and those done so far.
 pub struct WorkLimit {
@@ -81,11 +76,6 @@ impl WorkLimit {
 
     pub fn done(&self) -> usize {
         self.done.get()
-    }
-
-    /// The most CPU time that the work so far can have taken.
-    pub(super) fn time_max(&self) -> Duration {
-        Duration::from_nanos((self.done() as u64).saturating_mul(STEP_NANOS_MAX))
     }
 
     pub fn remaining(&self) -> usize {

@@ -415,23 +415,23 @@ fn long_keys_do_not_keep_users_signed_in() {
 
 /// The cache rebuilds its table during some lookup, whichever app makes it.
 #[test]
-fn own_time_covers_counted_work_and_lua() {
-    const STALL: Duration = Duration::from_millis(10);
+fn only_slow_lookups_are_taken_for_upkeep() {
+    const STALL: Duration = Duration::from_millis(40);
     let world = World::new();
-    let own_time_max = |words: &[&str]| {
+    let upkeep_time = |tick: Duration, words: &[&str]| {
         let readings = AtomicU64::new(0);
-        let stopwatch = Arc::new(move || STALL * readings.fetch_add(1, Ordering::Relaxed) as u32);
+        let stopwatch = Arc::new(move || tick * readings.fetch_add(1, Ordering::Relaxed) as u32);
         let mut view = Overlay::new(&world.entries, NOW).with_stopwatch(stopwatch);
         let op = Op::RunCommands(Box::new(Commands {
             scope: Scope::of_admin(),
-            calls: vec![Call::new(words); 5],
+            calls: vec![Call::new(words)],
             watched: Vec::new(),
-            is_atomic: true,
+            is_atomic: false,
         }));
         decide(&mut view, &op);
-        view.take_own_time_max()
+        view.take_upkeep_time()
     };
-    assert!(own_time_max(&["SET", "key", "value"]) < STALL);
-    assert!(own_time_max(&[&["MSET"], ["key"; 2_000].as_slice()].concat()) > STALL);
-    assert!(own_time_max(&["EVAL", "while true do end", "0"]) > STALL);
+    assert!(upkeep_time(STALL, &["SET", "key", "value"]) >= STALL);
+    assert!(upkeep_time(STALL / 100, &["SET", "key", "value"]).is_zero());
+    assert!(upkeep_time(STALL, &["EVAL_RO", "while true do end", "0"]).is_zero());
 }

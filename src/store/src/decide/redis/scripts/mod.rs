@@ -14,9 +14,8 @@ mod convert;
 mod sandbox;
 mod stop;
 
-use std::cell::{Cell, OnceCell, RefCell};
+use std::cell::{OnceCell, RefCell};
 use std::collections::HashSet;
-use std::time::Duration;
 
 use bytes::Bytes;
 use mlua::{Lua, MultiValue, Value};
@@ -77,14 +76,10 @@ pub(super) fn eval(txn: &mut Txn<'_, '_>, args: &[Bytes], access: Access) -> Com
         access,
         locked_keys: is_shared.then(|| keys.iter().collect()),
         stop: OnceCell::new(),
-        command_time: Cell::default(),
     };
     txn.effects.begin_script();
-    let began_at = txn.elapsed();
+    txn.has_run_script = true;
     let reply = script.run(txn, text);
-    txn.lua_time += txn
-        .elapsed()
-        .saturating_sub(began_at + script.command_time.get());
     let Some(stop) = script.stop.get() else {
         return reply;
     };
@@ -109,8 +104,6 @@ struct Script<'a> {
     locked_keys: Option<HashSet<&'a Bytes>>,
     /// The first reason for which it was stopped.
     stop: OnceCell<Stop>,
-    /// The CPU time of its commands so far.
-    command_time: Cell<Duration>,
 }
 
 impl Script<'_> {
@@ -225,18 +218,14 @@ impl Script<'_> {
         }
         let reply = match convert::command_words(&words).map(Call::from_client) {
             Ok(call) => {
-                let began_at = txn.elapsed();
                 budget::spend(command_steps(txn, &call))?;
-                let reply = match self.check_command(&call) {
+                match self.check_command(&call) {
                     Some(refusal) => refusal,
                     None => self.run_within_limits(txn, &call).map_err(|stop| {
                         _ = self.stop.set(stop);
                         budget::exhaust()
                     })?,
-                };
-                let took = txn.elapsed().saturating_sub(began_at);
-                self.command_time.update(|time| time + took);
-                reply
+                }
             }
             Err(error) => error,
         };
