@@ -287,3 +287,14 @@ async fn each_pipelined_script_has_its_own_limits() {
     let [first, second] = ["a b c", "d e f"].map(|keys| format!("EVALSHA {} 3 {keys}", &sha[1..]));
     assert_eq!(client.pipeline(&[&first, &second]).await, [":1", ":1"]);
 }
+
+#[tokio::test]
+async fn script_that_returns_limit_error_runs_once() {
+    const SCRIPT: &str = "redis.call('INCR', KEYS[1]) return {err = 'ERR key is too long'}";
+    let node = start_open_node().await;
+    let mut client = connect(&node).await;
+    let sha = client.run(&["SCRIPT", "LOAD", SCRIPT]).await;
+    let command = format!("EVALSHA {} 1 runs", &sha[1..]);
+    let replies = client.pipeline(&["SET a 1", &command, "GET runs"]).await;
+    assert_eq!(replies[2], "$1");
+}

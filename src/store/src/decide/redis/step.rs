@@ -11,7 +11,6 @@ use sojourn_base::limits::{
 };
 
 use super::call::Call;
-use super::command_table::Body;
 use super::commands::{Commands, Refusal};
 use super::reply::{Reply, errors};
 use super::txn::Txn;
@@ -82,11 +81,6 @@ fn refused_outcome(commands: &Commands, refusal: Refusal, format: u32) -> Outcom
     }
 }
 
-fn is_script(call: &Call) -> bool {
-    call.spec()
-        .is_some_and(|spec| matches!(spec.body, Body::Script))
-}
-
 impl Txn<'_, '_> {
     fn run_transaction(&mut self, calls: &[Call]) -> Result<Vec<Reply>, Undo> {
         let mut replies = Vec::with_capacity(calls.len());
@@ -137,7 +131,7 @@ impl Txn<'_, '_> {
                 result => result?,
             };
             // A stopped script has changed nothing. In the next batch, it has the limits to itself.
-            if self.limit_error.take().is_some() && at > 0 && is_script(call) {
+            if std::mem::take(&mut self.has_undone_script) && at > 0 {
                 break;
             }
             reply_bytes += reply.approx_bytes();

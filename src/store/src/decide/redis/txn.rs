@@ -53,6 +53,8 @@ pub struct Txn<'v, 'e> {
     /// The stopwatch at the start of the step.
     started_at: Duration,
     pub(super) has_run_script: bool,
+    /// Whether a script was stopped. A script that merely sets `limit_error` may keep its writes.
+    pub(super) has_undone_script: bool,
     /// The enabled keyspace events, read on first use.
     enabled_events: Option<notify::EnabledKeyspaceEvents>,
     /// The sorted keys of a database, kept between the `SCAN` pages of a script.
@@ -75,6 +77,7 @@ impl<'v, 'e> Txn<'v, 'e> {
             held_reply_bytes: 0,
             started_at,
             has_run_script: false,
+            has_undone_script: false,
             enabled_events: None,
             scan_list: None,
         }

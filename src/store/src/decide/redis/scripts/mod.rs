@@ -84,6 +84,7 @@ pub(super) fn eval(txn: &mut Txn<'_, '_>, args: &[Bytes], access: Access) -> Com
         return reply;
     };
     txn.effects.undo_script(txn.overlay);
+    txn.has_undone_script = true;
     txn.overlay.next_run_mode = stop.next_mode(txn);
     let error = stop.error(script.text);
     txn.limit_error = Some(error.clone());
