@@ -1,6 +1,8 @@
-//! Failover: clients of the other nodes notice neither the leader's crash nor its freeze.
+//! Failover: clients of the other nodes notice neither the leader's crash nor its freeze, and those
+//! of a frozen node gain nothing by it.
 
 use std::cell::Cell;
+use std::time::Duration;
 
 use futures_util::future::join_all;
 use reqwest::StatusCode;
@@ -66,4 +68,35 @@ async fn killed_leader_fails_no_write_elsewhere() {
 #[ignore = "is slow (.ci/run)"]
 async fn frozen_leader_fails_no_write_elsewhere() {
     write_through_failover(Signal::STOP).await;
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn frozen_follower_refuses_writes_of_rotated_password() {
+    const MAX_STALENESS: Duration = Duration::from_secs(1);
+    let addresses = [(); 3].map(|()| free_address());
+    let setups = addresses
+        .each_ref()
+        .map(|address| place().with("SOJOURN_REDIS_LISTEN", address));
+    let nodes = together(&setups);
+    let leader = leading(&setups);
+    let frozen = (leader + 1) % 3;
+    let connect = async |output: &str| {
+        let password = output.lines().next().expect("read the password");
+        let address = addresses[frozen].parse().expect("parse the address");
+        let mut client = RespClient::connect(address).await;
+        assert_eq!(client.run(&["AUTH", "shop", password]).await, "+OK");
+        client
+    };
+    let added = setups[leader].done(&["app", "add", "shop", "--prefix", "shop:"]);
+    let mut old = connect(&added).await;
+    nodes[frozen].signal(Signal::STOP);
+    let rotated = setups[leader].done(&["app", "rotate", "shop"]);
+    // the promise holds only from then on
+    tokio::time::sleep(MAX_STALENESS).await;
+    old.send_bytes(b"INCR shop:counter\r\n").await;
+    nodes[frozen].signal(Signal::CONT);
+    old.read_until_closed().await;
+    let mut new = connect(&rotated).await;
+    assert_eq!(new.run_line("EXISTS shop:counter").await, ":0");
 }

@@ -314,6 +314,17 @@ impl Keyspace {
         }
     }
 
+    /// Waits for the leader if this node's state is older than `max_staleness`.
+    ///
+    /// # Errors
+    /// `Unavailable` if no leader answers.
+    pub async fn catch_up_if_stale(&self) -> Result<()> {
+        if self.log.is_fresh() {
+            return Ok(());
+        }
+        self.log.refresh().await
+    }
+
     /// Whether this node certainly has every acknowledged write. Always false in a cluster of
     /// several nodes, even on the leader.
     fn is_up_to_date(&self) -> bool {

@@ -10,6 +10,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_identity::apps::AppPasswordDigest;
 
@@ -213,6 +214,22 @@ impl ClientSession {
         may_continue
     }
 
+    /// Checks the credentials against a fresh state, before a command that may write. The leader
+    /// trusts this node, which may have been paused while a password was replaced.
+    ///
+    /// # Errors
+    /// `Unavailable` if no leader answers, or if the connection must close.
+    pub(super) async fn confirm_permission(&mut self) -> Result<()> {
+        self.context.keyspace.catch_up_if_stale().await?;
+        if self.revalidate() && self.is_authenticated() {
+            return Ok(());
+        }
+        self.is_closing = true;
+        Err(Error::Unavailable(
+            "the client's credentials were revoked".into(),
+        ))
+    }
+
     /// Returns whether the client's app still has this password, and the same prefixes: subscriptions,
     /// watched keys and queued commands were checked against them.
     fn reload_app(&mut self, digest: &AppPasswordDigest) -> bool {
@@ -354,6 +371,12 @@ impl ClientSession {
         replies: &mut UnreadReplies,
     ) {
         if batch_len == 0 {
+            return;
+        }
+        if let Err(error) = self.confirm_permission().await {
+            for _ in calls.drain(..batch_len) {
+                replies.push(keyspace::error_reply(&error));
+            }
             return;
         }
         let before = replies.len();

@@ -81,20 +81,33 @@ pub(super) async fn identify_visitor(
     occasion: Occasion,
 ) -> Result<Visitor> {
     let identity = &context.identity;
-    let sent = request.cookies_named(host_cookie_name(&context.settings));
-    let session_cookies: Vec<String> = sent
-        .take(COOKIES_MAX)
-        .filter_map(|value| identity.tickets.open_host_cookie(value, host))
-        .collect();
+    let confirmed = identity.replica.last_confirmation();
+    let session_cookies = open_host_cookies(context, request, host);
     let cookies = Cookies {
         session: session_cookies.iter().map(String::as_str).collect(),
         ..Cookies::default()
     };
-    if occasion.extends_session() {
-        identity.sessions.identify_visitor(&cookies).await
+    let visitor = if occasion.extends_session() {
+        identity.sessions.identify_visitor(&cookies).await?
     } else {
-        identity.sessions.peek_visitor(&cookies).await
-    }
+        identity.sessions.peek_visitor(&cookies).await?
+    };
+    // a node that has caught up meanwhile may have learnt that the key was replaced
+    let is_withdrawn = identity.replica.last_confirmation() != confirmed
+        && open_host_cookies(context, request, host) != session_cookies;
+    Ok(if is_withdrawn {
+        Visitor::default()
+    } else {
+        visitor
+    })
+}
+
+/// The session cookies inside the request's valid host cookies.
+fn open_host_cookies(context: &WebContext, request: &Request, host: &str) -> Vec<String> {
+    let sent = request.cookies_named(host_cookie_name(&context.settings));
+    sent.take(COOKIES_MAX)
+        .filter_map(|value| context.identity.tickets.open_host_cookie(value, host))
+        .collect()
 }
 
 /// Whether the request has a host cookie that is meant to be read.

@@ -51,6 +51,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         let bytes = queued_bytes + command.call().approx_bytes() * WAITING_MEMORY_FACTOR;
         session.count_key_command(command.call());
         session.end_caching_exception();
+        if let Err(error) = session.confirm_permission().await {
+            return Ok(Some(session.error_reply(&error)));
+        }
         let mut waiter = context.keyspace.add_waiter(&session.scope, command);
         let end = match waiter.try_at_once().await.transpose() {
             Some(reply) => WaitEnd::Answered(reply),

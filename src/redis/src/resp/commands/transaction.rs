@@ -106,6 +106,8 @@ impl ClientSession {
         }
         let result = if key_calls.is_empty() && watched.is_empty() {
             Ok(TransactionResult::Replies(Vec::new()))
+        } else if let Err(error) = self.confirm_permission().await {
+            Err(error)
         } else {
             self.transact(key_calls, watched).await
         };
