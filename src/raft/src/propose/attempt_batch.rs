@@ -103,7 +103,7 @@ impl AttemptBatch {
 
     fn retry(&self, ops: Vec<PendingOp>) {
         let forwards = self.forwards.upgrade();
-        // a client that has given up may have sent a newer write, which this one must not replace
+        // a caller that was told "outcome unknown" may have sent a newer write since
         for mut pending in ops.into_iter().filter(PendingOp::is_awaited) {
             pending.restart_wait(self.context.tuning.write_timeout_factor);
             match &forwards {

@@ -149,7 +149,7 @@ impl RecordOps {
                 ProposalResult::Unknown if op.change.is_some() => {
                     op.pending.fail(Error::OutcomeUnknown);
                 }
-                // a client that has given up may have sent a newer write
+                // a caller that was told "outcome unknown" may have sent a newer write since
                 ProposalResult::Unknown if !op.pending.is_awaited() => {}
                 ProposalResult::Unknown | ProposalResult::NotAppended => undecided.push(op.pending),
             }

@@ -46,6 +46,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         let mut closes_at = stopped + ANSWERED;
         let mut silent_since = session.last_active_at();
         let mut is_refused = false;
+        let mut has_replied = false;
         while !is_refused {
             let must_finish =
                 session.repeats_unanswered_commands() && self.is_inside_request(session);
@@ -76,6 +77,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
             if session.is_closing || !session.may_buffer(self.unfinished_bytes()) {
                 return Ok(());
             }
+            has_replied = true;
             silent_since = Instant::now();
         }
         while session.may_continue()
@@ -84,7 +86,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
             self.send_messages(session, message).await?;
         }
         // makes the connection linger, so that a further command cannot reset it before the last reply is read
-        session.is_closing |= is_refused || session.repeats_unanswered_commands();
+        session.is_closing |= has_replied || session.repeats_unanswered_commands();
         Ok(())
     }
 
