@@ -39,7 +39,7 @@ async fn write_through_failover(signal: Signal) {
     };
     let sign_in = async |client: usize| {
         while !is_done.get() {
-            let visitor = nodes[follower(client)].visitor();
+            let mut visitor = nodes[follower(client)].visitor();
             let response = visitor.sign_in("ada@example.com", PASSWORD).await;
             assert_eq!(response.status(), StatusCode::OK);
         }
