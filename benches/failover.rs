@@ -1,12 +1,23 @@
-//! How long are writes unavailable after the leader is killed, and do session checks fail
+//! How long are writes unavailable after the leader is killed, and do writes or session checks fail
 //! meanwhile?
 //!
-//! The leader of three nodes is killed with SIGKILL, repeatedly. Then a new write starts every 20
-//! ms through another node, each over its own connection. The time counts from the kill until the
-//! first write is acknowledged. During the whole bench, the other two nodes answer a steady stream
-//! of `GET /profile`, and none may fail. The peer is etcd with three members and default timeouts,
-//! with the same kills and writes but fewer rounds. `ROUNDS=200 cargo bench --bench failover` kills
-//! more often.
+//! The leader of three nodes is killed with SIGKILL, repeatedly; `ROUNDS=200` kills more often.
+//! `cargo bench --bench failover -- writes` runs only one of the two parts:
+//!
+//! **`outage`.** After the kill, a new write starts every 20 ms through another node, each over its
+//! own connection. The time counts from the kill until the first write is acknowledged. Meanwhile,
+//! the other two nodes answer a steady stream of `GET /profile`, and none may fail. The peer is etcd
+//! with three members and default timeouts, with the same kills and writes but fewer rounds.
+//!
+//! **`writes`.** Busy writers at the Redis port count failed and lost writes. The peer is a Redis
+//! master with two replicas, `appendfsync always`, and three sentinels that survive the kills.
+//!
+//! - The two rows with Sentinel compare like with like. Their writers are connected to the process
+//!   that is killed, so the writes under way must fail.
+//! - Redis has no row for a surviving node, because its replicas accept no writes.
+//! - Redis replicates asynchronously, and the writers do not send `WAIT`. On loopback, replicas
+//!   hardly lag and a killed process's sent data still arrives, which is the best case for Redis.
+//! - Redis's pause depends on `down-after-milliseconds`, which is far below its default here.
 
 mod kit;
 
@@ -17,15 +28,19 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use kit::cluster::Cluster;
+use kit::busy_writers::{Route, WRITERS, WriteCounts};
+use kit::cluster::{BenchNodeSetup, Cluster};
 use kit::etcd::{self, Etcd};
 use kit::figures::Histogram;
 use kit::load::LoadUser;
 use kit::node::{self, ScratchDir};
 use kit::outage::{PAUSE, kill_etcd_leader, kill_leader};
+use kit::sentinel::{DOWN_AFTER_MILLIS, ReplicatedRedis};
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 
 const ROUNDS: usize = 50;
+/// Kills for each row of the part `writes`.
+const WRITE_ROUNDS: usize = 10;
 /// Rounds of Sojourn per round of etcd.
 const ROUNDS_PER_ETCD_ROUND: usize = 3;
 /// Time between two session checks of a node.
@@ -34,6 +49,108 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(5);
 const CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 
 fn main() {
+    if kit::is_selected("outage") {
+        measure_outage();
+    }
+    if kit::is_selected("writes") {
+        count_writes();
+    }
+}
+
+fn count_writes() {
+    print_title(
+        "failover: failed and lost writes at SIGKILL of the leader, compared with Redis and Sentinel",
+    );
+    let scratch = ScratchDir::new("failover-writes");
+    let redis_ports = [(); 3].map(|()| node::free_address());
+    let sentinel_ports = [(); 3].map(|()| node::free_address());
+    let mut cluster = Cluster::from_setups((0..3).map(|at| {
+        BenchNodeSetup::new(&scratch.path(&format!("node-{at}")))
+            .with("SOJOURN_REDIS_LISTEN", &redis_ports[at].to_string())
+            .with(
+                "SOJOURN_REDIS_SENTINEL_LISTEN",
+                &sentinel_ports[at].to_string(),
+            )
+    }));
+    let mut redis = ReplicatedRedis::start(&scratch.path("redis"));
+    if redis.is_none() {
+        println!("{}", kit::redis::MISSING);
+    }
+    let mut survivor = WriteCounts::default();
+    let mut sentinel = WriteCounts::default();
+    let mut peer = WriteCounts::default();
+    let rounds = kit::rounds(WRITE_ROUNDS);
+    for round in 0..rounds {
+        // either follower may win the election, so they take turns
+        let follower = (cluster.leader() + 1 + round % 2) % 3;
+        let route = Route::Direct(redis_ports[follower]);
+        kill_busy_leader(&mut cluster, &route, &mut survivor);
+        let route = Route::Sentinels(sentinel_ports.to_vec());
+        kill_busy_leader(&mut cluster, &route, &mut sentinel);
+        if let Some(redis) = &mut redis {
+            let route = Route::Sentinels(redis.sentinel_addresses());
+            let killed = peer.record_kill(&route, || redis.kill_master());
+            redis.heal(killed);
+        }
+    }
+    println!("  Kills for each row: {rounds}. {WRITERS} writers, which never repeat a write.");
+    println!("  Through Sentinel, they are connected to the process that is killed.");
+    println!("  Redis has appendfsync always and down-after-milliseconds {DOWN_AFTER_MILLIS}.\n");
+    report_writes(&survivor, &sentinel, &peer);
+}
+
+/// Kills the leader while writers use `route`. Then restarts the node.
+fn kill_busy_leader(cluster: &mut Cluster, route: &Route, counts: &mut WriteCounts) {
+    let leader = cluster.leader();
+    let node = cluster.nodes[leader]
+        .take()
+        .expect("find the running leader");
+    counts.record_kill(route, || node.kill());
+    cluster.heal(leader);
+    std::thread::sleep(PAUSE);
+}
+
+fn report_writes(survivor: &WriteCounts, sentinel: &WriteCounts, peer: &WriteCounts) {
+    let mut table = Table::new(&[
+        "writes",
+        "acknowledged",
+        "failed",
+        "lost",
+        "duplicated",
+        "longest pause",
+    ]);
+    let rows = [
+        ("sojourn, through a surviving node", survivor),
+        ("sojourn, through its Sentinel port", sentinel),
+        ("redis, through Sentinel", peer),
+    ];
+    for (name, counts) in rows {
+        if counts.acknowledged > 0 {
+            table.row([
+                name.to_owned(),
+                thousands(counts.acknowledged as f64),
+                counts.failed.to_string(),
+                counts.lost.to_string(),
+                counts.duplicated.to_string(),
+                format!("{:.2} s", counts.longest_pause.as_secs_f64()),
+            ]);
+        }
+    }
+    table.print();
+    let targets = [
+        ("failed writes through a surviving node", survivor.failed),
+        ("lost writes", survivor.lost + sentinel.lost),
+        (
+            "duplicated writes",
+            survivor.duplicated + sentinel.duplicated,
+        ),
+    ];
+    for (what, count) in targets {
+        print_target(what, count as f64, TargetBound::AtMost(0.0));
+    }
+}
+
+fn measure_outage() {
     print_title(
         "failover: time from SIGKILL of the leader to the next acknowledged write, compared with etcd; session checks",
     );
@@ -74,10 +191,10 @@ fn main() {
         .into_iter()
         .map(SessionChecks::stop)
         .fold((0, 0), |all, one| (all.0 + one.0, all.1 + one.1));
-    report(&ours, &peer, made, failed);
+    report_outage(&ours, &peer, made, failed);
 }
 
-fn report(ours: &Histogram, peer: &Histogram, made: u64, failed: u64) {
+fn report_outage(ours: &Histogram, peer: &Histogram, made: u64, failed: u64) {
     let mut table = Table::new(&["", "kills", "p50", "p99", "longest"]);
     let secs = |times: &Histogram, percent: f64| times.percentile_us(percent) / 1_000_000.0;
     for (name, times) in [("sojourn", ours), ("etcd", peer)]

@@ -8,6 +8,7 @@
 #![allow(dead_code)]
 
 pub mod bare;
+pub mod busy_writers;
 pub mod callgrind;
 pub mod checks;
 pub mod child;
@@ -25,6 +26,7 @@ pub mod oauth2_proxy;
 pub mod outage;
 pub mod redis;
 pub mod script;
+pub mod sentinel;
 pub mod table;
 pub mod writes;
 pub mod wrk;
@@ -35,4 +37,19 @@ pub fn rounds(default: usize) -> usize {
         .ok()
         .and_then(|text| text.parse().ok())
         .unwrap_or(default)
+}
+
+/// Whether to measure the row or part with this name.
+///
+/// `cargo bench --bench failover -- writes` selects the names that contain `writes`. Without
+/// such an argument, all are selected.
+pub fn is_selected(name: &str) -> bool {
+    // cargo adds `--bench`
+    let filters: Vec<String> = std::env::args()
+        .skip(1)
+        .filter(|arg| !arg.starts_with('-'))
+        .map(|arg| arg.to_lowercase())
+        .collect();
+    let name = name.to_lowercase();
+    filters.is_empty() || filters.iter().any(|filter| name.contains(filter))
 }

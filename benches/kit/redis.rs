@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use super::load::LoadMeasurement;
+use super::load::{LoadMeasurement, RESPONSE_TIMEOUT};
 use super::node::free_address;
 
 /// Printed if these programs are not installed.
@@ -37,25 +37,32 @@ pub struct Redis {
 impl Redis {
     /// Starts a server in `dir`; `None` if it is not installed.
     pub fn start(dir: &Path, persistence: RedisPersistence) -> Option<Self> {
-        std::fs::create_dir_all(dir).expect("create a directory");
-        let address = free_address();
-        let mut command = Command::new("redis-server");
-        command.args([
-            "--bind",
-            "127.0.0.1",
-            "--port",
-            &address.port().to_string(),
-            "--save",
-            "",
-        ]);
-        command.arg("--dir").arg(dir);
-        match persistence {
-            RedisPersistence::Nothing => command.args(["--appendonly", "no"]),
-            RedisPersistence::Always => {
-                command.args(["--appendonly", "yes", "--appendfsync", "always"])
-            }
+        let config = match persistence {
+            RedisPersistence::Nothing => "appendonly no\n",
+            RedisPersistence::Always => "appendonly yes\nappendfsync always\n",
         };
-        let process = command
+        Self::with_config(dir, free_address(), config, &[])
+    }
+
+    /// Like [`start`](Self::start), with this address, configuration file and arguments.
+    pub fn with_config(
+        dir: &Path,
+        address: SocketAddr,
+        config: &str,
+        args: &[&str],
+    ) -> Option<Self> {
+        std::fs::create_dir_all(dir).expect("create a directory");
+        let config = format!(
+            "bind {}\nport {}\nsave ''\n{config}",
+            address.ip(),
+            address.port()
+        );
+        std::fs::write(dir.join("redis.conf"), config).expect("write the configuration");
+        let process = Command::new("redis-server")
+            .arg(dir.join("redis.conf"))
+            .args(args)
+            .arg("--dir")
+            .arg(dir)
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .spawn()
@@ -83,6 +90,14 @@ impl Drop for Redis {
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
+}
+
+/// A connection for any command; `None` if the server does not accept it.
+pub fn connect(address: SocketAddr) -> Option<redis::Connection> {
+    let client = redis::Client::open(format!("redis://{address}")).expect("parse the URL");
+    let connection = client.get_connection_with_timeout(RESPONSE_TIMEOUT).ok()?;
+    connection.set_read_timeout(Some(RESPONSE_TIMEOUT)).ok()?;
+    Some(connection)
 }
 
 /// A connection for commands whose reply is one line: a number, a status or an error.
