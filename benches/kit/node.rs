@@ -164,6 +164,15 @@ pub fn reply(address: SocketAddr, request: &str) -> Option<String> {
     Some(reply)
 }
 
+/// Reads a metric without labels from this metrics port; `None` if the node does not report it.
+pub fn read_metric(address: SocketAddr, name: &str) -> Option<f64> {
+    let request = "GET /metrics HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n";
+    let metrics = reply(address, request).expect("read the metrics");
+    metrics
+        .lines()
+        .find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok())
+}
+
 /// A complete `POST` request with a JSON body.
 pub fn post(path: &str, body: &str, connection: &str) -> String {
     format!(
@@ -315,6 +324,18 @@ pub fn cpu(pid: u32) -> Duration {
             .map(ns)
             .sum(),
     )
+}
+
+/// Like [`cpu`], but includes threads that have ended, and is only exact to 10 ms.
+pub fn total_cpu(pid: u32) -> Duration {
+    const TICK: Duration = Duration::from_millis(10);
+    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).expect("read the processor time");
+    let (_, fields) = stat.rsplit_once(')').expect("skip the program's name");
+    // `utime` and `stime` of proc(5)
+    let times = fields.split_whitespace().skip(11).take(2);
+    times
+        .map(|ticks| TICK * ticks.parse().expect("parse the ticks"))
+        .sum()
 }
 
 /// Waits up to ten seconds for a process to finish its background work, such as a snapshot.

@@ -62,6 +62,7 @@ lint_scripts() {
         ':!*.rs' ':!*.md' ':!cluster/three')
     "$target/linters/bin/shellcheck" --external-sources "${shell[@]}" &&
         "$target/linters/bin/ruff" check --config .config/ruff.toml --no-cache &&
+        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null --ignore-missing-imports benches/apps &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null tests/support/compare &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null tests/support/links
 }

@@ -1,0 +1,149 @@
+//! App: installs the libraries, and runs the processes of one app.
+
+use std::fs;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+
+use rustix::process::{Pid, Signal, kill_process};
+
+use crate::kit::cluster::wait_until;
+
+const SOURCES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/benches/apps");
+const LIBRARIES: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/app-libraries");
+/// Each worker of Gunicorn serves one request at a time.
+const GUNICORN_WORKERS: usize = 4;
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum Framework {
+    Express,
+    Django,
+    Celery,
+}
+
+impl Framework {
+    /// How many visitors keep the app busy.
+    pub fn visitors(self) -> usize {
+        match self {
+            Self::Express => 32,
+            Self::Django | Self::Celery => 2 * GUNICORN_WORKERS,
+        }
+    }
+
+    fn commands(self) -> Vec<Command> {
+        match self {
+            Self::Express => vec![express()],
+            Self::Django => vec![gunicorn("django_app")],
+            Self::Celery => vec![gunicorn("celery_app"), celery_worker()],
+        }
+    }
+}
+
+/// Installs the libraries if necessary, and returns whether they are available.
+pub fn install_libraries() -> bool {
+    let status = Command::new(format!("{SOURCES}/install"))
+        .arg(LIBRARIES)
+        .status();
+    status.is_ok_and(|status| status.success())
+}
+
+fn express() -> Command {
+    let mut command = Command::new("node");
+    command
+        .arg(format!("{SOURCES}/express.cjs"))
+        .env("NODE_PATH", format!("{LIBRARIES}/node_modules"))
+        .env("NODE_ENV", "production");
+    command
+}
+
+fn gunicorn(module: &str) -> Command {
+    let mut command = python("gunicorn");
+    command
+        .arg("--bind=127.0.0.1:0")
+        .arg(format!("--workers={GUNICORN_WORKERS}"))
+        .args([
+            "--preload",
+            "--no-control-socket",
+            "--graceful-timeout=2",
+            module,
+        ]);
+    command
+}
+
+fn celery_worker() -> Command {
+    let mut command = python("celery");
+    command.args(["--quiet", "--app=celery_app", "worker"]);
+    command
+}
+
+fn python(module: &str) -> Command {
+    let mut command = Command::new(format!("{LIBRARIES}/python/bin/python"));
+    // variables such as `CELERY_BROKER_URL` would override the settings of the app
+    command.env_clear();
+    command
+        .args(["-B", "-m", module])
+        .env("PYTHONPATH", SOURCES);
+    command
+}
+
+/// A running app; stopped when dropped. Its log is printed if the bench fails.
+pub struct App {
+    processes: Vec<Child>,
+    log: PathBuf,
+}
+
+impl App {
+    /// Starts an app that uses this Redis port, without waiting for it.
+    pub fn spawn(framework: Framework, redis_port: SocketAddr, log: &Path) -> Self {
+        let file = fs::File::create(log).expect("create the log file");
+        let mut app = Self {
+            processes: Vec::new(),
+            log: log.to_owned(),
+        };
+        for mut command in framework.commands() {
+            command
+                .env("REDIS_URL", format!("redis://{redis_port}"))
+                .stdin(Stdio::null())
+                .stdout(Stdio::null())
+                .stderr(file.try_clone().expect("share the log file"));
+            app.processes.push(command.spawn().expect("start the app"));
+        }
+        app
+    }
+
+    pub fn wait_for_address(&mut self) -> SocketAddr {
+        wait_until("the app listens", || {
+            for process in &mut self.processes {
+                let exit_status = process.try_wait().expect("read the status of the app");
+                assert!(exit_status.is_none(), "the app has ended: {exit_status:?}");
+            }
+            self.logged_address().is_some()
+        });
+        self.logged_address().expect("read the address")
+    }
+
+    /// Apps choose their own ports: they start so slowly that a free port may be taken meanwhile.
+    fn logged_address(&self) -> Option<SocketAddr> {
+        let log = fs::read_to_string(&self.log).ok()?;
+        let (_, rest) = log.split_once("Listening at: http://")?;
+        let (address, _) = rest.split_once(char::is_whitespace)?;
+        address.parse().ok()
+    }
+}
+
+impl Drop for App {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            eprint!("{}", fs::read_to_string(&self.log).unwrap_or_default());
+        }
+        for process in &mut self.processes {
+            if matches!(process.try_wait(), Ok(None)) {
+                // SIGTERM, so that Gunicorn and Celery also end their workers
+                let _ = kill_process(Pid::from_child(process), Signal::TERM);
+            }
+        }
+        for process in &mut self.processes {
+            let _ = process.wait();
+        }
+    }
+}

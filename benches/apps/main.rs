@@ -1,0 +1,224 @@
+//! How many requests per second do whole apps answer with Sojourn, compared with Redis?
+//!
+//! Each app runs three times: on Redis with `appendfsync always`, on one node, and on a follower of
+//! three nodes. The three take turns, and share the cores with their servers and the load. Libraries
+//! have their default settings, or those of their README. Every answer is checked. A commit is one
+//! entry of the Raft log, and the CPU time is that of all nodes together.
+//!
+//! `cargo bench --bench apps -- limiter django` runs only the rows with these words in their names.
+//! The first run installs the libraries into `target/tmp`, with npm and pip.
+
+mod app;
+#[path = "../kit/mod.rs"]
+mod kit;
+mod store;
+mod visitors;
+
+use std::time::{Duration, Instant};
+
+use app::{App, Framework};
+use kit::figures::median;
+use kit::node::ScratchDir;
+use kit::table::{Table, TargetBound, print_target, print_title, thousands};
+use store::Store;
+use visitors::{Visitor, send_requests};
+
+/// `ROUNDS=1` gives a quick result, but Node.js is then still optimising the app.
+const ROUNDS: usize = 7;
+const WARM_UP: Duration = Duration::from_millis(800);
+const ROUND: Duration = Duration::from_secs(1);
+
+const WORKLOADS: [Workload; 7] = [
+    Workload::new("express-read", Framework::Express, "read"),
+    Workload::new("express-save", Framework::Express, "save"),
+    Workload::new("express-limiter", Framework::Express, "limited"),
+    Workload::new("express-socket.io", Framework::Express, "broadcast"),
+    Workload::new("django-read", Framework::Django, "read"),
+    Workload::new("django-save", Framework::Django, "save"),
+    Workload::new("celery", Framework::Celery, "task"),
+];
+
+/// Requests to one route of an app.
+struct Workload {
+    name: &'static str,
+    framework: Framework,
+    route: &'static str,
+}
+
+impl Workload {
+    const fn new(name: &'static str, framework: Framework, route: &'static str) -> Self {
+        Self {
+            name,
+            framework,
+            route,
+        }
+    }
+
+    /// The share of its rate on Redis that the app must reach on one node.
+    fn target(&self) -> f64 {
+        match self.framework {
+            Framework::Express | Framework::Django => 0.85,
+            Framework::Celery => 0.7,
+        }
+    }
+}
+
+struct Round {
+    per_second: f64,
+    p99_ms: f64,
+    commits_per_request: Option<f64>,
+    cpu_us_per_request: f64,
+}
+
+/// An app on one of the stores, with the visitors and results of its current workload.
+struct Deployment<'a> {
+    store: &'a Store,
+    app: App,
+    visitors: Vec<Visitor>,
+    rounds: Vec<Round>,
+}
+
+impl<'a> Deployment<'a> {
+    fn spawn(framework: Framework, store: &'a Store, scratch: &ScratchDir) -> Self {
+        let log = scratch.path(&format!("app on {}.log", store.name));
+        Self {
+            store,
+            app: App::spawn(framework, store.redis_port, &log),
+            visitors: Vec::new(),
+            rounds: Vec::new(),
+        }
+    }
+
+    /// Replaces the visitors, and warms the app up.
+    async fn prepare(&mut self, workload: &Workload) {
+        self.visitors.clear();
+        self.rounds.clear();
+        let address = self.app.wait_for_address();
+        for number in 0..workload.framework.visitors() {
+            let name = format!("visitor{number}");
+            let visitor = Visitor::start(address, workload.route, name).await;
+            self.visitors.push(visitor);
+        }
+        send_requests(&mut self.visitors, WARM_UP).await;
+    }
+
+    async fn run_round(&mut self) {
+        let commits_before = self.store.commits();
+        let cpu_before = self.store.cpu();
+        let start = Instant::now();
+        let times = send_requests(&mut self.visitors, ROUND).await;
+        let elapsed = start.elapsed();
+        let cpu = self.store.cpu() - cpu_before;
+        let commits = commits_before.zip(self.store.commits());
+        let requests = times.count() as f64;
+        self.rounds.push(Round {
+            per_second: requests / elapsed.as_secs_f64(),
+            p99_ms: times.percentile_us(99.0) / 1_000.0,
+            commits_per_request: commits.map(|(before, after)| (after - before) / requests),
+            cpu_us_per_request: cpu.as_secs_f64() * 1e6 / requests,
+        });
+    }
+
+    /// The median rate, relative to the same round of a peer.
+    fn ratio(&self, peer: &Self) -> f64 {
+        let rounds = self.rounds.iter().zip(&peer.rounds);
+        median(rounds.map(|(ours, peer)| ours.per_second / peer.per_second))
+    }
+
+    fn median_of(&self, figure: fn(&Round) -> f64) -> f64 {
+        median(self.rounds.iter().map(figure))
+    }
+
+    fn row(&self, workload: &Workload, peer: &Self) -> [String; 6] {
+        let commits: Option<Vec<f64>> = self
+            .rounds
+            .iter()
+            .map(|round| round.commits_per_request)
+            .collect();
+        [
+            format!("{}, {}", workload.name, self.store.name),
+            thousands(self.median_of(|round| round.per_second)),
+            format!("{:.2}", self.ratio(peer)),
+            format!("{:.1} ms", self.median_of(|round| round.p99_ms)),
+            commits.map_or("-".to_owned(), |commits| format!("{:.3}", median(commits))),
+            format!("{:.0} µs", self.median_of(|round| round.cpu_us_per_request)),
+        ]
+    }
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() {
+    print_title("apps: Express, Django and Celery, compared with Redis with appendfsync always");
+    let selected: Vec<&Workload> = WORKLOADS
+        .iter()
+        .filter(|workload| kit::is_selected(workload.name))
+        .collect();
+    if selected.is_empty() {
+        let names = WORKLOADS.map(|workload| workload.name).join(", ");
+        println!("  no row has that name\n  hint: the rows are {names}");
+        return;
+    }
+    if !app::install_libraries() {
+        println!("  cannot install the libraries\n  hint: apt-get install npm python3-venv");
+        return;
+    }
+    let scratch = ScratchDir::new("apps");
+    let Some(redis) = Store::redis(&scratch) else {
+        println!("{}", kit::redis::MISSING);
+        return;
+    };
+    let stores = [
+        redis,
+        Store::sojourn(&scratch, "one node", 1),
+        Store::sojourn(&scratch, "follower", 3),
+    ];
+    compare(&selected, &stores, &scratch).await;
+    if stores.iter().any(Store::has_new_leader) {
+        println!(
+            "\n  the leader has changed, so the follower's rows may be a leader's\n  hint: use an idle machine"
+        );
+    }
+}
+
+async fn compare(workloads: &[&Workload], stores: &[Store; 3], scratch: &ScratchDir) {
+    let mut table = Table::new(&[
+        "app",
+        "requests/s",
+        "ratio",
+        "p99",
+        "commits/request",
+        "server CPU/request",
+    ]);
+    let mut ratios = Vec::new();
+    for group in workloads.chunk_by(|one, next| one.framework == next.framework) {
+        let mut deployments = stores
+            .each_ref()
+            .map(|store| Deployment::spawn(group[0].framework, store, scratch));
+        for workload in group {
+            measure(workload, &mut deployments).await;
+            let [redis, one_node, _] = &deployments;
+            ratios.push(one_node.ratio(redis));
+            for deployment in &deployments {
+                table.row(deployment.row(workload, redis));
+            }
+        }
+    }
+    table.print();
+    for (workload, ratio) in workloads.iter().zip(ratios) {
+        let what = format!("{}: rate on one node / on Redis", workload.name);
+        print_target(&what, ratio, TargetBound::AtLeast(workload.target()));
+    }
+}
+
+async fn measure(workload: &Workload, deployments: &mut [Deployment<'_>]) {
+    for deployment in &mut *deployments {
+        deployment.prepare(workload).await;
+    }
+    let count = deployments.len();
+    for round in 0..kit::rounds(ROUNDS) {
+        // another one begins each time, because the first run can affect the next
+        for place in 0..count {
+            deployments[(round + place) % count].run_round().await;
+        }
+    }
+}
