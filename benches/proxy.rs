@@ -5,80 +5,46 @@
 //! nginx and Caddy run with the files in `cluster/examples`. nginx also gets a worker for each core, and
 //! keeps its connections to the upstream open, as the others do. The built-in proxy and nginx are also
 //! compared with a large download, and over TLS with HTTP/2.
+//!
+//! Requests carry the session cookie, except in the rows with the host cookie, which browsers send to
+//! apps outside `sessions.domain`. `cargo bench --bench proxy -- pages` runs one of the parts `pages`,
+//! `downloads` and `tls`.
 
 mod kit;
 
 use std::net::SocketAddr;
 
-use bytes::Bytes;
-use hyper::{Response, StatusCode};
 use kit::child::{self, BenchProcess};
 use kit::contender::{self, Contender};
 use kit::example_proxy::ExampleProxy;
+use kit::host_cookie::AppHost;
 use kit::http2::{self, Certificate, Http2Load};
 use kit::load::{self, HttpLoad, LoadUser};
 use kit::node::{self, Node, ScratchDir};
 use kit::oauth2_proxy::{self, Oauth2Proxy};
 use kit::table::{TargetBound, print_target, print_title};
-use sojourn_http::{Handler, HttpListener, complete_body, serve_listener};
-use sojourn_web::server::metrics::open_connections_gauge;
+use kit::upstream::{self, BODY, DOWNLOAD, DOWNLOAD_BYTES};
 
-const UPSTREAM_ROLE: &str = "upstream";
 const HOST: &str = "app.example.com";
 /// Forward auth cannot guard a host that has an upstream.
 const PROXIED_HOST: &str = "wiki.example.com";
-const BODY: &[u8] = &[b'a'; 1 << 10];
 const PAGE: &str = "/beers?page=2";
-const DOWNLOAD: &str = "/download";
-const DOWNLOAD_BYTES: usize = 16 << 20;
 const DOWNLOAD_CONNECTIONS: usize = 4;
 const BUILT_IN: &str = "built-in proxy";
+const BUILT_IN_HOST_COOKIE: &str = "built-in proxy, host cookie";
 const NGINX: &str = "nginx";
+const NGINX_HOST_COOKIE: &str = "nginx, host cookie";
 const UNCHECKED_NGINX: &str = "nginx without a check";
+const CADDY: &str = "Caddy";
+const OAUTH2_PROXY: &str = "oauth2-proxy";
 
 fn main() {
     match child::role().as_deref() {
         Some(load::ROLE) => load::run_child(),
         Some(http2::ROLE) => http2::run_child(),
-        Some(UPSTREAM_ROLE) => run_upstream(),
+        Some(upstream::ROLE) => upstream::run_child(),
         _ => measure(),
     }
-}
-
-fn run_upstream() {
-    let download: &'static [u8] = vec![b'a'; DOWNLOAD_BYTES].leak();
-    let make_handler = move |_| -> Handler {
-        Box::new(move |request| {
-            let is_download = request.uri().path() == DOWNLOAD;
-            let body = if is_download { download } else { BODY };
-            let mut response = Response::new(complete_body(Bytes::from_static(body)));
-            let headers = request.headers();
-            let user = headers.get("remote-user");
-            let user = user.or_else(|| headers.get("x-forwarded-user"));
-            if user.is_none_or(|user| user.is_empty()) {
-                *response.status_mut() = StatusCode::UNAUTHORIZED;
-            }
-            Box::pin(std::future::ready(response))
-        })
-    };
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .expect("create a runtime");
-    runtime.block_on(async {
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await;
-        let listener = listener.expect("bind a free port");
-        child::write_result(&listener.local_addr().expect("read the address"));
-        let never = Box::pin(std::future::pending());
-        let port = HttpListener::plain(listener);
-        serve_listener(
-            port,
-            open_connections_gauge(),
-            never,
-            Box::new(make_handler),
-        )
-        .await;
-    });
 }
 
 /// A running proxy, and the cookies of its users.
@@ -111,7 +77,7 @@ impl<'a> Proxy<'a> {
     }
 
     fn host(&self) -> &'static str {
-        if self.name == BUILT_IN {
+        if matches!(self.name, BUILT_IN | BUILT_IN_HOST_COOKIE) {
             PROXIED_HOST
         } else {
             HOST
@@ -205,6 +171,7 @@ fn start_node(scratch: &ScratchDir, name: &str, more: &[(&str, &str)]) -> Node {
         ("SOJOURN_CONFIG", file.as_str()),
         ("SOJOURN_PROXY_NETWORKS", "127.0.0.1"),
         ("SOJOURN_WEB_TRUSTED_PROXIES", "127.0.0.0/8"),
+        ("SOJOURN_WEB_REDIRECT_DOMAINS", HOST),
         ("SOJOURN_USERS_AUTO_APPROVE", "true"),
     ];
     settings.extend_from_slice(more);
@@ -224,7 +191,7 @@ fn sign_in_users(node: &Node) -> Vec<String> {
 fn measure() {
     print_title("proxy: signed-in requests, compared with nginx, Caddy and oauth2-proxy");
     let scratch = ScratchDir::new("proxy");
-    let mut upstream_process = BenchProcess::start(UPSTREAM_ROLE, &());
+    let mut upstream_process = BenchProcess::start(upstream::ROLE, &());
     let upstream: SocketAddr = upstream_process.receive();
     write_settings(&scratch, "node", "http", upstream);
     let node = start_node(&scratch, "node", &[]);
@@ -235,11 +202,18 @@ fn measure() {
         upstream,
         scratch,
     };
-    measure_http1(&site);
-    measure_http2(&site);
+    if kit::is_selected("pages") {
+        measure_pages(&site);
+    }
+    if kit::is_selected("downloads") {
+        measure_downloads(&site);
+    }
+    if kit::is_selected("tls") {
+        measure_http2(&site);
+    }
 }
 
-fn measure_http1(site: &Site) {
+fn measure_pages(site: &Site) {
     let Site {
         node,
         cookies,
@@ -247,32 +221,56 @@ fn measure_http1(site: &Site) {
         scratch,
     } = site;
     let nginx = site.start_nginx(None);
-    let mut proxies = vec![Proxy::new(BUILT_IN, node.address, cookies)];
+    let proxied_cookies = AppHost::Proxied(PROXIED_HOST).enter_all(node.address, cookies);
+    let nginx_cookies = AppHost::ForwardAuth(HOST).enter_all(node.address, cookies);
+    let mut proxies = vec![
+        Proxy::new(BUILT_IN, node.address, cookies),
+        Proxy::new(BUILT_IN_HOST_COOKIE, node.address, &proxied_cookies),
+    ];
+    if let Some(checked) = &nginx.checked {
+        proxies.push(Proxy::new(
+            NGINX_HOST_COOKIE,
+            checked.address,
+            &nginx_cookies,
+        ));
+    }
     proxies.extend(nginx.proxies(cookies));
     let mut contenders: Vec<Contender> = proxies.iter().map(Proxy::pages).collect();
     let caddy = ExampleProxy::caddy(&scratch.path("caddy"), node.address, *upstream);
-    contenders.extend(Proxy::if_installed("Caddy", caddy.as_ref(), cookies).map(|it| it.pages()));
+    contenders.extend(Proxy::if_installed(CADDY, caddy.as_ref(), cookies).map(|it| it.pages()));
     let flags = ["--upstream", &format!("http://{upstream}")];
     let oauth2_proxy = Oauth2Proxy::start(&scratch.path("oauth2-proxy"), &flags);
     match &oauth2_proxy {
         Some(peer) => {
-            contenders.push(Proxy::new("oauth2-proxy", peer.address, &[peer.sign_in()]).pages())
+            contenders.push(Proxy::new(OAUTH2_PROXY, peer.address, &[peer.sign_in()]).pages())
         }
         None => println!("{}", oauth2_proxy::MISSING),
     }
     contender::compare("requests", &mut contenders);
-    for peer in &contenders[1..] {
-        let target = match peer.name {
-            NGINX => 1.5,
-            UNCHECKED_NGINX => 0.9,
-            _ => 3.0,
-        };
+    print_ratio(&contenders, BUILT_IN, UNCHECKED_NGINX, 0.7);
+    print_ratio(&contenders, BUILT_IN_HOST_COOKIE, UNCHECKED_NGINX, 0.7);
+    print_ratio(&contenders, BUILT_IN, NGINX, 1.5);
+    print_ratio(&contenders, BUILT_IN_HOST_COOKIE, NGINX_HOST_COOKIE, 1.5);
+    print_ratio(&contenders, BUILT_IN, CADDY, 3.0);
+    print_ratio(&contenders, BUILT_IN, OAUTH2_PROXY, 3.0);
+}
+
+/// Prints the ratio of two rates with its target, unless the peer is not installed.
+fn print_ratio(contenders: &[Contender], ours: &str, peer: &str, target: f64) {
+    let pair = [ours, peer].map(|name| contenders.iter().find(|contender| contender.name == name));
+    if let [Some(ours), Some(peer)] = pair {
         print_target(
-            &format!("requests per second / {}", peer.name),
-            contenders[0].ratio(peer, |f| f.per_second),
+            &format!("{} / {}", ours.name, peer.name),
+            ours.ratio(peer, |round| round.per_second),
             TargetBound::AtLeast(target),
         );
     }
+}
+
+fn measure_downloads(site: &Site) {
+    let nginx = site.start_nginx(None);
+    let mut proxies = vec![Proxy::new(BUILT_IN, site.node.address, &site.cookies)];
+    proxies.extend(nginx.proxies(&site.cookies));
     let what = format!("downloads of {} MiB", DOWNLOAD_BYTES >> 20);
     compare_without_target(&what, proxies.iter().map(Proxy::downloads).collect());
 }

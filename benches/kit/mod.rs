@@ -19,6 +19,7 @@ pub mod etcd;
 pub mod example_proxy;
 pub mod figures;
 pub mod fill;
+pub mod host_cookie;
 pub mod http2;
 pub mod load;
 pub mod node;
@@ -28,6 +29,7 @@ pub mod redis;
 pub mod script;
 pub mod sentinel;
 pub mod table;
+pub mod upstream;
 pub mod writes;
 pub mod wrk;
 

@@ -196,6 +196,11 @@ pub fn sign_in(address: SocketAddr, email: &str) -> String {
     let body = format!(r#"{{"email":"{email}","password":"{PASSWORD}"}}"#);
     let reply = reply(address, &post("/api/v1/signin", &body, "close")).expect("read the response");
     assert!(reply.starts_with("HTTP/1.1 200"), "{reply}");
+    cookies_of(&reply)
+}
+
+/// The cookies that a response sets, as the value of a `Cookie` header.
+pub fn cookies_of(reply: &str) -> String {
     let lines = reply
         .lines()
         .filter_map(|line| line.strip_prefix("set-cookie: "));
