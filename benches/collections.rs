@@ -15,7 +15,7 @@ use std::time::Instant;
 use kit::figures::median;
 use kit::fill::LARGE_MEMORY;
 use kit::node::{self, Node, ScratchDir, free_address};
-use kit::redis::{MISSING, Redis, RedisBenchmark, RedisClient, RedisPersistence};
+use kit::redis::{MISSING, Redis, RedisBenchmark, RedisClient, RedisPersistence, RedisTest};
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 
 /// Rounds of the first measurement. `ROUNDS=1` gives a quick result.
@@ -164,7 +164,7 @@ fn report_rates(servers: [SocketAddr; 2]) {
 /// The rates of the node and of Redis in each round.
 fn measure_rates(servers: [SocketAddr; 2], members: usize) -> Result<Vec<[f64; 2]>, String> {
     let benchmark = RedisBenchmark {
-        test: "sadd",
+        test: RedisTest::Sadd,
         connections: 50,
         pipeline: 1,
         requests: 10_000,

@@ -3,9 +3,12 @@
 //!
 //! redis-benchmark measures both, with values of 300 bytes, 1 and 50 connections, and 1 and 16
 //! commands at a time. GET, and a script that reads, are compared with a Redis without persistence.
-//! SET is compared with a Redis that, like a node, fsyncs each write before it acknowledges
-//! (`appendfsync always`). Rounds alternate on the same cores and disk, and the other servers are
-//! idle meanwhile.
+//! SET, and the scripts that write, are compared with a Redis that, like a node, fsyncs each write
+//! before it acknowledges (`appendfsync always`). Rounds alternate on the same cores and disk, and
+//! the other servers are idle meanwhile.
+//!
+//! Libraries call their scripts with `EVALSHA`, and a Node.js app pipelines them on one connection.
+//! `cargo bench --bench resp -- evalsha` runs only those rows.
 
 mod kit;
 
@@ -13,14 +16,19 @@ use std::net::SocketAddr;
 
 use kit::figures::median;
 use kit::load::LoadMeasurement;
+use kit::lua::LuaScript;
 use kit::node::{Node, ScratchDir, free_address};
-use kit::redis::{MISSING, Redis, RedisBenchmark, RedisPersistence};
+use kit::redis::{MISSING, Redis, RedisBenchmark, RedisPersistence, RedisTest};
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 
 /// Rounds of about a second each. `ROUNDS=1` gives a quick result.
 const ROUNDS: usize = 5;
 /// Requests of the trial run that estimates the length of a round.
 const TRIAL_REQUESTS: u64 = 400;
+/// Pairs of connections, and commands that each sends at once.
+const ALL_LOADS: &[(usize, usize)] = &[(1, 1), (1, 16), (50, 1), (50, 16)];
+/// The loads of one Node.js app, and of many workers.
+const APP_LOADS: &[(usize, usize)] = &[(1, 16), (50, 1)];
 
 /// One benchmark, run against a node and its peer.
 struct RedisComparison {
@@ -58,13 +66,7 @@ impl RedisComparison {
     }
 
     fn name(&self) -> String {
-        let RedisBenchmark {
-            test,
-            connections,
-            pipeline,
-            ..
-        } = self.benchmark;
-        format!("{} {connections} x {pipeline}", test.to_uppercase())
+        row_name(&self.benchmark)
     }
 
     fn cells(&self, side: usize) -> [String; 3] {
@@ -89,15 +91,21 @@ impl RedisComparison {
     /// The ratio that the node must reach.
     fn target(&self) -> f64 {
         match (self.benchmark.test, self.benchmark.connections) {
-            ("set", 1) => 0.5,
+            (RedisTest::Eval(_) | RedisTest::EvalSha(_), _) => 0.4,
+            (RedisTest::Set, 1) => 0.5,
             _ => 1.0,
         }
     }
 }
 
+fn row_name(benchmark: &RedisBenchmark) -> String {
+    let test = benchmark.test.name();
+    format!("{test} {} x {}", benchmark.connections, benchmark.pipeline)
+}
+
 fn main() {
     print_title(
-        "resp: GET, EVAL and SET of 300 bytes at the Redis port, compared with redis-server, by redis-benchmark",
+        "resp: GET, scripts and SET of 300 bytes at the Redis port, compared with redis-server, by redis-benchmark",
     );
     let scratch = ScratchDir::new("resp");
     let redis_port = free_address();
@@ -118,7 +126,7 @@ fn main() {
     // fill all keys, so that every GET finds a value
     for address in [redis_port, nothing.address] {
         let fill = RedisBenchmark {
-            test: "set",
+            test: RedisTest::Set,
             connections: 50,
             pipeline: 16,
             requests: 60_000,
@@ -131,19 +139,24 @@ fn main() {
     let rounds = kit::rounds(ROUNDS);
     let mut rows = Vec::new();
     let tests = [
-        ("get", nothing.address),
-        ("eval", nothing.address),
-        ("set", always.address),
+        (RedisTest::Get, &nothing, ALL_LOADS),
+        (RedisTest::Eval(LuaScript::Short), &nothing, ALL_LOADS),
+        (RedisTest::EvalSha(LuaScript::Short), &nothing, APP_LOADS),
+        (RedisTest::EvalSha(LuaScript::Limiter), &always, APP_LOADS),
+        (RedisTest::EvalSha(LuaScript::Long), &always, APP_LOADS),
+        (RedisTest::Set, &always, ALL_LOADS),
     ];
-    for (test, peer) in tests {
-        for (connections, pipeline) in [(1, 1), (1, 16), (50, 1), (50, 16)] {
+    for (test, peer, loads) in tests {
+        for &(connections, pipeline) in loads {
             let benchmark = RedisBenchmark {
                 test,
                 connections,
                 pipeline,
                 requests: 0,
             };
-            rows.push(RedisComparison::new(benchmark, [redis_port, peer]));
+            if kit::is_selected(&row_name(&benchmark)) {
+                rows.push(RedisComparison::new(benchmark, [redis_port, peer.address]));
+            }
         }
     }
     for round in 0..rounds {

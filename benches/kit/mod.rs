@@ -22,6 +22,7 @@ pub mod fill;
 pub mod host_cookie;
 pub mod http2;
 pub mod load;
+pub mod lua;
 pub mod node;
 pub mod oauth2_proxy;
 pub mod outage;

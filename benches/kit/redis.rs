@@ -8,6 +8,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use super::load::{LoadMeasurement, RESPONSE_TIMEOUT};
+use super::lua::LuaScript;
 use super::node::free_address;
 
 /// Printed if these programs are not installed.
@@ -15,9 +16,6 @@ pub const MISSING: &str =
     "  no redis-server or redis-benchmark on this machine\n  hint: apt-get install redis-server\n";
 /// How long redis-server may take to start.
 const START_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// Reads a key and computes a little, as scripts of rate limiters do.
-const SCRIPT: &str = "local value = redis.call('get', KEYS[1]) return value and #value or 0";
 
 /// What redis-server stores on disk.
 #[derive(Clone, Copy)]
@@ -129,11 +127,43 @@ impl RedisClient {
     }
 }
 
+/// The command that redis-benchmark sends.
+#[derive(Clone, Copy)]
+pub enum RedisTest {
+    Get,
+    Set,
+    /// Adds new members to one set.
+    Sadd,
+    Eval(LuaScript),
+    EvalSha(LuaScript),
+}
+
+impl RedisTest {
+    pub fn name(self) -> String {
+        match self {
+            Self::Get => "GET".to_owned(),
+            Self::Set => "SET".to_owned(),
+            Self::Sadd => "SADD".to_owned(),
+            Self::Eval(script) => format!("EVAL {}", script.name()),
+            Self::EvalSha(script) => format!("EVALSHA {}", script.name()),
+        }
+    }
+}
+
+/// Loads a script into a server, and returns its hash.
+fn load_script(address: SocketAddr, script: LuaScript) -> String {
+    let mut connection = connect(address).expect("connect to the server");
+    redis::cmd("SCRIPT")
+        .arg("LOAD")
+        .arg(script.text())
+        .query(&mut connection)
+        .expect("load the script")
+}
+
 /// Arguments of redis-benchmark.
 #[derive(Clone, Copy)]
 pub struct RedisBenchmark {
-    /// `get`, `set`, `eval` for a Lua script that reads a key, or `sadd` for new members of one set.
-    pub test: &'static str,
+    pub test: RedisTest,
     pub connections: usize,
     /// Commands that each connection sends at once.
     pub pipeline: usize,
@@ -147,17 +177,23 @@ impl RedisBenchmark {
     /// How many different keys or members the commands name.
     fn random_values(&self) -> &'static str {
         match self.test {
-            "sadd" => "2000000000",
+            RedisTest::Sadd => "2000000000",
             _ => "10000",
         }
     }
 
-    fn command(&self) -> Vec<&'static str> {
-        match self.test {
-            "eval" => vec!["eval", SCRIPT, "1", "key:__rand_int__"],
-            "sadd" => vec!["sadd", Self::SET_KEY, "new:__rand_int__"],
-            test => vec!["-t", test],
-        }
+    /// The last arguments of redis-benchmark. Loads the script that they name by its hash.
+    fn prepare_command(&self, address: SocketAddr) -> Vec<String> {
+        let words: &[&str] = match self.test {
+            RedisTest::Get => &["-t", "get"],
+            RedisTest::Set => &["-t", "set"],
+            RedisTest::Sadd => &["sadd", Self::SET_KEY, "new:__rand_int__"],
+            RedisTest::Eval(script) => &["eval", &script.text(), "1", script.key()],
+            RedisTest::EvalSha(script) => {
+                &["evalsha", &load_script(address, script), "1", script.key()]
+            }
+        };
+        words.iter().map(|word| (*word).to_owned()).collect()
     }
 
     /// Runs redis-benchmark with 10,000 keys and values of 300 bytes; `None` if it is not
@@ -185,7 +221,7 @@ impl RedisBenchmark {
                 "-n",
                 &numbers[2],
             ])
-            .args(self.command())
+            .args(self.prepare_command(address))
             .stdin(Stdio::null())
             .output()
             .ok()?;
@@ -196,9 +232,7 @@ impl RedisBenchmark {
             String::from_utf8_lossy(&output.stderr)
         );
         // "test","rps","avg_latency_ms","min_latency_ms","p50_latency_ms","p95_latency_ms","p99_latency_ms","max…"
-        let row = csv
-            .lines()
-            .find(|line| line.to_lowercase().starts_with(&format!("\"{}", self.test)));
+        let row = csv.lines().rfind(|line| line.ends_with('"'));
         let cells: Vec<f64> = row
             .unwrap_or_else(|| panic!("redis-benchmark printed no rate: {csv}"))
             .split(',')
