@@ -8,6 +8,11 @@
 //! compared with a Redis that has as many values of 300 bytes, with keys of the same form and an
 //! expiry time each. Redis saves them without compression, because the values consist mostly of one
 //! letter.
+//!
+//! That is the part `sizes`. The part `idle` measures the processor time of an idle node with a
+//! million sessions; `cargo bench --bench restart -- idle` runs it alone. If the node does not count
+//! its sessions again meanwhile, the most that counting may cost is added. `IDLE_SECONDS=900` waits
+//! long enough to measure that cost instead.
 
 mod kit;
 
@@ -20,12 +25,15 @@ use std::time::{Duration, Instant};
 use kit::child;
 use kit::figures::median;
 use kit::fill::{self, LARGE_MEMORY, sid, value};
+use kit::idle::{self, SCAN_PERCENT_MAX};
 use kit::node::{Node, SETTLE_TIME, ScratchDir, rss_bytes};
 use kit::redis::{self, Redis, RedisClient, RedisPersistence};
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 
 const SIZES: [usize; 3] = [10_000, 100_000, 1_000_000];
 const STARTS: usize = 3;
+const IDLE_SESSIONS: usize = 1_000_000;
+const IDLE_SECONDS: u64 = 40;
 
 fn main() {
     match child::role().as_deref() {
@@ -47,6 +55,40 @@ struct RestartMeasurement {
 }
 
 fn measure() {
+    if kit::is_selected("sizes") {
+        measure_sizes();
+    }
+    if kit::is_selected("idle") {
+        measure_idle();
+    }
+}
+
+fn measure_idle() {
+    print_title("restart: processor time of an idle node with a million sessions");
+    let seconds = std::env::var("IDLE_SECONDS").map_or(IDLE_SECONDS, |text| {
+        text.parse().expect("parse IDLE_SECONDS")
+    });
+    let scratch = ScratchDir::new("idle");
+    let dir = scratch.path("node");
+    fill::create_sessions(&dir, IDLE_SESSIONS);
+    let usage = idle::measure(&dir, Duration::from_secs(seconds));
+    let mut table = Table::new(&["window", "scans of all sessions", "share of a core"]);
+    table.row([
+        format!("{:.0} s", usage.window.as_secs_f64()),
+        usage.scans.to_string(),
+        format!("{:.2} %", usage.core_percent),
+    ]);
+    table.print();
+    let mut what = "percent of a core".to_owned();
+    let mut percent = usage.core_percent;
+    if usage.scans == 0 {
+        what += &format!(", with {SCAN_PERCENT_MAX} assumed for scans");
+        percent += SCAN_PERCENT_MAX;
+    }
+    print_target(&what, percent, TargetBound::AtMost(2.0));
+}
+
+fn measure_sizes() {
     print_title(
         "restart: time from exec to ready after SIGKILL, memory and disk of sessions compared with Redis",
     );

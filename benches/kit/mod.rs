@@ -21,6 +21,7 @@ pub mod figures;
 pub mod fill;
 pub mod host_cookie;
 pub mod http2;
+pub mod idle;
 pub mod load;
 pub mod lua;
 pub mod node;
