@@ -48,6 +48,18 @@ async fn run(log: &RaftLog, op: Op) -> Vec<Reply> {
     }
 }
 
+/// Makes `next` the leader as soon as it has the counter, without waiting for the old one to apply.
+async fn replace_leader_after_commit(leader: &RaftTestNode, next: &RaftTestNode) {
+    let counter = Key::new("counter");
+    let has_counter = |node: &RaftTestNode| node.state.live_entry(&counter, NOW).is_some();
+    next.wait_until("it is applied", has_counter).await;
+    let trigger = leader.log.context.raft.trigger();
+    let started = trigger.transfer_leader(next.log.node_id()).await;
+    started.expect("transfer leadership");
+    next.wait_until("it leads", |node| node.log.is_leader())
+        .await;
+}
+
 fn current_term(node: &RaftTestNode) -> u64 {
     let leader = node.log.context.current_leader_with_term();
     leader.expect("find the leader").term
@@ -86,21 +98,32 @@ async fn receipt_without_outcome_prevents_a_retry() {
     let apply_guard = nodes[0].state.read_guard();
     let log = follower.log.clone();
     let write = tokio::spawn(async move { run(&log, deep_pipeline(16 << 10)).await });
-    let counter = Key::new("counter");
-    let has_counter = |node: &RaftTestNode| node.state.live_entry(&counter, NOW).is_some();
-    follower.wait_until("it is applied", has_counter).await;
-    let trigger = nodes[0].log.context.raft.trigger();
-    let started = trigger.transfer_leader(follower.log.node_id()).await;
-    started.expect("transfer leadership");
-    follower
-        .wait_until("it leads", |node| node.log.is_leader())
-        .await;
+    replace_leader_after_commit(&nodes[0], follower).await;
     assert_eq!(run(&follower.log, increment()).await, [Reply::Int(2)]);
     assert!(!write.is_finished(), "only the old leader has the outcome");
 
     drop(apply_guard);
     assert_eq!(write.await.expect("join the task")[0], Reply::Int(1));
     assert_eq!(run(&follower.log, increment()).await, [Reply::Int(3)]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn news_of_later_term_causes_no_retry() {
+    let nodes = three_tuned_nodes(patient_writes()).await;
+    let follower = &nodes[1];
+    let next = &nodes[2];
+    follower.log.refresh().await.expect("refresh the follower");
+    let _leader_guard = nodes[0].state.read_guard();
+    let follower_guard = follower.state.read_guard();
+    let log = follower.log.clone();
+    let write = tokio::spawn(async move { run(&log, deep_pipeline(1)).await });
+    replace_leader_after_commit(&nodes[0], next).await;
+    let knows_next = |node: &RaftTestNode| node.log.current_leader() == Some(next.log.node_id());
+    follower.wait_until("it knows the leader", knows_next).await;
+    assert_eq!(run(&next.log, increment()).await, [Reply::Int(2)]);
+
+    drop(follower_guard);
+    assert_eq!(write.await.expect("join the task")[0], Reply::Int(1));
 }
 
 /// Its sender has long repeated such an Op.
