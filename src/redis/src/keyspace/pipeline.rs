@@ -234,8 +234,9 @@ impl Keyspace {
         out: &mut UnreadReplies,
     ) -> Result<(), CloseConnection> {
         let mut rest = calls;
+        let mut len_max = REDIS_OP_COMMANDS_MAX;
         while !rest.is_empty() && !out.is_full() {
-            let batch = &rest[..batch_len(rest)];
+            let batch = &rest[..batch_len(rest).min(len_max)];
             let published = self.find_published(batch);
             let commands = Commands {
                 scope: scope.clone(),
@@ -246,6 +247,8 @@ impl Keyspace {
             let error = match self.log.submit(Op::RunCommands(Box::new(commands))).await {
                 Ok(Outcome::Replies(mut replies)) if !replies.is_empty() => {
                     rest = &rest[replies.len().min(batch.len())..];
+                    // a leader that runs few commands at a time need not get all the others each time
+                    len_max = 2 * replies.len();
                     self.count_receivers(scope, published, &mut replies).await;
                     let first = out.len();
                     replies.into_iter().for_each(|reply| out.push(reply));

@@ -4,6 +4,10 @@
 //! a limit, and the client's node sends the rest again. A transaction takes effect whole or not at
 //! all: it runs again as a long step if it needs more work or time, and is refused at any other
 //! limit. A command's own error, such as `WRONGTYPE`, undoes nothing, as in Redis.
+//!
+//! A script runs behind other commands of a pipeline only if it ends within the step's first
+//! milliseconds. If it is stopped for any reason, it is undone and begins the next step, with the
+//! limits to itself. So pipelining scripts neither lowers a limit nor pauses their app.
 
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits::{
@@ -11,6 +15,7 @@ use sojourn_base::limits::{
 };
 
 use super::call::Call;
+use super::command_table::Body;
 use super::commands::{Commands, Refusal};
 use super::reply::{Reply, errors};
 use super::txn::Txn;
@@ -81,6 +86,11 @@ fn refused_outcome(commands: &Commands, refusal: Refusal, format: u32) -> Outcom
     }
 }
 
+fn is_script(call: &Call) -> bool {
+    call.spec()
+        .is_some_and(|spec| matches!(spec.body, Body::Script))
+}
+
 impl Txn<'_, '_> {
     fn run_transaction(&mut self, calls: &[Call]) -> Result<Vec<Reply>, Undo> {
         let mut replies = Vec::with_capacity(calls.len());
@@ -113,7 +123,8 @@ impl Txn<'_, '_> {
         let mut reply_bytes = 0;
         for (at, call) in calls.iter().enumerate() {
             if at > 0 {
-                if self.must_yield_after_scripts() {
+                self.is_inside_pipeline = true;
+                if is_script(call) && !self.has_time_for_script() {
                     break;
                 }
                 let has_timed_out = self.has_timed_out();
@@ -125,15 +136,11 @@ impl Txn<'_, '_> {
                 }
                 self.work.renew();
             }
-            let reply = match self.run_in_step(at, call) {
-                // a script that needs another mode begins the client's next batch
-                Err(Undo::RunAgain(run_mode)) if at > 0 && run_mode != self.run_mode() => break,
-                result => result?,
-            };
-            // A stopped script has changed nothing. In the next batch, it has the limits to itself.
+            let result = self.run_in_step(at, call);
             if std::mem::take(&mut self.has_undone_script) && at > 0 {
                 break;
             }
+            let reply = result?;
             reply_bytes += reply.approx_bytes();
             replies.push(reply);
         }
@@ -147,10 +154,9 @@ impl Txn<'_, '_> {
             || self.run_mode() == RunMode::Long
     }
 
-    /// The work of Lua is not counted, so a pipeline with scripts yields by time: before a brief
-    /// attempt would be wasted, and long before its app would be paused.
-    fn must_yield_after_scripts(&self) -> bool {
-        self.has_run_script && self.elapsed() > BRIEF_TIME_MAX * 2 / 3
+    /// Whether a further script of a pipeline is likely to finish in the time that is left for it.
+    fn has_time_for_script(&self) -> bool {
+        self.elapsed() < BRIEF_TIME_MAX * 2 / 3
     }
 
     fn run_in_step(&mut self, at: usize, call: &Call) -> Result<Reply, Undo> {

@@ -78,7 +78,6 @@ pub(super) fn eval(txn: &mut Txn<'_, '_>, args: &[Bytes], access: Access) -> Com
         stop: OnceCell::new(),
     };
     txn.effects.begin_script();
-    txn.has_run_script = true;
     let reply = script.run(txn, text);
     let Some(stop) = script.stop.get() else {
         return reply;
@@ -116,7 +115,7 @@ impl Script<'_> {
         // a small machine may need more time for a new sandbox than a script has
         budget::reset(SCRIPT_STEPS_MAX, None);
         let sandbox = txn.off_the_clock(Sandbox::acquire).map_err(no_memory)?;
-        budget::reset(txn.run_mode().script_steps_max(), txn.time_limit());
+        budget::reset(txn.run_mode().script_steps_max(), txn.script_time_limit());
         let body = sandbox.load(&code).map_err(|why| compile_error(&why))?;
         let txn = RefCell::new(txn);
         let command = |lua: &Lua, arguments: MultiValue| {
