@@ -13,6 +13,7 @@ use std::sync::atomic::Ordering;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_identity::apps::AppPasswordDigest;
+use sojourn_store::decide::redis::RunsOn;
 
 use super::client_tracking::ClientTracking;
 use super::clients::{ClientInfo, ClientStatus, CommandCounts};
@@ -373,7 +374,11 @@ impl ClientSession {
         if batch_len == 0 {
             return;
         }
-        if let Err(error) = self.confirm_permission().await {
+        // reads catch up by themselves, and are checked afterwards
+        if calls.range(..batch_len).any(may_write)
+            && let Err(error) = self.confirm_permission().await
+        {
+            self.end_caching_exception();
             for _ in calls.drain(..batch_len) {
                 replies.push(keyspace::error_reply(&error));
             }
@@ -627,6 +632,12 @@ pub(super) fn command_name(call: &Call) -> &'static str {
         (None, None) if name.eq_ignore_ascii_case(b"evalsha_ro") => "evalsha_ro",
         (None, None) => "evalsha",
     }
+}
+
+/// Whether a command on keys may write. `EVALSHA` has no specification.
+fn may_write(call: &Call) -> bool {
+    call.spec()
+        .is_none_or(|spec| spec.runs_on != RunsOn::Receiver)
 }
 
 fn changes_protocol(command: &ConnectionCommand) -> bool {

@@ -47,7 +47,7 @@ const LINGER_TIME: Duration = Duration::from_millis(200);
 const LINGER_BYTES: usize = 256 << 10;
 /// The same when the node stops. A client that lost a reply then would repeat a command that ran.
 const STOP_LINGER_TIME: Duration = Duration::from_secs(2);
-const STOP_LINGER_BYTES: usize = 4 * limits::REDIS_REQUEST_BYTES_MAX;
+const STOP_LINGER_BYTES: usize = 2 * limits::REDIS_REQUEST_BYTES_MAX;
 
 /// A slot for a connection that has not authenticated. A newer connection may evict it.
 pub type UnauthenticatedSlot = Slot<SocketAddr>;

@@ -83,6 +83,13 @@ impl ClientSession {
         if let Some(help) = subcommands::help(command.name, &call.0) {
             return help;
         }
+        let is_write = matches!(
+            subcommands::full_name(command.name, &call.0),
+            "script|load" | "script|flush" | "config|set"
+        );
+        if is_write && let Err(error) = self.confirm_permission().await {
+            return self.error_reply(&error);
+        }
         let args = &call.0[1..];
         match command.action {
             // handled by the caller, or above
