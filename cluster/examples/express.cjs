@@ -75,8 +75,23 @@ addForm('/login', 'signin', '/');
 addForm('/verify', 'signin/verify', '/');
 addForm('/logout', 'signout', '/');
 
+// node-redis does not retry when a node restarts; these commands of the session store are safe to repeat
+const retrying = Object.create(client);
+for (const command of ['get', 'set', 'expire', 'del']) {
+  retrying[command] = async (...args) => {
+    for (let retries = 5; ; retries--) {
+      try {
+        return await client[command](...args);
+      } catch (error) {
+        if (retries === 0) throw error;
+        await new Promise((resolve) => setTimeout(resolve, 300));
+      }
+    }
+  };
+}
+
 // these must match Sojourn's settings: the name of the cookie, the secret (sessions.secrets) and the prefix
-const shared = { name: 'sojourn', secret: SECRET, store: new RedisStore({ client, prefix: 'sess:' }) };
+const shared = { name: 'sojourn', secret: SECRET, store: new RedisStore({ client: retrying, prefix: 'sess:' }) };
 app.use(session({ ...shared, resave: false, saveUninitialized: false, cookie: { maxAge: 3_600_000 } }));
 app.use(passport.session());
 
