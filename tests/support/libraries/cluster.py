@@ -1,11 +1,10 @@
-"""Three nodes behind HAProxy, with the settings of the manual.
+"""Three nodes, and the routes on which apps reach them.
 
 The nodes have the same ports at three addresses of loopback, as they would on three machines.
 """
 
 import json
 import os
-import re
 import shutil
 import signal
 import socket
@@ -13,20 +12,31 @@ import subprocess
 import sys
 import time
 from contextlib import ExitStack
-from pathlib import Path
+from enum import Enum
 
-MANUAL = Path(__file__).resolve().parents[3] / "docs/integrate/redis-failover.md"
+from manual import replace
+
 # the machines of the manual, and the addresses that stand for them
 HOSTS = {"10.0.0.7": "127.0.0.7", "10.0.0.8": "127.0.0.8", "10.0.0.9": "127.0.0.9"}
+# the apps resolve this name to all three addresses
+DNS_NAME = "nodes.localhost"
 WAIT_SECS = 90
+
+
+class Route(Enum):
+    HAPROXY = "HAProxy"
+    DNS = "DNS"
+    SENTINEL = "Sentinel"
+    FIRST_NODE = "one node"
 
 
 def wait_until(what, is_met):
     deadline = time.monotonic() + WAIT_SECS
-    while not is_met():
+    while not (result := is_met()):
         if time.monotonic() > deadline:
             sys.exit(f"timed out waiting until {what}")
         time.sleep(0.1)
+    return result
 
 
 def _free_ports(count):
@@ -40,8 +50,27 @@ def _is_listening(port):
         return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
+def _create_certificate(folder):
+    """Returns the settings with which a node uses it."""
+    names = ",".join([f"DNS:{DNS_NAME}", "IP:127.0.0.1", *(f"IP:{host}" for host in HOSTS.values())])
+    command = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
+    command += [
+        "-subj",
+        f"/CN={DNS_NAME}",
+        "-addext",
+        f"subjectAltName={names}",
+        "-out",
+        "cert.pem",
+        "-keyout",
+        "key.pem",
+    ]
+    subprocess.run(command, cwd=folder, capture_output=True, check=True)
+    return {"SOJOURN_REDIS_TLS_CERT": str(folder / "cert.pem"), "SOJOURN_REDIS_TLS_KEY": str(folder / "key.pem")}
+
+
 class Node:
-    def __init__(self, program, folder, host, ports):
+    def __init__(self, program, folder, host, ports, settings):
+        self.host = host
         self.cluster_address = f"{host}:{ports['cluster']}"
         self._program = program
         self._folder = folder
@@ -54,7 +83,10 @@ class Node:
             "SOJOURN_CLUSTER_LISTEN": self.cluster_address,
             "SOJOURN_METRICS_LISTEN": "",
             "SOJOURN_REDIS_LISTEN": f"{host}:{ports['redis']}",
+            **settings,
         }
+        if "sentinel" in ports:
+            self._environment["SOJOURN_REDIS_SENTINEL_LISTEN"] = f"{host}:{ports['sentinel']}"
 
     def run(self, *words):
         """Runs a command, and returns its output."""
@@ -65,7 +97,9 @@ class Node:
 
     def _run(self, *words):
         command = [self._program, *words]
-        return subprocess.run(command, env=self._environment, cwd=self._folder, capture_output=True, text=True)
+        return subprocess.run(
+            command, env=self._environment, cwd=self._folder, capture_output=True, text=True, check=False
+        )
 
     def start(self, *flags):
         with self._log.open("a") as log:
@@ -83,17 +117,38 @@ class Node:
             self._process.send_signal(how)
             self._process.wait()
 
+    def freeze(self):
+        self._process.send_signal(signal.SIGSTOP)
+
+    def thaw(self):
+        self._process.send_signal(signal.SIGCONT)
+        wait_until("a node is ready", self._is_ready)
+
+    def hand_over(self, successor):
+        """Tries to transfer leadership, which fails while the successor is behind."""
+        for member in self._members():
+            if member["address"] == successor.cluster_address:
+                self._run("cluster", "transfer", str(member["id"]))
+
+    def _members(self):
+        return json.loads(self._run("cluster", "status", "--json").stdout or "[]")
+
     def roles(self):
         """The role of each node by its cluster address; empty while this node cannot tell."""
-        listed = self._run("cluster", "status", "--json").stdout
-        return {member["address"]: member["role"] for member in json.loads(listed or "[]")}
+        return {member["address"]: member["role"] for member in self._members()}
 
 
 class Cluster:
-    def __init__(self, program, folder, at_end):
-        ports = dict(zip(["web", "cluster", "redis", "balancer"], _free_ports(4)))
-        self.balancer_port = ports["balancer"]
-        self.nodes = [Node(program, folder, host, ports) for host in HOSTS.values()]
+    def __init__(self, program, folder, at_end, *, haproxy=None, has_sentinel=False, has_tls=False):
+        """`haproxy` has the settings of the load balancer, if there is to be one."""
+        self.folder = folder
+        services = ["web", "cluster", "redis", "balancer"]
+        if has_sentinel:
+            services.append("sentinel")
+        self.ports = dict(zip(services, _free_ports(len(services))))
+        settings = _create_certificate(folder) if has_tls else {}
+        self.certificate = settings.get("SOJOURN_REDIS_TLS_CERT")
+        self.nodes = [Node(program, folder, host, self.ports, settings) for host in HOSTS.values()]
         for node in self.nodes:
             at_end.callback(node.stop, signal.SIGKILL)
         first, *others = self.nodes
@@ -101,34 +156,45 @@ class Cluster:
         for node in others:
             node.start("--join", first.run("cluster", "token").split()[-1])
         wait_until("all nodes vote", lambda: sorted(first.roles().values()) == ["leader", "voter", "voter"])
-        self._start_balancer(folder, ports, at_end)
+        if haproxy:
+            self._start_balancer(haproxy, folder, at_end)
 
-    def _start_balancer(self, folder, ports, at_end):
-        settings = re.search(r"```haproxy\n(listen redis\n.*?)```", MANUAL.read_text(), re.DOTALL)[1]
-        replacements = {f"{machine}:6379": f"{host}:{ports['redis']}" for machine, host in HOSTS.items()}
-        replacements["bind :6379"] = f"bind 127.0.0.1:{self.balancer_port}"
-        replacements["port 3000"] = f"port {ports['web']}"
-        for documented, actual in replacements.items():
-            if documented not in settings:
-                sys.exit(f"the settings for HAProxy in {MANUAL} lack `{documented}`")
-            settings = settings.replace(documented, actual)
+    def _start_balancer(self, settings, folder, at_end):
+        replacements = {f"{machine}:6379": f"{host}:{self.ports['redis']}" for machine, host in HOSTS.items()}
+        replacements["bind :6379"] = f"bind 127.0.0.1:{self.ports['balancer']}"
+        replacements["port 3000"] = f"port {self.ports['web']}"
         file = folder / "haproxy.cfg"
-        file.write_text("global\n    maxconn 400\n" + settings)
+        file.write_text("global\n    maxconn 400\n" + replace(settings, replacements))
         haproxy = shutil.which("haproxy", path=os.environ["PATH"] + ":/usr/sbin")
         if not haproxy:
             sys.exit("haproxy is missing; hint: tests/all installs it")
         process = subprocess.Popen([haproxy, "-db", "-q", "-f", file])
         at_end.callback(process.wait)
         at_end.callback(process.kill)
-        wait_until("HAProxy listens", lambda: _is_listening(self.balancer_port))
+        wait_until("HAProxy listens", lambda: _is_listening(self.ports["balancer"]))
 
     def add_app(self, name, prefixes):
-        """Returns the URL with which the app connects."""
+        """Returns the app's password."""
         flags = [word for prefix in prefixes for word in ("--prefix", prefix)]
-        password = self.nodes[0].run("app", "add", name, "--yes", *flags).splitlines()[0]
-        return f"redis://{name}:{password}@127.0.0.1:{self.balancer_port}"
+        return self.nodes[0].run("app", "add", name, "--yes", *flags).splitlines()[0]
 
-    def leader(self):
-        wait_until("a node leads", lambda: "leader" in self.nodes[0].roles().values())
-        roles = self.nodes[0].roles()
-        return next(node for node in self.nodes if roles[node.cluster_address] == "leader")
+    def url(self, route, name, password):
+        address = {
+            Route.HAPROXY: f"127.0.0.1:{self.ports['balancer']}",
+            Route.DNS: f"{DNS_NAME}:{self.ports['redis']}",
+            # nothing listens here, so a client must ask Sentinel
+            Route.SENTINEL: f"127.0.0.1:{self.ports['redis']}",
+            Route.FIRST_NODE: f"{self.nodes[0].host}:{self.ports['redis']}",
+        }[route]
+        scheme = "rediss" if self.certificate else "redis"
+        return f"{scheme}://{name}:{password}@{address}"
+
+    def leader(self, other_than=None):
+        """Waits until the first node knows a leader."""
+
+        def find():
+            roles = self.nodes[0].roles()
+            leaders = (node for node in self.nodes if roles.get(node.cluster_address) == "leader")
+            return next((node for node in leaders if node is not other_than), None)
+
+        return wait_until("a node leads", find)

@@ -1,7 +1,6 @@
-// Two instances of an Express app with sessions, a rate limiter and Socket.IO. __main__.py describes the output.
+// Two instances of an Express app with sessions, a rate limiter and Socket.IO. apps.py describes the output.
 const { once } = require('node:events');
 const http = require('node:http');
-const { setTimeout: sleep } = require('node:timers/promises');
 const { createAdapter } = require('@socket.io/redis-adapter');
 const { RedisStore: SessionStore } = require('connect-redis');
 const express = require('express');
@@ -11,12 +10,9 @@ const { RedisStore: LimitStore } = require('rate-limit-redis');
 const { createClient } = require('redis');
 const { Server } = require('socket.io');
 const { io: connectSocket } = require('socket.io-client');
+const { repeat, report, request, runUntilInputEnds } = require('./rounds.cjs');
 
-const PAUSE_MS = 50;
 const MESSAGE_WAIT_MS = 1000;
-
-let isRunning = true;
-const report = (...words) => console.log(words.join('\t').replaceAll('\n', ' '));
 
 async function connectRedis() {
   // without a listener, a lost connection ends the process
@@ -49,25 +45,6 @@ async function startInstance() {
   const socket = connectSocket(url, { transports: ['websocket'] });
   await once(socket, 'connect');
   return { url, io, socket };
-}
-
-async function request(url, options) {
-  const response = await fetch(url, options);
-  const text = await response.text();
-  if (!response.ok) throw new Error(text);
-  return { text, cookie: response.headers.get('set-cookie')?.split(';')[0] };
-}
-
-async function repeat(name, round) {
-  for (let number = 0; isRunning; number++) {
-    try {
-      await round(number);
-      report('ok', name);
-    } catch (error) {
-      report('error', name, error.message);
-    }
-    await sleep(PAUSE_MS);
-  }
 }
 
 // Each visitor gets a session at one instance, which the other instance must find.
@@ -115,15 +92,8 @@ async function reachSockets(instances) {
 }
 
 async function main() {
-  process.stdin.on('end', () => (isRunning = false)).resume();
   const instances = [await startInstance(), await startInstance()];
   await Promise.all([keepSessions(instances), countRequests(instances), reachSockets(instances)]);
 }
 
-main().then(
-  () => process.exit(0),
-  (error) => {
-    console.error(error);
-    process.exit(1);
-  },
-);
+runUntilInputEnds(main);

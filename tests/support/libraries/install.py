@@ -1,5 +1,6 @@
 """Installs the libraries into one folder. A part is installed again when its list of packages has changed."""
 
+import re
 import shutil
 import subprocess
 import sys
@@ -17,12 +18,18 @@ DEBIAN_PACKAGES = [
     "php-psr-container",
     "php-psr-log",
 ]
+# Debian 12 has Laravel 8, which lacks `migration_batch_size`
+LARAVEL_SOURCE = (
+    "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian trixie main"
+)
+LARAVEL_PACKAGES = ["php-illuminate-queue", "php-illuminate-redis", "php-illuminate-events"]
 
 
 def install(folder):
     _install_part(folder / "node", (HERE / "package.json").read_text(), _from_npm)
     _install_part(folder / "python", (HERE / "requirements.txt").read_text(), _from_pypi)
     _install_part(folder / "php", " ".join(DEBIAN_PACKAGES), _from_debian)
+    _install_part(folder / "laravel", " ".join([LARAVEL_SOURCE, *LARAVEL_PACKAGES]), _from_newer_debian)
 
 
 def _install_part(folder, packages, fetch):
@@ -48,12 +55,40 @@ def _from_pypi(folder):
 
 def _from_debian(folder):
     _run(["apt-get", "download", "-qq", *DEBIAN_PACKAGES], folder)
+    _unpack_archives(folder)
+
+
+def _from_newer_debian(folder):
+    """Uses package lists of its own, so those of the system do not change."""
+    state = folder / "apt"
+    (state / "lists/partial").mkdir(parents=True)
+    (state / "sources.list").write_text(LARAVEL_SOURCE + "\n")
+    apt = [
+        "apt-get",
+        f"--option=Dir::Etc::sourcelist={state}/sources.list",
+        "--option=Dir::Etc::sourceparts=-",
+        f"--option=Dir::State::lists={state}/lists",
+        "--option=Dir::State::status=/dev/null",
+        f"--option=Dir::Cache={state}",
+    ]
+    _run([*apt, "update"], folder)
+    plan = _run([*apt, "install", "--simulate", "--no-install-recommends", *LARAVEL_PACKAGES], folder)
+    _run([*apt, "download", "-qq", *re.findall(r"^Inst (php-\S+)", plan, re.MULTILINE)], folder)
+    _unpack_archives(folder)
+    shutil.rmtree(state)
+    # these packages load each other by absolute paths
+    for loader in folder.rglob("autoload.php"):
+        loader.write_text(loader.read_text().replace("/usr/share/php/", f"{folder}/usr/share/php/"))
+
+
+def _unpack_archives(folder):
     for archive in folder.glob("*.deb"):
         _run(["dpkg-deb", "--extract", archive, folder], folder)
         archive.unlink()
 
 
 def _run(command, folder):
-    done = subprocess.run(command, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    done = subprocess.run(command, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     if done.returncode != 0:
         sys.exit(f"{command[0]} failed: {done.stdout.strip()}\nhint: check that it reaches its registry")
+    return done.stdout

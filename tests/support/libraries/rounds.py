@@ -1,6 +1,7 @@
-"""What the apps in Python share. __main__.py describes their output."""
+"""What the apps in Python share. apps.py describes their output."""
 
 import itertools
+import os
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -16,14 +17,21 @@ def report(*words):
         print("\t".join(map(str, words)).replace("\n", " "), flush=True)
 
 
-def repeat(name, run_round):
+def run_recipe():
+    """Runs the code from the manual, and returns its variables."""
+    variables = {}
+    exec(os.environ["RECIPE"], variables)  # noqa: S102
+    return variables
+
+
+def repeat(name, run_round, pause_secs=PAUSE_SECS):
     for number in itertools.count():
         try:
             run_round(number)
             report("ok", name)
-        except Exception as error:
-            report("error", name, repr(error))
-        if _has_ended.wait(PAUSE_SECS):
+        except Exception as error:  # noqa: BLE001
+            report("error", name, f"{type(error).__name__}: {error}")
+        if _has_ended.wait(pause_secs):
             return
 
 

@@ -1,0 +1,167 @@
+"""Starts the apps beside this file, and records what they report.
+
+An app gets its URL as an argument and in `REDIS_URL`, and its code from the manual in `RECIPE`. It repeats a round for
+each of its libraries, and never reconnects by itself where the library keeps a connection. It prints a line for each
+round, with tabs between the words:
+
+    ok NAME             the round succeeded
+    error NAME TEXT     the library reported an error, or a message did not arrive
+    lost NAME TEXT      an acknowledged write is missing, or took effect twice
+
+When its input ends, the app reads all that it has written, prints `checked NAME COUNT` and ends.
+"""
+
+import os
+import signal
+import subprocess
+import sys
+import threading
+import time
+from collections import Counter
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass, field
+from itertools import pairwise
+
+import recipes
+from install import HERE
+
+from cluster import DNS_NAME, HOSTS, wait_until
+
+# so many rounds in a row show that a library has recovered
+ROUNDS_PER_STEP = 10
+
+
+@dataclass
+class AppKind:
+    runtime: str
+    script: str
+    libraries: list
+    recipe: Callable | None = None
+    # the app's name in Sojourn and its prefixes; by default those of the manual
+    user: str = "shop"
+    prefixes: tuple = ("shop:",)
+
+
+APPS = {
+    "express": AppKind(
+        "node",
+        "express.cjs",
+        ["connect-redis", "rate-limit-redis", "Socket.IO"],
+        user="express",
+        prefixes=("sess:", "rl:"),
+    ),
+    "django": AppKind(
+        "python",
+        "django_app.py",
+        ["Django sessions", "Django cache", "Channels"],
+        user="django",
+        prefixes=("django:", "asgi"),
+    ),
+    "laravel": AppKind("php", "laravel.php", ["Laravel tags"], user="laravel", prefixes=("laravel:",)),
+    "symfony": AppKind("php", "symfony.php", ["Symfony tags"], user="symfony", prefixes=("symfony:", "{symfony:")),
+    "spring": AppKind("python", "spring_session.py", ["Spring Session"], user="spring", prefixes=("spring:",)),
+    "express-ioredis": AppKind("node", "express_sessions.cjs", ["sessions"], recipes.express_with_ioredis),
+    "express-node-redis": AppKind("node", "express_sessions.cjs", ["sessions"], recipes.express_with_node_redis),
+    "django-sessions": AppKind("python", "django_sessions.py", ["sessions"], recipes.django),
+    "ioredis": AppKind("node", "ioredis_counters.cjs", ["INCR", "pipeline", "MULTI", "WATCH"], recipes.ioredis_client),
+    "short-connections": AppKind("python", "short_connections.py", ["requests"]),
+    "writers": AppKind("python", "writers.py", ["INCR", "pipeline", "LPUSH", "BRPOP"]),
+    "celery": AppKind("python", "celery_queue.py", ["jobs"], recipes.celery),
+    "laravel-queue": AppKind("laravel", "laravel_queue.php", ["jobs"], recipes.laravel_queue),
+}
+
+
+@dataclass
+class Library:
+    name: str
+    # when its rounds succeeded
+    successes: list = field(default_factory=list)
+    successes_in_a_row: int = 0
+    errors: Counter = field(default_factory=Counter)
+    lost: list = field(default_factory=list)
+    checked: int = 0
+
+    def longest_pause(self, start, end):
+        return max(later - earlier for earlier, later in pairwise(self.successes) if start < later <= end)
+
+
+class App:
+    def __init__(self, name, route, cluster, password, installed):
+        kind = APPS[name]
+        self.name = name
+        self.title = f"{name} ({route.value})"
+        self.libraries = {library: Library(f"{self.title}: {library}") for library in kind.libraries}
+        interpreter = {
+            "node": ["node", "--require", HERE / "resolver.cjs"],
+            "python": [installed / "python/bin/python", "-B"],
+            "php": ["php", "-d", f"include_path={installed}/php/usr/share/php:/usr/share/php"],
+            "laravel": ["php", "-d", f"include_path={installed}/laravel/usr/share/php"],
+        }[kind.runtime]
+        url = cluster.url(route, kind.user, password)
+        environment = {
+            "PATH": os.environ["PATH"],
+            "NODE_PATH": str(installed / "node/node_modules"),
+            "REDIS_URL": url,
+            "REDIS_PASSWORD": password,
+            "SESSION_SECRET": "a secret for this test",
+            "RECIPE": kind.recipe(cluster, route) if kind.recipe else "",
+            "DNS_NAME": DNS_NAME,
+            "DNS_ADDRESSES": " ".join(HOSTS.values()),
+        }
+        if cluster.certificate:
+            environment.update(NODE_EXTRA_CA_CERTS=cluster.certificate, SSL_CERT_FILE=cluster.certificate)
+        self.process = subprocess.Popen(
+            # apps that never pause would otherwise starve the nodes
+            ["nice", "-n", "5", *interpreter, HERE / kind.script, url],
+            env=environment,
+            cwd=cluster.folder,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            text=True,
+            process_group=0,
+        )
+        self._reader = threading.Thread(target=self._record, daemon=True)
+        self._reader.start()
+
+    def _record(self):
+        for line in self.process.stdout:
+            result, name, text = [*line.rstrip("\n").split("\t", 2), "", ""][:3]
+            library = self.libraries.get(name)
+            if not library:
+                print(f"{self.title}: {line}", end="", flush=True)
+            elif result == "ok":
+                library.successes.append(time.monotonic())
+                library.successes_in_a_row += 1
+            elif result == "error":
+                library.errors[text[:100]] += 1
+                library.successes_in_a_row = 0
+            elif result == "lost":
+                library.lost.append(text)
+            else:
+                library.checked = int(text)
+
+    def works(self):
+        if self.process.poll() is not None:
+            sys.exit(f"the app {self.title} has ended")
+        return all(library.successes_in_a_row >= ROUNDS_PER_STEP for library in self.libraries.values())
+
+    def finish(self):
+        wait_until(f"the app {self.title} has checked its writes", lambda: self.process.poll() is not None)
+        if self.process.returncode != 0:
+            sys.exit(f"the app {self.title} could not check its writes")
+        self._reader.join()
+
+    def kill(self):
+        """Ends the app and its workers."""
+        with suppress(ProcessLookupError):
+            os.killpg(self.process.pid, signal.SIGKILL)
+        self.process.wait()
+
+
+def wait_for_recovery(apps):
+    for app in apps:
+        for library in app.libraries.values():
+            library.successes_in_a_row = 0
+    for app in apps:
+        wait_until(f"the app {app.title} works", app.works)
