@@ -36,9 +36,9 @@ def start_apps(routes_by_app, cluster, installed, at_end):
 
 
 def run_phase(phase, cluster, apps):
-    print(f"{phase.count} {phase.name}", flush=True)
     start = time.monotonic()
     for number in range(phase.count):
+        print(f"{phase.name}: {number + 1} of {phase.count}", flush=True)
         phase.disturb(cluster, apps, number)
         wait_for_recovery(apps)
     return Period(phase.name, start, time.monotonic())

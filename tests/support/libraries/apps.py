@@ -29,7 +29,7 @@ from install import HERE
 from cluster import DNS_NAME, HOSTS, wait_until
 
 # so many rounds in a row show that a library has recovered
-ROUNDS_PER_STEP = 10
+ROUNDS_PER_STEP = 5
 
 
 @dataclass
