@@ -5,8 +5,8 @@ foreach (['Queue', 'Redis', 'Events'] as $part) require_once "Illuminate/$part/a
 use Illuminate\Queue\RedisQueue;
 
 // together, they exceed the 4 MiB that a script may write
-const BACKLOG_JOBS = 500;
-const BACKLOG_JOB_BYTES = 10_000;
+const BACKLOG_JOBS = 250;
+const BACKLOG_JOB_BYTES = 20_000;
 
 class CountedJob {
     public static array $started = [];
@@ -39,23 +39,30 @@ function run_due_jobs(RedisQueue $queue): void {
     while ($job = $queue->pop()) $job->fire();
 }
 
+// Too many due jobs block a queue, and the manual's settings unblock it.
+function check_backlog(string $url, array $settings): void {
+    $queue = connect($url, $settings);
+    for ($number = 0; $number < BACKLOG_JOBS; $number++) {
+        $queue->later(0, CountedJob::class, ['id' => "backlog $number", 'text' => str_repeat('x', BACKLOG_JOB_BYTES)]);
+    }
+    if (connect($url, ['migration_batch_size' => null] + $settings)->pop()) {
+        throw new Exception('the backlog runs without migration_batch_size; hint: correct the limit in the manual');
+    }
+    $batches = (int) ceil(BACKLOG_JOBS / $settings['migration_batch_size']);
+    for ($batch = 0; $batch < $batches; $batch++) $queue->pop()?->fire();
+    $ready = $queue->getConnection()->llen($queue->getQueue(null));
+    if ($ready !== BACKLOG_JOBS - $batches) report('lost', "only $ready jobs of the backlog are ready to run");
+}
+
 function has_input_ended(): bool {
     fread(STDIN, 1);
     return feof(STDIN);
 }
 
 ['redis' => $settings] = eval(getenv('RECIPE'));
+check_backlog($argv[1], ['queue' => 'backlog'] + $settings);
 $queue = connect($argv[1], $settings);
 $accepted = [];
-
-for ($number = 0; $number < BACKLOG_JOBS; $number++) {
-    $queue->later(0, CountedJob::class, ['id' => "backlog $number", 'text' => str_repeat('x', BACKLOG_JOB_BYTES)]);
-    $accepted[] = "backlog $number";
-}
-if (connect($argv[1], ['migration_batch_size' => null] + $settings)->pop()) {
-    throw new Exception('the backlog runs without migration_batch_size; hint: correct the limit in the manual');
-}
-run_due_jobs($queue);
 
 stream_set_blocking(STDIN, false);
 for ($number = 0; !has_input_ended(); $number++) {
