@@ -122,7 +122,7 @@ SCENARIOS = {
         _on([Route.HAPROXY], ["celery", "laravel-queue"]),
         ROLLING_RESTARTS,
         HAPROXY,
-        # Laravel does not retry after LOADING
-        allowed_errors={"laravel-queue": RESTARTS},
+        # Laravel does not retry after LOADING, and its next command can meet the closing connection
+        allowed_errors={"laravel-queue": 2 * RESTARTS},
     ),
 }
