@@ -100,3 +100,29 @@ async fn frozen_follower_refuses_writes_of_rotated_password() {
     let mut new = connect(&rotated).await;
     assert_eq!(new.run_line("EXISTS shop:counter").await, ":0");
 }
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn thawed_node_discards_write_of_departed_client() {
+    const FREEZE_TIME: Duration = Duration::from_millis(1_100);
+    let addresses = [(); 3].map(|()| free_address());
+    let setups = addresses
+        .each_ref()
+        .map(|address| place().with("SOJOURN_REDIS_LISTEN", address));
+    let nodes = together(&setups);
+    let frozen = (leading(&setups) + 1) % 3;
+    let address = addresses[frozen].parse().expect("parse the address");
+    let mut departed = RespClient::connect(address).await;
+    let mut patient = RespClient::connect(address).await;
+    departed.run_line("CLIENT SETNAME departed").await;
+    nodes[frozen].signal(Signal::STOP);
+    tokio::time::sleep(FREEZE_TIME).await;
+    departed.send_bytes(b"SET session outdated\r\n").await;
+    drop(departed);
+    patient.send_bytes(b"INCR counter\r\n").await;
+    nodes[frozen].signal(Signal::CONT);
+    assert_eq!(patient.read_reply().await, ":1");
+    let has_ended = async || !patient.run_line("CLIENT LIST").await.contains("departed");
+    eventually("the connection has ended", has_ended).await;
+    assert_eq!(patient.run_line("EXISTS session").await, ":0");
+}

@@ -215,6 +215,11 @@ impl Forwarder {
     async fn forward_batch(&self, mut batch: Vec<PendingOp>, leader: &PeerConnection, term: u64) {
         let format = self.context.state.format().number;
         op_formats::refuse_unreadable(&mut batch, format);
+        // this node has stood still, and their callers may have written newer values elsewhere
+        let factor = self.context.tuning.write_timeout_factor;
+        for pending in batch.extract_if(.., |pending| pending.is_overdue(factor)) {
+            pending.fail(Error::Unavailable("it has waited for too long".into()));
+        }
         if batch.is_empty() {
             return;
         }

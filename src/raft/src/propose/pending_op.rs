@@ -248,6 +248,11 @@ impl PendingOp {
         self.queued_at = Instant::now().min(latest);
     }
 
+    /// Whether its caller's time is up.
+    pub fn is_overdue(&self, timeout_factor: u32) -> bool {
+        self.submitted_at.elapsed() >= SUBMIT_TIMEOUT * timeout_factor
+    }
+
     /// Whether its caller still waits.
     pub fn is_awaited(&self) -> bool {
         !self.caller.is_closed()

@@ -171,6 +171,7 @@ async fn accept_until_stop(
                 }
             }
             _ = apps_check.tick() => {
+                context.stall_detector.tick();
                 context.metrics.expired_keys.absolute(context.keyspace.expired_count());
                 let current = context.rights_version();
                 if std::mem::replace(&mut rights_version, current) != current {

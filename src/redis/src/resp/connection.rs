@@ -238,6 +238,13 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         context: &RedisContext,
     ) -> io::Result<()> {
         loop {
+            let may_be_outdated =
+                context.stall_detector.has_just_stalled() && !context.keyspace.is_single_node();
+            if may_be_outdated && session.is_authenticated() && self.has_client_gone() {
+                return Err(io::Error::other(
+                    "the client left while this node stood still",
+                ));
+            }
             // before authentication one at a time, because the limits of the next command depend on
             // the result
             let count_max = if session.is_authenticated() {

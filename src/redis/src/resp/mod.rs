@@ -51,6 +51,7 @@ mod password_throttle;
 pub mod sentinel;
 mod server_view;
 mod settings;
+mod stall_detector;
 mod stopped_scripts;
 mod topology_hints;
 mod transaction_queue;
@@ -74,6 +75,7 @@ use sojourn_base::limits::SECURITY_LOG_LINES_PER_MINUTE;
 use sojourn_base::logging::LogLimit;
 use sojourn_base::{hex, random};
 use sojourn_identity::Identity;
+use stall_detector::StallDetector;
 use stopped_scripts::StoppedScripts;
 use tokio::sync::watch;
 
@@ -131,6 +133,7 @@ pub struct RedisContext {
     ops_per_second: OpsPerSecond,
     encoding_options: EncodingOptions,
     password_throttle: PasswordThrottle,
+    stall_detector: StallDetector,
     stopped_scripts: StoppedScripts,
     log_limits: LogLimits,
     metrics: RedisMetrics,
@@ -153,6 +156,7 @@ impl RedisContext {
             ops_per_second: OpsPerSecond::new(),
             encoding_options: EncodingOptions::default(),
             password_throttle: PasswordThrottle::default(),
+            stall_detector: StallDetector::new(),
             stopped_scripts: StoppedScripts::default(),
             log_limits: LogLimits::new(),
             metrics: RedisMetrics::new(),

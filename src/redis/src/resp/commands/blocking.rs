@@ -147,7 +147,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
     }
 
     /// Reads what has arrived, to see whether the end of the connection is behind it.
-    fn has_client_gone(&mut self) -> bool {
+    pub(in crate::resp) fn has_client_gone(&mut self) -> bool {
         while self.unfinished_bytes() <= REDIS_REQUEST_BYTES_MAX {
             match self.read().now_or_never() {
                 Some(Ok(0) | Err(_)) => return true,
