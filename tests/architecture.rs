@@ -78,7 +78,10 @@ const OWNED: &[(&str, &[&str])] = &[
     ("sojourn_raft", &["node/"]),
     ("argon2", &["passwords/"]),
     ("instant_acme", &["certificates/"]),
-    ("moka", &["store/src/state"]),
+    (
+        "moka",
+        &["store/src/state", "store/src/decide/redis/scripts/bytecode"],
+    ),
     ("rusqlite", &["store/src/state"]),
     // it only creates keys: its signatures take a time that depends on the key
     ("rsa", &["identity/src/authorization/oauth/signing_keys"]),

@@ -70,8 +70,9 @@ use sojourn_store::decide::notify::{APP_KEYSPACE_EVENTS_SETTING, EnabledKeyspace
 use sojourn_store::decide::redis::CommandReader;
 pub use sojourn_store::decide::redis::{
     Access, AppScope, BlockingCall, Call, CommandSpec, DATABASES, DatabaseStats, Glob, KeySpec,
-    NameTable, Refusal, Reply, Scope, WatchedKey, accepts_arity, all_commands, errors,
-    find_command, format_double, parse_int, parse_select, sha1_hex, unknown_command,
+    NameTable, Refusal, Reply, RunsOn, Scope, WatchedKey, accepts_arity, all_commands, errors,
+    find_command, format_double, is_script_stop, parse_int, parse_select, sha1_hex,
+    unknown_command,
 };
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;

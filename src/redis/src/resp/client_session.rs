@@ -13,7 +13,6 @@ use std::sync::atomic::Ordering;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_identity::apps::AppPasswordDigest;
-use sojourn_store::decide::redis::RunsOn;
 
 use super::client_tracking::ClientTracking;
 use super::clients::{ClientInfo, ClientStatus, CommandCounts};
@@ -26,7 +25,9 @@ use super::transaction_queue::TransactionQueue;
 use super::unfinished_commands::UnfinishedCommands;
 use super::{RedisContext, topology_hints};
 use crate::keyspace::pubsub::{Message, Subscriber};
-use crate::keyspace::{self, BlockingCall, Call, Reply, Scope, UnreadReplies, WatchedKey, errors};
+use crate::keyspace::{
+    self, BlockingCall, Call, Reply, RunsOn, Scope, UnreadReplies, WatchedKey, errors,
+};
 
 /// Who the client is.
 pub enum Principal {

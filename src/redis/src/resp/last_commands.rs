@@ -49,7 +49,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         let mut has_replied = false;
         while !is_refused {
             let must_finish =
-                session.repeats_unanswered_commands() && self.is_inside_request(session);
+                repeats_unanswered_commands(session) && self.is_inside_request(session);
             let (deadline, served_on) = if must_finish {
                 (closes_at, FINISHED_WITHIN)
             } else {
@@ -65,7 +65,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
             let is_cut_off = context.is_cut_off();
             if !is_cut_off && stopped.elapsed() < served_on {
                 self.run_received_commands(session, context).await?;
-            } else if session.repeats_unanswered_commands() && !must_finish {
+            } else if repeats_unanswered_commands(session) && !must_finish {
                 break;
             } else {
                 let why = if is_cut_off { CUT_OFF } else { STOPPING };
@@ -86,7 +86,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
             self.send_messages(session, message).await?;
         }
         // makes the connection linger, so that a further command cannot reset it before the last reply is read
-        session.is_closing |= has_replied || session.repeats_unanswered_commands();
+        session.is_closing |= has_replied || repeats_unanswered_commands(session);
         Ok(())
     }
 
@@ -96,16 +96,13 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
     }
 }
 
-impl ClientSession {
-    /// Whether the client is ioredis. Libraries that build on it add their name: `ioredis(name)`.
-    pub(super) fn repeats_unanswered_commands(&self) -> bool {
-        self.client_info
-            .status()
-            .library
-            .name
-            .starts_with("ioredis")
-    }
+/// Whether the client is ioredis. Libraries that build on it add their name: `ioredis(name)`.
+pub(super) fn repeats_unanswered_commands(session: &ClientSession) -> bool {
+    let library = session.client_info.status().library;
+    library.name.starts_with("ioredis")
+}
 
+impl ClientSession {
     pub(super) fn is_in_transaction(&self) -> bool {
         self.queue.is_some() || !self.watched_keys.is_empty()
     }

@@ -5,10 +5,9 @@
 //! the apps whose scripts are stopped.
 
 use bytes::Bytes;
-use sojourn_store::decide::redis::is_script_stop;
 
 use super::client_session::ClientSession;
-use crate::keyspace::{Access, Call, KeySpec, Reply, errors, sha1_hex};
+use crate::keyspace::{Access, Call, KeySpec, Reply, errors, is_script_stop, sha1_hex};
 
 /// Hexadecimal digits of the digest that names a key in the log.
 const DIGEST_DIGITS: usize = 12;

@@ -17,6 +17,7 @@ use crate::keyspace::{BlockingCall, Reply, Waiter};
 use crate::resp::RedisContext;
 use crate::resp::client_session::ClientSession;
 use crate::resp::connection::RespConnection;
+use crate::resp::last_commands::repeats_unanswered_commands;
 
 /// A waiting command needs about this many times its own memory, because its keys have queues.
 const WAITING_MEMORY_FACTOR: usize = 8;
@@ -66,7 +67,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
                 Some(reply.unwrap_or_else(|error| session.error_reply(&error)))
             }
             WaitEnd::NodeStops
-                if session.repeats_unanswered_commands() && !session.is_in_transaction() =>
+                if repeats_unanswered_commands(session) && !session.is_in_transaction() =>
             {
                 session.is_closing = true;
                 None

@@ -123,7 +123,7 @@ impl Txn<'_, '_> {
         let mut reply_bytes = 0;
         for (at, call) in calls.iter().enumerate() {
             if at > 0 {
-                self.is_inside_pipeline = true;
+                self.script_time_max = Some(BRIEF_TIME_MAX);
                 if is_script(call) && !self.has_time_for_script() {
                     break;
                 }

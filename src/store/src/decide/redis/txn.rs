@@ -17,9 +17,9 @@ use super::reply::{Reply, errors};
 use super::scope::{AppScope, Scope};
 use super::sorted_keys::SortedKeys;
 use super::work_limit::{self, WorkLimit};
+use crate::decide::RunMode;
 use crate::decide::notify::{self, KeyspaceEvent};
 use crate::decide::overlay::{MemoryClass, Overlay, Stopwatch};
-use crate::decide::{BRIEF_TIME_MAX, RunMode};
 use crate::state::memory_usage::MemoryOwner;
 use crate::state::{CollectionEdit, EditBase, Effect, Entry, EntryKind, Key, NEVER, Splice};
 
@@ -52,8 +52,8 @@ pub struct Txn<'v, 'e> {
     pub(super) held_reply_bytes: usize,
     /// The stopwatch at the start of the step.
     started_at: Duration,
-    /// Whether the current command follows others of a pipeline.
-    pub(super) is_inside_pipeline: bool,
+    /// How far into the step a script may run, if it does not have all of its time.
+    pub(super) script_time_max: Option<Duration>,
     /// Whether a script was stopped. A script that merely sets `limit_error` may keep its writes.
     pub(super) has_undone_script: bool,
     /// The enabled keyspace events, read on first use.
@@ -77,7 +77,7 @@ impl<'v, 'e> Txn<'v, 'e> {
             limit_error: None,
             held_reply_bytes: 0,
             started_at,
-            is_inside_pipeline: false,
+            script_time_max: None,
             has_undone_script: false,
             enabled_events: None,
             scan_list: None,
@@ -364,8 +364,8 @@ impl<'v, 'e> Txn<'v, 'e> {
 
     /// Like [`time_limit`](Self::time_limit), for a script that begins now.
     pub(super) fn script_time_limit(&self) -> Option<(Stopwatch, Duration)> {
-        if self.is_inside_pipeline {
-            return Some((self.overlay.stopwatch()?, self.started_at + BRIEF_TIME_MAX));
+        if let Some(time_max) = self.script_time_max {
+            return Some((self.overlay.stopwatch()?, self.started_at + time_max));
         }
         self.time_limit()
     }
