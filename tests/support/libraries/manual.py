@@ -9,8 +9,8 @@ FILES_WITH_RETRIES = ["templates/apps/redis-express.js", "cluster/examples/expre
 
 
 def code_block(page, marker):
-    """The first code block in a page of docs/integrate that contains `marker`."""
-    text = (ROOT / "docs/integrate" / page).read_text()
+    """The first code block in a page of the manual that contains `marker`."""
+    text = (ROOT / page).read_text()
     for block in re.findall(r"^```[^\n]*\n(.*?)^```", text, re.DOTALL | re.MULTILINE):
         if marker in block:
             return block
@@ -26,7 +26,7 @@ def replace(recipe, replacements):
 
 
 def node_redis_retries():
-    paragraphs = code_block("redis-sessions.md", "RedisStore").split("\n\n")
+    paragraphs = code_block("docs/integrate/redis-sessions.md", "RedisStore").split("\n\n")
     return next(paragraph for paragraph in paragraphs if "const retrying" in paragraph)
 
 
@@ -35,4 +35,4 @@ def check_copies():
     for file in FILES_WITH_RETRIES:
         text = (ROOT / file).read_text()
         if node_redis_retries() not in text or "client: retrying" not in text:
-            sys.exit(f"{file} does not retry as the manual does; hint: copy the lines from redis-sessions.md")
+            sys.exit(f"{file} lacks the retries; hint: copy them from docs/integrate/redis-sessions.md")

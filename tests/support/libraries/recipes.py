@@ -10,7 +10,7 @@ NODE_REDIS_CLIENT = "createClient({ url: process.env.REDIS_URL })"
 
 
 def _sentinel_block(cluster, marker):
-    return replace(code_block("redis-failover.md", marker), {**HOSTS, "26379": str(cluster.ports["sentinel"])})
+    return replace(code_block("docs/integrate/redis-failover.md", marker), {**HOSTS, "26379": str(cluster.ports["sentinel"])})
 
 
 def _sentinel_client(cluster, variable):
@@ -30,7 +30,7 @@ def _sentinel_client(cluster, variable):
 def _express(replacements):
     # with this option, a failed read deletes the session
     strict = {"resave: false,": "resave: false, unset: 'destroy',", "console.error": "() => {}"}
-    return replace(code_block("redis-sessions.md", "RedisStore"), {**strict, **replacements})
+    return replace(code_block("docs/integrate/redis-sessions.md", "RedisStore"), {**strict, **replacements})
 
 
 def ioredis_client(cluster, route):
@@ -59,19 +59,19 @@ def express_with_node_redis(cluster, route):
 
 
 def django(cluster, route):
-    settings = code_block("redis-sessions.md", "SESSION_ENGINE")
+    settings = code_block("docs/integrate/redis-sessions.md", "SESSION_ENGINE")
     if route != Route.SENTINEL:
         return settings
     settings += 'import redis\npassword = os.environ["REDIS_PASSWORD"]\n'
-    settings += _sentinel_block(cluster, "redis.Sentinel(") + code_block("redis-failover.md", "pool_class")
+    settings += _sentinel_block(cluster, "redis.Sentinel(") + code_block("docs/integrate/redis-failover.md", "pool_class")
     if cluster.certificate:
         return replace(settings, {"kwargs={": 'kwargs={"ssl": True, ', "ManagedConnection": "ManagedSSLConnection"})
     return settings
 
 
 def celery(_cluster, _route):
-    return code_block("redis-queues.md", "Celery(")
+    return code_block("docs/integrate/redis-queues.md", "Celery(")
 
 
 def laravel_queue(_cluster, _route):
-    return f"return [{code_block('redis-queues.md', 'retry_after')}];"
+    return f"return [{code_block('docs/integrate/redis-queues.md', 'retry_after')}];"
