@@ -103,8 +103,9 @@ async fn frozen_follower_refuses_writes_of_rotated_password() {
 
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
-async fn thawed_node_discards_write_of_departed_client() {
+async fn thawed_node_runs_no_abandoned_write() {
     const FREEZE_TIME: Duration = Duration::from_millis(1_100);
+    const LONG_FREEZE_TIME: Duration = Duration::from_millis(5_100);
     let addresses = [(); 3].map(|()| free_address());
     let setups = addresses
         .each_ref()
@@ -125,4 +126,13 @@ async fn thawed_node_discards_write_of_departed_client() {
     let has_ended = async || !patient.run_line("CLIENT LIST").await.contains("departed");
     eventually("the connection has ended", has_ended).await;
     assert_eq!(patient.run_line("EXISTS session").await, ":0");
+
+    // the end of a connection can wait behind more input than the socket holds
+    nodes[frozen].signal(Signal::STOP);
+    tokio::time::sleep(LONG_FREEZE_TIME).await;
+    patient.send_bytes(b"SET session outdated\r\n").await;
+    nodes[frozen].signal(Signal::CONT);
+    assert!(patient.read_until_closed().await.starts_with("-LOADING"));
+    let mut next = RespClient::connect(address).await;
+    assert_eq!(next.run_line("EXISTS session").await, ":0");
 }

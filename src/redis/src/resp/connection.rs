@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use futures_util::poll;
+use sojourn_base::clock::{Clock as _, Millis, SystemClock};
 use sojourn_base::limits;
 use sojourn_base::listen::slots::Slot;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
@@ -55,6 +56,8 @@ pub type UnauthenticatedSlot = Slot<SocketAddr>;
 /// The stream of a client with its buffers.
 pub(super) struct RespConnection<S> {
     stream: S,
+    /// By the wall clock.
+    accepted_at: Millis,
     read_buffer: BytesMut,
     write_buffer: BytesMut,
     decoder: Decoder,
@@ -177,6 +180,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
     fn new(stream: S) -> Self {
         Self {
             stream,
+            accepted_at: SystemClock.wall_ms(),
             read_buffer: BytesMut::new(),
             write_buffer: BytesMut::new(),
             decoder: Decoder::default(),
@@ -238,12 +242,13 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         context: &RedisContext,
     ) -> io::Result<()> {
         loop {
-            let may_be_outdated =
-                context.stall_detector.has_just_stalled() && !context.keyspace.is_single_node();
-            if may_be_outdated && session.is_authenticated() && self.has_client_gone() {
-                return Err(io::Error::other(
-                    "the client left while this node stood still",
-                ));
+            if let Some(stall) = context.stall_detector.recent_stall(self.accepted_at)
+                && !context.keyspace.is_single_node()
+            {
+                self.close_after_stall(session, stall).await?;
+                if session.is_closing {
+                    return Ok(());
+                }
             }
             // before authentication one at a time, because the limits of the next command depend on
             // the result

@@ -1,4 +1,4 @@
-//! Last commands: how connections to the Redis port end when the node stops or is cut off.
+//! Last commands: how connections to the Redis port end when the node stops, is cut off or has stalled.
 //!
 //! A client cannot know whether a command was carried out if its connection closes before the
 //! reply. So a connection closes while its client is silent. A client that always has a command
@@ -20,6 +20,7 @@ use tokio::time::{Instant, timeout_at};
 use super::RedisContext;
 use super::client_session::ClientSession;
 use super::connection::RespConnection;
+use super::stall_detector::Stall;
 
 /// After this silence, no command is on its way from the client. This is more than the longest
 /// round trip to a data center nearby, and than the pause of a client that is short of CPU time.
@@ -32,6 +33,7 @@ const FINISHED_WITHIN: Duration = Duration::from_millis(1_500);
 const ANSWERED: Duration = Duration::from_secs(2);
 /// The first word is what clients look at.
 const STOPPING: &str = "LOADING this node is stopping; nothing was done, send the command again";
+const STALLED: &str = "LOADING this node has stood still; nothing was done, send the command again";
 const CUT_OFF: &str =
     "LOADING this node has no leader; nothing was done, send the command to another node";
 
@@ -87,6 +89,26 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         }
         // makes the connection linger, so that a further command cannot reset it before the last reply is read
         session.is_closing |= has_replied || repeats_unanswered_commands(session);
+        Ok(())
+    }
+
+    /// Ends the connection without running its input, if the client may have given up on that.
+    pub(super) async fn close_after_stall(
+        &mut self,
+        session: &mut ClientSession,
+        stall: Stall,
+    ) -> io::Result<()> {
+        match stall {
+            Stall::Short => {
+                session.is_closing |= session.is_authenticated() && self.has_client_gone()
+            }
+            Stall::Long => {
+                if !repeats_unanswered_commands(session) || session.is_in_transaction() {
+                    self.refuse_received_commands(session, STALLED).await?;
+                }
+                session.is_closing = true;
+            }
+        }
         Ok(())
     }
 
