@@ -46,7 +46,12 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
     ) -> io::Result<()> {
         let stopped = Instant::now();
         let mut closes_at = stopped + ANSWERED;
-        let mut silent_since = session.last_active_at();
+        // a client that has sent nothing yet may have spent the time on its TLS handshake
+        let mut silent_since = if session.counts.commands == 0 {
+            stopped
+        } else {
+            session.last_active_at()
+        };
         let mut is_refused = false;
         let mut has_replied = false;
         while !is_refused {
