@@ -312,8 +312,10 @@ fn stopped_script_leaves_no_edit() {
     ];
     let (change, _) = world.decide(&transaction(Scope::of_admin(), calls.clone()));
     assert!(change.is_empty());
-    let replies = replies(world.run(&pipeline(calls)));
-    assert!(replies[2].is_error() && replies[3] == Reply::Int(1));
+    // the stopped script begins the next step
+    assert_eq!(replies(world.run(&pipeline(calls.clone()))).len(), 2);
+    let rest = replies(world.run(&pipeline(calls[2..].to_vec())));
+    assert!(rest[0].is_error() && rest[1] == Reply::Int(1));
     let found = world.command(&["SMISMEMBER", "s", "a", "b", "c"]);
     assert_eq!(found, Reply::Array([1, 0, 1].map(Reply::Int).into()));
     assert_eq!(world.command(&["EXISTS", "t"]), Reply::Int(0));

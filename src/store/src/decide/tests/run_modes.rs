@@ -94,8 +94,10 @@ fn script_beyond_a_limit_changes_nothing() {
         let (change, outcome) = world.decide(&transaction(Scope::of_admin(), calls.clone()));
         assert!(change.is_empty(), "{excess}");
         assert!(matches!(outcome, Outcome::Refused(refusal) if refusal.at == 1));
+        // the stopped script begins the next step
+        assert_eq!(replies(world.run(&pipeline(calls.clone()))), [Reply::OK]);
         assert!(
-            replies(world.run(&pipeline(calls)))[1].is_error(),
+            replies(world.run(&pipeline(calls[1..].to_vec())))[0].is_error(),
             "{excess}"
         );
         let keys = world.command(&["KEYS", "*"]);
