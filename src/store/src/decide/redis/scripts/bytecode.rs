@@ -1,7 +1,6 @@
 //! Bytecode: compiles scripts within limits, and remembers the results.
 //!
-//! The cache is outside the sandboxes, and each call loads the bytecode again. So a cached script
-//! keeps nothing from an earlier call, and takes none of another script's memory.
+//! The cache is outside the sandboxes, so that a cached script takes none of another script's memory.
 
 use std::collections::HashSet;
 use std::sync::{Arc, LazyLock};

@@ -160,6 +160,29 @@ fn create_table(
     Ok(Value::Table(table))
 }
 
+/// The fields by which a table stands for another reply than a list, as in `{err = "…"}`.
+///
+/// A sandbox creates these strings once, because that takes longer than looking them up.
+pub(super) struct ReplyFields {
+    err: LuaString,
+    ok: LuaString,
+    double: LuaString,
+    map: LuaString,
+    set: LuaString,
+}
+
+impl ReplyFields {
+    pub fn new(lua: &Lua) -> mlua::Result<Self> {
+        Ok(Self {
+            err: lua.create_string("err")?,
+            ok: lua.create_string("ok")?,
+            double: lua.create_string("double")?,
+            map: lua.create_string("map")?,
+            set: lua.create_string("set")?,
+        })
+    }
+}
+
 /// Converts a script's result to a reply.
 ///
 /// # Errors
@@ -167,24 +190,27 @@ fn create_table(
 pub(super) fn to_reply(
     value: &Value,
     resp_version: ScriptRespVersion,
+    fields: &ReplyFields,
 ) -> Result<Reply, &'static str> {
     value_to_reply(
         value,
         REPLY_DEPTH_MAX,
         &mut ReplyContext {
             bytes: 0,
+            fields,
             resp_version,
         },
     )
 }
 
 /// Size and protocol version of the reply that is being built.
-struct ReplyContext {
+struct ReplyContext<'a> {
     bytes: usize,
+    fields: &'a ReplyFields,
     resp_version: ScriptRespVersion,
 }
 
-impl ReplyContext {
+impl ReplyContext<'_> {
     /// Counts a part of the reply. Call it before the part is copied.
     fn reserve(&mut self, length: usize) -> Result<(), &'static str> {
         budget::spend_bytes(length).map_err(|_| "the script ran for too long")?;
@@ -199,7 +225,7 @@ impl ReplyContext {
 fn value_to_reply(
     value: &Value,
     depth: usize,
-    context: &mut ReplyContext,
+    context: &mut ReplyContext<'_>,
 ) -> Result<Reply, &'static str> {
     context.reserve(string_length(value))?;
     Ok(match value {
@@ -219,23 +245,23 @@ fn value_to_reply(
 fn table_to_reply(
     table: &Table,
     depth: usize,
-    context: &mut ReplyContext,
+    context: &mut ReplyContext<'_>,
 ) -> Result<Reply, &'static str> {
-    if let Ok(Value::String(error)) = table.raw_get("err") {
+    let fields = context.fields;
+    if let Ok(Value::String(error)) = table.raw_get(&fields.err) {
         context.reserve(error.as_bytes().len())?;
         return Ok(Reply::error_from_bytes(&error.as_bytes()));
     }
-    if let Ok(Value::String(status)) = table.raw_get("ok") {
+    if let Ok(Value::String(status)) = table.raw_get(&fields.ok) {
         context.reserve(status.as_bytes().len())?;
         return Ok(Reply::status_from_bytes(&status.as_bytes()));
     }
-    match table.raw_get::<Value>("double") {
+    match table.raw_get::<Value>(&fields.double) {
         Ok(Value::Number(n)) => return Ok(Reply::Double(n)),
         Ok(Value::Integer(n)) => return Ok(Reply::Double(n as f64)),
         _ => {}
     }
-    let inner = |name: &str| table.raw_get::<Table>(name).ok();
-    if let Some(map) = inner("map") {
+    if let Ok(Value::Table(map)) = table.raw_get(&fields.map) {
         let pairs = map.pairs::<Value, Value>().flatten();
         let pairs = pairs.map(|(name, value)| {
             Ok((
@@ -245,7 +271,7 @@ fn table_to_reply(
         });
         return pairs.collect::<Result<_, _>>().map(Reply::Map);
     }
-    if let Some(set) = inner("set") {
+    if let Ok(Value::Table(set)) = table.raw_get(&fields.set) {
         let names = set.pairs::<Value, Value>().flatten();
         return names
             .map(|(name, _)| value_to_reply(&name, depth, context))

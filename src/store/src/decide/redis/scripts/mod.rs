@@ -36,7 +36,7 @@ use crate::decide::RunMode;
 use bytecode::Bytecode;
 #[cfg(test)]
 pub(crate) use bytecode::COMPILATIONS;
-use convert::ScriptRespVersion;
+use convert::{ReplyFields, ScriptRespVersion};
 #[cfg(test)]
 pub(crate) use sandbox::SANDBOXES_CREATED;
 use sandbox::{Sandbox, ScriptOutcome};
@@ -114,9 +114,9 @@ impl Script<'_> {
         let no_memory = |_| Reply::err(NO_MEMORY);
         // a small machine may need more time for a new sandbox than a script has
         budget::reset(SCRIPT_STEPS_MAX, None);
-        let sandbox = txn.off_the_clock(Sandbox::acquire).map_err(no_memory)?;
+        let mut sandbox = txn.off_the_clock(Sandbox::acquire).map_err(no_memory)?;
         budget::reset(txn.run_mode().script_steps_max(), txn.script_time_limit());
-        let body = sandbox.load(&code).map_err(|why| compile_error(&why))?;
+        let body = sandbox.load(code).map_err(|why| compile_error(&why))?;
         let txn = RefCell::new(txn);
         let command = |lua: &Lua, arguments: MultiValue| {
             self.run_command(lua, &mut txn.borrow_mut(), arguments)
@@ -128,7 +128,7 @@ impl Script<'_> {
         });
         let reply = outcome
             .map_err(no_memory)
-            .and_then(|outcome| self.build_reply(outcome));
+            .and_then(|outcome| self.build_reply(outcome, &sandbox.reply_fields));
         if budget::is_exceeded() {
             _ = self.stop.set(Stop::TooLong);
         }
@@ -173,9 +173,9 @@ impl Script<'_> {
         error
     }
 
-    fn build_reply(&self, outcome: ScriptOutcome) -> CommandResult {
+    fn build_reply(&self, outcome: ScriptOutcome, fields: &ReplyFields) -> CommandResult {
         match outcome.result {
-            Ok(value) => convert::to_reply(&value, outcome.resp_version).map_err(|why| {
+            Ok(value) => convert::to_reply(&value, outcome.resp_version, fields).map_err(|why| {
                 let error = Reply::err(format!("ERR {why}"));
                 if budget::is_exceeded() {
                     error

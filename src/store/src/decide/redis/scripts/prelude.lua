@@ -176,7 +176,6 @@ setmetatable(globals, {
 
 return env, function(script, ...)
   resp_version, command, globals.KEYS, globals.ARGV = 2, ...
-  rust.seed(0x1234abcd)
   local line
   local is_done, result = xpcall(script, function(failure)
     failure, line = located(failure), line_of_script()

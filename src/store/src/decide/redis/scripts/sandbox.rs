@@ -6,13 +6,14 @@
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use mlua::chunk::{ChunkMode, Compiler};
 use mlua::{Function, Lua, LuaOptions, LuaString, MultiValue, StdLib, Table, Value};
 use sojourn_base::limits::{SCRIPT_ARGS_MAX, SCRIPT_MEMORY_BYTES_MAX, SCRIPT_SEARCH_WORK_MAX};
 
-use super::convert::ScriptRespVersion;
+use super::bytecode::Bytecode;
+use super::convert::{ReplyFields, ScriptRespVersion};
 use super::{budget, cjson, sha1_hex};
 
 /// The chunk that creates the globals of scripts.
@@ -20,6 +21,8 @@ const PRELUDE_TEXT: &str = concat!(include_str!("struct.lua"), include_str!("pre
 
 /// Most memory of a sandbox that is used again. An empty one uses about 700 KiB.
 const REUSED_BYTES_MAX: usize = 2 << 20;
+/// The state of `math.random` at the start of each script. As in Redis, all get the same sequence.
+const FIRST_RNG_STATE: u64 = 0x1234_abcd_330e;
 
 thread_local! {
     static IDLE_SANDBOX: RefCell<Option<Sandbox>> = const { RefCell::new(None) };
@@ -30,7 +33,16 @@ thread_local! {
 pub(super) struct Sandbox {
     globals: Table,
     run: Function,
+    last_script: Option<LoadedScript>,
+    rng_state: Rc<Cell<u64>>,
+    pub reply_fields: ReplyFields,
     pub lua: Lua,
+}
+
+/// Its function has no upvalues and frozen globals, so it keeps nothing from an earlier call.
+struct LoadedScript {
+    code: Bytecode,
+    function: Function,
 }
 
 pub(super) struct ScriptOutcome {
@@ -72,26 +84,44 @@ impl Sandbox {
             .load(code.as_slice())
             .set_name("@redis")
             .set_mode(ChunkMode::Binary);
-        let (globals, run) = prelude.call(host_functions(&lua)?)?;
+        let rng_state = Rc::default();
+        let (globals, run) = prelude.call(host_functions(&lua, Rc::clone(&rng_state))?)?;
+        let reply_fields = ReplyFields::new(&lua)?;
         lua.set_memory_limit(SCRIPT_MEMORY_BYTES_MAX)?;
         budget::install_hooks(&lua)?;
-        Ok(Self { globals, run, lua })
+        Ok(Self {
+            globals,
+            run,
+            last_script: None,
+            rng_state,
+            reply_fields,
+            lua,
+        })
     }
 
     /// Turns a script's bytecode into a function.
     ///
+    /// Only the last script stays loaded, so that it takes none of another script's memory.
+    ///
     /// # Errors
     /// If memory runs out.
-    pub fn load(&self, code: &[u8]) -> Result<Function, String> {
+    pub fn load(&mut self, code: Bytecode) -> Result<Function, String> {
+        self.last_script
+            .take_if(|last| !Arc::ptr_eq(&last.code, &code));
+        if let Some(last) = &self.last_script {
+            return Ok(last.function.clone());
+        }
         let script = self
             .lua
-            .load(code)
+            .load(&*code)
             .set_name("@user_script")
             .set_mode(ChunkMode::Binary);
-        script
+        let function = script
             .set_environment(self.globals.clone())
             .into_function()
-            .map_err(|_| "not enough memory".to_owned())
+            .map_err(|_| "not enough memory".to_owned())?;
+        let loaded = self.last_script.insert(LoadedScript { code, function });
+        Ok(loaded.function.clone())
     }
 
     /// Runs a script. `command` runs the Redis commands that it calls.
@@ -105,6 +135,7 @@ impl Sandbox {
         keys: Table,
         args: Table,
     ) -> mlua::Result<ScriptOutcome> {
+        self.rng_state.set(FIRST_RNG_STATE);
         let (version, is_done, result, line): (Value, bool, Value, _) =
             self.run.call((script, command, keys, args))?;
         Ok(ScriptOutcome {
@@ -116,7 +147,7 @@ impl Sandbox {
 }
 
 /// The functions and limits that the prelude gets from Rust.
-fn host_functions(lua: &Lua) -> mlua::Result<Table> {
+fn host_functions(lua: &Lua, rng_state: Rc<Cell<u64>>) -> mlua::Result<Table> {
     let rust = lua.create_table()?;
     rust.raw_set("search_max", SCRIPT_SEARCH_WORK_MAX)?;
     rust.raw_set("unpacked_max", SCRIPT_ARGS_MAX)?;
@@ -134,8 +165,7 @@ fn host_functions(lua: &Lua) -> mlua::Result<Table> {
         Ok(sha1_hex(&text.as_bytes()))
     };
     rust.raw_set("sha1hex", lua.create_function(hex)?)?;
-    // drand48, as in Redis: every script gets the same sequence
-    let rng_state = Rc::new(Cell::new(0_u64));
+    // drand48, as in Redis
     let seeded_state = Rc::clone(&rng_state);
     let seed = move |_: &Lua, seed: f64| {
         seeded_state.set((seed as i64 as u64) << 16 | 0x330e);
