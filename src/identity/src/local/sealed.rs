@@ -138,7 +138,7 @@ pub struct Sealer {
 impl Sealer {
     /// A key for tokens that must survive neither a new cluster secret nor a restore.
     pub(crate) fn token_key(&self, purpose: &str) -> [u8; 32] {
-        let salt = self.state.epoch(SALT_OWNER, self.log.now());
+        let salt = self.state.current().entries.epoch(SALT_OWNER);
         if salt == 0 {
             return self.log.derived_key(purpose);
         }
