@@ -217,7 +217,7 @@ docs = {{ url = "http://{WIKI}/api/users/docs", groups = ["users"] }}
 }
 
 #[tokio::test]
-async fn path_in_another_case_leaves_no_remnant() {
+async fn path_in_another_case_leaves_no_removed_app() {
     let node = TestNode::with(&SETTINGS).await;
     let ada = member_of(&node, &["users"]).await;
     let _site = add(&node, "site", "").await;

@@ -301,7 +301,7 @@ fn list_rules(keys: &[ValueKey]) -> impl Iterator<Item = &Target> {
         ValueKey::Rule(target) => Some(target),
         ValueKey::Setting(_)
         | ValueKey::Table(..)
-        | ValueKey::Remnant(_)
+        | ValueKey::RemovedApp(_)
         | ValueKey::Member(..) => None,
     })
 }

@@ -127,7 +127,7 @@ impl<'a> Scope<'a> {
 fn site_of(key: &ValueKey) -> Option<Site> {
     match key {
         ValueKey::Rule(target) => Some(target.site.clone()),
-        ValueKey::Remnant(name) => Some(Target::parse(name.split_once('@')?.1).ok()?.site),
+        ValueKey::RemovedApp(name) => Some(Target::parse(name.split_once('@')?.1).ok()?.site),
         ValueKey::Table(..) | ValueKey::Member(..) => {
             let is_app = key.table() == Collection::Apps.of(key.name());
             is_app.then(|| Site::App(key.name().to_owned()))

@@ -54,7 +54,7 @@ impl Tenant {
     }
 
     pub fn remnant_key(&self) -> ValueKey {
-        ValueKey::Remnant(format!("{}@{}", self.name, self.url))
+        ValueKey::RemovedApp(format!("{}@{}", self.name, self.url))
     }
 
     /// Replaces the values of the app or the remnant.

@@ -19,7 +19,8 @@ use super::spelling::suggest;
 use super::target::{Site, Target};
 use super::value::{Value, parse_text_value};
 
-const REMNANTS: &str = "remnants";
+/// Begins the stored key of a removed app.
+const REMOVED_APPS: &str = "remnants";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ValueKey {
@@ -31,7 +32,7 @@ pub enum ValueKey {
     /// A member of the table with this name.
     Member(Member, String),
     /// What a removed or moved app has left at a place: `NAME@HOST/PATH`. Only the cluster writes it.
-    Remnant(String),
+    RemovedApp(String),
 }
 
 impl Collection {
@@ -72,7 +73,7 @@ impl ValueKey {
     pub fn setting(&self) -> Setting {
         match self {
             Self::Setting(setting) => *setting,
-            Self::Rule(_) | Self::Remnant(_) => Setting::Access,
+            Self::Rule(_) | Self::RemovedApp(_) => Setting::Access,
             Self::Table(collection, _) => collection.setting(),
             Self::Member(member, _) => member.collection().setting(),
         }
@@ -81,7 +82,7 @@ impl ValueKey {
     /// The name of its table; empty for a setting and a rule.
     pub fn name(&self) -> &str {
         match self {
-            Self::Table(_, name) | Self::Member(_, name) | Self::Remnant(name) => name,
+            Self::Table(_, name) | Self::Member(_, name) | Self::RemovedApp(name) => name,
             Self::Setting(_) | Self::Rule(_) => "",
         }
     }
@@ -89,7 +90,7 @@ impl ValueKey {
     pub fn member(&self) -> Option<Member> {
         match self {
             Self::Member(member, _) => Some(*member),
-            Self::Setting(_) | Self::Rule(_) | Self::Remnant(_) | Self::Table(..) => None,
+            Self::Setting(_) | Self::Rule(_) | Self::RemovedApp(_) | Self::Table(..) => None,
         }
     }
 
@@ -98,7 +99,9 @@ impl ValueKey {
     pub fn table(&self) -> Self {
         match self {
             Self::Member(member, name) => member.collection().of(name),
-            Self::Setting(_) | Self::Rule(_) | Self::Remnant(_) | Self::Table(..) => self.clone(),
+            Self::Setting(_) | Self::Rule(_) | Self::RemovedApp(_) | Self::Table(..) => {
+                self.clone()
+            }
         }
     }
 
@@ -106,7 +109,7 @@ impl ValueKey {
     pub fn members(&self) -> impl Iterator<Item = Self> {
         let collection = match self {
             Self::Table(collection, _) => Some(*collection),
-            Self::Setting(_) | Self::Rule(_) | Self::Remnant(_) | Self::Member(..) => None,
+            Self::Setting(_) | Self::Rule(_) | Self::RemovedApp(_) | Self::Member(..) => None,
         };
         let members = collection.into_iter().flat_map(Collection::members);
         members.map(|member| member.of(self.name()))
@@ -117,9 +120,9 @@ impl ValueKey {
         self.member().map(Member::place) == Some(MemberPlace::Apps(role))
     }
 
-    /// Whether it is a value of an app or a remnant from which rules are computed.
+    /// Whether it is a value of an app or a removed app from which rules are computed.
     pub fn is_own_access(&self) -> bool {
-        matches!(self, Self::Remnant(_)) || self.has_role(AppRole::Access)
+        matches!(self, Self::RemovedApp(_)) || self.has_role(AppRole::Access)
     }
 
     /// Whether a wrong value can keep admins from signing in.
@@ -168,7 +171,7 @@ impl ValueKey {
                 Site::Host(_) | Site::Subdomains(_) => Setting::Access.since(),
                 Site::App(_) => 9,
             },
-            Self::Remnant(_) => 11,
+            Self::RemovedApp(_) => 11,
         }
     }
 
@@ -184,7 +187,7 @@ impl ValueKey {
             // without a value, `public_url` follows the address of each node
             Self::Setting(Setting::PublicUrl)
             | Self::Rule(_)
-            | Self::Remnant(_)
+            | Self::RemovedApp(_)
             | Self::Table(..) => Json::Null,
             Self::Setting(setting) => setting.default_value(),
             Self::Member(member, _) => member.default_value(),
@@ -220,7 +223,7 @@ impl ValueKey {
     fn sort_key(&self) -> (&'static str, Option<&Target>, &str, Option<&'static str>) {
         let target = match self {
             Self::Rule(target) => Some(target),
-            Self::Setting(_) | Self::Remnant(_) | Self::Table(..) | Self::Member(..) => None,
+            Self::Setting(_) | Self::RemovedApp(_) | Self::Table(..) | Self::Member(..) => None,
         };
         let member = self.member().map(Member::name);
         (self.setting().name(), target, self.name(), member)
@@ -247,16 +250,16 @@ impl PartialOrd for ValueKey {
 /// As in TOML: a name with other characters than letters, digits, `-` and `_` stands in quotes.
 impl fmt::Display for ValueKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let is_remnant = matches!(self, Self::Remnant(_));
-        f.write_str(if is_remnant {
-            REMNANTS
+        let is_removed_app = matches!(self, Self::RemovedApp(_));
+        f.write_str(if is_removed_app {
+            REMOVED_APPS
         } else {
             self.setting().name()
         })?;
         let name = match self {
             Self::Setting(_) => return Ok(()),
             Self::Rule(target) => &target.to_string(),
-            Self::Table(_, name) | Self::Member(_, name) | Self::Remnant(name) => name,
+            Self::Table(_, name) | Self::Member(_, name) | Self::RemovedApp(name) => name,
         };
         let is_bare = |b: u8| b.is_ascii_alphanumeric() || b"-_".contains(&b);
         if !name.is_empty() && name.bytes().all(is_bare) {
@@ -275,10 +278,10 @@ impl FromStr for ValueKey {
 
     fn from_str(text: &str) -> Result<Self, SettingsProblem> {
         let (first, rest) = text.split_once('.').unwrap_or((text, ""));
-        if first == REMNANTS
+        if first == REMOVED_APPS
             && let Some((name, "")) = split_quoted(rest)
         {
-            return Ok(Self::Remnant(name));
+            return Ok(Self::RemovedApp(name));
         }
         match (Setting::find(first).map(Setting::kind), split_quoted(rest)) {
             (Some(ValueKind::Rules), None) => Target::parse(rest).map(Self::Rule),

@@ -271,7 +271,7 @@ impl SettingValues {
                 }
                 Value::table()
             }
-            (ValueKey::Remnant(_), _) => {
+            (ValueKey::RemovedApp(_), _) => {
                 let hint = "change the rule for its place with `sojourn settings allow`";
                 return Err(SettingsProblem::new(format!("{key} cannot be set"), hint));
             }

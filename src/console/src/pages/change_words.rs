@@ -77,7 +77,7 @@ pub(super) fn describe_changes(values: &[ValueChange], config: &Config) -> Vec<S
             };
             Some(format!("The {} was {verb}.", name_table(*collection, name)))
         }
-        ValueKey::Remnant(name) => {
+        ValueKey::RemovedApp(name) => {
             let (app, place) = name.split_once('@')?;
             let verb = if change.after.is_null() {
                 "no longer has"

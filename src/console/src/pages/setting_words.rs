@@ -249,7 +249,7 @@ pub(super) fn name_key(key: &ValueKey) -> String {
     match key {
         ValueKey::Setting(setting) if !setting.is_shared() => setting.to_string(),
         ValueKey::Setting(_) | ValueKey::Member(..) => format!("“{}”", label(key)),
-        ValueKey::Remnant(name) => format!("the former app {name}"),
+        ValueKey::RemovedApp(name) => format!("the former app {name}"),
         ValueKey::Rule(target) => format!("the rule for {target}"),
         ValueKey::Table(collection, name) => format!("the {} {name}", noun_of(*collection)),
     }

@@ -75,7 +75,7 @@ fn find_app(keys: &BTreeSet<ValueKey>) -> Option<String> {
             },
             ValueKey::Setting(_)
             | ValueKey::Table(..)
-            | ValueKey::Remnant(_)
+            | ValueKey::RemovedApp(_)
             | ValueKey::Member(..) => false,
         };
     }

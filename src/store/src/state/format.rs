@@ -92,7 +92,7 @@ pub const LDAP_DIALECTS: u32 = 11;
 pub const ANY_SESSION_MEMBER: u32 = 11;
 /// The list of open invitations contains their languages.
 pub const INVITATION_LANGUAGE: u32 = 11;
-/// Apps store their groups and conditions, removed apps leave remnants, and rules can inherit.
+/// Apps store their groups and conditions, removed apps keep protecting their pages, and rules can inherit.
 pub const OWN_ACCESS: u32 = 11;
 /// Apps behind the built-in proxy have paths, several upstreams, health checks and pinned certificates.
 pub const ROUTES: u32 = 11;

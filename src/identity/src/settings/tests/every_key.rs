@@ -66,7 +66,7 @@ fn all_keys() -> BTreeSet<ValueKey> {
         keys.insert(key.table());
         keys.insert(key);
     }
-    keys.insert(ValueKey::Remnant("x".to_owned()));
+    keys.insert(ValueKey::RemovedApp("x".to_owned()));
     keys
 }
 
