@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
-use sojourn_base::config::{Aspect, OwnAccess, Policy, RuleOptions};
+use sojourn_base::config::{AccessValue, Aspect, OwnAccess, Policy, RuleOptions, SettingValues};
 use sojourn_base::error::Result;
 use utoipa::ToSchema;
 
@@ -42,7 +42,7 @@ impl OptionsEdit {
     pub fn adding(policy: &Policy) -> Self {
         let view = OptionsView::from(&policy.options());
         let flag = |is_on: bool| is_on.then_some(true);
-        let list = |items: Vec<String>| Some(items).filter(|it| !it.is_empty());
+        let list = |items: Vec<String>| Some(items).filter(|items| !items.is_empty());
         Self {
             second_factor: flag(view.second_factor),
             max_age: view.max_age,
@@ -83,10 +83,22 @@ impl OptionsEdit {
 
     /// The values that it gives an app.
     pub fn to_access(&self) -> OwnAccess {
-        let values = self
-            .members()
-            .map(|(it, value)| (it, value.unwrap_or_else(|| it.empty())));
-        OwnAccess(values.collect())
+        self.app_members()
+            .map(|(aspect, json)| AccessValue::from_json(aspect, &json))
+            .collect()
+    }
+
+    /// Sets these options of an app as they were typed: `60m` does not become `1h`.
+    pub fn write_to_app(&self, app: &str, values: &mut SettingValues) {
+        for (aspect, json) in self.app_members() {
+            values.set(&aspect.member().of(app), json);
+        }
+    }
+
+    /// The members of an app that it names. An app spells out a default, because it inherits a missing value.
+    fn app_members(&self) -> impl Iterator<Item = (Aspect, Json)> {
+        self.members()
+            .map(|(aspect, json)| (aspect, json.unwrap_or_else(|| aspect.empty())))
     }
 
     /// Changes the table of a rule.

@@ -5,16 +5,18 @@
 
 use std::collections::BTreeSet;
 
+use serde_json::Value as Json;
 use sojourn_base::config::{
     AppConfig, Aspect, Member, OwnAccess, Setting, SettingValues, Site, Target, Value, ValueKey,
+    WholeHost,
 };
 use sojourn_store::state::format;
 
 use super::keep::find_stricter;
 use super::rules::with_exemptions;
 use super::{EditKind, Intent, give};
-use crate::table::Table;
 use crate::table::rows::{list_within, policy_for};
+use crate::table::{AppAtHost, Table};
 
 /// Which rules an attempt removes.
 #[derive(Clone, Copy, PartialEq)]
@@ -26,65 +28,82 @@ enum Reach {
     Nothing,
 }
 
+impl Reach {
+    /// Whether an attempt takes this rule away to see what the app would inherit. `Nothing` then puts all back.
+    fn includes(self, rule: &Target) -> bool {
+        match self {
+            Self::HostAndPath | Self::Nothing => true,
+            Self::Host => rule.is_whole_site(),
+            Self::Path => !rule.is_whole_site() || matches!(rule.site, Site::App(_)),
+        }
+    }
+}
+
+/// An app that may adopt its rules.
 struct Candidate<'a> {
     app: &'a AppConfig,
     /// The old rules for its hosts, its path and its sign-in.
     rules: Vec<Target>,
     /// The values in effect.
     access: OwnAccess,
-    /// Whether the change sets its groups, and whether to other ones.
-    is_named: bool,
-    is_changed: bool,
+    /// Whether the change sets its groups.
+    enters_groups: bool,
+    /// Whether these differ from the groups in effect.
+    changes_groups: bool,
+}
+
+impl Candidate<'_> {
+    /// Its hosts and its sign-in.
+    fn sites(&self) -> impl Iterator<Item = Site> {
+        self.app
+            .sites()
+            .into_iter()
+            .chain(Site::of_app(&self.app.name))
+    }
+}
+
+/// The settings in which some apps have adopted their rules.
+struct Attempt {
+    values: SettingValues,
+    /// The attempt is kept only if there are none.
+    failed_sites: BTreeSet<Site>,
 }
 
 struct Adoption<'a> {
     intent: &'a Intent,
-    table: &'a Table,
+    old_table: &'a Table,
 }
 
 /// The values after adoption; `None` if there is nothing to adopt.
+///
+/// The rule `wiki.example.com` with `groups = ["staff"]`, for example, becomes `apps.wiki.groups`.
 pub(super) fn adopt(
-    before: &SettingValues,
-    table: &Table,
+    old_values: &SettingValues,
+    old_table: &Table,
     intent: &Intent,
 ) -> Option<SettingValues> {
-    if intent.old_rules.is_empty()
-        || matches!(intent.kind, EditKind::UndoLast | EditKind::UndoEarlier)
-    {
+    let is_undo = matches!(intent.kind, EditKind::UndoLast | EditKind::UndoEarlier);
+    if intent.old_rules.is_empty() || is_undo {
         return None;
     }
-    let adoption = Adoption { intent, table };
-    let mut waiting: Vec<Candidate<'_>> = table
+    let adoption = Adoption { intent, old_table };
+    let mut waiting: Vec<_> = old_table
         .apps
         .iter()
         .filter_map(|app| adoption.find_candidate(app))
         .collect();
-    waiting.first()?;
-    let sites = waiting.iter().flat_map(|it| it.app.sites()).collect();
-    let mut values = before.clone();
-    for reach in [Reach::HostAndPath, Reach::Host, Reach::Path, Reach::Nothing] {
-        // all at once, because a file may have thousands of apps
-        let mut trying = std::mem::take(&mut waiting);
-        while !trying.is_empty() {
-            let (trial, failed) = adoption.attempt(&values, &trying, reach);
-            if failed.is_empty() {
-                values = trial;
-                break;
-            }
-            let has_failed =
-                |it: &mut Candidate<'_>| sites_of(it.app).any(|site| failed.contains(&site));
-            let count = waiting.len();
-            waiting.extend(trying.extract_if(.., has_failed));
-            if waiting.len() == count {
-                waiting.append(&mut trying);
-            }
-        }
+    if waiting.is_empty() {
+        return None;
     }
-    Some(adoption.drop_copies(values, &sites))
-}
-
-fn sites_of(app: &AppConfig) -> impl Iterator<Item = Site> {
-    app.sites().into_iter().chain(Site::of_app(&app.name))
+    let hosts = waiting
+        .iter()
+        .flat_map(|candidate| candidate.app.sites())
+        .collect();
+    let mut values = old_values.clone();
+    for reach in [Reach::HostAndPath, Reach::Host, Reach::Path, Reach::Nothing] {
+        waiting = adoption.adopt_where_possible(waiting, reach, &mut values);
+    }
+    Some(adoption.drop_copies(values, &hosts))
 }
 
 impl<'a> Adoption<'a> {
@@ -95,155 +114,221 @@ impl<'a> Adoption<'a> {
     }
 
     fn find_candidate(&self, app: &'a AppConfig) -> Option<Candidate<'a>> {
-        let Self { intent, table } = self;
         let key = Member::AppGroups.of(&app.name);
-        let is_file = intent.kind != EditKind::Command;
-        let is_named = intent.entered.sets(&key);
-        // before format 11 nothing adopted is stored, but the app must be told apart from what the file changes
-        let matters = intent.format >= format::OWN_ACCESS
-            || intent.entered.rules().next().is_some()
-            || intent.entered.of_setting(Setting::Apps).next().is_some();
-        let is_due = is_file && matters && app.wanted.is_none();
-        let groups = if is_named {
-            intent.entered.plain(&key)
+        let enters_groups = self.intent.entered.sets(&key);
+        let groups = if enters_groups {
+            self.intent.entered.plain(&key)?
         } else {
-            intent.file.plain(&key).filter(|_| is_due)
-        }?;
-        let mut rules = vec![Target::from(Site::App(app.name.clone()))];
-        let mut place = None;
-        for tenant in table.tenancies(&app.name) {
-            let host = Target::from(tenant.url.site.clone());
-            let is_alone = !table.is_shared(&host.site);
-            // an app with groups has chosen its place
-            let has_host = is_alone && (app.wanted.is_none() || tenant.has_whole_host());
-            if has_host || is_file && !tenant.claim.is_client {
-                rules.push(host.clone());
-            }
-            rules.extend(
-                Some(tenant.url.clone()).filter(|it| *it != host && !tenant.claim.is_client),
-            );
-            place = place.or(if has_host && !host.site.is_loopback() {
-                Some(host)
-            } else {
-                tenant.place.clone()
-            });
+            self.unstored_groups_in_file(app)?
+        };
+        let rules = self.list_old_rules(app);
+        if rules.is_empty() {
+            return None;
         }
-        rules.retain(|it| self.may_remove(it));
-        rules.first()?;
-        let access = place.map_or_else(
-            || table.access_of(app),
-            |it| OwnAccess::of(&policy_for(&it, &table.rows)),
-        );
-        let is_changed = access.0.get(&Aspect::Groups)? != groups;
-        (is_named || !is_changed).then_some(Candidate {
+        let access = self.access_in_effect(app);
+        let changes_groups = access.get(Aspect::Groups)?.to_json() != *groups;
+        (enters_groups || !changes_groups).then_some(Candidate {
             app,
             rules,
             access,
-            is_named,
-            is_changed,
+            enters_groups,
+            changes_groups,
         })
     }
 
-    /// Returns the values with these apps adopted, and the sites at which that fails.
+    /// The groups that the applied file gives an app for which the cluster stores none yet.
+    fn unstored_groups_in_file(&self, app: &AppConfig) -> Option<&'a Json> {
+        let intent = self.intent;
+        // before format 11 nothing adopted is stored, but the app must be told apart from what the file changes
+        let has_effect = intent.format >= format::OWN_ACCESS
+            || intent.entered.rules().next().is_some()
+            || intent.entered.of_setting(Setting::Apps).next().is_some();
+        if intent.is_command() || !has_effect || app.wanted.is_some() {
+            return None;
+        }
+        intent.file.plain(&Member::AppGroups.of(&app.name))
+    }
+
+    /// Whether the rule for a host is about this app alone.
+    fn has_host(&self, app: &AppConfig, at_host: &AppAtHost) -> bool {
+        // an app with groups has chosen its place
+        let wants_host = app.wanted.is_none() || at_host.has_whole_host();
+        wants_host && !self.old_table.is_shared(&at_host.url.site)
+    }
+
+    /// The removable rules that format 10 may have stored for an app.
+    fn list_old_rules(&self, app: &AppConfig) -> Vec<Target> {
+        let mut rules = vec![Target::from(Site::App(app.name.clone()))];
+        for at_host in self.old_table.hosts_of(&app.name) {
+            let has_pages = !at_host.access.is_client;
+            let covers_host_by_file = has_pages && !self.intent.is_command();
+            if self.has_host(app, at_host) || covers_host_by_file {
+                rules.push(at_host.url.site.clone().into());
+            }
+            if has_pages && !at_host.url.is_whole_site() {
+                rules.push(at_host.url.clone());
+            }
+        }
+        rules.retain(|rule| self.may_remove(rule));
+        rules
+    }
+
+    /// The values where the app's pages will begin, or if it has none, at its sign-in.
+    fn access_in_effect(&self, app: &AppConfig) -> OwnAccess {
+        let table = self.old_table;
+        let place = table.hosts_of(&app.name).into_iter().find_map(|at_host| {
+            let site = &at_host.url.site;
+            if self.has_host(app, at_host) && !site.is_loopback() {
+                Some(site.clone().into())
+            } else {
+                at_host.place.clone()
+            }
+        });
+        match place {
+            Some(place) => OwnAccess::of(&policy_for(&place, &table.rows)),
+            None => table.access_of(app),
+        }
+    }
+
+    /// Lets as many candidates as possible adopt their rules, and returns the others.
+    ///
+    /// It tries all at once, because a file may have thousands of apps, and each attempt computes tables.
+    fn adopt_where_possible(
+        &self,
+        mut candidates: Vec<Candidate<'a>>,
+        reach: Reach,
+        values: &mut SettingValues,
+    ) -> Vec<Candidate<'a>> {
+        let mut postponed = Vec::new();
+        while !candidates.is_empty() {
+            let attempt = self.attempt(values, &candidates, reach);
+            if attempt.failed_sites.is_empty() {
+                *values = attempt.values;
+                break;
+            }
+            let (failed, others): (Vec<_>, Vec<_>) =
+                candidates.into_iter().partition(|candidate| {
+                    candidate
+                        .sites()
+                        .any(|site| attempt.failed_sites.contains(&site))
+                });
+            if failed.is_empty() {
+                // any of them may be the cause
+                postponed.extend(others);
+                break;
+            }
+            postponed.extend(failed);
+            candidates = others;
+        }
+        postponed
+    }
+
     fn attempt(
         &self,
         values: &SettingValues,
         candidates: &[Candidate<'_>],
         reach: Reach,
-    ) -> (SettingValues, BTreeSet<Site>) {
-        let mut trial = values.clone();
-        let mut failed = BTreeSet::new();
-        for Candidate {
-            app, rules, access, ..
-        } in candidates
-        {
-            let is_removed = |it: &&Target| match reach {
-                Reach::HostAndPath | Reach::Nothing => true,
-                Reach::Host => it.is_whole_site(),
-                Reach::Path => !it.is_whole_site() || matches!(it.site, Site::App(_)),
-            };
-            for rule in rules.iter().filter(is_removed) {
-                trial.set(&ValueKey::Rule(rule.clone()), Value::UNSET);
-            }
-            if !rules.iter().any(|it| is_removed(&it)) {
-                failed.extend(sites_of(app));
-            }
-            let is_shared = app.sites().iter().any(|it| self.table.is_shared(it));
-            if self.intent.kind == EditKind::Command
-                && is_shared
-                && app.wanted.is_none()
-                && !app.has_callbacks()
-            {
-                trial.set(&Member::AppWholeHost.of(&app.name), false);
-            }
-            give(&app.name, &access.without(&access.options()), &mut trial);
+    ) -> Attempt {
+        let mut attempt = Attempt {
+            values: values.clone(),
+            failed_sites: BTreeSet::new(),
+        };
+        for candidate in candidates {
+            self.adopt_groups(candidate, reach, &mut attempt);
         }
-        let bare = self.intent.table(&trial);
+        let without_options = self.intent.table(&attempt.values);
         if reach == Reach::Nothing {
-            trial = values.clone();
+            attempt.values = values.clone();
         }
-        for Candidate {
-            app,
-            access,
-            is_named,
-            rules,
-            ..
-        } in candidates
-        {
-            let inherited = bare.access_at_place(app);
-            let mut own = access
-                .options()
-                .without(&inherited)
-                .select(|it, _| inherited.has(it));
-            // a copy that misses a condition stays for `status` to name
-            if !is_named
-                && (reach == Reach::Nothing || !find_stricter(&inherited, access).is_empty())
-            {
-                failed.extend(sites_of(app));
-            }
-            if reach == Reach::Nothing {
-                own = own.conditions().select(Aspect::restricts);
-            }
-            give(&app.name, &own, &mut trial);
-            let keeps_host = |it: &Target| {
-                it.is_whole_site()
-                    && self.table.tenants(&it.site).len() == 1
-                    && trial.policy_at(it).is_some()
-            };
-            if rules.iter().any(keeps_host)
-                && app.sites().iter().all(|it| !self.table.is_shared(it))
-            {
-                trial.set(&Member::AppWholeHost.of(&app.name), true);
-            }
+        for candidate in candidates {
+            let inherited = without_options.access_at_place(candidate.app);
+            adopt_options(candidate, &inherited, reach, &mut attempt);
+            self.keep_whole_host(candidate, &mut attempt.values);
         }
-        let adopted = self.intent.table(&trial);
-        for rule in trial.rules_of(candidates.iter().flat_map(|it| it.app.sites())) {
-            if self.table.rows.policy_at(&rule.target) == Some(&rule.policy) {
-                let policy = with_exemptions(&rule.target, &rule.policy, &adopted);
-                trial.insert_rule(rule.target, policy);
-            }
-        }
-        let before = self.intent.table(values).rows;
-        let after = self.intent.table(&trial).rows;
-        let changed = candidates.iter().filter(|it| it.is_changed);
-        let changed: BTreeSet<&Target> = changed.flat_map(|it| &it.rules).collect();
-        for row in list_differences(&before, &after) {
-            // a row that repeats its host only refuses `%2F`, and must not keep the earlier groups in
-            let is_repeated = changed.contains(&row)
-                && !row.is_whole_site()
-                && list_within(&row, &before) == list_within(&row, &after);
-            if !is_repeated {
-                failed.insert(row.site);
-            }
-        }
-        (trial, failed)
+        self.exempt_pages(candidates, &mut attempt.values);
+        let changed_sites = self.list_changed_sites(values, &attempt.values, candidates);
+        attempt.failed_sites.extend(changed_sites);
+        attempt
     }
 
-    /// Removes the rules for pages that the table computes anyway.
-    fn drop_copies(&self, values: SettingValues, sites: &BTreeSet<Site>) -> SettingValues {
+    /// Removes the rules of an app, and gives it their groups.
+    fn adopt_groups(&self, candidate: &Candidate<'_>, reach: Reach, attempt: &mut Attempt) {
+        let Candidate { app, rules, .. } = candidate;
+        if !rules.iter().any(|rule| reach.includes(rule)) {
+            attempt.failed_sites.extend(candidate.sites());
+        }
+        let values = &mut attempt.values;
+        for rule in rules.iter().filter(|rule| reach.includes(rule)) {
+            values.set(&ValueKey::Rule(rule.clone()), Value::UNSET);
+        }
+        let gets_first_groups = self.intent.is_command() && app.wanted.is_none();
+        if gets_first_groups && self.old_table.shares_a_host(app) && !app.has_callbacks() {
+            values.set(&Member::AppWholeHost.of(&app.name), WholeHost::No);
+        }
+        give(&app.name, &candidate.access.only(Aspect::Groups), values);
+    }
+
+    /// Gives an app its whole host if the host's rule stays, which would otherwise confine the app to its path.
+    fn keep_whole_host(&self, candidate: &Candidate<'_>, values: &mut SettingValues) {
+        let keeps_host_rule = candidate.rules.iter().any(|rule| {
+            rule.is_whole_site()
+                && self.old_table.apps_at(&rule.site).len() == 1
+                && values.policy_at(rule).is_some()
+        });
+        if keeps_host_rule && !self.old_table.shares_a_host(candidate.app) {
+            values.set(
+                &Member::AppWholeHost.of(&candidate.app.name),
+                WholeHost::Yes,
+            );
+        }
+    }
+
+    /// Exempts the rules for pages from the adopted conditions, which did not apply to them before.
+    fn exempt_pages(&self, candidates: &[Candidate<'_>], values: &mut SettingValues) {
+        let table = self.intent.table(values);
+        let hosts = candidates
+            .iter()
+            .flat_map(|candidate| candidate.app.sites());
+        for rule in values.rules_of(hosts) {
+            if self.old_table.rows.policy_at(&rule.target) == Some(&rule.policy) {
+                let policy = with_exemptions(&rule.target, &rule.policy, &table);
+                values.insert_rule(rule.target, policy);
+            }
+        }
+    }
+
+    /// The sites at which the tables of these settings differ.
+    fn list_changed_sites(
+        &self,
+        old_values: &SettingValues,
+        new_values: &SettingValues,
+        candidates: &[Candidate<'_>],
+    ) -> Vec<Site> {
+        let old_rows = self.intent.table(old_values).rows;
+        let new_rows = self.intent.table(new_values).rows;
+        let outdated: BTreeSet<&Target> = candidates
+            .iter()
+            .filter(|candidate| candidate.changes_groups)
+            .flat_map(|candidate| &candidate.rules)
+            .collect();
+        let mut sites = Vec::new();
+        for row in list_differences(&old_rows, &new_rows) {
+            // a row that repeats its host only refuses `%2F`, and must not keep the earlier groups in
+            let repeats_host = outdated.contains(&row)
+                && !row.is_whole_site()
+                && list_within(&row, &old_rows) == list_within(&row, &new_rows);
+            if !repeats_host {
+                sites.push(row.site);
+            }
+        }
+        sites
+    }
+
+    /// Removes the rules for pages that the table computes anyway, such as a host's copy of `*.example.com/admin`.
+    fn drop_copies(&self, values: SettingValues, hosts: &BTreeSet<Site>) -> SettingValues {
         let wanted = self.intent.table(&values).rows;
-        let mut copies = values.rules_of(sites.iter().cloned());
-        copies.retain(|it| !it.target.is_whole_site() && self.may_remove(&it.target));
+        let mut copies = values.rules_of(hosts.iter().cloned());
+        copies.retain(|rule| !rule.target.is_whole_site() && self.may_remove(&rule.target));
         while !copies.is_empty() {
             let mut trial = values.clone();
             for copy in &copies {
@@ -253,11 +338,9 @@ impl<'a> Adoption<'a> {
             if differing.is_empty() {
                 return trial;
             }
-            if copies
-                .extract_if(.., |it| differing.contains(&it.target))
-                .count()
-                == 0
-            {
+            let tried = copies.len();
+            copies.retain(|rule| !differing.contains(&rule.target));
+            if copies.len() == tried {
                 break;
             }
         }
@@ -265,10 +348,30 @@ impl<'a> Adoption<'a> {
     }
 }
 
+/// Gives an app the options in effect that differ from the `inherited` ones.
+fn adopt_options(
+    candidate: &Candidate<'_>,
+    inherited: &OwnAccess,
+    reach: Reach,
+    attempt: &mut Attempt,
+) {
+    // a copy that misses a condition stays for `status` to name
+    let misses_condition = !find_stricter(inherited, &candidate.access).is_empty();
+    let needs_entered_groups = reach == Reach::Nothing || misses_condition;
+    if needs_entered_groups && !candidate.enters_groups {
+        attempt.failed_sites.extend(candidate.sites());
+    }
+    let mut own = candidate.access.options().conflicting_with(inherited);
+    if reach == Reach::Nothing {
+        own = own.conditions().restricting();
+    }
+    give(&candidate.app.name, &own, &mut attempt.values);
+}
+
 fn list_differences(one: &SettingValues, other: &SettingValues) -> BTreeSet<Target> {
-    let targets = one.rules().chain(other.rules()).map(|it| it.0);
+    let targets = one.rules().chain(other.rules()).map(|(target, _)| target);
     targets
-        .filter(|it| one.policy_at(it) != other.policy_at(it))
+        .filter(|target| one.policy_at(target) != other.policy_at(target))
         .cloned()
         .collect()
 }

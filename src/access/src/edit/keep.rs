@@ -1,28 +1,29 @@
 //! Keep: gives an app, as its own, the values that a change would otherwise take from it.
 
-use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
-use sojourn_base::config::{AppConfig, Aspect, Member, OwnAccess, Policy, Setting, Site, ValueKey};
+use sojourn_base::config::{
+    AppConfig, Aspect, Member, OwnAccess, Policy, Setting, Site, ValueKey, WholeHost,
+};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
 use super::{Edit, EditKind, give};
 use crate::entries::{audiences, rule_on_app, target_of_url};
-use crate::table::Table;
 use crate::table::rows::with_conditions_of;
+use crate::table::{AppAtHost, Table};
 use crate::{AccessRules, AccessTarget, Audience};
 
 impl Edit<'_> {
+    /// Gives an app these values, and tells the admin, who has not typed them.
     pub(super) fn keep(&mut self, name: &str, access: &OwnAccess) {
         if access.is_empty() {
             return;
         }
         give(name, access, self.values);
         let lines: Vec<_> = access
-            .0
-            .iter()
-            .map(|(it, value)| format!("{} = {value}", it.name()))
+            .values()
+            .map(|value| format!("{} = {}", value.aspect().name(), value.to_json()))
             .collect();
         self.notes.push(format!(
             "the app {name} keeps {} as its own\n  hint: add that to [apps.{name}] if a file defines the app; \
@@ -33,162 +34,191 @@ impl Edit<'_> {
 
     /// Like [`keep`](Self::keep), and its groups reach no other app.
     fn keep_apart(&mut self, app: &AppConfig, access: &OwnAccess, table: &Table) {
-        let is_shared = app.sites().iter().any(|site| table.is_shared(site));
-        if access.has(Aspect::Groups) && is_shared && app.whole_host.is_none() {
-            self.values.set(&Member::AppWholeHost.of(&app.name), false);
+        if access.has(Aspect::Groups) && table.shares_a_host(app) && app.whole_host.is_auto() {
+            self.values
+                .set(&Member::AppWholeHost.of(&app.name), WholeHost::No);
         }
         self.keep(&app.name, access);
     }
 
     /// A moved app keeps the restrictions that it had, and a new one those that its URL had.
+    ///
+    /// An app that inherited MFA from `*.example.com` gets `factor = 2` when it moves to `example.org`.
     pub(super) fn keep_restrictions(&mut self, names: &BTreeSet<String>) {
-        let table = self.intent.table(self.values);
+        let table = self.new_table();
         for app in names.iter().filter_map(|name| table.app(name)) {
-            let earlier = self.earlier.app(&app.name);
-            if self.is_decided_by_change(app, &table) {
-                continue;
+            if !self.is_decided_by_change(app, &table) {
+                let lost = self.find_lost_restrictions(app, &table);
+                self.keep_apart(app, &lost, &table);
             }
-            let was = self.earlier.access_of(earlier.unwrap_or(app));
-            let now = table.access_of(app);
-            let mut lost = find_stricter(&was, &now);
-            // the rules for its pages may have closed the new host
-            let had_groups = was.people().is_some_and(|was| match now.people() {
-                Some(now) => Audience::from(&now).exceeds(&Audience::from(&was)),
-                None => earlier.is_some(),
-            });
-            lost.0.extend(
-                was.without(&now)
-                    .select(|it, _| it == Aspect::Groups && had_groups)
-                    .0,
-            );
-            if earlier.is_none() && self.intent.kind == EditKind::File {
-                lost = lost.select(|it, _| self.is_unknown_to_file(it, app));
-            }
-            let is_said = |it: Aspect| {
-                self.intent.entered.contains(&it.member().of(&app.name))
-                    || earlier.is_some_and(|app| app.access.has(it))
-            };
-            self.keep_apart(
-                app,
-                &lost.select(|it, _| !is_said(it) && !now.is_empty()),
-                &table,
-            );
         }
+    }
+
+    /// The inherited groups and conditions that an app loses although the change does not name them.
+    fn find_lost_restrictions(&self, app: &AppConfig, table: &Table) -> OwnAccess {
+        let new = table.access_of(app);
+        if new.is_empty() {
+            return OwnAccess::default();
+        }
+        let old_app = self.old_table.app(&app.name);
+        let old = self.old_table.access_of(old_app.unwrap_or(app));
+        let mut lost = find_stricter(&old, &new);
+        let loses_groups = match (old.people(), new.people()) {
+            (Some(old), Some(new)) => Audience::from(&new).exceeds(&Audience::from(&old)),
+            // the rules for its pages may have closed the new host
+            (Some(_), None) => old_app.is_some(),
+            (None, _) => false,
+        };
+        if loses_groups {
+            lost.merge(old.only(Aspect::Groups));
+        }
+        if let Some(old_app) = old_app {
+            lost = lost.missing_from(&old_app.access);
+        } else if self.intent.kind == EditKind::File {
+            lost = lost.select(|aspect| self.is_unknown_to_file(aspect, app));
+        }
+        lost.select(|aspect| !self.intent.entered.contains(&aspect.member().of(&app.name)))
     }
 
     /// Whether a new app enters the pages of one that has this value from elsewhere than the file.
     fn is_unknown_to_file(&self, aspect: Aspect, app: &AppConfig) -> bool {
-        let owner = target_of_url(app).and_then(|url| self.earlier.owner(&url));
-        owner.is_some_and(|it| {
-            it.claim.access.has(aspect) && !self.intent.file.contains(&aspect.member().of(&it.name))
+        let owner = target_of_url(app).and_then(|url| self.old_table.owner(&url));
+        owner.is_some_and(|owner| {
+            owner.access.own.has(aspect) && !self.intent.is_in_file(&owner.name, aspect)
         })
     }
 
     /// Whether the change also writes the rule for an app's new place.
     fn is_decided_by_change(&self, app: &AppConfig, table: &Table) -> bool {
         rule_on_app(&table.rules_for(app), app).is_some_and(|ruling| {
-            ruling.rules().any(|it| {
-                let written = self.intent.entered.policy_at(&it.target);
-                written.is_some() && written != self.before.policy_at(&it.target)
+            ruling.rules().any(|rule| {
+                let entered = self.intent.entered.policy_at(&rule.target);
+                entered.is_some() && entered != self.old_values.policy_at(&rule.target)
             })
         })
     }
 
-    /// A change of one app leaves the others on its hosts as they are.
+    /// Leaves the other apps on the hosts of a changed app as they are.
+    ///
+    /// If an OIDC client inherits `staff` from the wiki on its host, and the wiki is opened to `guests`, the client
+    /// gets `staff` as its own.
+    ///
+    /// # Errors
+    /// `Invalid` if no values of its own can keep a neighbour as it was.
     pub(super) fn keep_neighbours(&mut self, moved: &BTreeSet<String>) -> Result<()> {
-        let is_command = self.intent.kind == EditKind::Command;
-        let keys = self.intent.entered.keys();
-        let rules = keys.filter_map(|key| {
-            if let ValueKey::Rule(it) = key {
-                Some(&it.site)
-            } else {
-                None
-            }
-        });
-        let written: BTreeSet<&Site> = rules.filter(|_| is_command).collect();
-        let named: BTreeSet<&str> = self
-            .intent
-            .entered
-            .of_setting(Setting::Apps)
-            .map(|it| it.0.name())
-            .chain(moved.iter().map(String::as_str))
-            .collect();
-        if named.is_empty() {
+        let entered = self.intent.entered.of_setting(Setting::Apps);
+        let mut changed: BTreeSet<&str> = entered.map(|(key, _)| key.name()).collect();
+        changed.extend(moved.iter().map(String::as_str));
+        if changed.is_empty() {
             return Ok(());
         }
-        let earlier = self.earlier;
-        let table = self.intent.table(self.values);
-        let apps = named
-            .iter()
-            .flat_map(|name| [earlier.app(name), table.app(name)])
-            .flatten();
-        let sites: BTreeSet<Site> = apps.flat_map(AppConfig::sites).collect();
-        let before = LazyCell::new(|| earlier.rules());
-        let after = LazyCell::new(|| table.rules());
-        let is_affected = |app: &&AppConfig| {
-            let own = app.sites();
-            let mut deciding = own
-                .iter()
-                .flat_map(Site::with_wildcards)
-                .chain(Site::of_app(&app.name));
-            !named.contains(app.name.as_str())
-                && own.iter().any(|it| sites.contains(it))
-                && !deciding.any(|it| written.contains(&it))
-                && differs(app, &before, &after)
-        };
-        let affected: Vec<&AppConfig> = table.apps.iter().filter(is_affected).collect();
-        if affected.is_empty() {
+        let table = self.new_table();
+        let mut neighbours = self.list_neighbours(&changed, &table);
+        if neighbours.is_empty() {
             return Ok(());
         }
-        for app in &affected {
-            let was = earlier.access_of(app);
-            let mut lost = was.without(&table.access_of(app));
-            if lost.has(Aspect::Groups) {
-                // an app with groups does not inherit these
-                lost.0.extend(
-                    was.select(|it, value| {
-                        matches!(it, Aspect::PublicNetworks | Aspect::Clients)
-                            && *value != it.empty()
-                    })
-                    .0,
-                );
-            }
+        let old_rules = self.old_table.rules();
+        let new_rules = table.rules();
+        neighbours.retain(|app| differs(app, &old_rules, &new_rules));
+        if neighbours.is_empty() {
+            return Ok(());
+        }
+        for app in &neighbours {
+            let lost = find_lost(&self.old_table.access_of(app), &table.access_of(app));
             self.keep_apart(app, &lost, &table);
         }
-        let table = self.intent.table(self.values);
-        let after = table.rules();
-        match affected
-            .iter()
-            .find(|app| differs(app, &before, &after) || has_rival(&app.name, &table))
-        {
-            Some(app) => Err(neighbour_error(&app.name)),
-            None => Ok(()),
+
+        let final_table = self.new_table();
+        let final_rules = final_table.rules();
+        for app in neighbours {
+            if differs(app, &old_rules, &final_rules)
+                || has_conflicting_app(&app.name, &final_table)
+            {
+                return Err(neighbour_error(&app.name));
+            }
         }
+        Ok(())
+    }
+
+    /// The other apps on the old and new hosts of the `changed` ones, unless the command names a rule for them.
+    fn list_neighbours<'t>(
+        &self,
+        changed: &BTreeSet<&str>,
+        table: &'t Table,
+    ) -> Vec<&'t AppConfig> {
+        let changed_hosts: BTreeSet<Site> = changed
+            .iter()
+            .flat_map(|name| [self.old_table.app(name), table.app(name)])
+            .flatten()
+            .flat_map(AppConfig::sites)
+            .collect();
+        let mut named_sites = BTreeSet::new();
+        for key in self.intent.entered.keys() {
+            if let ValueKey::Rule(target) = key
+                && self.intent.is_command()
+            {
+                named_sites.insert(&target.site);
+            }
+        }
+        table
+            .apps
+            .iter()
+            .filter(|app| !changed.contains(app.name.as_str()))
+            .filter(|app| app.sites().iter().any(|site| changed_hosts.contains(site)))
+            .filter(|app| !is_decided_at(app, &named_sites))
+            .collect()
     }
 
     /// `--replace` keeps the conditions that no file has set, as far as they are stricter than inherited ones.
+    ///
+    /// So a deployment does not drop the MFA that an admin has turned on in the console.
     pub(super) fn keep_conditions(&mut self) {
-        let table = self.intent.table(self.values);
-        let apps = self.earlier.apps.iter();
-        for earlier in apps.filter(|app| !app.access.conditions().is_empty()) {
-            let is_renamed = |it: &&AppConfig| !it.url.is_empty() && it.url == earlier.url;
-            let same = table.app(&earlier.name);
-            let Some(app) = same.or_else(|| table.apps.iter().find(is_renamed)) else {
+        let table = self.new_table();
+        for old in &self.old_table.apps {
+            if old.access.conditions().is_empty() {
+                continue;
+            }
+            let Some(app) = find_successor(old, &table) else {
                 continue;
             };
-            let own = earlier.access.select(|it, _| {
-                !app.access.has(it)
-                    && !self
-                        .intent
-                        .offered
-                        .contains(&it.member().of(&earlier.name).to_string())
+            let never_in_file = old.access.missing_from(&app.access).select(|aspect| {
+                let key = aspect.member().of(&old.name);
+                !self.intent.offered.contains(&key.to_string())
             });
             let inherited = table.access_at_place(app);
             if !inherited.is_empty() {
-                self.keep(&app.name, &find_stricter(&own, &inherited));
+                self.keep(&app.name, &find_stricter(&never_in_file, &inherited));
             }
         }
     }
+}
+
+/// The app with the same name, or after a rename, with the same URL.
+fn find_successor<'t>(old: &AppConfig, table: &'t Table) -> Option<&'t AppConfig> {
+    let mut with_url = table.apps.iter().filter(|app| !app.url.is_empty());
+    table
+        .app(&old.name)
+        .or_else(|| with_url.find(|app| app.url == old.url))
+}
+
+/// Whether one of these sites is a host of an app, a wildcard for such a host, or its sign-in.
+fn is_decided_at(app: &AppConfig, sites: &BTreeSet<&Site>) -> bool {
+    app.sites()
+        .iter()
+        .flat_map(Site::with_wildcards)
+        .chain(Site::of_app(&app.name))
+        .any(|site| sites.contains(&site))
+}
+
+/// The values that an app must set itself to get from the `new` access back to the `old` one.
+fn find_lost(old: &OwnAccess, new: &OwnAccess) -> OwnAccess {
+    let mut lost = old.without(new);
+    if lost.has(Aspect::Groups) {
+        // an app with groups does not inherit these
+        lost.merge(old.only(Aspect::PublicNetworks).non_empty());
+        lost.merge(old.only(Aspect::Clients).non_empty());
+    }
+    lost
 }
 
 /// What the conditions in `own` add to the `inherited` ones. Networks without a common address stay as they are.
@@ -199,36 +229,44 @@ pub(super) fn find_stricter(own: &OwnAccess, inherited: &OwnAccess) -> OwnAccess
     OwnAccess::of(&added.with_options(&both)).without(&OwnAccess::of(&base))
 }
 
-/// Whether other people may enter an app, more may open its URL, or its `sign` differs. Apps behind the
-/// built-in proxy share `sign` with their host.
-fn differs(app: &AppConfig, before: &AccessRules, after: &AccessRules) -> bool {
-    audiences(before, app) != audiences(after, app)
-        || AccessTarget::of_url(&app.url).is_ok_and(|url| {
-            after
-                .rule_on(&url)
-                .audience()
-                .exceeds(&before.rule_on(&url).audience())
-                || app.route.is_none() && after.signs(url.host()) != before.signs(url.host())
-        })
+/// Whether other people may enter an app, more may open its URL, or its `sign` differs.
+fn differs(app: &AppConfig, old: &AccessRules, new: &AccessRules) -> bool {
+    if audiences(old, app) != audiences(new, app) {
+        return true;
+    }
+    let Ok(url) = AccessTarget::of_url(&app.url) else {
+        return false;
+    };
+    let opens_url = new
+        .rule_on(&url)
+        .audience()
+        .exceeds(&old.rule_on(&url).audience());
+    // apps behind the built-in proxy share `sign` with their host
+    let changes_sign = app.route.is_none() && new.signs(url.host()) != old.signs(url.host());
+    opens_url || changes_sign
 }
 
 /// Whether another app has the same pages, and sets one of this app's values differently.
-pub fn has_rival(name: &str, table: &Table) -> bool {
-    table.tenancies(name).into_iter().any(|own| {
-        let mut others = table
-            .tenants(&own.url.site)
-            .iter()
-            .filter(|it| !it.is_remnant);
-        others.any(|other| {
-            let places = own.place.as_ref().zip(other.place.as_ref());
-            let own = &own.claim.access;
-            let other = &other.claim.access;
-            places.is_some_and(|(one, another)| one.competes_with(another))
-                && own.without(other).0.keys().any(|it| other.has(*it))
-        })
+pub fn has_conflicting_app(name: &str, table: &Table) -> bool {
+    table.hosts_of(name).into_iter().any(|app| {
+        let mut others = table.apps_at(&app.url.site).iter();
+        others.any(|other| !other.is_removed && are_in_conflict(app, other))
     })
 }
 
+fn are_in_conflict(app: &AppAtHost, other: &AppAtHost) -> bool {
+    let (Some(place), Some(other_place)) = (&app.place, &other.place) else {
+        return false;
+    };
+    place.competes_with(other_place)
+        && !app
+            .access
+            .own
+            .conflicting_with(&other.access.own)
+            .is_empty()
+}
+
+/// The refusal of a change that would also change the app with this name.
 pub fn neighbour_error(name: &str) -> Error {
     Error::Invalid {
         field: "groups",

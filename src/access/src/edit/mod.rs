@@ -1,4 +1,4 @@
-//! Edit: turns what a change says about access into the values that the cluster stores.
+//! Edit: turns what a change sets into the values that the cluster stores.
 //!
 //! Admins see the `table`, so a change of one of its rows goes to its source (`rules`). `apps` sets the values
 //! of an app, `moves` follows apps that come, move and go, and `keep` writes the only values that nobody typed.
@@ -14,14 +14,15 @@ mod rules;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use keep::{has_rival, neighbour_error};
-use sojourn_base::config::{OwnAccess, SettingValues, Target, Value, ViaNodes};
+pub use keep::{has_conflicting_app, neighbour_error};
+use sojourn_base::config::{Aspect, OwnAccess, SettingValues, Target, Value, ValueKey, ViaNodes};
 use sojourn_base::error::Result;
 use sojourn_store::state::format;
 
 use super::OptionsEdit;
 use super::table::Table;
 
+/// Where a change comes from.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum EditKind {
     /// Also a page, or the API.
@@ -56,7 +57,7 @@ pub struct Intent {
     pub via_nodes: [ViaNodes; 2],
     /// The bindings that an undo restores.
     pub restored_via_nodes: ViaNodes,
-    /// That of the cluster.
+    /// The cluster's storage format.
     pub format: u32,
 }
 
@@ -65,58 +66,80 @@ impl Intent {
         Table::compute(values, self.format >= format::APP_RULES)
     }
 
-    /// All that its author has written: the command, or the whole file.
+    fn is_command(&self) -> bool {
+        self.kind == EditKind::Command
+    }
+
+    /// All that the admin has written: the command, or the whole file.
     fn source(&self) -> &SettingValues {
-        if self.kind == EditKind::Command {
+        if self.is_command() {
             &self.entered
         } else {
             &self.file
         }
     }
 
-    /// The values of an app that the change names.
-    fn named(&self, app: &str, access: &OwnAccess) -> OwnAccess {
-        access.select(|it, _| self.entered.sets(&it.member().of(app)))
+    /// Those of an app's values that the change sets.
+    fn entered_for(&self, app: &str, access: &OwnAccess) -> OwnAccess {
+        access.select(|aspect| self.entered.sets(&aspect.member().of(app)))
+    }
+
+    /// Whether the change sets or removes the rule for a target.
+    fn names_rule(&self, target: &Target) -> bool {
+        self.entered.contains(&ValueKey::Rule(target.clone()))
+    }
+
+    fn is_in_file(&self, app: &str, aspect: Aspect) -> bool {
+        self.file.contains(&aspect.member().of(app))
     }
 }
 
+/// A change that is being completed. Each pass is a method, and has an example in `tests`.
 struct Edit<'a> {
     intent: &'a Intent,
-    before: &'a SettingValues,
-    /// The table of `before`.
-    earlier: &'a Table,
+    /// The stored settings before the change.
+    old_values: &'a SettingValues,
+    /// The table that is computed from `old_values`.
+    old_table: &'a Table,
+    /// The settings after the change and the passes so far.
     values: &'a mut SettingValues,
+    /// What the admin should know.
     notes: Vec<String>,
 }
 
-/// Completes the `values` after a change. Returns what its author should know.
+impl Edit<'_> {
+    /// Computes the table of `values` as they are now. That is slow if there are thousands of rules.
+    fn new_table(&self) -> Table {
+        self.intent.table(self.values)
+    }
+}
+
+/// Completes the `values` after a change. Returns what the admin should know.
 ///
 /// # Errors
 /// `Invalid` if it would change another app, or removes a row that is only computed.
 pub fn complete(
-    (before, earlier): (&SettingValues, &Table),
+    old_values: &SettingValues,
+    old_table: &Table,
     values: &mut SettingValues,
     intent: &Intent,
 ) -> Result<Vec<String>> {
-    let adopted = adoption::adopt(before, earlier, intent).map(|it| (intent.table(&it), it));
-    if let Some((_, adopted)) = &adopted
+    // the passes treat an adoption as if it had happened before the change
+    let adopted = adoption::adopt(old_values, old_table, intent);
+    let adopted_table = adopted.as_ref().map(|adopted| intent.table(adopted));
+    if let Some(adopted) = &adopted
         && intent.kind != EditKind::Replace
     {
-        for key in before
-            .differences(adopted)
-            .iter()
-            .filter(|key| !intent.entered.contains(key))
-        {
-            values.set(key, adopted.get(key).cloned().unwrap_or(Value::UNSET));
+        for key in old_values.differences(adopted) {
+            if !intent.entered.contains(&key) {
+                values.set(&key, adopted.get(&key).cloned().unwrap_or(Value::UNSET));
+            }
         }
     }
-    let (earlier, before) = adopted
-        .as_ref()
-        .map_or((earlier, before), |it| (&it.0, &it.1));
     let mut edit = Edit {
         intent,
-        before,
-        earlier,
+        old_values: adopted.as_ref().unwrap_or(old_values),
+        old_table: adopted_table.as_ref().unwrap_or(old_table),
         values,
         notes: Vec::new(),
     };
@@ -153,14 +176,14 @@ pub fn complete(
 
 /// Lets an app inherit these values again.
 fn unset(app: &str, access: &OwnAccess, values: &mut SettingValues) {
-    for aspect in access.0.keys() {
+    for aspect in access.aspects() {
         values.set(&aspect.member().of(app), Value::UNSET);
     }
 }
 
 /// Adds to the values of an app.
-pub fn give(app: &str, access: &OwnAccess, values: &mut SettingValues) {
-    for (aspect, value) in &access.0 {
-        values.set(&aspect.member().of(app), value.clone());
+fn give(app: &str, access: &OwnAccess, values: &mut SettingValues) {
+    for value in access.values() {
+        values.set(&value.aspect().member().of(app), value.to_json());
     }
 }

@@ -1,280 +1,362 @@
 //! Moves: apps that come to a place, or leave one.
 //!
-//! An app leaves a remnant, which decides as the app did, because its service may still run. The next app at
-//! that URL takes it over.
+//! An app that leaves is stored as a removed app, which decides as the app did, because its service may still run.
+//! The next app at that URL takes over its values.
 
 use std::collections::BTreeSet;
 
 use serde_json::json;
 use sojourn_base::config::{
-    AppConfig, Collection, Member, OwnAccess, Policy, RuleOptions, Site, Target, Value, ValueKey,
+    AccessRule, Member, OwnAccess, Policy, RuleOptions, Setting, Site, Target, Value, ValueKey,
+    WholeHost,
 };
 
 use super::rules::with_exemptions;
 use super::{Edit, EditKind, unset};
 use crate::Audience;
 use crate::entries::entries;
-use crate::table::rows::{inherited_options, list_covering, with_conditions_of};
-use crate::table::{Table, Tenant};
+use crate::table::rows::{find_rule, inherited_options, with_conditions_of};
+use crate::table::{AppAtHost, Table};
+
+/// The members that decide where an app is.
+const LOCATION: [Member; 4] = [
+    Member::AppUrl,
+    Member::AppUpstream,
+    Member::AppCallbacks,
+    Member::AppDevice,
+];
 
 impl Edit<'_> {
-    /// Returns the names of the apps that came, moved or went.
+    /// Protects the old and the new pages of the apps that came, moved or went, and returns their names.
+    ///
+    /// If the wiki moves to another host, its old host keeps its groups, and the rule for `/admin` comes along.
     pub(super) fn follow_moves(&mut self) -> BTreeSet<String> {
-        let places = [
-            Member::AppUrl,
-            Member::AppUpstream,
-            Member::AppCallbacks,
-            Member::AppDevice,
-        ];
-        let names = [self.before, &*self.values].map(|it| it.names_in(Collection::Apps.setting()));
-        let has_moved = |name: &&str| {
-            places
-                .iter()
-                .any(|it| !self.before.agrees_with(self.values, &it.of(name)))
-        };
-        let moved: BTreeSet<String> = names
-            .into_iter()
-            .flatten()
-            .filter(has_moved)
-            .map(str::to_owned)
-            .collect();
+        let moved = self.list_moved();
         if moved.is_empty() {
             return moved;
         }
-        let table = self.intent.table(self.values);
-        let mut followed = Vec::new();
+        let table = self.new_table();
+        let mut exempt_pages = Vec::new();
         for name in &moved {
-            let old = self.earlier.tenancies(name);
-            let new = table.tenancies(name);
-            for tenant in old
-                .iter()
-                .filter(|it| !new.iter().any(|new| stays(it, new)))
-            {
-                self.leave(tenant, &moved);
-            }
-            let is_new = |it: &&&Tenant| !old.iter().any(|old| stays(old, it));
-            if new.iter().all(|it| is_new(&it)) {
-                self.set_whole_host(name, None);
-            }
-            for tenant in new.iter().filter(is_new) {
-                followed.extend(self.take_rules_along(tenant, &table));
-                self.arrive(tenant, &table);
-            }
-            if let Some(app) = table.app(name).filter(|app| entries(app).is_empty()) {
-                let named = self.intent.named(name, &app.access);
-                unset(name, &app.access.without(&named), self.values);
-            }
+            exempt_pages.extend(self.follow_move(name, &moved, &table));
         }
         self.keep_restrictions(&moved);
-        let table = self.intent.table(self.values);
-        for (page, rule) in followed {
-            let rule = with_exemptions(&page, &rule, &table);
-            self.values.insert_rule(page, rule);
+        // only now do the apps have all their conditions
+        let table = self.new_table();
+        for page in exempt_pages {
+            let rule = with_exemptions(&page.target, &page.policy, &table);
+            self.values.insert_rule(page.target, rule);
         }
         moved
     }
 
-    /// Whatever leaves an OIDC client alone on a host must not open that host. An empty remnant prevents it.
+    fn list_moved(&self) -> BTreeSet<String> {
+        self.old_values
+            .names_in(Setting::Apps)
+            .chain(self.values.names_in(Setting::Apps))
+            .filter(|name| self.has_moved(name))
+            .map(str::to_owned)
+            .collect()
+    }
+
+    fn has_moved(&self, name: &str) -> bool {
+        let mut keys = LOCATION.iter().map(|member| member.of(name));
+        keys.any(|key| !self.old_values.agrees_with(self.values, &key))
+    }
+
+    /// Follows one app. Returns the rules that came along and must stay exempt from its conditions.
+    fn follow_move(
+        &mut self,
+        name: &str,
+        moved: &BTreeSet<String>,
+        table: &Table,
+    ) -> Vec<AccessRule> {
+        let old_hosts = self.old_table.hosts_of(name);
+        let new_hosts = table.hosts_of(name);
+        for old in &old_hosts {
+            if !new_hosts.iter().any(|new| keeps_pages(old, new)) {
+                self.leave(old, moved);
+            }
+        }
+        let (stayed, arrived): (Vec<_>, Vec<_>) = new_hosts
+            .into_iter()
+            .partition(|new| old_hosts.iter().any(|old| keeps_pages(old, new)));
+        if stayed.is_empty() {
+            self.set_whole_host(name, WholeHost::Auto);
+        }
+        let mut exempt_pages = Vec::new();
+        for app in arrived {
+            exempt_pages.extend(self.take_rules_along(app, table));
+            self.arrive(app, table);
+        }
+        // without a URL or a sign-in, its values would be refused as having no effect
+        if let Some(app) = table.app(name).filter(|app| entries(app).is_empty()) {
+            let entered = self.intent.entered_for(name, &app.access);
+            unset(name, &app.access.without(&entered), self.values);
+        }
+        exempt_pages
+    }
+
+    /// Keeps an OIDC client from opening a host on which a change leaves it alone.
+    ///
+    /// A client for `staff` may get a callback on a host that a wildcard reserves for `ops`. As the only app there,
+    /// it would have the whole host. A removed app with its name and no values prevents that.
     pub(super) fn keep_foreign_hosts(&mut self) {
-        let has_groups = |app: &str| self.values.contains(&Member::AppGroups.of(app));
-        if !self.values.names_with(Member::AppCallbacks).any(has_groups) {
+        let has_client_with_groups = self
+            .values
+            .names_with(Member::AppCallbacks)
+            .any(|name| self.values.contains(&Member::AppGroups.of(name)));
+        if !has_client_with_groups {
             return;
         }
-        let table = self.intent.table(self.values);
-        for tenant in table.hosts.values().flatten() {
-            if self.opens_foreign_host(tenant) {
-                let mut claim = tenant.claim.clone();
-                claim.access = OwnAccess::default();
-                claim.whole_host = None;
-                self.values.insert(tenant.remnant_key(), json!(claim));
+        let table = self.new_table();
+        for app in table.hosts.values().flatten() {
+            if self.opens_foreign_host(app) {
+                let mut access = app.access.clone();
+                access.own = OwnAccess::default();
+                access.whole_host = WholeHost::Auto;
+                self.values.insert(app.removed_key(), json!(access));
             }
         }
     }
 
     /// Whether an OIDC client would open a host to its groups although nobody has asked for that.
-    fn opens_foreign_host(&self, tenant: &Tenant) -> bool {
-        let Tenant { name, claim, .. } = tenant;
-        let Some(host) = &tenant.place else {
-            return false;
-        };
-        let Some(people) = claim.access.people() else {
-            return false;
-        };
-        let is_said = |member: Member| self.intent.source().sets(&member.of(name));
-        let is_meant = is_said(Member::AppWholeHost)
-            || is_said(Member::AppGroups) && claim.whole_host.is_none();
-        let mut earlier = self.earlier.tenants(&host.site).iter();
-        let is_new = !earlier.any(|it| it.is_app(name));
-        let is_its_own = self.earlier.owner(host).is_some_and(|it| {
-            it.name == *name || is_new && it.is_remnant && !self.values.contains(&it.remnant_key())
-        });
-        if !claim.is_client || tenant.is_remnant || is_meant || is_its_own {
+    fn opens_foreign_host(&self, app: &AppAtHost) -> bool {
+        if !app.access.is_client || app.is_removed {
             return false;
         }
-        list_covering(host, &self.earlier.rows)
-            .first()
-            .is_some_and(|it| Audience::from(&people).exceeds(&Audience::from(&it.1.people())))
+        let (Some(host), Some(people)) = (&app.place, app.access.own.people()) else {
+            return false;
+        };
+        if self.asks_for_host(app) || self.is_own_host(app, host) {
+            return false;
+        }
+        find_rule(host, &self.old_table.rows).is_some_and(|old| {
+            Audience::from(&people).exceeds(&Audience::from(&old.policy.people()))
+        })
     }
 
-    fn set_whole_host(&mut self, name: &str, whole_host: Option<bool>) {
+    /// Whether the command or the file sets the value by which a client decides about its host.
+    fn asks_for_host(&self, app: &AppAtHost) -> bool {
+        let source = self.intent.source();
+        let asks_by_groups =
+            app.access.whole_host.is_auto() && source.sets(&Member::AppGroups.of(&app.name));
+        asks_by_groups || source.sets(&Member::AppWholeHost.of(&app.name))
+    }
+
+    /// Whether an app had this host already, or has just taken it over from a removed app.
+    fn is_own_host(&self, app: &AppAtHost, host: &Target) -> bool {
+        let Some(owner) = self.old_table.owner(host) else {
+            return false;
+        };
+        let old_apps = self.old_table.apps_at(&host.site);
+        let was_here = old_apps.iter().any(|old| old.is_app(&app.name));
+        let has_taken_over =
+            !was_here && owner.is_removed && !self.values.contains(&owner.removed_key());
+        owner.name == app.name || has_taken_over
+    }
+
+    /// Sets `whole_host`, unless the admin has chosen it.
+    fn set_whole_host(&mut self, name: &str, whole_host: WholeHost) {
         let key = Member::AppWholeHost.of(name);
-        let is_of_file = self.intent.kind == EditKind::File && self.intent.file.contains(&key);
-        if !self.intent.entered.contains(&key) && !is_of_file {
+        let is_in_file = self.intent.kind == EditKind::File && self.intent.file.contains(&key);
+        if !self.intent.entered.contains(&key) && !is_in_file {
             self.values.set(&key, whole_host);
         }
     }
 
-    fn leave(&mut self, tenant: &Tenant, moved: &BTreeSet<String>) {
-        let site = &tenant.url.site;
-        let matters = self.earlier.tenants(site).iter().any(|it| {
-            let could_have_pages =
-                it.place.is_some() || it.name != tenant.name && !site.is_loopback();
-            could_have_pages && !it.claim.access.is_empty()
-        });
-        let row = tenant.place.clone().map(ValueKey::Rule);
-        let is_removed = row
-            .and_then(|it| self.intent.entered.get(&it))
-            .is_some_and(Value::is_unset);
-        // it had these pages before it became an OIDC client
-        let has_left = tenant.place.is_none() && self.values.contains(&tenant.remnant_key());
-        if (matters || tenant.claim.is_routed_by_path) && !is_removed && !has_left {
-            let mut claim = tenant.claim.clone();
-            let others = self.earlier.tenants(site).iter();
-            for other in others.filter(|it| !moved.contains(&it.name)) {
-                let theirs = &other.claim.access;
-                claim.has_ceded |= other.lends && theirs.people() == tenant.claim.access.people();
-                // after a rename, the values must change with the app that stays
-                if !other.is_remnant && other.place == tenant.place && other.lends == tenant.lends {
-                    claim.access = claim.access.without(theirs);
-                }
-            }
-            if tenant.place.is_none() {
-                claim.access = OwnAccess::default();
-            } else if tenant.has_whole_host() && !self.earlier.is_shared(site) {
-                claim.whole_host = claim.whole_host.or(Some(true));
-            }
-            self.values.insert(tenant.remnant_key(), json!(claim));
-        }
-    }
-
-    fn arrive(&mut self, tenant: &Tenant, table: &Table) {
-        let name = &tenant.name;
-        let site = &tenant.url.site;
-        let is_command = self.intent.kind == EditKind::Command;
-        let present = self.earlier.tenants(site);
-        let can_take_over = |it: &&Tenant| {
-            it.is_remnant
-                && has_same_url(it, tenant)
-                && (!tenant.claim.is_client
-                    || it.claim.is_client
-                    || present.len() == 1 && !site.is_loopback())
-        };
-        let remnants: Vec<&Tenant> = present.iter().filter(can_take_over).collect();
-        for remnant in &remnants {
-            self.values.set(&remnant.remnant_key(), Value::UNSET);
-            // an app that moves here gets no openings that it did not have
-            let is_new = self.earlier.app(name).is_none();
-            let left = remnant.claim.access.select(|it, value| {
-                !tenant.claim.access.has(it) && (is_new || it.restricts(value))
-            });
-            self.keep(name, &left);
-            self.set_whole_host(name, remnant.claim.whole_host);
-        }
-        if !remnants.is_empty() {
+    /// Stores an app as removed from a host, so that no decision changes there.
+    fn leave(&mut self, app: &AppAtHost, moved: &BTreeSet<String>) {
+        if !self.must_be_remembered(app) {
             return;
         }
-        if is_command && !present.is_empty() && !tenant.claim.is_client {
-            self.set_whole_host(name, Some(false));
+        let site = &app.url.site;
+        let mut access = app.access.clone();
+        let others = self.old_table.apps_at(site).iter();
+        for other in others.filter(|other| !moved.contains(&other.name)) {
+            if other.covers_rest_of_host && other.access.own.people() == app.access.own.people() {
+                access.is_replaced = true;
+            }
+            // after a rename, the values must change with the app that stays
+            let has_same_pages =
+                other.place == app.place && other.covers_rest_of_host == app.covers_rest_of_host;
+            if has_same_pages && !other.is_removed {
+                access.own = access.own.without(&other.access.own);
+            }
         }
-        if let [owner] = present
-            && owner.has_whole_host()
-            && owner.claim.whole_host.is_none()
-            && !owner.is_remnant
-            && table.tenants(site).iter().any(|it| it.is_app(&owner.name))
-            && owner.claim.access.0.keys().any(|it| {
-                is_command
-                    || owner.claim.is_client
-                    || !self.intent.file.contains(&it.member().of(&owner.name))
-            })
+        let had_host_alone = app.has_whole_host() && !self.old_table.is_shared(site);
+        if app.place.is_none() {
+            access.own = OwnAccess::default();
+        } else if had_host_alone && access.whole_host.is_auto() {
+            access.whole_host = WholeHost::Yes;
+        }
+        self.values.insert(app.removed_key(), json!(access));
+    }
+
+    /// Whether a host would decide or route differently without an app that leaves, and the admin did not ask for it.
+    fn must_be_remembered(&self, app: &AppAtHost) -> bool {
+        let site = &app.url.site;
+        let affects_decisions = self.old_table.apps_at(site).iter().any(|other| {
+            let could_get_host = other.name != app.name && !site.is_loopback();
+            let could_have_pages = other.place.is_some() || could_get_host;
+            could_have_pages && !other.access.own.is_empty()
+        });
+        let affects_host = affects_decisions || app.access.is_routed_by_path;
+        let row = app.place.clone().map(ValueKey::Rule);
+        let is_row_unset = row
+            .and_then(|key| self.intent.entered.get(&key))
+            .is_some_and(Value::is_unset);
+        // it had these pages before it became an OIDC client
+        let is_remembered = app.place.is_none() && self.values.contains(&app.removed_key());
+        affects_host && !is_row_unset && !is_remembered
+    }
+
+    /// Lets an app take over the removed apps at its URL, or else join the host without changing the other apps.
+    fn arrive(&mut self, app: &AppAtHost, table: &Table) {
+        let old_apps = self.old_table.apps_at(&app.url.site);
+        let predecessors: Vec<&AppAtHost> = old_apps
+            .iter()
+            .filter(|old| self.can_take_over(app, old))
+            .collect();
+        if !predecessors.is_empty() {
+            for removed in predecessors {
+                self.take_over(app, removed);
+            }
+            return;
+        }
+        if self.intent.is_command() && !old_apps.is_empty() && !app.access.is_client {
+            self.set_whole_host(&app.name, WholeHost::No);
+        }
+        if let [owner] = old_apps
+            && self.must_keep_host(owner, table)
         {
-            self.set_whole_host(&owner.name, Some(true));
+            self.set_whole_host(&owner.name, WholeHost::Yes);
         }
     }
 
-    /// Written rules follow an app to a host that has no other app and no rule. Public rules and
-    /// `public_networks` stay behind. Returns the pages that had no condition from the app.
-    fn take_rules_along(&mut self, tenant: &Tenant, table: &Table) -> Vec<(Target, Policy)> {
-        let site = &tenant.url.site;
-        let mut old_sites = self
-            .earlier
-            .app(&tenant.name)
-            .map(AppConfig::sites)
-            .unwrap_or_default();
-        old_sites.sort_by_key(|it| table.tenants(it).iter().any(|it| it.is_app(&tenant.name)));
-        let is_free = tenant.place.is_some()
-            && !table.is_shared(site)
-            && self.values.rules_at(site.clone()).next().is_none();
-        let has_rules =
-            |it: &Site| is_free && it != site && self.before.rules_at(it.clone()).next().is_some();
-        let Some(old_site) = old_sites.into_iter().find(has_rules) else {
+    fn can_take_over(&self, app: &AppAtHost, old: &AppAtHost) -> bool {
+        if !old.is_removed || !has_same_url(old, app) {
+            return false;
+        }
+        // a client protects pages only where it has the whole host
+        let site = &app.url.site;
+        let can_have_host = !self.old_table.is_shared(site) && !site.is_loopback();
+        !app.access.is_client || old.access.is_client || can_have_host
+    }
+
+    fn take_over(&mut self, app: &AppAtHost, removed: &AppAtHost) {
+        self.values.set(&removed.removed_key(), Value::UNSET);
+        let mut inherited = removed.access.own.missing_from(&app.access.own);
+        // an app that moves here gets no openings that it did not have
+        if self.old_table.app(&app.name).is_some() {
+            inherited = inherited.restricting();
+        }
+        self.keep(&app.name, &inherited);
+        self.set_whole_host(&app.name, removed.access.whole_host);
+    }
+
+    /// Whether an app that had a host only because it was alone there must keep it beside its first neighbour.
+    fn must_keep_host(&self, owner: &AppAtHost, table: &Table) -> bool {
+        let had_host_by_default =
+            !owner.is_removed && owner.has_whole_host() && owner.access.whole_host.is_auto();
+        let new_apps = table.apps_at(&owner.url.site);
+        let stays = new_apps.iter().any(|app| app.is_app(&owner.name));
+        // a file that has all the app's values must mean the same as on a new cluster
+        let is_defined_by_file = !self.intent.is_command()
+            && !owner.access.is_client
+            && owner
+                .access
+                .own
+                .aspects()
+                .all(|aspect| self.intent.is_in_file(&owner.name, aspect));
+        had_host_by_default && stays && !owner.access.own.is_empty() && !is_defined_by_file
+    }
+
+    /// Copies the written rules of an app's old host to its new one. Public rules and `public_networks` stay behind.
+    ///
+    /// Returns the new rules for the pages that had no condition from the app.
+    fn take_rules_along(&mut self, app: &AppAtHost, table: &Table) -> Vec<AccessRule> {
+        let Some(old_site) = self.find_site_to_copy(app, table) else {
             return Vec::new();
         };
-        let mut pages = Vec::new();
-        for (old, rule) in self
-            .before
-            .rules_at(old_site)
-            .filter(|it| !it.1.is_public())
-        {
+        let entered = self.intent.entered_for(&app.name, &app.access.own);
+        let enters_conditions = !entered.conditions().is_empty();
+        let mut exempt_pages = Vec::new();
+        for (old_target, rule) in self.old_values.rules_at(old_site) {
+            if rule.is_public() {
+                continue;
+            }
             let target = Target {
-                site: site.clone(),
-                ..old.clone()
+                site: app.url.site.clone(),
+                ..old_target.clone()
             };
-            let own = RuleOptions {
+            let options = RuleOptions {
                 public_networks: Vec::new(),
                 ..rule.options()
             };
-            if old.is_whole_site() {
-                let mut rule = rule.clone().with_options(&own);
-                if !rule.is_clients_only() {
-                    let named = OwnAccess::named_by(&rule);
-                    let lacking = named.select(|it, _| !tenant.claim.access.has(it));
-                    self.keep(&tenant.name, &lacking);
-                    rule = rule.plain().with_permits_of(Policy::everyone());
-                    rule.signs = false;
-                }
-                if rule != Policy::everyone() {
-                    rule.inherits = true;
-                    self.values.insert_rule(target, rule);
-                }
+            if target.is_whole_site() {
+                self.take_host_rule_along(app, target, rule.clone().with_options(&options));
                 continue;
             }
-            let moved = rule.clone().with_options(&with_conditions_of(
-                own,
-                &inherited_options(&target, &self.earlier.rows),
-            ));
-            if self.earlier.rows.policy_at(old) == Some(&rule.plain())
-                && self
-                    .intent
-                    .named(&tenant.name, &tenant.claim.access)
-                    .conditions()
-                    .is_empty()
-            {
-                pages.push((target.clone(), moved.clone()));
+            let inherited = inherited_options(&target, &self.old_table.rows);
+            let policy = rule
+                .clone()
+                .with_options(&with_conditions_of(options, &inherited));
+            self.values.insert_rule(target.clone(), policy.clone());
+            let decided_alone = self.old_table.rows.policy_at(old_target) == Some(&rule.plain());
+            if decided_alone && !enters_conditions {
+                exempt_pages.push(AccessRule { target, policy });
             }
-            self.values.insert_rule(target, moved);
         }
-        pages
+        exempt_pages
+    }
+
+    /// The old host whose rules follow an app. They do so only to a host that has no other app and no rule.
+    fn find_site_to_copy(&self, app: &AppAtHost, table: &Table) -> Option<Site> {
+        let site = &app.url.site;
+        let has_rules = self.values.rules_at(site.clone()).next().is_some();
+        if app.place.is_none() || table.is_shared(site) || has_rules {
+            return None;
+        }
+        let mut old_sites = self.old_table.app(&app.name)?.sites();
+        // the hosts that it leaves come first
+        old_sites.sort_by_key(|old| {
+            table
+                .apps_at(old)
+                .iter()
+                .any(|other| other.is_app(&app.name))
+        });
+        old_sites
+            .into_iter()
+            .find(|old| old != site && self.old_values.rules_at(old.clone()).next().is_some())
+    }
+
+    /// Gives an app the values of its old host's rule. What no app can have, such as `send_groups`, stays a rule.
+    fn take_host_rule_along(&mut self, app: &AppAtHost, host: Target, mut rule: Policy) {
+        if !rule.is_clients_only() {
+            let lacking = OwnAccess::named_by(&rule).missing_from(&app.access.own);
+            self.keep(&app.name, &lacking);
+            rule = rule.plain().with_permits_of(Policy::everyone());
+            rule.signs = false;
+        }
+        if rule != Policy::everyone() {
+            rule.inherits = true;
+            self.values.insert_rule(host, rule);
+        }
     }
 }
 
 /// Whether an app still has its pages. With a whole host, its URL is only the start page.
-fn stays(old: &Tenant, new: &Tenant) -> bool {
-    old.url.site == new.url.site
-        && (old.place == new.place
-            || has_same_url(old, new) && old.claim.is_client == new.claim.is_client)
+fn keeps_pages(old: &AppAtHost, new: &AppAtHost) -> bool {
+    if old.url.site != new.url.site {
+        return false;
+    }
+    let is_unchanged = has_same_url(old, new) && old.access.is_client == new.access.is_client;
+    old.place == new.place || is_unchanged
 }
 
-/// Routes ignore the letter case of paths.
-fn has_same_url(old: &Tenant, new: &Tenant) -> bool {
-    old.url == new.url || new.claim.is_routed_by_path && old.url.competes_with(&new.url)
+/// Compares URLs. The routes of the built-in proxy ignore the letter case of paths.
+fn has_same_url(old: &AppAtHost, new: &AppAtHost) -> bool {
+    let is_same_route = new.access.is_routed_by_path && old.url.competes_with(&new.url);
+    old.url == new.url || is_same_route
 }

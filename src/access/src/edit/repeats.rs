@@ -11,38 +11,27 @@ use super::Edit;
 use crate::Audience;
 use crate::entries::audiences;
 use crate::table::Table;
-use crate::table::rows::{list_covering, list_within, policy_for};
+use crate::table::rows::{list_covering, list_within, policy_for, start_page};
 
 impl Edit<'_> {
-    /// Whether the `named` values are only the groups that already hold where the app is. Those of an app with an
-    /// upstream at a path are always stored, because they keep the rules above it from opening it.
-    pub(super) fn repeats_groups(&self, app: &AppConfig, named: &OwnAccess) -> bool {
-        let table = self.earlier;
-        let Some(earlier) = table.app(&app.name) else {
+    /// Whether the `entered` values are only the groups that already apply where the app is.
+    pub(super) fn repeats_groups(&self, app: &AppConfig, entered: &OwnAccess) -> bool {
+        let table = self.old_table;
+        let (Some(old), Some(people)) = (table.app(&app.name), entered.people()) else {
             return false;
         };
-        let Some(people) = named.people() else {
-            return false;
-        };
-        let tenants = table.tenancies(&app.name);
-        let wanted = Audience::from(&people);
-        named.options().is_empty()
+        let sets_only_groups = entered.options().is_empty()
             && self.names_only(&app.name)
-            && earlier.url == app.url
-            && earlier.connection.callbacks == app.connection.callbacks
-            && earlier.connection.device == app.connection.device
-            && earlier.route == app.route
-            && earlier.whole_host == app.whole_host
-            && earlier.wanted.as_ref().is_none_or(|it| *it == people)
-            && tenants.iter().any(|it| table.is_shared(&it.url.site))
-            && tenants.iter().all(|it| !it.claim.is_routed_by_path)
-            && tenants
-                .iter()
-                .filter_map(|it| it.place.as_ref())
-                .all(|place| has_people(place, &people, &table.rows))
-            && audiences(&table.rules_for(earlier), earlier)
-                .iter()
-                .all(|it| it.people() == wanted)
+            && has_same_location(old, app);
+        // the groups of such an app are always stored, because they keep the rules above it from opening it
+        let is_routed_by_path = table
+            .hosts_of(&app.name)
+            .iter()
+            .any(|app| app.access.is_routed_by_path);
+        sets_only_groups
+            && table.shares_a_host(old)
+            && !is_routed_by_path
+            && admits_exactly(old, &people, table)
     }
 
     /// Whether the command names no rule and no other app. These could change what the app inherits.
@@ -51,23 +40,21 @@ impl Edit<'_> {
         entered.of_setting(Setting::Access).next().is_none()
             && entered
                 .of_setting(Setting::Apps)
-                .all(|it| it.0.name() == app)
+                .all(|(key, _)| key.name() == app)
     }
 
     /// Returns to the values of the `fallback`, with the app's earlier groups, if these decide differently.
     pub(super) fn keep_decisions(&mut self, app: &AppConfig, mut fallback: SettingValues) {
         let key = Member::AppGroups.of(&app.name);
-        fallback.set(&key, self.before.get(&key).cloned().unwrap_or(Value::UNSET));
-        let before = self.intent.table(&fallback);
-        let after = self.intent.table(self.values);
-        let mut hosts = app.sites().into_iter().map(Target::from);
-        if hosts.all(|it| list_within(&it, &before.rows) == list_within(&it, &after.rows))
-            && list_entries(app, &before) == list_entries(app, &after)
-        {
+        fallback.set(
+            &key,
+            self.old_values.get(&key).cloned().unwrap_or(Value::UNSET),
+        );
+        if decide_alike(app, &self.intent.table(&fallback), &self.new_table()) {
             return;
         }
         *self.values = fallback;
-        if !self.before.contains(&key) {
+        if !self.old_values.contains(&key) {
             self.notes.push(format!(
                 "the app {0} already has these groups, and still inherits them, so they change with their source\n  \
                  hint: `sojourn app show {0}` names that source, and the rules for its pages",
@@ -77,26 +64,50 @@ impl Edit<'_> {
     }
 }
 
+fn has_same_location(old: &AppConfig, new: &AppConfig) -> bool {
+    old.url == new.url
+        && old.connection.callbacks == new.connection.callbacks
+        && old.connection.device == new.connection.device
+        && old.route == new.route
+        && old.whole_host == new.whole_host
+}
+
+/// Whether an app has these people everywhere: in its own groups, at its places and at its entries.
+fn admits_exactly(app: &AppConfig, people: &Policy, table: &Table) -> bool {
+    let wanted = Audience::from(people);
+    app.wanted.as_ref().is_none_or(|own| own == people)
+        && table
+            .places_of(&app.name)
+            .all(|place| has_people(place, people, &table.rows))
+        && audiences(&table.rules_for(app), app)
+            .iter()
+            .all(|entry| entry.people() == wanted)
+}
+
+/// Whether two tables agree on all hosts and entries of an app.
+fn decide_alike(app: &AppConfig, one: &Table, other: &Table) -> bool {
+    let mut hosts = app.sites().into_iter().map(Target::from);
+    hosts.all(|host| list_within(&host, &one.rows) == list_within(&host, &other.rows))
+        && list_entries(app, one) == list_entries(app, other)
+}
+
 /// Whether a place has these people. If its host and its start page have them, a wildcard's rule for the other
 /// methods is an exception, like one for a page.
 fn has_people(place: &Target, people: &Policy, rows: &SettingValues) -> bool {
     let agrees = |target: &Target| policy_for(target, rows).people() == *people;
     let host = Target::from(place.site.clone());
-    let start = Target {
-        methods: vec!["GET".into()],
-        ..place.clone()
-    };
     let is_inherited = list_covering(place, rows)
         .iter()
-        .all(|it| it.0.site != place.site);
-    agrees(place) || is_inherited && agrees(&host) && agrees(&start)
+        .all(|rule| rule.target.site != place.site);
+    let is_exception = is_inherited && agrees(&host) && agrees(&start_page(place));
+    agrees(place) || is_exception
 }
 
 /// The groups and conditions at each entry of an app.
 fn list_entries(app: &AppConfig, table: &Table) -> Vec<OwnAccess> {
     audiences(&table.rules_for(app), app)
         .iter()
-        .map(|it| it.to_access().for_sign_in())
+        .map(|entry| entry.to_access().for_sign_in())
         .collect()
 }
 
@@ -151,7 +162,7 @@ mod tests {
             enter(&mut intent.entered, "apps.git.groups", json!(["staff"]));
             enter(&mut after, "apps.git.groups", json!(["staff"]));
             let earlier = intent.table(&before);
-            complete((&before, &earlier), &mut after, &intent).expect("complete the change");
+            complete(&before, &earlier, &mut after, &intent).expect("complete the change");
 
             let case = format!("{methods} {wildcard_group} {open}");
             let rows = intent.table(&after).rows;

@@ -1,15 +1,37 @@
 //! Rules: a change of a row of the table goes to the app or the rule that the row comes from.
 
 use sojourn_base::config::{
-    Aspect, Collection, OwnAccess, Policy, Setting, Site, Target, Value, ValueKey,
+    AccessRule, AppConfig, Aspect, Collection, Member, OwnAccess, Policy, Setting, Site, Target,
+    Value, ValueKey,
 };
 use sojourn_base::error::{Error, Result};
 
 use super::{Edit, EditKind, give, unset};
-use crate::table::rows::{people_of, tighten};
-use crate::table::{Table, Tenant};
+use crate::table::rows::{Rule, people_of, tighten};
+use crate::table::{AppAtHost, Table};
+
+/// An OIDC client whose own values make up the row `app:NAME`.
+struct Client<'a> {
+    name: &'a str,
+    own: OwnAccess,
+}
+
+/// Where the values of an edited row are stored.
+#[derive(Clone, Copy, PartialEq)]
+enum Destination {
+    /// In the apps that the row comes from, and in its written rule.
+    Sources,
+    /// In a rule, because an app can be neither public nor closed to people.
+    RuleWithoutGroups,
+    /// In a rule, because a client cannot admit others at this host than elsewhere.
+    RuleForOneHost,
+}
 
 impl Edit<'_> {
+    /// Writes the rows that a command sets or removes back to their sources.
+    ///
+    /// If the row `wiki.example.com` comes from the app `wiki`, new groups for that row become the app's groups.
+    /// A rule alone would have no effect, because the app's values replace those of its host's rule.
     pub(super) fn edit_rows(&mut self) -> Result<()> {
         for (key, value) in self.intent.entered.of_setting(Setting::Access) {
             let ValueKey::Rule(target) = key else {
@@ -17,78 +39,93 @@ impl Edit<'_> {
             };
             match value {
                 Value::Rule(policy) if policy.inherits => {}
-                Value::Rule(policy) => self.write_row(target, policy),
+                Value::Rule(policy) => self.write_row(Rule { target, policy }),
                 Value::Plain(_) => self.remove_row(target)?,
             }
         }
         Ok(())
     }
 
-    fn write_row(&mut self, target: &Target, policy: &Policy) {
-        let stored = self.before.policy_at(target);
-        let authors = self.earlier.authors(target);
-        let client = self.find_client(target);
-        if authors.is_empty() && client.is_none() && stored.is_none_or(|it| !it.inherits) {
-            return;
-        }
-        let all = OwnAccess::of(policy);
-        let shown = self
-            .earlier
-            .rows
-            .policy_at(target)
-            .cloned()
-            .unwrap_or_else(Policy::everyone);
-        let changed = all.without(&OwnAccess::of(&shown));
-        let said = all
-            .select(|it, _| it == Aspect::Groups || changed.has(it) || self.intent.flags.has(it));
-        if let Some((name, own)) = client {
+    fn write_row(&mut self, row: Rule<'_>) {
+        if let Some(client) = self.find_client(row.target) {
             // the app's values replace those of this rule
-            give(name, &said.select(|it, _| own.has(it)), self.values);
+            let changes = self
+                .list_changes(row)
+                .select(|aspect| client.own.has(aspect));
+            give(client.name, &changes, self.values);
             return;
         }
-        // an app cannot be public, nor admit others at this host than elsewhere
-        let has_groups = said.has(Aspect::Groups);
-        let is_split = self.keep_other_rows(&authors, !has_groups);
-        let fits_app = has_groups && !is_split;
-        for author in &authors {
-            let is_owner = author.place.as_ref() == Some(target);
-            // the conditions of a public app still protect its other pages
-            let mut access = author.claim.access.select(|it, _| {
-                fits_app
-                    || !is_owner && it != Aspect::Groups
-                    || policy.is_public() && it.is_condition()
-            });
-            access.0.extend(
-                said.select(|it, _| fits_app && (is_owner || it == Aspect::Groups))
-                    .0,
-            );
-            author.store(access, self.values);
+        let apps = self.old_table.source_apps(row.target);
+        let written = self.old_values.policy_at(row.target);
+        let is_computed = !apps.is_empty() || written.is_some_and(|rule| rule.inherits);
+        if !is_computed {
+            return;
         }
-        let is_shared = target.is_whole_site() && self.earlier.is_shared(&target.site);
-        let empty = Policy {
+        let changes = self.list_changes(row);
+        let has_groups = changes.has(Aspect::Groups);
+        let has_other_rows = self.keep_other_rows(&apps, !has_groups);
+        let destination = if !has_groups {
+            Destination::RuleWithoutGroups
+        } else if has_other_rows {
+            Destination::RuleForOneHost
+        } else {
+            Destination::Sources
+        };
+        for app in &apps {
+            app.store(edit_app(app, row, &changes, destination), self.values);
+        }
+        self.store_rule(row, &changes, destination, &apps);
+    }
+
+    /// The values that the admin means to set: the groups, the typed flags, and whatever differs from the old row.
+    fn list_changes(&self, row: Rule<'_>) -> OwnAccess {
+        let everyone = Policy::everyone();
+        let old_row = self
+            .old_table
+            .rows
+            .policy_at(row.target)
+            .unwrap_or(&everyone);
+        let all = OwnAccess::of(row.policy);
+        let differing = all.without(&OwnAccess::of(old_row));
+        all.select(|aspect| {
+            aspect == Aspect::Groups || differing.has(aspect) || self.intent.flags.has(aspect)
+        })
+    }
+
+    /// Stores the part of an edited row that its source `apps` cannot hold, or removes the rule if none is left.
+    fn store_rule(
+        &mut self,
+        row: Rule<'_>,
+        changes: &OwnAccess,
+        destination: Destination,
+        apps: &[&AppAtHost],
+    ) {
+        let Rule { target, policy } = row;
+        let blank = Policy {
             inherits: true,
             ..Policy::everyone()
         };
-        let base = stored.unwrap_or(&empty);
-        let mut rule = if !has_groups {
-            Policy {
+        let written = self.old_values.policy_at(target);
+        let base = written.unwrap_or(&blank);
+        let is_shared_host = target.is_whole_site() && self.old_table.is_shared(&target.site);
+        let holds_groups = apps.is_empty() || written.and_then(people_of).is_some();
+        let holds_options = is_shared_host || written.is_some();
+        let mut rule = match destination {
+            Destination::RuleWithoutGroups => Policy {
                 inherits: base.inherits,
                 ..policy.clone()
+            },
+            Destination::RuleForOneHost => {
+                let mut all = OwnAccess::of(policy).non_empty();
+                all.merge(changes.clone());
+                edit_rule(base, &all)
             }
-        } else if is_split {
-            edit_rule(
-                base,
-                &all.select(|it, value| said.has(it) || *value != it.empty()),
-            )
-        } else if authors.is_empty() || stored.and_then(people_of).is_some() {
-            edit_rule(base, &said)
-        } else if is_shared || stored.is_some() {
-            edit_rule(base, &said.options())
-        } else {
-            empty.clone()
+            Destination::Sources if holds_groups => edit_rule(base, changes),
+            Destination::Sources if holds_options => edit_rule(base, &changes.options()),
+            Destination::Sources => blank.clone(),
         };
         rule.send_groups.clone_from(&policy.send_groups);
-        let value = if rule == empty {
+        let value = if rule == blank {
             Value::UNSET
         } else {
             Value::Rule(rule)
@@ -96,172 +133,231 @@ impl Edit<'_> {
         self.values.set(&ValueKey::Rule(target.clone()), value);
     }
 
-    /// Removes the rule and the values of the app. Beside a written rule, those that the node's file names stay.
+    /// Removes the values from which a row is computed. The change itself has removed its written rule.
     fn remove_row(&mut self, target: &Target) -> Result<()> {
         let key = ValueKey::Rule(target.clone());
-        let is_written = self.before.contains(&key);
-        let tenants = self.earlier.tenants(&target.site).iter();
-        let mut authors = self.earlier.authors(target);
-        authors.extend(tenants.filter(|it| it.is_remnant && it.url == *target));
-        self.keep_other_rows(&authors, false);
-        for author in &authors {
-            let is_owner = author.place.as_ref() == Some(target) || author.url == *target;
-            let named = author.claim.access.select(|it, _| {
-                let key = it.member().of(&author.name);
-                !author.is_remnant
-                    && (self.intent.entered.sets(&key)
-                        || is_written && self.intent.file.contains(&key))
-            });
-            let kept = author
-                .claim
-                .access
-                .select(|it, _| named.has(it) || !is_owner && it != Aspect::Groups);
-            author.store(kept, self.values);
+        let is_written = self.old_values.contains(&key);
+        let mut apps = self.old_table.source_apps(target);
+        let at_host = self.old_table.apps_at(&target.site).iter();
+        apps.extend(at_host.filter(|app| app.is_removed && app.url == *target));
+        self.keep_other_rows(&apps, false);
+        for app in &apps {
+            app.store(self.kept_without_row(app, target), self.values);
         }
-        if is_written || !authors.is_empty() || !self.earlier.rows.contains(&key) {
+        if is_written || !apps.is_empty() || !self.old_table.rows.contains(&key) {
             return Ok(());
         }
-        if let Some((name, own)) = self.find_client(target) {
-            unset(name, &own, self.values);
-        } else if self.intent.table(self.values).rows.contains(&key) {
-            let message = format!(
-                "the rule for {target} is computed from other rules and apps\nhint: `sojourn settings check` names them; \
-                 change these, or replace this rule with `sojourn settings allow`"
-            );
-            return Err(Error::Invalid {
-                field: "",
-                message: message.into(),
-            });
+        if let Some(client) = self.find_client(target) {
+            unset(client.name, &client.own, self.values);
+        } else if self.new_table().rows.contains(&key) {
+            return Err(computed_row_error(target));
         }
         Ok(())
     }
 
-    /// Before these clients lose their values at one host, stores their rows for the sign-in and for other hosts.
-    /// `always` includes a sign-in that has no row yet. Returns whether there was any.
-    fn keep_other_rows(&mut self, authors: &[&Tenant], always: bool) -> bool {
-        let earlier = self.earlier;
-        let mut rows = Vec::new();
-        for author in authors.iter().filter(|it| !it.is_remnant) {
-            let Some(app) = earlier.app(&author.name).filter(|it| it.is_client()) else {
-                continue;
-            };
-            let sites = app.sites().into_iter().filter(|it| *it != author.url.site);
-            let pages = earlier.rows.rules_of(sites).into_iter();
-            let own = pages.filter(|row| {
-                earlier
-                    .owner(&row.target)
-                    .is_some_and(|it| it.is_app(&app.name))
-            });
-            rows.extend(own.map(|it| (it.target, it.policy)));
-            if let Some(target) = Site::of_app(&app.name).map(Target::from) {
-                let in_effect = || earlier.access_of(app).apply_to(&Policy::clients_only());
-                let row = earlier.rows.policy_at(&target).cloned();
-                rows.extend(
-                    row.or_else(|| always.then(in_effect))
-                        .map(|it| (target, it)),
-                );
+    /// The values that an app keeps when a row is removed that comes from it.
+    ///
+    /// It keeps those that the same command sets, and beside a written rule, those that the node's file names.
+    fn kept_without_row(&self, app: &AppAtHost, row: &Target) -> OwnAccess {
+        let is_written = self.old_values.contains(&ValueKey::Rule(row.clone()));
+        let is_own_row = app.begins_at(row) || app.url == *row;
+        app.access.own.select(|aspect| {
+            let is_in_row = is_own_row || aspect == Aspect::Groups;
+            if app.is_removed {
+                return !is_in_row;
             }
-        }
-        rows.retain(|it| !self.intent.entered.contains(&ValueKey::Rule(it.0.clone())));
-        let is_any = !rows.is_empty();
-        for (target, row) in rows {
-            self.values.insert_rule(target, row);
-        }
-        is_any
+            let is_entered = self.intent.entered.sets(&aspect.member().of(&app.name));
+            let is_kept_by_file = is_written && self.intent.is_in_file(&app.name, aspect);
+            !is_in_row || is_entered || is_kept_by_file
+        })
     }
 
-    /// The name and the values of the client whose sign-in this is, if it has any.
-    fn find_client<'t>(&self, target: &'t Target) -> Option<(&'t str, OwnAccess)> {
+    /// Before OIDC clients lose their values at one host, stores their rows for the sign-in and for other hosts.
+    ///
+    /// `adds_sign_in` includes a sign-in that has no row yet. Returns whether it stored any row.
+    fn keep_other_rows(&mut self, apps: &[&AppAtHost], adds_sign_in: bool) -> bool {
+        let table = self.old_table;
+        let mut rows = Vec::new();
+        for app in apps.iter().filter(|app| !app.is_removed) {
+            if let Some(client) = table.app(&app.name).filter(|app| app.is_client()) {
+                rows.extend(list_rows_elsewhere(client, &app.url.site, table));
+                rows.extend(find_sign_in_row(client, adds_sign_in, table));
+            }
+        }
+        rows.retain(|row| !self.intent.names_rule(&row.target));
+        let has_rows = !rows.is_empty();
+        for row in rows {
+            self.values.insert_rule(row.target, row.policy);
+        }
+        has_rows
+    }
+
+    /// The client whose sign-in this is, if it has values of its own and the change does not remove it.
+    fn find_client<'t>(&self, target: &'t Target) -> Option<Client<'t>> {
         let Site::App(name) = &target.site else {
             return None;
         };
-        let own = self.earlier.app(name)?.access.for_sign_in();
-        (!own.is_empty() && self.values.contains(&Collection::Apps.of(name)))
-            .then_some((name.as_str(), own))
+        let own = self.old_table.app(name)?.access.for_sign_in();
+        let stays = self.values.contains(&Collection::Apps.of(name));
+        (stays && !own.is_empty()).then_some(Client { name, own })
     }
 
-    /// A file's rule for the place of an app replaces the values that the file does not give that app, except
-    /// for conditions that the rule lacks.
+    /// Lets a file's rule for the place of an app replace the values that the file does not give that app.
+    ///
+    /// If the wiki got `staff` from a command, and a file now reserves its host for `ops`, the wiki loses `staff`.
     pub(super) fn yield_to_rules(&mut self) {
-        let intent = self.intent;
-        for (target, rule) in intent.entered.rules().filter(|it| !it.1.inherits) {
-            let stays = |name: &str, own: &OwnAccess| {
-                own.select(|it, value| {
-                    intent.file.contains(&it.member().of(name))
-                        || it.is_condition()
-                            && it.restricts(value)
-                            && !OwnAccess::named_by(rule).has(it)
-                })
-            };
-            for author in self
-                .earlier
-                .authors(target)
-                .into_iter()
-                .filter(|it| it.place.as_ref() == Some(target))
-                .filter(|it| !it.is_remnant || intent.kind != EditKind::Replace)
-            {
-                let name = if author.is_remnant { "" } else { &author.name };
-                let groups = Aspect::Groups.member().of(name);
-                if self.values.contains(&groups) && !intent.file.contains(&groups) {
-                    self.keep_other_rows(&[author], false);
-                }
-                author.store(stays(name, &author.claim.access), self.values);
+        for (target, rule) in self.intent.entered.rules() {
+            if rule.inherits {
+                continue;
             }
-            if let Some((name, own)) = self.find_client(target) {
-                unset(name, &own.without(&stays(name, &own)), self.values);
+            for app in self.old_table.source_apps(target) {
+                if app.begins_at(target) {
+                    self.yield_to_rule(app, rule);
+                }
+            }
+            if let Some(Client { name, own }) = self.find_client(target) {
+                let kept = self.kept_beside_rule(name, &own, rule);
+                unset(name, &own.without(&kept), self.values);
             }
         }
     }
 
-    /// A new rule for a page has only the conditions that it names, unless those of its app come with it.
-    pub(super) fn exempt_pages(&mut self) {
-        let intent = self.intent;
-        let is_command = intent.kind == EditKind::Command;
-        for (page, rule) in intent
-            .entered
-            .rules()
-            .filter(|it| it.1.is_plain() && !intent.keeps_conditions)
-        {
-            let Some(owner) = self.earlier.owner(page) else {
-                continue;
-            };
-            if owner.claim.access.conditions().is_empty()
-                || self.values.policy_at(page) != Some(rule)
-            {
-                continue;
+    fn yield_to_rule(&mut self, app: &AppAtHost, rule: &Policy) {
+        if app.is_removed {
+            // `--replace` has dropped it, and storing it would bring it back
+            if self.intent.kind != EditKind::Replace {
+                app.store(conditions_beyond(rule, &app.access.own), self.values);
             }
-            let unchanged = self
-                .before
-                .policy_at(page)
-                .filter(|it| !is_command && it.plain() == *rule);
-            let mut rule = with_exemptions(page, rule, self.earlier);
-            rule.exempt.retain(|aspect| {
-                let key = aspect.member().of(&owner.name);
-                let stays =
-                    self.values.contains(&key) || self.values.contains(&owner.remnant_key());
-                stays
-                    && !intent.source().contains(&key)
-                    && unchanged.is_none_or(|it| it.exempt.contains(aspect))
-            });
-            if !rule.exempt.is_empty() && unchanged.is_none() {
-                let names: Vec<_> = rule.exempt.iter().map(|it| it.name()).collect();
-                self.notes.push(format!(
-                    "{page} is exempt from these conditions of the app {}: {}\n  hint: to apply them, name them in this rule, as with --factor 2",
-                    owner.name, names.join(", ")
-                ));
-            }
-            self.values.insert_rule(page.clone(), rule);
+            return;
         }
+        let groups = Member::AppGroups.of(&app.name);
+        let loses_groups = self.values.contains(&groups) && !self.intent.file.contains(&groups);
+        if loses_groups {
+            self.keep_other_rows(&[app], false);
+        }
+        let kept = self.kept_beside_rule(&app.name, &app.access.own, rule);
+        app.store(kept, self.values);
+    }
+
+    /// The values of an app that a file's rule does not replace: those in the file, and conditions that it lacks.
+    fn kept_beside_rule(&self, name: &str, own: &OwnAccess, rule: &Policy) -> OwnAccess {
+        let mut kept = own.select(|aspect| self.intent.is_in_file(name, aspect));
+        kept.merge(conditions_beyond(rule, own));
+        kept
+    }
+
+    /// Gives a new rule for a page only the conditions that it names, unless those of its app come with it.
+    ///
+    /// Scripts rely on that: a rule for `/api` admits tokens although the app requires MFA.
+    pub(super) fn exempt_pages(&mut self) {
+        if self.intent.keeps_conditions {
+            return;
+        }
+        for (page, rule) in self.intent.entered.rules() {
+            if rule.is_plain()
+                && let Some(owner) = self.old_table.owner(page)
+                && !owner.access.own.conditions().is_empty()
+                && self.values.policy_at(page) == Some(rule)
+            {
+                self.exempt_page(page, rule, owner);
+            }
+        }
+    }
+
+    fn exempt_page(&mut self, page: &Target, rule: &Policy, owner: &AppAtHost) {
+        // a file that only repeats a rule adds no exemption to it
+        let repeated = self
+            .old_values
+            .policy_at(page)
+            .filter(|old| !self.intent.is_command() && old.plain() == *rule);
+        let mut rule = with_exemptions(page, rule, self.old_table);
+        rule.exempt.retain(|aspect| {
+            let key = aspect.member().of(&owner.name);
+            let still_applies =
+                self.values.contains(&key) || self.values.contains(&owner.removed_key());
+            let comes_with_rule = self.intent.source().contains(&key);
+            still_applies
+                && !comes_with_rule
+                && repeated.is_none_or(|old| old.exempt.contains(aspect))
+        });
+        if !rule.exempt.is_empty() && repeated.is_none() {
+            let names: Vec<_> = rule.exempt.iter().map(|aspect| aspect.name()).collect();
+            self.notes.push(format!(
+                "{page} is exempt from these conditions of the app {}: {}\n  \
+                 hint: to apply them, name them in this rule, as with --factor 2",
+                owner.name,
+                names.join(", ")
+            ));
+        }
+        self.values.insert_rule(page.clone(), rule);
     }
 }
 
-/// A rule with these values. If it inherits, it remembers the empty ones.
-pub(super) fn edit_rule(rule: &Policy, said: &OwnAccess) -> Policy {
-    let mut rule = said.apply_to(rule);
-    rule.exempt.retain(|it| !said.has(*it));
+/// The values of an app after an edit of a row that comes from it.
+fn edit_app(
+    app: &AppAtHost,
+    row: Rule<'_>,
+    changes: &OwnAccess,
+    destination: Destination,
+) -> OwnAccess {
+    // the row for the rest of a host has only the app's groups
+    let is_in_row = |aspect| app.begins_at(row.target) || aspect == Aspect::Groups;
+    if destination == Destination::Sources {
+        let mut own = app.access.own.clone();
+        own.merge(changes.select(is_in_row));
+        return own;
+    }
+    let mut kept = app.access.own.select(|aspect| !is_in_row(aspect));
+    if row.policy.is_public() {
+        // the conditions of a public app still protect its other pages
+        kept.merge(app.access.own.conditions());
+    }
+    kept
+}
+
+/// The rows for the pages of a client on all its hosts but one.
+fn list_rows_elsewhere(client: &AppConfig, except: &Site, table: &Table) -> Vec<AccessRule> {
+    let sites = client.sites().into_iter().filter(|site| site != except);
+    let mut rows = table.rows.rules_of(sites);
+    rows.retain(|row| table.is_page_of(&row.target, &client.name));
+    rows
+}
+
+/// The row `app:NAME`. If the table has none, `adds_missing` builds it from the values in effect.
+fn find_sign_in_row(client: &AppConfig, adds_missing: bool, table: &Table) -> Option<AccessRule> {
+    let target = Target::from(Site::of_app(&client.name)?);
+    let policy = match table.rows.policy_at(&target) {
+        Some(row) => row.clone(),
+        None if adds_missing => table.access_of(client).apply_to(&Policy::clients_only()),
+        None => return None,
+    };
+    Some(AccessRule { target, policy })
+}
+
+/// The conditions of an app that a rule does not name.
+fn conditions_beyond(rule: &Policy, own: &OwnAccess) -> OwnAccess {
+    own.conditions()
+        .restricting()
+        .missing_from(&OwnAccess::named_by(rule))
+}
+
+fn computed_row_error(target: &Target) -> Error {
+    let message = format!(
+        "the rule for {target} is computed from other rules and apps\nhint: `sojourn settings check` names them; \
+         change these, or replace this rule with `sojourn settings allow`"
+    );
+    Error::Invalid {
+        field: "",
+        message: message.into(),
+    }
+}
+
+/// A rule with these changes. If it inherits, it remembers values such as `factor = 1` in `exempt`.
+pub(super) fn edit_rule(rule: &Policy, changes: &OwnAccess) -> Policy {
+    let mut rule = changes.apply_to(rule);
+    rule.exempt.retain(|aspect| !changes.has(*aspect));
     if rule.inherits {
-        rule.exempt
-            .extend(said.select(|it, value| *value == it.empty()).0.into_keys());
+        rule.exempt.extend(changes.emptied().aspects());
     }
     rule
 }
@@ -269,15 +365,16 @@ pub(super) fn edit_rule(rule: &Policy, said: &OwnAccess) -> Policy {
 /// The rule for a page, exempt from each condition of its app that would change it.
 pub(super) fn with_exemptions(page: &Target, rule: &Policy, table: &Table) -> Policy {
     let mut exempted = rule.clone();
-    if let Some(owner) = table
-        .owner(page)
-        .filter(|_| !page.is_whole_site() && !rule.inherits)
+    if !page.is_whole_site()
+        && !rule.inherits
+        && let Some(owner) = table.owner(page)
     {
-        let own = &owner.claim.access;
-        let changes = |aspect: &Aspect| tighten(rule, &own.select(|it, _| it == *aspect)) != *rule;
-        exempted
-            .exempt
-            .extend(own.conditions().0.into_keys().filter(changes));
+        let conditions = owner.access.own.conditions();
+        for aspect in conditions.aspects() {
+            if tighten(rule, &conditions.only(aspect)) != *rule {
+                exempted.exempt.insert(aspect);
+            }
+        }
     }
     exempted
 }

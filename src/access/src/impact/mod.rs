@@ -83,14 +83,14 @@ impl<'a> Snapshot<'a> {
             path: path.to_owned(),
             ..Site::Host(host.to_owned()).into()
         };
-        let owner = self.table.owner(&page).and_then(|it| it.place.as_ref());
+        let owner = self.table.owner(&page).and_then(|app| app.place.as_ref());
         owner.is_some_and(|place| {
             !place.is_whole_site()
                 && self
                     .table
-                    .tenancies(name)
+                    .hosts_of(name)
                     .iter()
-                    .all(|it| it.place.as_ref() != Some(place))
+                    .all(|app| app.place.as_ref() != Some(place))
         })
     }
 
@@ -108,47 +108,50 @@ impl<'a> Snapshot<'a> {
 /// # Errors
 /// `Invalid` if the change would let people into an app for which it names none; `Conflict` if it needs format 11.
 pub fn assess(
-    (before, earlier): (&SettingValues, &Table),
+    old_values: &SettingValues,
+    old_table: &Table,
     after: &mut SettingValues,
     intent: &Intent,
 ) -> Result<AccessReport> {
     check_entered(after, intent)?;
-    upstreams::check_paths_are_free(earlier, after, &intent.entered)?;
-    check_keeps_sign_in(earlier, after, intent)?;
-    let scope = scope::Scope::new((before, earlier), after, intent);
-    let notes = edit::complete((before, earlier), after, intent)?;
+    upstreams::check_paths_are_free(old_table, after, &intent.entered)?;
+    check_keeps_sign_in(old_table, after, intent)?;
+    let scope = scope::Scope::new(old_values, old_table, after, intent);
+    let notes = edit::complete(old_values, old_table, after, intent)?;
     let entered = intent
         .entered
         .rules()
-        .filter(|(target, rule)| before.policy_at(target) != Some(*rule));
-    let written: BTreeSet<&Target> = entered.map(|it| it.0).collect();
+        .filter(|(target, rule)| old_values.policy_at(target) != Some(*rule));
+    let written: BTreeSet<&Target> = entered.map(|(target, _)| target).collect();
     let apps = after.to_apps();
     drop_rules_without_client(after, &apps, &written)?;
     let table = intent.table(after);
     if matches!(intent.kind, EditKind::File | EditKind::Replace) {
-        check_borrowers(earlier, &table, after, &intent.file)?;
+        check_apps_without_groups(old_table, &table, after, &intent.file)?;
     }
-    let mut report = assess_rules(earlier, &table, intent, &written)?;
+    let mut report = assess_rules(old_table, &table, intent, &written)?;
     if !report.changes.is_empty() {
         let gaps = list_gaps(&table.rows, after);
         scope.check(&report.gains, &gaps, &table)?;
-        let warnings = gaps.iter().map(|it| it.to_warning().to_string());
+        let warnings = gaps.iter().map(|gap| gap.to_warning().to_string());
         report.warnings.extend(warnings.take(GAPS_MAX));
     }
-    if !report.changes.is_empty() || earlier.apps.len() < table.apps.len() {
+    if !report.changes.is_empty() || old_table.apps.len() < table.apps.len() {
         let conflicts = table.list_conflicts(after);
         report
             .warnings
             .extend(conflicts.iter().take(GAPS_MAX).map(ToString::to_string));
     }
     report.warnings.extend(notes);
-    report.warnings.extend(user_groups::check(earlier, &table)?);
+    report
+        .warnings
+        .extend(user_groups::check(old_table, &table)?);
     report
         .changes
-        .extend(agents::compare_callbacks(before, after));
+        .extend(agents::compare_callbacks(old_values, after));
     report
         .changes
-        .extend(directory::compare(before, &table.rows));
+        .extend(directory::compare(old_values, &table.rows));
     report.changes.sort_by_key(|change| !change.opens);
     if intent.format < format::OWN_ACCESS {
         after.clone_from(&table.rows);
@@ -189,7 +192,7 @@ fn assess_rules(
     let before = Snapshot::new(earlier, &earlier_apps);
     let after = Snapshot::new(table, &apps);
     for app in &apps {
-        if edit::has_rival(&app.name, table) {
+        if edit::has_conflicting_app(&app.name, table) {
             return Err(edit::neighbour_error(&app.name));
         }
         if let Some(options) = intent.options.get(&app.name) {
@@ -202,9 +205,9 @@ fn assess_rules(
             // so are new options, for the app's own rows
             let own = Target::from(Site::App(app.name.clone()));
             let places = table
-                .tenancies(&app.name)
+                .hosts_of(&app.name)
                 .into_iter()
-                .filter_map(|it| it.place.as_ref());
+                .filter_map(|app| app.place.as_ref());
             let places = places
                 .chain([&own])
                 .filter(|_| opens_by_options(earlier, app, intent));
@@ -233,39 +236,40 @@ fn assess_rules(
 
 /// Refuses a file in which the groups of one app would open another that has none: further than the rules do, or
 /// at all, unless the `file` itself leaves that app without groups.
-fn check_borrowers(
+fn check_apps_without_groups(
     earlier: &Table,
     table: &Table,
     values: &SettingValues,
     file: &SettingValues,
 ) -> Result<()> {
-    let lent = table
-        .hosts
-        .values()
-        .filter(|tenants| tenants.iter().any(|it| it.lends && !it.is_remnant));
-    let apps = lent
+    let covered_hosts = table.hosts.values().filter(|at_host| {
+        at_host
+            .iter()
+            .any(|app| app.covers_rest_of_host && !app.is_removed)
+    });
+    let apps = covered_hosts
         .flatten()
-        .filter(|it| !it.is_remnant)
-        .filter_map(|it| table.app(&it.name));
+        .filter(|app| !app.is_removed)
+        .filter_map(|app| table.app(&app.name));
     let rules = LazyCell::new(|| {
         let written = Table::of(&values.select(|key| !key.is_own_access()));
         [earlier, table, &written].map(Table::rules)
     });
     for app in apps.filter(|app| app.wanted.is_none()) {
-        let [then, now, written] = rules.each_ref().map(|it| audiences(it, app));
+        let [then, now, written] = rules.each_ref().map(|rules| audiences(rules, app));
         let exceeds = |one: &[Audience], other: &[Audience]| {
             let mut pairs = one.iter().zip(other);
             pairs.any(|(one, other)| one.people().exceeds(&other.people()))
         };
         let is_new = earlier.app(&app.name).is_none();
-        let may_borrow = is_new
+        let may_inherit = is_new
             || file.contains(&Collection::Apps.of(&app.name))
                 && !file.contains(&Member::AppGroups.of(&app.name));
         let has_own_rule = rule_on_app(&rules[2], app).is_some_and(|ruling| {
-            let mut targets = ruling.rules().map(|it| &it.target);
-            targets.any(|it| !it.is_whole_site() || matches!(it.site, Site::App(_)))
+            let mut targets = ruling.rules().map(|rule| &rule.target);
+            targets.any(|target| !target.is_whole_site() || matches!(target.site, Site::App(_)))
         });
-        if (exceeds(&now, &written) || !may_borrow && !has_own_rule)
+        if (exceeds(&now, &written) || !may_inherit && !has_own_rule)
             && (is_new || exceeds(&now, &then))
         {
             return Err(edit::neighbour_error(&app.name));
@@ -312,17 +316,17 @@ fn check_entered(values: &SettingValues, intent: &Intent) -> Result<()> {
         .entered
         .keys()
         .filter(|key| key.is_own_access() && intent.entered.sets(key));
-    let mut is_new =
-        intent.kind != EditKind::Command && intent.entered.rules().any(|it| !it.1.is_plain());
+    let mut is_new = intent.kind != EditKind::Command
+        && intent.entered.rules().any(|(_, rule)| !rule.is_plain());
     for key in keys {
         is_new |=
             key.member() != Some(Member::AppGroups) && !intent.options.contains_key(key.name());
         if let Err(problem) = values.read_app(key.name()) {
             let mut members = Collection::Apps.members();
-            let named = members.find(|it| {
+            let named = members.find(|member| {
                 problem
                     .message
-                    .starts_with(&format!("{} ", it.of(key.name())))
+                    .starts_with(&format!("{} ", member.of(key.name())))
             });
             return Err(invalid_setting(named.map_or("", Member::name), problem));
         }
@@ -339,8 +343,8 @@ fn check_keeps_sign_in(before: &Table, values: &SettingValues, intent: &Intent) 
     for app in values.to_apps().iter().filter(|app| !app.is_client()) {
         let name = &app.name;
         // a machine keeps its record, so the grants of its users would return, too
-        let is_guarded = |it: &AppConfig| it.connection.device || app.connection.machine;
-        let client = before.app(name).filter(|it| it.is_client());
+        let is_guarded = |client: &AppConfig| client.connection.device || app.connection.machine;
+        let client = before.app(name).filter(|client| client.is_client());
         let own = ValueKey::Rule(Site::App(name.clone()).into());
         let loses_values = !app.access.is_empty()
             && app.url.is_empty()
@@ -371,7 +375,7 @@ fn drop_rules_without_client(
         |target: &&Target| matches!(&target.site, Site::App(name) if !clients.contains(name));
     let orphans: Vec<Target> = values
         .rules()
-        .map(|it| it.0)
+        .map(|(target, _)| target)
         .filter(is_orphan)
         .cloned()
         .collect();

@@ -20,7 +20,7 @@ pub(super) fn list_all(
     let has_new_groups = |app: &&AppConfig| {
         before
             .app(&app.name)
-            .is_none_or(|it| it.wanted != app.wanted)
+            .is_none_or(|old| old.wanted != app.wanted)
     };
     let apps = after.apps.iter().filter(has_new_groups);
     let mut warnings: Vec<String> = apps
@@ -36,7 +36,7 @@ pub(super) fn list_all(
 /// The path that an app leaves does not return to the enclosing app by itself.
 fn warn_of_blocked_paths(before: &Table, after: &Table) -> Vec<String> {
     list_blocked(after)
-        .filter(|place| !list_blocked(before).any(|it| it == *place))
+        .filter(|place| !list_blocked(before).any(|blocked| blocked == *place))
         .map(|place| {
             format!(
                 "{place} now reaches no upstream\n  hint: `sojourn settings unset access.{place}` gives it to the \
@@ -47,9 +47,9 @@ fn warn_of_blocked_paths(before: &Table, after: &Table) -> Vec<String> {
 }
 
 fn list_proxied(snapshot: &Snapshot<'_>, host: &str) -> BTreeSet<String> {
-    let tenants = snapshot.routes.tenants(host).iter();
-    let apps = tenants.filter(|it| !it.is_remnant);
-    apps.map(|it| it.name.clone()).collect()
+    let at_host = snapshot.routes.apps_at(host).iter();
+    let apps = at_host.filter(|app| !app.is_removed);
+    apps.map(|app| app.name.clone()).collect()
 }
 
 /// Browsers do not keep apps apart by their paths.
@@ -82,7 +82,7 @@ fn warn_of_wider_pages(app: &AppConfig, table: &Table) -> Option<String> {
         .filter(|(page, _)| {
             table
                 .owner(page)
-                .is_some_and(|it| it.is_app(&app.name) && it.url != **page)
+                .is_some_and(|owner| owner.is_app(&app.name) && owner.url != **page)
         })
         .map(|(page, _)| page.to_string())
         .collect();
@@ -103,22 +103,20 @@ fn warn_of_missed_apps(
 ) -> Option<String> {
     let table = after.table;
     let mut missed = BTreeSet::new();
-    for tenant in table
+    for app in table
         .hosts
         .values()
         .flatten()
-        .filter(|it| !it.is_remnant && !it.claim.is_client && !it.url.is_whole_site())
+        .filter(|app| !app.is_removed && !app.access.is_client && !app.url.is_whole_site())
     {
-        let mut sites = tenant.url.site.with_wildcards().map(Target::from);
-        if let Some(rule) = sites.find(|it| changed.contains(it))
-            && after
-                .app(&tenant.name)
-                .is_some_and(|it| it.wanted.is_none())
-            && Audience::from(&policy_for(&tenant.url, &table.rows)).exceeds(&Audience::from(
+        let mut sites = app.url.site.with_wildcards().map(Target::from);
+        if let Some(rule) = sites.find(|site| changed.contains(site))
+            && after.app(&app.name).is_some_and(|app| app.wanted.is_none())
+            && Audience::from(&policy_for(&app.url, &table.rows)).exceeds(&Audience::from(
                 &find_restriction(before, &rule, &policy_for(&rule, &table.rows)),
             ))
         {
-            missed.insert(tenant.name.clone());
+            missed.insert(app.name.clone());
         }
     }
     let name = missed.first()?;

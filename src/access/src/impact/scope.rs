@@ -12,21 +12,22 @@ use sojourn_base::error::Result;
 
 use crate::edit::{EditKind, Intent};
 use crate::table::nested::Gap;
-use crate::table::{Table, Tenant};
+use crate::table::{AppAtHost, Table};
 use crate::{AccessTarget, invalid_setting};
 
 /// What a change names.
 pub(super) struct Scope<'a> {
     intent: &'a Intent,
-    earlier: &'a Table,
-    /// Apps, and the hosts and wildcards of rules and remnants.
+    old_table: &'a Table,
+    /// Apps, and the hosts and wildcards of rules and removed apps.
     sites: BTreeSet<Site>,
 }
 
 impl<'a> Scope<'a> {
     /// `asked` are the values after the change, before `edit` completes them.
     pub fn new(
-        (before, earlier): (&SettingValues, &'a Table),
+        old_values: &SettingValues,
+        old_table: &'a Table,
         asked: &SettingValues,
         intent: &'a Intent,
     ) -> Self {
@@ -35,17 +36,17 @@ impl<'a> Scope<'a> {
         let entered = intent
             .entered
             .keys()
-            .filter(|key| is_command || !intent.entered.agrees_with(&earlier.rows, key));
-        let changed = before.differences(asked);
+            .filter(|key| is_command || !intent.entered.agrees_with(&old_table.rows, key));
+        let changed = old_values.differences(asked);
         let mut sites: BTreeSet<Site> = entered.filter_map(site_of).collect();
         sites.extend(changed.iter().filter_map(site_of));
         if !is_command {
             let apps = intent.file.of_setting(Setting::Apps);
-            sites.extend(apps.filter_map(|it| site_of(it.0)));
+            sites.extend(apps.filter_map(|(key, _)| site_of(key)));
         }
         Self {
             intent,
-            earlier,
+            old_table,
             sites,
         }
     }
@@ -58,7 +59,7 @@ impl<'a> Scope<'a> {
             EditKind::Command | EditKind::UndoEarlier => self.check_gaps(gains, gaps)?,
             EditKind::File | EditKind::Replace => {}
         }
-        let Some(gain) = gains.iter().find(|it| !self.names(it, table)) else {
+        let Some(gain) = gains.iter().find(|gain| !self.names(gain, table)) else {
             return Ok(());
         };
         let problem = SettingsProblem::new(
@@ -93,34 +94,38 @@ impl<'a> Scope<'a> {
     fn names(&self, gain: &Target, table: &Table) -> bool {
         self.names_site(&gain.site)
             || match &gain.site {
-                Site::App(name) => table.app(name).is_some_and(|it| self.names_host_of(it)),
+                Site::App(name) => table.app(name).is_some_and(|app| self.names_host_of(app)),
                 Site::Host(_) | Site::Subdomains(_) => self.names_app_at(gain, table),
             }
     }
 
     fn names_site(&self, site: &Site) -> bool {
-        site.with_wildcards().any(|it| self.sites.contains(&it))
+        site.with_wildcards().any(|site| self.sites.contains(&site))
     }
 
     fn names_host_of(&self, app: &AppConfig) -> bool {
         let urls = app.connection.callbacks.iter().chain([&app.url]);
         urls.filter_map(|url| AccessTarget::of_url(url).ok())
-            .map(|it| Site::Host(it.host().to_owned()))
+            .map(|url| Site::Host(url.host().to_owned()))
             .chain(app.sites())
-            .any(|it| self.names_site(&it))
+            .any(|site| self.names_site(&site))
     }
 
     /// Whether a page belongs to a named app, or lies on its host and belongs to no other.
     fn names_app_at(&self, page: &Target, table: &Table) -> bool {
-        let is_named = |it: &Tenant| self.sites.contains(&Site::App(it.name.clone()));
-        let is_claimed = |it: &Tenant| {
-            !it.is_remnant
-                && (!it.claim.access.is_empty() || !it.claim.is_client && it.url.includes(page))
+        let is_named = |app: &AppAtHost| self.sites.contains(&Site::App(app.name.clone()));
+        let protects_page = |app: &AppAtHost| {
+            let serves_page = !app.access.is_client && app.url.includes(page);
+            let is_affected = serves_page || !app.access.own.is_empty();
+            !app.is_removed && is_affected
         };
-        let tables = [self.earlier, table];
-        let mut owners = tables.into_iter().filter_map(|it| it.owner(page));
-        let mut tenants = tables.into_iter().flat_map(|it| it.tenants(&page.site));
-        owners.clone().any(is_named) || tenants.any(is_named) && !owners.any(is_claimed)
+        let tables = [self.old_table, table];
+        let mut owners = tables.into_iter().filter_map(|table| table.owner(page));
+        let mut at_host = tables
+            .into_iter()
+            .flat_map(|table| table.apps_at(&page.site));
+        let is_free_on_named_host = at_host.any(is_named) && !owners.clone().any(protects_page);
+        owners.any(is_named) || is_free_on_named_host
     }
 }
 

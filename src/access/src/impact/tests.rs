@@ -47,7 +47,8 @@ impl World {
             ..Intent::default()
         };
         let report = assess(
-            (&self.values, &intent.table(&self.values)),
+            &self.values,
+            &intent.table(&self.values),
             &mut after,
             &intent,
         )?;
@@ -136,7 +137,7 @@ fn new_condition_names_only_the_apps_that_it_misses() {
     }));
     let mut lines =
         world.change(json!({"access.*.x.org": {"groups": ["staff"], "networks": ["10.0.0.0/8"]}}));
-    lines.retain(|it| it.contains("does not restrict"));
+    lines.retain(|line| line.contains("does not restrict"));
     assert_eq!(lines.len(), 1, "{lines:?}");
     assert!(
         lines[0].contains("restrict lab.x.org, because"),
@@ -405,7 +406,11 @@ fn weaker_options_are_gains() {
         changed[member] = value;
         let report = world.try_change(json!({"access.a.org": changed}));
         let changes = report.expect("make the change").changes;
-        assert_eq!(changes.iter().any(|it| it.opens), opens, "{changed}");
+        assert_eq!(
+            changes.iter().any(|change| change.opens),
+            opens,
+            "{changed}"
+        );
     }
 }
 
@@ -530,7 +535,7 @@ fn upstreams_are_compared_within_their_paths() {
     assert!(
         lines
             .iter()
-            .any(|it| it.contains("share the origin of a.org")),
+            .any(|line| line.contains("share the origin of a.org")),
         "{lines:?}"
     );
     assert_eq!(
@@ -694,12 +699,12 @@ fn file_narrows_copies_before_the_upgrade() {
         kind: EditKind::File,
         entered: file.select(|key| matches!(key, ValueKey::Rule(_))),
         file,
-        old_rules: before.rules().map(|it| it.0.clone()).collect(),
+        old_rules: before.rules().map(|(target, _)| target.clone()).collect(),
         format: format::OWN_ACCESS - 1,
         ..Intent::default()
     };
     world.rows.apply(&intent.entered);
-    assess((&before, &Table::of(&before)), &mut world.rows, &intent).expect("apply the file");
+    assess(&before, &Table::of(&before), &mut world.rows, &intent).expect("apply the file");
     assert_eq!(world.rule("a.x.org/admin"), json!({"groups": ["ops"]}));
 }
 
@@ -717,12 +722,12 @@ fn file_changes_one_of_two_apps_before_the_upgrade() {
         kind: EditKind::File,
         entered: values(&json!({"apps.ci.groups": ["dev"]})),
         file: values(&file("dev")),
-        old_rules: before.rules().map(|it| it.0.clone()).collect(),
+        old_rules: before.rules().map(|(target, _)| target.clone()).collect(),
         format: format::OWN_ACCESS - 1,
         ..Intent::default()
     };
     world.rows.apply(&intent.entered);
-    assess((&before, &Table::of(&before)), &mut world.rows, &intent).expect("apply the file");
+    assess(&before, &Table::of(&before), &mut world.rows, &intent).expect("apply the file");
     assert_eq!(
         world.rules(),
         ["a.org: ", "a.org/ci: dev", "a.org/wiki: ops"]

@@ -35,8 +35,9 @@ pub(super) fn compare<'a>(before: &'a Snapshot<'a>, after: &'a Snapshot<'a>) -> 
     let mut changes: Vec<AccessChange> = Vec::new();
     for &(app, route) in &proxied {
         for upstream in &route.upstreams {
-            let earlier = before.app(&app.name).and_then(|it| it.route.as_ref());
-            let earlier = earlier.filter(|it| it.has_same_site(route) && has_server(it, upstream));
+            let earlier = before.app(&app.name).and_then(|old| old.route.as_ref());
+            let earlier =
+                earlier.filter(|old| old.has_same_site(route) && has_server(old, upstream));
             let find = |beside: &ProxyRoute| {
                 find_gains(&app.name, (earlier, before), (route, after), beside)
             };
@@ -89,10 +90,10 @@ fn describe_shared(
     })
 }
 
-/// The places that remnants keep from the enclosing upstreams. They need not have a row.
+/// The places that removed apps keep from the enclosing upstreams. They need not have a row.
 pub(super) fn list_blocked(table: &Table) -> impl Iterator<Item = &Target> {
-    let tenants = table.hosts.values().flatten();
-    tenants.filter(|it| it.blocks_path()).map(|it| &it.url)
+    let apps = table.hosts.values().flatten();
+    apps.filter(|app| app.blocks_path()).map(|app| &app.url)
 }
 
 /// Refuses a second app with an upstream at one path. It comes first, because no access rule could resolve that.
@@ -102,7 +103,7 @@ pub(super) fn check_paths_are_free(
     entered: &SettingValues,
 ) -> Result<()> {
     let mut members = entered.keys().filter_map(|key| key.member());
-    if !members.any(|it| matches!(it, Member::AppUrl | Member::AppUpstream)) {
+    if !members.any(|member| matches!(member, Member::AppUrl | Member::AppUpstream)) {
         return Ok(());
     }
     let mut apps = values.to_apps();
@@ -140,7 +141,11 @@ pub(super) fn check_own_rule(
         return Ok(());
     };
     let earlier = before.app(&app.name);
-    if earlier.and_then(|it| find_laxer_place(it, before)).as_ref() == Some(&place) {
+    if earlier
+        .and_then(|old| find_laxer_place(old, before))
+        .as_ref()
+        == Some(&place)
+    {
         return Ok(());
     }
     let name = &app.name;
@@ -185,9 +190,9 @@ fn find_gains<'a>(
             paths.extend(
                 snapshot
                     .routes
-                    .tenants(&host)
+                    .apps_at(&host)
                     .iter()
-                    .map(|it| it.url.path.as_str()),
+                    .map(|app| app.url.path.as_str()),
             );
         }
     }
@@ -197,12 +202,12 @@ fn find_gains<'a>(
     for path in paths {
         let old_host = earlier
             .map(host_of)
-            .filter(|it| reaches(before, it, path, app));
+            .filter(|host| reaches(before, host, path, app));
         for &method in &methods {
             let audience = audience_at(after, &host, path, method);
-            let admitted = old_host
-                .as_ref()
-                .map_or_else(Audience::nobody, |it| audience_at(before, it, path, method));
+            let admitted = old_host.as_ref().map_or_else(Audience::nobody, |host| {
+                audience_at(before, host, path, method)
+            });
             if audience.exceeds(&admitted) {
                 gains.push(Gain {
                     path,
@@ -220,13 +225,13 @@ fn find_gains<'a>(
 fn host_of(route: &ProxyRoute) -> String {
     route
         .place()
-        .map(|it| it.site.to_string())
+        .map(|place| place.site.to_string())
         .unwrap_or_default()
 }
 
 fn reaches(snapshot: &Snapshot<'_>, host: &str, path: &str, app: &str) -> bool {
     let probe = AccessTarget::probe(host, path, OTHER_METHOD);
-    matches!(snapshot.routes.find(&probe), Routing::App(it) if it.name == app)
+    matches!(snapshot.routes.find(&probe), Routing::App(routed) if routed.name == app)
 }
 
 fn audience_at(snapshot: &Snapshot<'_>, host: &str, path: &str, method: &str) -> Audience {
@@ -265,8 +270,8 @@ fn has_server(route: &ProxyRoute, server: &Origin) -> bool {
     let mut on_port = route
         .upstreams
         .iter()
-        .filter(|it| it.port() == server.port());
-    on_port.any(|it| it.host() == server.host() || it.is_local() && server.is_local())
+        .filter(|other| other.port() == server.port());
+    on_port.any(|other| other.host() == server.host() || other.is_local() && server.is_local())
 }
 
 impl Gain<'_> {

@@ -1,7 +1,7 @@
 //! User groups: the groups that an app may assign must open nothing but that app.
 //!
 //! The check reads the computed table, so it covers written rules, the groups of other apps, and what an
-//! app inherits or borrows. Other apps may also act on the groups that they receive. No rule shows that,
+//! app inherits. Other apps may also act on the groups that they receive. No rule shows that,
 //! so the author of a change gets a warning.
 
 use sojourn_base::backend_rights::UsersRight;
@@ -11,12 +11,12 @@ use sojourn_store::state::User;
 
 use crate::entries::rule_on_app;
 use crate::invalid_setting;
-use crate::table::{Table, Tenant};
+use crate::table::{AppAtHost, Table};
 
 /// Refuses a table in which an app could let people into anything else. Returns the new warnings.
 pub(super) fn check(earlier: &Table, table: &Table) -> Result<Vec<String>> {
     let mut warnings = Vec::new();
-    for app in table.apps.iter().filter(|it| !assigned_by(it).is_empty()) {
+    for app in table.apps.iter().filter(|app| !assigned_by(app).is_empty()) {
         let name = &app.name;
         let before = earlier.app(name);
         let known = before.map(assigned_by).unwrap_or_default();
@@ -37,10 +37,10 @@ pub(super) fn check(earlier: &Table, table: &Table) -> Result<Vec<String>> {
         }
         let mut receivers = list_receivers(app, table);
         if let Some(before) = before
-            && assigned_by(app).iter().all(|it| known.contains(it))
+            && assigned_by(app).iter().all(|group| known.contains(group))
         {
             let reported = list_receivers(before, earlier);
-            receivers.retain(|it| !reported.contains(it));
+            receivers.retain(|receiver| !reported.contains(receiver));
         }
         if !receivers.is_empty() {
             let groups = assigned_by(app).join(", ");
@@ -66,7 +66,7 @@ fn assigned_by(app: &AppConfig) -> &[String] {
 /// The groups in a row that the app may assign.
 fn list_named<'a>(app: &'a AppConfig, row: &Policy) -> impl Iterator<Item = &'a String> {
     let groups = assigned_by(app).iter();
-    groups.filter(move |group| row.groups().any(|it| it == group.as_str()))
+    groups.filter(move |group| row.groups().any(|named| named == group.as_str()))
 }
 
 /// One of the app's groups, and a row for something else that names it. The app could already assign the
@@ -79,8 +79,9 @@ fn find_foreign_row<'a>(
     for (target, row) in table.rows.rules() {
         for group in list_named(app, row) {
             // an app may move, but not claim what an earlier app with its name has left
-            let is_own =
-                |it: &Tenant| it.name == app.name && (!it.is_remnant || known.contains(group));
+            let is_own = |other: &AppAtHost| {
+                other.name == app.name && (!other.is_removed || known.contains(group))
+            };
             let is_confined = match &target.site {
                 Site::App(name) => *name == app.name,
                 Site::Host(_) => covers_only_own_pages(target, table, is_own),
@@ -94,24 +95,24 @@ fn find_foreign_row<'a>(
     None
 }
 
-fn covers_only_own_pages(row: &Target, table: &Table, is_own: impl Fn(&Tenant) -> bool) -> bool {
-    let tenants = table.tenants(&row.site);
+fn covers_only_own_pages(row: &Target, table: &Table, is_own: impl Fn(&AppAtHost) -> bool) -> bool {
+    let at_host = table.apps_at(&row.site);
     let start = match table.owner(row) {
         Some(owner) => owner.place.as_ref().filter(|_| is_own(owner)),
         // an OIDC client has no place on a host with a rule
         None => {
-            let mut urls = tenants.iter().filter(|it| is_own(it)).map(|it| &it.url);
+            let mut urls = at_host.iter().filter(|app| is_own(app)).map(|app| &app.url);
             urls.find(|url| is_at_or_below(&row.path, &url.path))
         }
     };
     let Some(start) = start else {
         return false;
     };
-    let others = tenants.iter().filter(|it| !is_own(it));
-    others.filter_map(|it| it.place.as_ref()).all(|place| {
+    let others = at_host.iter().filter(|app| !is_own(app));
+    others.filter_map(|app| app.place.as_ref()).all(|place| {
         let mut rows = table.rows.rules_at(row.site.clone());
         let has_closer_row =
-            rows.any(|(it, _)| it.path.len() > row.path.len() && it.includes(place));
+            rows.any(|(inner, _)| inner.path.len() > row.path.len() && inner.includes(place));
         let is_covered = is_at_or_below(&place.path, &row.path) && !has_closer_row;
         !is_covered && !place.path.eq_ignore_ascii_case(&start.path)
     })
@@ -120,8 +121,8 @@ fn covers_only_own_pages(row: &Target, table: &Table, is_own: impl Fn(&Tenant) -
 /// One of the app's groups, and another OIDC client that admits it. Its callback may be among the app's pages.
 fn find_foreign_sign_in<'a>(app: &'a AppConfig, table: &Table) -> Option<(&'a String, String)> {
     let rules = table.rules();
-    let others = table.apps.iter().filter(|it| it.name != app.name);
-    others.filter(|it| it.is_client()).find_map(|other| {
+    let others = table.apps.iter().filter(|other| other.name != app.name);
+    others.filter(|other| other.is_client()).find_map(|other| {
         let ruling = rule_on_app(&rules, other)?;
         let group = ruling
             .rules()
@@ -141,12 +142,17 @@ fn list_receivers(app: &AppConfig, table: &Table) -> Vec<String> {
         let chosen = rules.choose_groups(host, &member);
         chosen.is_none_or(|groups| !groups.is_empty())
     };
-    let others = table.apps.iter().filter(|it| it.name != app.name);
-    let receivers = others.filter(|it| it.is_client() || it.hosts().iter().any(gets_header));
+    let others = table.apps.iter().filter(|other| other.name != app.name);
+    let receivers =
+        others.filter(|other| other.is_client() || other.hosts().iter().any(gets_header));
     let sites = table.rows.rules().map(|(target, _)| &target.site);
-    let hosts = sites.filter(|it| !matches!(it, Site::App(_)) && table.tenants(it).is_empty());
+    let hosts =
+        sites.filter(|site| !matches!(site, Site::App(_)) && table.apps_at(site).is_empty());
     let hosts = hosts.map(ToString::to_string).filter(gets_header);
-    let mut names: Vec<String> = receivers.map(|it| it.name.clone()).chain(hosts).collect();
+    let mut names: Vec<String> = receivers
+        .map(|receiver| receiver.name.clone())
+        .chain(hosts)
+        .collect();
     names.dedup();
     names
 }

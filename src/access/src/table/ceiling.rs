@@ -6,15 +6,16 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_base::config::{Aspect, OwnAccess, Policy, SettingValues, Target, Value, ValueKey};
+use sojourn_base::config::{
+    AccessRule, Aspect, OwnAccess, Policy, RuleOptions, SettingValues, Target, Value, ValueKey,
+};
 
 use super::enclosing::{binding_people, common_people};
-use super::rows::{list_covering, people_of, policy_for, tighten};
+use super::rows::{Rule, list_covering, people_of, policy_for, tighten};
 use crate::Audience;
 
-type Rule<'a> = (&'a Target, &'a Policy);
-
 pub(super) struct Ceiling<'a> {
+    /// Where the app's upstream begins.
     pub route: &'a Target,
     /// The app's groups.
     pub people: &'a Policy,
@@ -45,74 +46,87 @@ impl Ceiling<'_> {
         let mut methods = BTreeSet::from([Vec::new()]);
         for site in self.route.site.with_wildcards() {
             for (target, _) in self.written.rules_at(site) {
-                methods.extend(target.methods.iter().map(|it| vec![it.clone()]));
+                methods.extend(target.methods.iter().map(|method| vec![method.clone()]));
                 if self.route.includes(target) {
                     paths.push(&target.path);
                 }
             }
         }
-        paths.sort_by_key(|it| it.len());
+        paths.sort_by_key(|path| path.len());
         let mut pages = Vec::new();
         for path in paths {
-            pages.extend(methods.iter().map(|it| Target {
+            pages.extend(methods.iter().map(|method| Target {
                 site: self.route.site.clone(),
                 path: path.clone(),
-                methods: it.clone(),
+                methods: method.clone(),
             }));
         }
         pages
     }
 
+    /// The row for a page, without whatever neither the app nor a written rule allows there.
     fn limit(&self, page: &Target, row: Policy) -> Policy {
-        let mut rules = list_covering(page, self.written);
-        rules.retain(|it| !it.1.is_public() || it.0.is_whole_site() || self.is_own(it.0));
-        let naming = list_deciding(&rules, |it| people_of(it).is_some());
-        let mut people = self.find_people(&naming);
-        if !Audience::from(&row.people()).exceeds(&Audience::from(&people)) {
-            people = row.people();
-        }
+        let mut covering = list_covering(page, self.written);
+        covering.retain(|rule| !self.is_foreign_public_page(*rule));
+        let naming_people = list_deciding(&covering, |policy| people_of(policy).is_some());
+        let most = self.find_people(&naming_people);
+        let admits_more = Audience::from(&row.people()).exceeds(&Audience::from(&most));
+        let people = if admits_more { most } else { row.people() };
+        let options = self.limit_openings(row.options(), &covering, &naming_people);
+        row.with_permits_of(add_conditions(people.with_options(&options), &covering))
+    }
 
-        let mut sources = vec![self.options.apply_to(&Policy::everyone()).options()];
+    /// Keeps only the machines and public networks that the app names, or a rule at or below its path.
+    fn limit_openings(
+        &self,
+        mut options: RuleOptions,
+        covering: &[Rule<'_>],
+        naming_people: &[Rule<'_>],
+    ) -> RuleOptions {
+        let mut allowed = self.options.apply_to(&Policy::everyone()).options();
         // a wildcard's page never lifts a rule for a method
-        let mut outer = naming.iter().rev().skip(1);
-        if !outer.any(|it| !it.0.methods.is_empty() && it.1.restricts()) {
-            let inside = rules.iter().filter(|it| self.route.includes(it.0));
-            sources.extend(inside.map(|it| it.1.options()));
-        }
-        let mut options = row.options();
-        options
-            .clients
-            .retain(|name| sources.iter().any(|it| it.clients.contains(name)));
-        options.public_networks.retain(|network| {
-            sources
+        let mut outer = naming_people.iter().rev().skip(1);
+        let is_method_restricted =
+            outer.any(|rule| !rule.target.methods.is_empty() && rule.policy.restricts());
+        if !is_method_restricted {
+            for rule in covering
                 .iter()
-                .any(|it| it.public_networks.contains(network))
-        });
-
-        let mut limited = people.with_options(&options);
-        for aspect in Aspect::ALL.into_iter().filter(|it| it.is_condition()) {
-            let deciding = list_deciding(&rules, |it| {
-                !it.inherits || OwnAccess::named_by(it).has(aspect)
-            });
-            // the conditions of a whole site are defaults, which the app can replace
-            for (_, rule) in deciding.into_iter().filter(|it| !it.0.is_whole_site()) {
-                limited = tighten(&limited, &OwnAccess::of(rule).select(|it, _| it == aspect));
+                .filter(|rule| self.route.includes(rule.target))
+            {
+                let named = rule.policy.options();
+                allowed.clients.extend(named.clients);
+                allowed.public_networks.extend(named.public_networks);
             }
         }
-        row.with_permits_of(limited)
+        options
+            .clients
+            .retain(|name| allowed.clients.contains(name));
+        options
+            .public_networks
+            .retain(|network| allowed.public_networks.contains(network));
+        options
     }
 
     /// The people of the innermost rule if it may open the app, or else the app's, limited by each of the rules.
     fn find_people(&self, deciding: &[Rule<'_>]) -> Policy {
-        let opening = deciding.last().filter(|it| {
-            self.is_own(it.0) || self.route.includes(it.0) && it.1.people().restricts()
-        });
-        let people = opening.map_or_else(|| self.people.clone(), |it| it.1.people());
+        let opening = deciding.last().filter(|rule| self.may_open(**rule));
+        let people = opening.map_or_else(|| self.people.clone(), |rule| rule.policy.people());
         deciding
             .iter()
-            .map(|it| binding_people(it.0, it.1))
+            .map(|rule| binding_people(rule.target, rule.policy))
             .filter(Policy::restricts)
             .fold(people, |people, limit| common_people(&people, &limit))
+    }
+
+    /// Whether the people of a rule replace the app's groups. A wildcard's rule does so only by restricting them.
+    fn may_open(&self, rule: Rule<'_>) -> bool {
+        let restricts_page = self.route.includes(rule.target) && rule.policy.people().restricts();
+        self.is_own(rule.target) || restricts_page
+    }
+
+    /// Whether a rule makes a page public that is not the app's, such as `/api` above the app at `/api/users`.
+    fn is_foreign_public_page(&self, rule: Rule<'_>) -> bool {
+        rule.policy.is_public() && !rule.target.is_whole_site() && !self.is_own(rule.target)
     }
 
     /// Whether a rule names the app's host, and its path or a longer one.
@@ -121,38 +135,53 @@ impl Ceiling<'_> {
     }
 }
 
+/// Adds each condition from the `covering` rules that decide it.
+fn add_conditions(mut row: Policy, covering: &[Rule<'_>]) -> Policy {
+    for aspect in Aspect::ALL
+        .into_iter()
+        .filter(|aspect| aspect.is_condition())
+    {
+        let deciding = list_deciding(covering, |policy| {
+            !policy.inherits || OwnAccess::named_by(policy).has(aspect)
+        });
+        // the conditions of a whole site are defaults, which the app can replace
+        for rule in deciding.iter().filter(|rule| !rule.target.is_whole_site()) {
+            row = tighten(&row, &OwnAccess::of(rule.policy).only(aspect));
+        }
+    }
+    row
+}
+
 /// The first of the `covering` rules that sets a value, and the narrower rules of wildcards that apply beside it.
 fn list_deciding<'a>(covering: &[Rule<'a>], sets_value: impl Fn(&Policy) -> bool) -> Vec<Rule<'a>> {
     let mut deciding: Vec<Rule<'a>> = Vec::new();
-    for &(target, rule) in covering.iter().filter(|it| sets_value(it.1)) {
-        if deciding
+    for rule in covering.iter().filter(|rule| sets_value(rule.policy)) {
+        let applies = deciding
             .last()
-            .is_none_or(|it| rule.restricts() && specificity(target) > specificity(it.0))
-        {
-            deciding.push((target, rule));
+            .is_none_or(|last| rule.policy.restricts() && rule.specificity() > last.specificity());
+        if applies {
+            deciding.push(*rule);
         }
-        if !rule.inherits && target.methods.is_empty() {
+        let hides_the_rest = !rule.policy.inherits && rule.target.methods.is_empty();
+        if hides_the_rest {
             break;
         }
     }
     deciding
 }
 
-fn specificity(target: &Target) -> (usize, bool) {
-    (target.path.len(), !target.methods.is_empty())
-}
-
 /// Gives a page a row. Two rows for one path must not share a method, so the present one loses that of the page.
 fn replace_row(page: Target, row: Policy, view: &mut SettingValues) {
-    let rival = list_covering(&page, view)
+    let competing = list_covering(&page, view)
         .into_iter()
-        .find(|it| it.0.competes_with(&page))
-        .map(|it| (it.0.clone(), it.1.clone()));
-    if let Some((mut rest, earlier)) = rival {
-        view.set(&ValueKey::Rule(rest.clone()), Value::UNSET);
-        rest.methods.retain(|it| !page.methods.contains(it));
-        if !rest.methods.is_empty() {
-            view.insert_rule(rest, earlier);
+        .find(|rule| rule.target.competes_with(&page));
+    if let Some(AccessRule { mut target, policy }) = competing.map(Rule::cloned) {
+        view.set(&ValueKey::Rule(target.clone()), Value::UNSET);
+        target
+            .methods
+            .retain(|method| !page.methods.contains(method));
+        if !target.methods.is_empty() {
+            view.insert_rule(target, policy);
         }
     }
     view.insert_rule(page, row);

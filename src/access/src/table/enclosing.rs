@@ -7,8 +7,8 @@ use sojourn_base::config::{
     Policy, RuleOptions, SettingValues, SettingsProblem, Site, Target, Value, ValueKey,
 };
 
-use super::rows::{list_covering, list_within, people_of, policy_for, resolve};
-use super::tenants::Tenant;
+use super::app_at_host::AppAtHost;
+use super::rows::{Rule, find_rule, list_covering, list_within, people_of, policy_for, resolve};
 
 /// The rules above the path of a proxied app.
 pub(super) struct Enclosing<'a> {
@@ -18,26 +18,20 @@ pub(super) struct Enclosing<'a> {
 }
 
 impl<'a> Enclosing<'a> {
-    pub fn new(
-        route: &'a Target,
-        complete: &SettingValues,
-        inheriting: &[(&Target, &Policy)],
-    ) -> Self {
-        let applies = |page: &Target, rule: &Policy| {
-            page.path.len() < route.path.len() && (page.is_whole_site() || !rule.is_public())
-        };
+    pub fn new(route: &'a Target, complete: &SettingValues, inheriting: &[Rule<'_>]) -> Self {
         let mut rows = SettingValues::default();
         // pages inherit from this row if no rule covers them
         if let Some(widest) = route.site.with_wildcards().last() {
             rows.insert_rule(widest.into(), Policy::everyone());
         }
-        for (page, rule) in complete.rules().filter(|it| applies(it.0, it.1)) {
-            let permits = binding_people(page, rule).with_options(&rule.options());
-            rows.insert_rule(page.clone(), rule.clone().with_permits_of(permits));
+        let complete = complete.rules().map(Rule::from);
+        for Rule { target, policy } in complete.filter(|rule| may_restrict(*rule, route)) {
+            let permits = binding_people(target, policy).with_options(&policy.options());
+            rows.insert_rule(target.clone(), policy.clone().with_permits_of(permits));
         }
-        for (page, rule) in inheriting.iter().filter(|it| applies(it.0, it.1)) {
-            let people = people_of(rule).map(|it| binding_people(page, &it));
-            resolve(page, rule, people, &mut rows);
+        for rule in inheriting.iter().filter(|rule| may_restrict(**rule, route)) {
+            let people = people_of(rule.policy).map(|people| binding_people(rule.target, &people));
+            resolve(*rule, people, &mut rows);
         }
         Self { route, rows }
     }
@@ -60,11 +54,10 @@ impl<'a> Enclosing<'a> {
         };
         view.insert_rule(whole, fallback);
         for (page, row) in list_within(&parent, &self.rows) {
-            let reaches_app = list_covering(&page, &self.rows)
-                .first()
-                .is_some_and(|(rule, _)| {
-                    !rule.is_whole_site() && (rule.site == page.site || row.restricts())
-                });
+            let reaches_app = find_rule(&page, &self.rows).is_some_and(|rule| {
+                let is_open_wildcard = rule.target.site != page.site && !row.restricts();
+                !rule.target.is_whole_site() && !is_open_wildcard
+            });
             if reaches_app {
                 view.insert_rule(page, admit_only(common_people(people, &row.people()), &row));
             }
@@ -72,17 +65,25 @@ impl<'a> Enclosing<'a> {
     }
 }
 
+/// Whether a rule may restrict a route from above. A public page is skipped, so that the rule around it applies.
+fn may_restrict(rule: Rule<'_>, route: &Target) -> bool {
+    let is_public_page = rule.policy.is_public() && !rule.target.is_whole_site();
+    rule.target.path.len() < route.path.len() && !is_public_page
+}
+
 /// The people to whom a rule limits the apps below it. The groups of a whole site are a default, and those of a
 /// host's path are about another service.
 pub(super) fn binding_people(page: &Target, rule: &Policy) -> Policy {
     let is_service = matches!(page.site, Site::Host(_)) && page.methods.is_empty();
-    if page.is_whole_site() || is_service && !rule.is_clients_only() {
+    let is_open_service = is_service && !rule.is_clients_only();
+    if page.is_whole_site() || is_open_service {
         Policy::everyone()
     } else {
         rule.people()
     }
 }
 
+/// The people whom both name: `staff, ops` and `ops, sales` give `ops`.
 pub(super) fn common_people(one: &Policy, other: &Policy) -> Policy {
     if !one.restricts() {
         return other.clone();
@@ -90,7 +91,7 @@ pub(super) fn common_people(one: &Policy, other: &Policy) -> Policy {
     let mut common = one.clone();
     common
         .permits
-        .retain(|own| other.permits.iter().any(|it| own.implies(it)));
+        .retain(|own| other.permits.iter().any(|permit| own.implies(permit)));
     common
 }
 
@@ -106,29 +107,32 @@ fn admit_only(people: Policy, row: &Policy) -> Policy {
 
 /// Where the `rows` close a proxied app because a `written` rule above it names none of its groups.
 pub(super) fn list_conflicts(
-    app: &Tenant,
+    app: &AppAtHost,
     rows: &SettingValues,
     written: &SettingValues,
 ) -> Vec<SettingsProblem> {
-    if app.is_remnant || !app.claim.is_routed_by_path || app.claim.access.people().is_none() {
+    if app.is_removed || !app.access.is_routed_by_path || app.access.own.people().is_none() {
         return Vec::new();
     }
     let closed = list_within(&app.url, rows)
         .into_iter()
-        .filter(|it| it.1.is_clients_only());
+        .filter(|(_, row)| row.is_clients_only());
     closed
-        .filter_map(|it| describe_conflict(app, &it.0, written))
+        .filter_map(|(page, _)| describe_conflict(app, &page, written))
         .collect()
 }
 
 fn describe_conflict(
-    app: &Tenant,
+    app: &AppAtHost,
     page: &Target,
     written: &SettingValues,
 ) -> Option<SettingsProblem> {
-    let (rule, policy) = list_covering(page, written)
+    let Rule {
+        target: rule,
+        policy,
+    } = list_covering(page, written)
         .into_iter()
-        .find(|it| !it.1.is_public() && people_of(it.1).is_some())?;
+        .find(|rule| !rule.policy.is_public() && people_of(rule.policy).is_some())?;
     let names_groups = binding_people(rule, policy).groups().next().is_some();
     if !names_groups || rule.path.len() >= app.url.path.len() {
         return None;

@@ -5,64 +5,94 @@
 
 use std::collections::BTreeMap;
 
-use sojourn_base::config::{OwnAccess, Policy, SettingValues, Target, Value, ValueKey};
+use sojourn_base::config::{Aspect, OwnAccess, Policy, SettingValues, Target, Value, ValueKey};
 
+use super::app_at_host::AppAtHost;
 use super::ceiling::Ceiling;
 use super::enclosing::Enclosing;
 use super::rows::{
-    admit, is_named, list_covering, list_within, people_of, policy_for, resolve, set_options,
-    tighten,
+    Rule, admit, find_rule, is_named, list_within, people_of, policy_for, resolve, set_options,
+    start_page, tighten,
 };
-use super::tenants::Tenant;
 
 pub(super) struct Host<'a> {
+    /// The target for all its paths and methods.
     pub whole: Target,
     /// Its complete rules, and the rows of its wildcards.
     pub complete: SettingValues,
     /// Its rules with `inherit`, the less specific ones first.
-    pub inheriting: Vec<(&'a Target, &'a Policy)>,
+    pub inheriting: Vec<Rule<'a>>,
     /// The settings as admins wrote them.
     pub written: &'a SettingValues,
-    pub tenants: &'a [Tenant],
+    pub apps: &'a [AppAtHost],
+}
+
+/// The apps whose pages begin at one path.
+struct Place<'a> {
+    target: &'a Target,
+    owners: Vec<&'a AppAtHost>,
+}
+
+/// The values from which a view is computed.
+struct ViewAccess<'a> {
+    /// `None`: the rules decide who passes.
+    people: Option<Policy>,
+    options: OwnAccess,
+    /// The start page.
+    url: &'a Target,
+    /// Where the upstream of these pages begins, if that is at a path.
+    route: Option<&'a Target>,
 }
 
 impl Host<'_> {
+    /// Starts with the view of the whole host, and lays the pages of each app over it, the outer ones first.
     pub fn compute(&self) -> SettingValues {
-        let mut places: BTreeMap<String, (&Target, Vec<&Tenant>)> = BTreeMap::new();
-        for tenant in self.tenants {
-            if let Some(place) = &tenant.place {
-                let entry = places.entry(place.path.to_ascii_lowercase());
-                entry.or_insert((place, Vec::new())).1.push(tenant);
-            }
-        }
-        let owners = places.remove("").map(|it| it.1).unwrap_or_default();
+        let mut places = self.list_places();
+        let owners = places.remove("").map_or_else(Vec::new, |host| host.owners);
         let mut rows = self.view_of(&owners, None);
-        for owner in owners.iter().filter(|it| it.claim.is_routed_by_path) {
+        for owner in owners.iter().filter(|app| app.access.is_routed_by_path) {
             let view = self.view_of(&owners, Some(*owner));
             replace_pages(&owner.url, &view, &mut rows);
         }
-        for (place, owners) in places.into_values() {
-            let view = self.view_of(&owners, self.find_route(place));
-            replace_pages(place, &view, &mut rows);
+        for place in places.into_values() {
+            let view = self.view_of(&place.owners, self.find_routed_app(place.target));
+            replace_pages(place.target, &view, &mut rows);
         }
         self.sign_for_paths(&mut rows);
         rows
     }
 
+    /// The places by their paths in lower case, because rules match in any letter case.
+    fn list_places(&self) -> BTreeMap<String, Place<'_>> {
+        let mut places = BTreeMap::new();
+        for app in self.apps {
+            if let Some(target) = &app.place {
+                let path = target.path.to_ascii_lowercase();
+                let place = places.entry(path).or_insert(Place {
+                    target,
+                    owners: Vec::new(),
+                });
+                place.owners.push(app);
+            }
+        }
+        places
+    }
+
     /// The app at a path whose upstream serves a place.
-    fn find_route(&self, place: &Target) -> Option<&Tenant> {
-        let routed = self.tenants.iter().filter(|it| it.claim.is_routed_by_path);
-        let enclosing = routed.filter(|it| it.url.includes(place));
-        enclosing.max_by_key(|it| it.url.path.len())
+    fn find_routed_app(&self, place: &Target) -> Option<&AppAtHost> {
+        self.apps
+            .iter()
+            .filter(|app| app.access.is_routed_by_path && app.url.includes(place))
+            .max_by_key(|app| app.url.path.len())
     }
 
     /// Only the row of the host can have `sign`, because its apps share the audience of `Remote-Jwt`.
     fn sign_for_paths(&self, rows: &mut SettingValues) {
         let mut at_paths = self
-            .tenants
+            .apps
             .iter()
-            .filter(|it| it.place.is_some() && !it.has_whole_host());
-        if at_paths.any(|it| it.claim.access.apply_to(&Policy::everyone()).signs) {
+            .filter(|app| app.place.is_some() && !app.has_whole_host());
+        if at_paths.any(|app| app.access.own.apply_to(&Policy::everyone()).signs) {
             set_options(&self.whole, &OwnAccess::default(), rows);
             let mut row = policy_for(&self.whole, rows);
             row.signs = true;
@@ -70,106 +100,118 @@ impl Host<'_> {
         }
     }
 
-    /// The view of the apps at one place, or without any, of the rest of the host.
-    fn view_of(&self, owners: &[&Tenant], route: Option<&Tenant>) -> SettingValues {
-        let own = OwnAccess(
-            owners
-                .iter()
-                .flat_map(|it| it.claim.access.0.clone())
-                .collect(),
-        );
-        let url = owners.first().map_or(&self.whole, |it| &it.url);
-        let options = own.options();
-        if let Some(stated) = own.people() {
+    /// The view of the apps at one place, or without any, of the rest of the host. `routed` serves that place.
+    fn view_of(&self, owners: &[&AppAtHost], routed: Option<&AppAtHost>) -> SettingValues {
+        let mut own = OwnAccess::default();
+        for owner in owners {
+            own.merge(owner.access.own.clone());
+        }
+        let mut route = routed.map(|app| &app.url);
+        let people = if let Some(stated) = own.people() {
             let people = self.find_people(owners.iter().copied());
             // behind a route, groups apply even if they repeat those of the wildcard
-            let people = people.or(route.map(|_| stated));
-            return self.view(people, &options, url, route.map(|it| &it.url));
-        }
-        // an app without groups does not open the upstream that serves it
-        if let Some(route) = route
-            && let Some(people) = route.claim.access.people()
-        {
-            return self.view(Some(people), &options, url, Some(&route.url));
-        }
-        let lent = self.find_people(self.tenants.iter().filter(|it| it.lends));
-        self.view(lent, &options, url, None)
+            people.or(route.is_some().then_some(stated))
+        } else if let Some(people) = routed.and_then(|app| app.access.own.people()) {
+            // an app without groups does not open the upstream that serves it
+            Some(people)
+        } else {
+            // the groups of another app are only a default, and set no ceiling
+            route = None;
+            self.find_people(self.apps.iter().filter(|app| app.covers_rest_of_host))
+        };
+        self.view(&ViewAccess {
+            people,
+            options: own.options(),
+            url: owners.first().map_or(&self.whole, |app| &app.url),
+            route,
+        })
     }
 
     /// Whom the groups of these apps admit: nobody if they differ. `None` if they need no row.
-    fn find_people<'t>(&self, apps: impl Iterator<Item = &'t Tenant>) -> Option<Policy> {
-        let lists: Vec<_> = apps
-            .filter_map(|it| Some((it.claim.access.people()?, it.claim.whole_host)))
+    fn find_people<'t>(&self, apps: impl Iterator<Item = &'t AppAtHost>) -> Option<Policy> {
+        let apps: Vec<_> = apps
+            .filter(|app| app.access.own.has(Aspect::Groups))
             .collect();
-        let (people, _) = lists.first()?;
-        if lists.iter().any(|it| it.0 != *people) {
+        let mut groups = apps.iter().filter_map(|app| app.access.own.people());
+        let people = groups.next()?;
+        if groups.any(|other| other != people) {
             return Some(Policy::clients_only());
         }
         // where apps share a host and repeat the groups of its wildcard, all rules of that wildcard apply
-        let is_shared = self.tenants.len() > 1 && lists.iter().any(|it| it.1.is_none());
-        let is_needless = self.inheriting.is_empty()
-            && (is_shared || !is_named(&self.whole.site, &self.complete))
-            && policy_for(&self.whole, &self.complete).people() == *people;
-        (!is_needless).then(|| people.clone())
+        let is_shared =
+            self.apps.len() > 1 && apps.iter().any(|app| app.access.whole_host.is_auto());
+        let may_inherit = is_shared || !is_named(&self.whole.site, &self.complete);
+        let is_needless = may_inherit
+            && self.inheriting.is_empty()
+            && policy_for(&self.whole, &self.complete).people() == people;
+        (!is_needless).then_some(people)
     }
 
-    /// `route` is where the upstream of these pages begins.
-    fn view(
-        &self,
-        people: Option<Policy>,
-        options: &OwnAccess,
-        url: &Target,
-        route: Option<&Target>,
-    ) -> SettingValues {
-        let whole = &self.whole;
+    fn view(&self, access: &ViewAccess<'_>) -> SettingValues {
+        let ViewAccess {
+            people,
+            options,
+            url,
+            route,
+        } = access;
+        let ceiling = route.zip(people.as_ref()).map(|(route, people)| Ceiling {
+            route,
+            people,
+            options,
+            written: self.written,
+        });
         let mut rows = self.complete.clone();
-        if let Some((_, rule)) = self.inheriting.iter().find(|it| it.0 == whole) {
-            resolve(
-                whole,
-                rule,
-                people.clone().or_else(|| people_of(rule)),
-                &mut rows,
-            );
-        } else if let Some(people) = &people {
-            admit(whole, people, &mut rows);
-        }
-        if let Some(route) = route
-            && let Some(people) = &people
-        {
+        self.add_host_row(people.as_ref(), &mut rows);
+        if let Some(Ceiling { route, people, .. }) = &ceiling {
             Enclosing::new(route, &self.complete, &self.inheriting).confine(people, &mut rows);
         }
         // before the pages, which inherit from this row
-        if let Some(row) = rows.policy_at(whole).filter(|_| !options.is_empty()) {
-            rows.insert_rule(whole.clone(), options.apply_to(row));
-        }
-        let pages = self.inheriting.iter().filter(|it| it.0 != whole);
-        let route_length = route.map_or(0, |it| it.path.len());
-        for (page, rule) in pages.filter(|it| it.0.path.len() >= route_length) {
-            resolve(page, rule, people_of(rule), &mut rows);
-        }
-        if let Some(route) = route
-            && let Some(people) = &people
+        if !options.is_empty()
+            && let Some(row) = rows.policy_at(&self.whole)
         {
-            let ceiling = Ceiling {
-                route,
-                people,
-                options,
-                written: self.written,
-            };
+            rows.insert_rule(self.whole.clone(), options.apply_to(row));
+        }
+        self.add_inheriting_pages(*route, &mut rows);
+        if let Some(ceiling) = &ceiling {
             ceiling.enforce(&mut rows);
         }
-        if options.is_empty() {
-            return rows;
+        if !options.is_empty() {
+            self.apply_options(options, url, &mut rows);
         }
-        set_options(whole, options, &mut rows);
-        let start = Target {
-            methods: vec!["GET".into()],
-            ..url.clone()
-        };
-        let start = list_covering(&start, &rows).first().map(|it| it.0.clone());
-        let openings = options.select(|it, _| !it.is_condition());
-        for rule in rows.rules_of(std::iter::once(whole.site.clone())) {
-            if rule.target == *whole {
+        rows
+    }
+
+    /// Adds the row for the whole host. The app's `people` win over those of the host's rule.
+    fn add_host_row(&self, people: Option<&Policy>, rows: &mut SettingValues) {
+        let whole = &self.whole;
+        if let Some(rule) = self.inheriting.iter().find(|rule| rule.target == whole) {
+            resolve(
+                *rule,
+                people.cloned().or_else(|| people_of(rule.policy)),
+                rows,
+            );
+        } else if let Some(people) = people {
+            admit(whole, people, rows);
+        }
+    }
+
+    /// Adds the rows for pages with `inherit`. Those above the `route` are left to [`Enclosing`].
+    fn add_inheriting_pages(&self, route: Option<&Target>, rows: &mut SettingValues) {
+        let route_length = route.map_or(0, |route| route.path.len());
+        for rule in &self.inheriting {
+            if *rule.target != self.whole && rule.target.path.len() >= route_length {
+                resolve(*rule, people_of(rule.policy), rows);
+            }
+        }
+    }
+
+    /// Gives all pages the app's conditions. Options such as `keys` reach only the host's row and the start page.
+    fn apply_options(&self, options: &OwnAccess, url: &Target, rows: &mut SettingValues) {
+        set_options(&self.whole, options, rows);
+        let start = find_rule(&start_page(url), rows).map(|rule| rule.target.clone());
+        let openings = options.select(|aspect| !aspect.is_condition());
+        for rule in rows.rules_of(std::iter::once(self.whole.site.clone())) {
+            if rule.target == self.whole {
                 continue;
             }
             let mut row = tighten(&rule.policy, options);
@@ -178,7 +220,6 @@ impl Host<'_> {
             }
             rows.insert_rule(rule.target, row);
         }
-        rows
     }
 }
 
@@ -194,7 +235,7 @@ fn replace_pages(place: &Target, view: &SettingValues, rows: &mut SettingValues)
         // the first row for a path would close the rest of the host
         rows.insert_rule(place.site.clone().into(), Policy::everyone());
     }
-    if !wanted.keys().any(|it| it.includes(place)) {
+    if !wanted.keys().any(|page| page.includes(place)) {
         wanted.insert(place.clone(), Policy::clients_only());
     }
     for page in present.into_keys() {

@@ -1,7 +1,7 @@
-//! Table: the flat list of rules that decides requests, as a pure function of what admins have said.
+//! Table: the flat list of rules that decides requests, as a pure function of what admins have set.
 //!
 //! 1. An app has the pages below its URL, except those of another app; alone on a host without a rule, it has the
-//!    whole host (`tenants`).
+//!    whole host (`app_at_host`).
 //! 2. Its groups and conditions belong to it.
 //! 3. Whatever it does not set comes from the rule for its host or wildcard (`host`, `rows`).
 //! 4. A rule for a page decides who may open it, and the app's conditions apply there too.
@@ -10,6 +10,7 @@
 //! `routes` finds the app for a request of the built-in proxy, and `nested` the wildcard rules that miss a host.
 //! `enclosing` gives a proxied app the rules above its path, and `ceiling` limits what its pages admit.
 
+mod app_at_host;
 mod ceiling;
 mod enclosing;
 mod host;
@@ -18,16 +19,16 @@ pub(crate) mod routes;
 pub mod rows;
 mod sign_in;
 mod sources;
-mod tenants;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use app_at_host::AppAtHost;
 use host::Host;
+use rows::Rule;
 use sojourn_base::config::{
-    AppConfig, Policy, SettingValues, SettingsProblem, Site, Target, Value, ValueKey,
+    AccessRule, AppConfig, Policy, SettingValues, SettingsProblem, Site, Target, Value, ValueKey,
 };
 pub use sources::describe_sources;
-pub use tenants::Tenant;
 
 use super::{AccessRules, AccessTarget};
 
@@ -37,7 +38,7 @@ pub struct Table {
     pub rows: SettingValues,
     /// Sorted by name.
     pub apps: Vec<AppConfig>,
-    pub hosts: BTreeMap<Site, Vec<Tenant>>,
+    pub hosts: BTreeMap<Site, Vec<AppAtHost>>,
 }
 
 impl Table {
@@ -48,7 +49,7 @@ impl Table {
     /// `has_app_rules` is whether the cluster can store the rule of an OIDC client.
     pub fn compute(values: &SettingValues, has_app_rules: bool) -> Self {
         let apps = values.to_apps();
-        let hosts = tenants::list_tenants(values, &apps, has_app_rules);
+        let hosts = app_at_host::list_by_host(values, &apps, has_app_rules);
         let mut rows = values.clone();
         for key in values.keys().filter(|key| key.is_own_access()) {
             rows.set(key, Value::UNSET);
@@ -57,33 +58,37 @@ impl Table {
         for site in table.list_computed_sites(values) {
             table.compute_site(&site, values);
         }
-        let marked = table.rows.rules().filter(|it| !it.1.is_plain());
-        let mut rows: Vec<_> = marked
-            .map(|(target, row)| (target.clone(), row.plain()))
+        // `inherit` and `exempt` have done their work
+        let mut final_rows: Vec<AccessRule> = table
+            .rows
+            .rules()
+            .filter(|(_, row)| !row.is_plain())
+            .map(|(target, row)| AccessRule {
+                target: target.clone(),
+                policy: row.plain(),
+            })
             .collect();
-        let clients = table
-            .apps
-            .iter()
-            .filter(|app| has_app_rules && app.is_client());
-        rows.extend(clients.filter_map(|app| table.compute_sign_in(app)));
-        for (target, row) in rows {
-            table.rows.insert_rule(target, row);
+        if has_app_rules {
+            let clients = table.apps.iter().filter(|app| app.is_client());
+            final_rows.extend(clients.filter_map(|app| table.compute_sign_in(app)));
+        }
+        for row in final_rows {
+            table.rows.insert_rule(row.target, row.policy);
         }
         table
     }
 
-    /// Each comes after its wildcards.
+    /// The sites whose rows are more than their written rules. Each comes after the wildcards that it inherits from.
     fn list_computed_sites(&self, values: &SettingValues) -> Vec<Site> {
-        let tenants = self
-            .hosts
-            .values()
-            .flatten()
-            .filter(|it| !it.claim.access.is_empty());
-        let inheriting = values
+        let apps = self.hosts.values().flatten();
+        let of_apps = apps
+            .filter(|app| !app.access.own.is_empty())
+            .map(|app| &app.url.site);
+        let of_rules = values
             .rules()
-            .filter(|it| it.1.inherits)
-            .map(|it| &it.0.site);
-        let sites: BTreeSet<&Site> = tenants.map(|it| &it.url.site).chain(inheriting).collect();
+            .filter(|(_, rule)| rule.inherits)
+            .map(|(target, _)| &target.site);
+        let sites: BTreeSet<&Site> = of_apps.chain(of_rules).collect();
         let mut sites: Vec<Site> = sites.into_iter().cloned().collect();
         sites.sort_by_cached_key(|site| site.wildcards().count());
         sites
@@ -91,18 +96,19 @@ impl Table {
 
     fn compute_site(&mut self, site: &Site, values: &SettingValues) {
         let rules = self.rows.rules_of(site.with_wildcards()).into_iter();
-        let complete = rules.filter(|it| !it.policy.inherits);
+        let complete = rules.filter(|rule| !rule.policy.inherits);
         let host = Host {
             whole: site.clone().into(),
             complete: complete
-                .map(|it| (ValueKey::Rule(it.target), Value::Rule(it.policy)))
+                .map(|rule| (ValueKey::Rule(rule.target), Value::Rule(rule.policy)))
                 .collect(),
             inheriting: values
                 .rules_at(site.clone())
-                .filter(|it| it.1.inherits)
+                .map(Rule::from)
+                .filter(|rule| rule.policy.inherits)
                 .collect(),
             written: values,
-            tenants: self.tenants(site),
+            apps: self.apps_at(site),
         };
         for (target, row) in host.compute().rules_at(site.clone()) {
             self.rows.insert_rule(target.clone(), row.clone());
@@ -116,63 +122,82 @@ impl Table {
         self.apps.get(at.ok()?)
     }
 
-    pub fn tenants(&self, site: &Site) -> &[Tenant] {
+    /// The apps at a host, including the removed ones.
+    pub fn apps_at(&self, site: &Site) -> &[AppAtHost] {
         self.hosts.get(site).map_or(&[], Vec::as_slice)
     }
 
     /// An app at each of its hosts.
-    pub fn tenancies(&self, name: &str) -> Vec<&Tenant> {
+    pub fn hosts_of(&self, name: &str) -> Vec<&AppAtHost> {
         let sites = self.app(name).map(AppConfig::sites).unwrap_or_default();
-        let tenants = sites.iter().flat_map(|site| self.tenants(site));
-        tenants.filter(|it| it.is_app(name)).collect()
+        let apps = sites.iter().flat_map(|site| self.apps_at(site));
+        apps.filter(|app| app.is_app(name)).collect()
+    }
+
+    /// Where the pages of an app begin, on each host where it has any.
+    pub fn places_of(&self, name: &str) -> impl Iterator<Item = &Target> {
+        let hosts = self.hosts_of(name).into_iter();
+        hosts.filter_map(|app| app.place.as_ref())
     }
 
     /// The groups of an app, or if it has none, those that its sign-in or its hosts have.
     pub fn stated_groups(&self, app: &AppConfig) -> Option<Policy> {
         let own = self.rows.policy_at(&Site::App(app.name.clone()).into());
         if let Some(people) = app.wanted.clone().or_else(|| own.map(Policy::people)) {
-            return Some(people).filter(|it| !it.is_clients_only());
+            return Some(people).filter(|people| !people.is_clients_only());
         }
         let mut hosts = app
             .sites()
             .into_iter()
             .map(|site| rows::policy_for(&site.into(), &self.rows).people());
         let first = hosts.next().unwrap_or_else(Policy::everyone);
-        (hosts.all(|it| it == first) && !first.is_public() && !first.is_clients_only())
-            .then_some(first)
+        let hosts_agree = hosts.all(|people| people == first);
+        (hosts_agree && !first.is_public() && !first.is_clients_only()).then_some(first)
     }
 
+    /// Whether a host has several apps, including removed ones.
     pub fn is_shared(&self, site: &Site) -> bool {
-        self.tenants(site).len() > 1
+        self.apps_at(site).len() > 1
     }
 
-    /// The app or the remnant that has a page.
-    pub fn owner(&self, page: &Target) -> Option<&Tenant> {
-        tenants::find_owner(self.tenants(&page.site).iter(), &page.path)
+    /// Whether any host of an app is shared.
+    pub fn shares_a_host(&self, app: &AppConfig) -> bool {
+        app.sites().iter().any(|site| self.is_shared(site))
     }
 
-    /// The tenants whose values make up the row for their place, or for the rest of their host.
-    pub fn authors(&self, row: &Target) -> Vec<&Tenant> {
-        let mut lists = self
-            .tenants(&row.site)
-            .iter()
-            .filter(|it| it.lends)
-            .map(|it| it.claim.access.people());
-        let is_lent = row.is_whole_site()
-            && lists
+    /// Whether a page belongs to the app with this name.
+    pub fn is_page_of(&self, page: &Target, name: &str) -> bool {
+        self.owner(page).is_some_and(|owner| owner.is_app(name))
+    }
+
+    /// The app or the removed app that has a page.
+    pub fn owner(&self, page: &Target) -> Option<&AppAtHost> {
+        app_at_host::find_owner(self.apps_at(&page.site).iter(), &page.path)
+    }
+
+    /// The apps whose own values make up a row: that for their place, or for the rest of their host.
+    pub fn source_apps(&self, row: &Target) -> Vec<&AppAtHost> {
+        let apps = self.apps_at(&row.site);
+        let covering = apps.iter().filter(|app| app.covers_rest_of_host);
+        let mut groups = covering.map(|app| app.access.own.people());
+        // if their groups differ, the rest of the host is closed, and comes from none of them
+        let is_covered = row.is_whole_site()
+            && groups
                 .next()
-                .is_some_and(|first| lists.all(|it| it == first));
-        let is_author = |it: &&Tenant| {
-            it.place.as_ref() == Some(row) && !it.claim.access.is_empty() || it.lends && is_lent
-        };
-        self.tenants(&row.site).iter().filter(is_author).collect()
+                .is_some_and(|first| groups.all(|other| other == first));
+        apps.iter()
+            .filter(|app| {
+                let is_own_row = app.begins_at(row) && !app.access.own.is_empty();
+                let covers_row = is_covered && app.covers_rest_of_host;
+                is_own_row || covers_row
+            })
+            .collect()
     }
 
     /// Warns of the proxied apps that a rule above them closes. The table was computed from `values`.
     pub fn list_conflicts(&self, values: &SettingValues) -> Vec<SettingsProblem> {
-        let tenants = self.hosts.values().flatten();
-        tenants
-            .flat_map(|it| enclosing::list_conflicts(it, &self.rows, values))
+        let apps = self.hosts.values().flatten();
+        apps.flat_map(|app| enclosing::list_conflicts(app, &self.rows, values))
             .collect()
     }
 

@@ -45,28 +45,33 @@ impl Gap {
 /// The gaps in the `rows` of a table. A complete rule that somebody has `written` for a host is meant to outrank
 /// its wildcards.
 pub fn list_gaps(rows: &SettingValues, written: &SettingValues) -> Vec<Gap> {
-    let mut nested = rows.rules().filter(|it| is_nested(it.0, rows)).peekable();
+    let mut nested = rows
+        .rules()
+        .filter(|(rule, _)| is_nested(rule, rows))
+        .peekable();
     if nested.peek().is_none() {
         return Vec::new();
     }
-    let sites: BTreeSet<&Site> = rows.rules().map(|it| &it.0.site).collect();
+    let sites: BTreeSet<&Site> = rows.rules().map(|(row, _)| &row.site).collect();
     let sites: Vec<(&Site, Vec<Site>)> = sites
         .into_iter()
-        .map(|it| (it, it.wildcards().collect()))
+        .map(|site| (site, site.wildcards().collect()))
         .collect();
     let mut gaps = Vec::new();
     for (rule, _) in nested {
-        let below = sites.iter().filter(|it| it.1.contains(&rule.site));
-        gaps.extend(below.filter_map(|it| find_gap(rule, it.0, rows, written)));
+        let below = sites
+            .iter()
+            .filter(|(_, wildcards)| wildcards.contains(&rule.site));
+        gaps.extend(below.filter_map(|(site, _)| find_gap(rule, site, rows, written)));
     }
     gaps
 }
 
 fn is_nested(rule: &Target, rows: &SettingValues) -> bool {
     matches!(rule.site, Site::Subdomains(_))
-        && list_covering(rule, rows)
-            .into_iter()
-            .any(|(outer, policy)| outer != rule && !outer.is_whole_site() && policy.restricts())
+        && list_covering(rule, rows).into_iter().any(|outer| {
+            outer.target != rule && !outer.target.is_whole_site() && outer.policy.restricts()
+        })
 }
 
 fn find_gap(
@@ -81,11 +86,11 @@ fn find_gap(
     };
     let (own, inherited): (Vec<_>, Vec<_>) = list_covering(&page, rows)
         .into_iter()
-        .partition(|it| it.0.site == *site);
-    let (_, row) = *own.first()?;
-    let (_, inner) = *inherited.first().filter(|it| it.0 == rule)?;
-    let mut outranking = own.iter().filter_map(|it| written.policy_at(it.0));
-    if written.policy_at(&page).is_some() || outranking.any(|it| !it.inherits) {
+        .partition(|row| row.target.site == *site);
+    let row = own.first()?.policy;
+    let inner = inherited.first().filter(|row| row.target == rule)?.policy;
+    let mut outranking = own.iter().filter_map(|row| written.policy_at(row.target));
+    if written.policy_at(&page).is_some() || outranking.any(|policy| !policy.inherits) {
         return None;
     }
     let is_wider = Audience::from(&row.people()).exceeds(&Audience::from(&inner.people()));

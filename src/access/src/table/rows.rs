@@ -10,31 +10,80 @@ use sojourn_base::config::{
 use crate::path_variants::framework_pages;
 use crate::{AccessRules, AccessTarget, OTHER_METHOD, common_networks};
 
+/// A written rule or a row of the table, borrowed from the settings.
+#[derive(Debug, Clone, Copy)]
+pub struct Rule<'a> {
+    pub target: &'a Target,
+    pub policy: &'a Policy,
+}
+
+impl<'a> From<(&'a Target, &'a Policy)> for Rule<'a> {
+    fn from((target, policy): (&'a Target, &'a Policy)) -> Self {
+        Self { target, policy }
+    }
+}
+
+/// Orders the rules of one site: the longer path wins, and then the rule that names methods.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Specificity {
+    path_length: usize,
+    names_methods: bool,
+}
+
+impl Rule<'_> {
+    pub(super) fn specificity(self) -> Specificity {
+        Specificity {
+            path_length: self.target.path.len(),
+            names_methods: !self.target.methods.is_empty(),
+        }
+    }
+
+    pub(super) fn cloned(self) -> AccessRule {
+        AccessRule {
+            target: self.target.clone(),
+            policy: self.policy.clone(),
+        }
+    }
+}
+
+/// The request with which a browser opens a URL.
+pub fn start_page(url: &Target) -> Target {
+    Target {
+        methods: vec!["GET".into()],
+        ..url.clone()
+    }
+}
+
 /// Whether any rule applies to a site.
 pub fn is_named(site: &Site, values: &SettingValues) -> bool {
     site.with_wildcards()
-        .any(|it| values.rules_at(it).next().is_some())
+        .any(|site| values.rules_at(site).next().is_some())
 }
 
 /// The rules that include a target, the one that decides first.
-pub fn list_covering<'a>(
-    target: &Target,
-    rows: &'a SettingValues,
-) -> Vec<(&'a Target, &'a Policy)> {
+pub fn list_covering<'a>(target: &Target, rows: &'a SettingValues) -> Vec<Rule<'a>> {
     let mut covering = Vec::new();
     for site in target.site.with_wildcards() {
         let first = covering.len();
-        let above = rows.rules_above(&site, &target.path).into_iter();
-        covering.extend(above.filter(|it| it.0.includes(target)));
-        covering[first..].sort_by_key(|(it, _)| (Reverse(it.path.len()), it.methods.is_empty()));
+        let above = rows
+            .rules_above(&site, &target.path)
+            .into_iter()
+            .map(Rule::from);
+        covering.extend(above.filter(|rule| rule.target.includes(target)));
+        covering[first..].sort_by_key(|rule| Reverse(rule.specificity()));
     }
     covering
 }
 
+/// The rule that decides at a target.
+pub fn find_rule<'a>(target: &Target, rows: &'a SettingValues) -> Option<Rule<'a>> {
+    list_covering(target, rows).first().copied()
+}
+
 /// The policy that decides at a target, also if no rule does.
 pub fn policy_for(target: &Target, rows: &SettingValues) -> Policy {
-    match list_covering(target, rows).first() {
-        Some((_, policy)) => (*policy).clone(),
+    match find_rule(target, rows) {
+        Some(rule) => rule.policy.clone(),
         None if is_named(&target.site, rows) => Policy::clients_only(),
         None => Policy::everyone(),
     }
@@ -45,7 +94,11 @@ fn find_deciding(site: &Site, values: &SettingValues) -> Vec<AccessRule> {
     let mut deciding: Vec<AccessRule> = Vec::new();
     for site in site.with_wildcards() {
         let mut rules = values.rules_of(std::iter::once(site));
-        rules.retain(|rule| !deciding.iter().any(|it| it.target.includes(&rule.target)));
+        rules.retain(|rule| {
+            !deciding
+                .iter()
+                .any(|nearer| nearer.target.includes(&rule.target))
+        });
         deciding.extend(rules);
     }
     deciding
@@ -61,33 +114,39 @@ pub fn admit(target: &Target, people: &Policy, rows: &mut SettingValues) {
     let row = people
         .clone()
         .with_options(&inherited_options(target, rows));
-    let wildcard = target.site.wildcards().next();
-    let inherited = wildcard.map_or_else(Vec::new, |it| find_deciding(&it, rows));
-    for rule in inherited.iter().filter(|it| it.policy.restricts()) {
-        // of two nested restrictions only the outer one applies, and existing files rely on that
-        if let Some(page) = find_overlap(&rule.target, target)
-            && !rows
-                .rules_above(&page.site, &page.path)
-                .iter()
-                .any(|it| it.0.includes(&page))
-        {
-            let named = rule.policy.people();
-            let who = if named.restricts() || people.is_public() {
-                named
-            } else {
-                people.clone()
-            };
-            let exempt = rule.policy.exempt.clone();
-            rows.insert_rule(
-                page,
-                Policy {
-                    exempt,
-                    ..who.with_options(&rule.policy.options())
-                },
-            );
-        }
-    }
+    copy_wildcard_restrictions(target, people, rows);
     rows.insert_rule(target.clone(), row);
+}
+
+/// Repeats for a host what its wildcards restrict below a target.
+///
+/// A new row for `wiki.example.com` outranks `*.example.com/admin`, so `wiki.example.com/admin` needs a row too.
+fn copy_wildcard_restrictions(target: &Target, people: &Policy, rows: &mut SettingValues) {
+    let Some(wildcard) = target.site.wildcards().next() else {
+        return;
+    };
+    let inherited = find_deciding(&wildcard, rows);
+    for rule in inherited.iter().filter(|rule| rule.policy.restricts()) {
+        let Some(page) = find_overlap(&rule.target, target) else {
+            continue;
+        };
+        // of two nested restrictions only the outer one applies, and existing files rely on that
+        let above = rows.rules_above(&page.site, &page.path);
+        if above.iter().any(|(outer, _)| outer.includes(&page)) {
+            continue;
+        }
+        let named = rule.policy.people();
+        let admitted = if named.restricts() || people.is_public() {
+            named
+        } else {
+            people.clone()
+        };
+        let row = Policy {
+            exempt: rule.policy.exempt.clone(),
+            ..admitted.with_options(&rule.policy.options())
+        };
+        rows.insert_rule(page, row);
+    }
 }
 
 /// Gives a target a row with these options. Everything below it is decided as before.
@@ -111,16 +170,17 @@ pub fn people_of(rule: &Policy) -> Option<Policy> {
     is_named.then_some(people)
 }
 
-/// Adds the row for a rule with `inherit`.
-pub fn resolve(target: &Target, rule: &Policy, people: Option<Policy>, rows: &mut SettingValues) {
+/// Adds the row for a rule with `inherit`. Without `people`, it admits those who pass there already.
+pub fn resolve(rule: Rule<'_>, people: Option<Policy>, rows: &mut SettingValues) {
+    let Rule { target, policy } = rule;
     match people {
         Some(people) => admit(target, &people, rows),
         None => set_options(target, &OwnAccess::default(), rows),
     }
-    let options = OwnAccess::named_by(rule).options();
+    let options = OwnAccess::named_by(policy).options();
     let row = Policy {
-        send_groups: rule.send_groups.clone(),
-        exempt: rule.exempt.clone(),
+        send_groups: policy.send_groups.clone(),
+        exempt: policy.exempt.clone(),
         ..options.apply_to(&policy_for(target, rows))
     };
     rows.insert_rule(target.clone(), row);
@@ -134,25 +194,22 @@ pub fn list_within(place: &Target, rows: &SettingValues) -> BTreeMap<Target, Pol
     let mut within = BTreeMap::new();
     let mut decided = Vec::new();
     for site in place.site.with_wildcards() {
-        let mut rules: Vec<_> = rows.rules_at(site).collect();
-        rules.retain(|it| restrict_to(place, it.0).is_some());
-        rules.sort_by_key(|(it, _)| (Reverse(it.path.len()), it.methods.is_empty()));
-        for (target, policy) in rules {
-            let part = restrict_to(place, target);
-            let part = if part.as_ref() == Some(target) {
-                part
-            } else {
-                part.and_then(|it| without_decided(it, &decided))
-            };
+        let mut rules: Vec<_> = rows.rules_at(site).map(Rule::from).collect();
+        rules.retain(|rule| restrict_to(place, rule.target).is_some());
+        rules.sort_by_key(|rule| Reverse(rule.specificity()));
+        for Rule { target, policy } in rules {
+            let mut part = restrict_to(place, target);
+            // a rule from further out gets only what the more specific ones have left
+            if part.as_ref() != Some(target) {
+                part = part.and_then(|part| without_decided(part, &decided));
+            }
             if let Some(part) = part {
-                within.insert(
-                    part.clone(),
-                    Policy {
-                        send_groups: None,
-                        signs: false,
-                        ..policy.clone()
-                    },
-                );
+                let row = Policy {
+                    send_groups: None,
+                    signs: false,
+                    ..policy.clone()
+                };
+                within.insert(part.clone(), row);
                 decided.push(part);
             }
         }
@@ -161,41 +218,27 @@ pub fn list_within(place: &Target, rows: &SettingValues) -> BTreeMap<Target, Pol
 }
 
 /// The row of a page, with the conditions of its app besides its own.
+///
+/// It is closed if their networks have no IP address in common.
 pub fn tighten(row: &Policy, app: &OwnAccess) -> Policy {
-    let conditions = app.conditions().select(|it, _| !row.exempt.contains(&it));
+    let conditions = app
+        .conditions()
+        .select(|aspect| !row.exempt.contains(&aspect));
     let added = conditions.apply_to(&Policy::everyone()).options();
     let options = with_conditions_of(row.options(), &added);
-    if added.networks.is_empty()
-        || options
-            .networks
-            .iter()
-            .all(|it| it.is_within(&added.networks))
-    {
+    let mut networks = options.networks.iter();
+    if added.networks.is_empty() || networks.all(|network| network.is_within(&added.networks)) {
         row.clone().with_options(&options)
     } else {
         Policy::clients_only()
     }
 }
 
-/// The options that a new row for this target inherits. Like a public rule,
-/// `public_networks` and `clients` never spread to a new one.
+/// The options that a new row for this target inherits: the strictest of the rules that it outranks.
+///
+/// Like a public rule, `public_networks` and `clients` never spread to a new row.
 pub fn inherited_options(target: &Target, values: &SettingValues) -> RuleOptions {
-    let sites = target.site.with_wildcards();
-    let path = &target.path;
-    // only under such a path does a framework serve the pages of other rules
-    let rules =
-        if path.contains(['.', ':']) || !path.is_ascii() || !framework_pages(path).is_empty() {
-            values.rules_of(sites)
-        } else {
-            let above = sites.flat_map(|site| values.rules_above(&site, path));
-            above
-                .map(|(target, policy)| AccessRule {
-                    target: target.clone(),
-                    policy: policy.clone(),
-                })
-                .collect()
-        };
-    let rules = AccessRules::new(&rules);
+    let rules = AccessRules::new(&list_relevant(target, values));
     let host = target.site.to_string();
     let mut methods: BTreeSet<&str> = target.methods.iter().map(String::as_str).collect();
     if methods.is_empty() {
@@ -206,18 +249,9 @@ pub fn inherited_options(target: &Target, values: &SettingValues) -> RuleOptions
         let ruling = rules.rule_on(&AccessTarget::probe(&host, &target.path, method));
         ruling.rules().last()
     });
-    // a rule for some methods goes on deciding them: as it is, or by a row if it is a wildcard's
-    let goes_on = |rule: &&AccessRule| {
-        let is_inherited = rule.target.site != target.site && rule.policy.restricts();
-        let is_narrower = !rule.target.methods.is_empty() && target.methods.is_empty();
-        rule.target.path == target.path
-            && is_narrower
-            && (is_inherited || rule.target.site == target.site)
-    };
-    let outranked = deciding.filter(|rule| !goes_on(rule));
-    let options = outranked
-        .filter(|it| !it.policy.is_public())
-        .map(|it| it.policy.options());
+    let options = deciding
+        .filter(|rule| !keeps_its_methods(rule, target) && !rule.policy.is_public())
+        .map(|rule| rule.policy.options());
     let strictest = options.reduce(|one, other| RuleOptions {
         keys: one.keys && other.keys,
         passes: one.passes && other.passes,
@@ -230,6 +264,30 @@ pub fn inherited_options(target: &Target, values: &SettingValues) -> RuleOptions
         clients: Vec::new(),
         ..strictest.unwrap_or_default()
     }
+}
+
+/// The rules that may decide at a target. A site can have thousands of others.
+fn list_relevant(target: &Target, values: &SettingValues) -> Vec<AccessRule> {
+    let sites = target.site.with_wildcards();
+    let path = &target.path;
+    // a framework may serve the page `/admin` for `/admin.json`
+    let may_serve_other_page =
+        path.contains(['.', ':']) || !path.is_ascii() || !framework_pages(path).is_empty();
+    if may_serve_other_page {
+        return values.rules_of(sites);
+    }
+    let above = sites.flat_map(|site| values.rules_above(&site, path));
+    above.map(Rule::from).map(Rule::cloned).collect()
+}
+
+/// Whether a rule such as `POST /api` goes on deciding its methods beside a new row for `/api`.
+fn keeps_its_methods(rule: &AccessRule, new_row: &Target) -> bool {
+    let is_narrower = rule.target.path == new_row.path
+        && !rule.target.methods.is_empty()
+        && new_row.methods.is_empty();
+    // a wildcard's rule is copied to the host only if it restricts
+    let has_row_at_host = rule.target.site == new_row.site || rule.policy.restricts();
+    is_narrower && has_row_at_host
 }
 
 /// These options, with the conditions of the others besides their own.
@@ -259,7 +317,9 @@ fn find_overlap(restriction: &Target, target: &Target) -> Option<Target> {
     if overlap.methods.is_empty() {
         overlap.methods.clone_from(&target.methods);
     } else if !target.methods.is_empty() {
-        overlap.methods.retain(|it| target.methods.contains(it));
+        overlap
+            .methods
+            .retain(|method| target.methods.contains(method));
     }
     let is_disjoint = overlap.methods.is_empty() && !restriction.methods.is_empty();
     (!is_disjoint && target.includes(&overlap) && !overlap.includes(target)).then_some(overlap)
@@ -281,14 +341,16 @@ fn restrict_to(area: &Target, target: &Target) -> Option<Target> {
 
 /// A target without the methods that these others decide. `None` if nothing is left of it.
 fn without_decided(target: Target, decided: &[Target]) -> Option<Target> {
-    let mut covering = decided
-        .iter()
-        .filter(|it| is_at_or_below(&target.path, &it.path));
     let mut methods = target.methods.clone();
-    let covers_all = covering.any(|other| {
+    for other in decided {
+        if !is_at_or_below(&target.path, &other.path) {
+            continue;
+        }
+        if other.methods.is_empty() {
+            return None;
+        }
         methods.retain(|method| !other.methods.contains(method));
-        other.methods.is_empty()
-    });
-    let is_left = !covers_all && (target.methods.is_empty() || !methods.is_empty());
+    }
+    let is_left = target.methods.is_empty() || !methods.is_empty();
     is_left.then_some(Target { methods, ..target })
 }

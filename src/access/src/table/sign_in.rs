@@ -2,7 +2,7 @@
 //!
 //! It starts from the written rule with that name, or else from the rows for the callbacks.
 
-use sojourn_base::config::{AppConfig, OwnAccess, Policy, RuleOptions, Site, Target};
+use sojourn_base::config::{AccessRule, AppConfig, OwnAccess, Policy, RuleOptions, Site, Target};
 
 use super::Table;
 use super::rows::{policy_for, with_conditions_of};
@@ -10,63 +10,61 @@ use crate::entries::{audiences, rule_on_app};
 use crate::{Audience, is_on_device};
 
 impl Table {
-    /// `None` if the rows of its hosts say it all.
-    pub(super) fn compute_sign_in(&self, app: &AppConfig) -> Option<(Target, Policy)> {
+    /// The row for the sign-in to a client. `None` if the rows of its hosts already decide the same.
+    pub(super) fn compute_sign_in(&self, app: &AppConfig) -> Option<AccessRule> {
         let target = Target::from(Site::of_app(&app.name)?);
         let own = app.access.for_sign_in();
         if own.is_empty() {
             return None;
         }
-        if let Some(rule) = self.rows.policy_at(&target) {
-            return Some((target, own.apply_to(rule)));
-        }
-        let rules = self.rules_for(app);
-        let entries = audiences(&rules, app);
-        let is_displaced = own
-            .people()
-            .is_some_and(|it| !self.is_identified_by_hosts(app, &it));
-        if !is_displaced
-            && entries
-                .iter()
-                .all(|it| own.without(&it.to_access()).is_empty())
-        {
-            return None;
-        }
-        let mut people: Vec<Audience> = entries.iter().map(Audience::people).collect();
-        people.dedup();
-        // one row cannot give the callbacks different groups
-        let inherited = people
-            .first()
-            .filter(|_| people.len() == 1)
-            .and_then(Audience::to_policy);
-        let people = own
-            .people()
-            .or(inherited)
-            .unwrap_or_else(Policy::clients_only);
-        let conditions = rule_on_app(&rules, app)?
-            .rules()
-            .fold(RuleOptions::default(), |all, it| {
-                with_conditions_of(all, &it.policy.options())
-            });
-        Some((target, own.apply_to(&people.with_options(&conditions))))
+        let policy = match self.rows.policy_at(&target) {
+            Some(written) => own.apply_to(written),
+            None => self.inherit_from_callbacks(app, &own)?,
+        };
+        Some(AccessRule { target, policy })
     }
 
+    /// The client's `own` values, completed from the rows for its callbacks. `None` if they add nothing to these.
+    fn inherit_from_callbacks(&self, app: &AppConfig, own: &OwnAccess) -> Option<Policy> {
+        let rules = self.rules_for(app);
+        let entries = audiences(&rules, app);
+        let hosts_have_groups = own
+            .people()
+            .is_none_or(|people| self.is_identified_by_hosts(app, &people));
+        let entries_have_values = entries
+            .iter()
+            .all(|entry| own.without(&entry.to_access()).is_empty());
+        if hosts_have_groups && entries_have_values {
+            return None;
+        }
+        let people = own
+            .people()
+            .or_else(|| people_at_all(&entries))
+            .unwrap_or_else(Policy::clients_only);
+        let mut conditions = RuleOptions::default();
+        for rule in rule_on_app(&rules, app)?.rules() {
+            conditions = with_conditions_of(conditions, &rule.policy.options());
+        }
+        Some(own.apply_to(&people.with_options(&conditions)))
+    }
+
+    /// Whether the rows of a client's hosts can stand for its groups. A callback on the user's device has no such host.
     fn is_identified_by_hosts(&self, app: &AppConfig, people: &Policy) -> bool {
-        let has_hosts = self.tenancies(&app.name).iter().all(|it| {
-            let site = &it.url.site;
-            it.place.is_some()
-                || !self.is_shared(site)
-                    && policy_for(&site.clone().into(), &self.rows).people() == *people
+        let has_hosts = self.hosts_of(&app.name).iter().all(|at_host| {
+            at_host.place.is_some() || self.is_dedicated_to(&at_host.url.site, people)
         });
-        has_hosts
-            && app.has_callbacks()
-            && !app.connection.callbacks.iter().any(|it| is_on_device(it))
+        let mut callbacks = app.connection.callbacks.iter();
+        has_hosts && app.has_callbacks() && !callbacks.any(|callback| is_on_device(callback))
+    }
+
+    /// Whether a host has a single app, and admits exactly these people.
+    fn is_dedicated_to(&self, site: &Site, people: &Policy) -> bool {
+        !self.is_shared(site) && policy_for(&site.clone().into(), &self.rows).people() == *people
     }
 
     /// The values in effect where the pages of an app begin, or if it has none, at its sign-in.
     pub fn access_at_place(&self, app: &AppConfig) -> OwnAccess {
-        let mut tenants = self.tenancies(&app.name).into_iter();
-        match tenants.find_map(|it| it.place.as_ref()) {
+        match self.places_of(&app.name).next() {
             Some(place) => OwnAccess::of(&policy_for(place, &self.rows)),
             None => self.access_of(app),
         }
@@ -74,7 +72,8 @@ impl Table {
 
     /// The values in effect for who enters an app. Empty if it has no entry.
     pub fn access_of(&self, app: &AppConfig) -> OwnAccess {
-        let access = rule_on_app(&self.rules_for(app), app).map(|it| it.audience().to_access());
+        let access =
+            rule_on_app(&self.rules_for(app), app).map(|ruling| ruling.audience().to_access());
         let access = access.unwrap_or_default();
         if app.is_client() {
             access.for_sign_in()
@@ -82,4 +81,14 @@ impl Table {
             access
         }
     }
+}
+
+/// The people at these entries. `None` if they differ, because one row cannot give callbacks different groups.
+fn people_at_all(entries: &[Audience]) -> Option<Policy> {
+    let mut people = entries.iter().map(Audience::people);
+    let first = people.next()?;
+    if people.any(|other| other != first) {
+        return None;
+    }
+    first.to_policy()
 }

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use sojourn_base::config::{AccessRule, Aspect, OwnAccess, SettingValues, Site, Target};
+use sojourn_base::config::{
+    AccessRule, AccessValue, AppConfig, Aspect, OwnAccess, SettingValues, Site, Target,
+};
 
-use super::Table;
-use super::rows::list_covering;
+use super::rows::{Rule, list_covering};
+use super::{AppAtHost, Table};
 use crate::AccessTarget;
 
 /// By the name of a value: the target of a rule, `the app NAME`, or `the former app NAME`.
@@ -24,66 +26,90 @@ pub fn describe_sources(sources: &Sources) -> Vec<String> {
     Aspect::ALL.into_iter().filter_map(describe).collect()
 }
 
+/// An app or a rule from which a row may have its values.
+struct Candidate {
+    label: String,
+    access: OwnAccess,
+}
+
+impl Candidate {
+    fn of_rule(rule: Rule<'_>) -> Self {
+        Self {
+            label: rule.target.to_string(),
+            access: OwnAccess::of(rule.policy),
+        }
+    }
+
+    fn of_app(app: &AppAtHost, access: OwnAccess) -> Self {
+        let kind = if app.is_removed { "former app" } else { "app" };
+        let label = format!("the {kind} {}", app.name);
+        Self { label, access }
+    }
+}
+
 impl Table {
-    /// `values` are those from which the table was computed.
+    /// The source of each value that a row names. The table was computed from `values`.
     pub fn find_sources(&self, row: &AccessRule, values: &SettingValues) -> Sources {
         let mut candidates = Vec::new();
         let mut pages = vec![row.target.clone()];
         if let Site::App(name) = &row.target.site
             && let Some(app) = self.app(name)
         {
-            candidates.push((format!("the app {name}"), app.access.clone()));
-            let urls = app.connection.callbacks.iter().chain([&app.url]);
-            let urls = urls.filter_map(|url| AccessTarget::of_url(url).ok());
-            pages.extend(
-                urls.filter_map(|it| {
-                    Target::parse(&format!("GET {}{}", it.host(), it.path()?)).ok()
-                }),
-            );
+            candidates.push(Candidate {
+                label: format!("the app {name}"),
+                access: app.access.clone(),
+            });
+            pages.extend(list_sign_in_pages(app));
         }
         for page in &pages {
-            let (hosts, paths): (Vec<_>, Vec<_>) = list_covering(page, values)
-                .into_iter()
-                .partition(|it| it.0.is_whole_site());
-            candidates.extend(
-                paths
-                    .iter()
-                    .map(|it| (it.0.to_string(), OwnAccess::of(it.1))),
-            );
-            let owner = self.owner(page).map(|it| (it, it.claim.access.clone()));
-            let lenders = self.tenants(&page.site).iter().filter(|it| it.lends);
-            let lenders = lenders.map(|it| {
-                (
-                    it,
-                    it.claim.access.select(|aspect, _| aspect == Aspect::Groups),
-                )
-            });
-            for (tenant, access) in owner.into_iter().chain(lenders) {
-                let kind = if tenant.is_remnant {
-                    "former app"
-                } else {
-                    "app"
-                };
-                candidates.push((format!("the {kind} {}", tenant.name), access));
-            }
-            candidates.extend(
-                hosts
-                    .iter()
-                    .map(|it| (it.0.to_string(), OwnAccess::of(it.1))),
-            );
+            candidates.extend(self.list_candidates(page, values));
         }
         let mut sources = Sources::new();
-        for (aspect, value) in OwnAccess::named_by(&row.policy).0 {
-            let mut naming = candidates
-                .iter()
-                .filter(|it| it.1.0.get(&aspect).is_some_and(|it| *it != aspect.empty()));
-            let equal = naming.clone().find(|it| it.1.0[&aspect] == value);
-            sources.extend(
-                equal
-                    .or_else(|| naming.next())
-                    .map(|it| (aspect.name().to_owned(), it.0.clone())),
-            );
+        for value in OwnAccess::named_by(&row.policy).values() {
+            if let Some(source) = choose_source(value, &candidates) {
+                sources.insert(value.aspect().name().to_owned(), source.label.clone());
+            }
         }
         sources
     }
+
+    /// What may decide a page, the most specific first: rules for pages, apps, and rules for whole sites.
+    fn list_candidates(&self, page: &Target, values: &SettingValues) -> Vec<Candidate> {
+        let (for_sites, for_pages): (Vec<_>, Vec<_>) = list_covering(page, values)
+            .into_iter()
+            .partition(|rule| rule.target.is_whole_site());
+        let mut candidates: Vec<_> = for_pages.into_iter().map(Candidate::of_rule).collect();
+        if let Some(owner) = self.owner(page) {
+            candidates.push(Candidate::of_app(owner, owner.access.own.clone()));
+        }
+        for app in self.apps_at(&page.site) {
+            if app.covers_rest_of_host {
+                candidates.push(Candidate::of_app(app, app.access.own.only(Aspect::Groups)));
+            }
+        }
+        candidates.extend(for_sites.into_iter().map(Candidate::of_rule));
+        candidates
+    }
+}
+
+/// The callbacks and the URL of a client, from whose rules its sign-in inherits.
+fn list_sign_in_pages(app: &AppConfig) -> impl Iterator<Item = Target> {
+    let urls = app.connection.callbacks.iter().chain([&app.url]);
+    urls.filter_map(|url| {
+        let url = AccessTarget::of_url(url).ok()?;
+        Target::parse(&format!("GET {}{}", url.host(), url.path()?)).ok()
+    })
+}
+
+/// The first candidate with exactly this value, or else the first that sets its aspect. An intersection of
+/// networks, for example, equals none of its sources.
+fn choose_source<'c>(value: &AccessValue, candidates: &'c [Candidate]) -> Option<&'c Candidate> {
+    let aspect = value.aspect();
+    let mut setting = candidates
+        .iter()
+        .filter(|source| source.access.get(aspect).is_some_and(|set| !set.is_empty()));
+    let exact = setting
+        .clone()
+        .find(|source| source.access.get(aspect) == Some(value));
+    exact.or_else(|| setting.next())
 }

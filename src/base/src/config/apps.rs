@@ -7,6 +7,7 @@
 //! It also has its `own_access`, from which `identity` computes rules.
 
 use hyper::Uri;
+use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::access::AccessRule;
@@ -46,8 +47,51 @@ pub struct AppConfig {
     /// What its `groups` say.
     pub wanted: Option<Policy>,
     pub access: OwnAccess,
-    /// `None`: it has the whole host if it is alone there, and the host has no rule.
-    pub whole_host: Option<bool>,
+    pub whole_host: WholeHost,
+}
+
+/// The setting `whole_host`: whether an app at `example.com/wiki` also has the pages outside `/wiki`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "Option<bool>", into = "Option<bool>")]
+pub enum WholeHost {
+    /// Not set: it has them if it is alone on the host, and the host has no rule.
+    #[default]
+    Auto,
+    Yes,
+    No,
+}
+
+impl WholeHost {
+    pub fn is_auto(self) -> bool {
+        self == Self::Auto
+    }
+}
+
+impl From<Option<bool>> for WholeHost {
+    fn from(flag: Option<bool>) -> Self {
+        match flag {
+            None => Self::Auto,
+            Some(true) => Self::Yes,
+            Some(false) => Self::No,
+        }
+    }
+}
+
+impl From<WholeHost> for Option<bool> {
+    fn from(whole_host: WholeHost) -> Self {
+        match whole_host {
+            WholeHost::Auto => None,
+            WholeHost::Yes => Some(true),
+            WholeHost::No => Some(false),
+        }
+    }
+}
+
+/// `Auto` becomes null, which unsets the setting.
+impl From<WholeHost> for Json {
+    fn from(whole_host: WholeHost) -> Self {
+        Option::<bool>::from(whole_host).into()
+    }
 }
 
 /// How an app uses OpenID Connect or the Redis port.
@@ -239,19 +283,15 @@ pub(super) fn read_app(table: &mut TableReader<'_, '_>) -> AppConfig {
         access: read_own_access(table),
         whole_host: table
             .get(Member::AppWholeHost)
-            .map(|_| table.flag(Member::AppWholeHost)),
+            .map(|_| table.flag(Member::AppWholeHost))
+            .into(),
     };
-    let named = app
-        .access
-        .0
-        .iter()
-        .find(|(it, value)| **value != it.empty());
-    if let Some((aspect, _)) = named
+    if let Some(value) = app.access.values().find(|value| !value.is_empty())
         && !app.is_client()
         && app.sites().is_empty()
     {
         let hint = "set url: access rules apply to the host of the app";
-        table.refuse(aspect.member(), "has no effect", hint);
+        table.refuse(value.aspect().member(), "has no effect", hint);
     }
     app
 }

@@ -73,12 +73,6 @@ impl Aspect {
     pub fn is_condition(self) -> bool {
         matches!(self, Self::Factor | Self::MaxAge | Self::Networks)
     }
-
-    /// Whether fewer requests may pass with this value than with an inherited one.
-    pub fn restricts(self, value: &Json) -> bool {
-        self != Self::Sign
-            && (self == Self::Groups || self.is_condition()) != (*value == self.empty())
-    }
 }
 
 impl Member {

@@ -170,7 +170,7 @@ pub(super) fn read_rules_of_file(
             !app.has_callbacks() || !is_shared(rule) || app.is_proxied_at(&rule.target.site)
         };
         rules.extend(app.implied_rules().filter(is_needed));
-        if !app.access.options().is_empty() || app.whole_host.is_some() {
+        if !app.access.options().is_empty() || !app.whole_host.is_auto() {
             closed.extend(app.sites().into_iter().chain(Site::of_app(&app.name)));
         }
     }

@@ -33,6 +33,7 @@
 //!   warning, because a private network may protect them.
 
 mod access;
+mod access_value;
 mod acme;
 mod activity;
 mod advertised_host;
@@ -98,13 +99,14 @@ mod webhook;
 mod written;
 
 pub use access::{AccessRule, find_contradictions};
+pub use access_value::AccessValue;
 pub use acme::{AcmeConfig, DnsCommand};
 pub use activity::ActivityConfig;
 pub use agents::{
     AgentCallbacks, AgentsConfig, check_agent_callback, is_own_callback, split_loopback,
 };
 pub use alerts::AlertsConfig;
-pub use apps::{AppConfig, AppConnection, start_pages};
+pub use apps::{AppConfig, AppConnection, WholeHost, start_pages};
 pub use aspect::Aspect;
 pub use attributes::{AttributeConfig, ClaimType};
 pub use backup::{BackupConfig, BackupRecipient, BackupSchedule};

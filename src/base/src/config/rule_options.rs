@@ -54,8 +54,7 @@ impl Demand {
 
     /// `max_age` as a rule writes it, such as `15m`.
     pub fn max_age_text(self) -> Option<String> {
-        let secs = self.max_age_secs?;
-        Some(format_duration(u64::from(secs) * 1_000))
+        self.max_age_secs.map(format_max_age)
     }
 }
 
@@ -63,6 +62,11 @@ impl RuleOptions {
     /// Whether people need more than the right group.
     pub fn has_conditions(&self) -> bool {
         self.demand != Demand::default() || !self.networks.is_empty()
+    }
+
+    /// Whether a list is longer than a rule may write. The intersection of two valid lists can be.
+    pub(super) fn has_too_many_networks(&self) -> bool {
+        self.networks.len().max(self.public_networks.len()) > NETWORKS_MAX
     }
 
     /// The members of a rule's table that differ from their defaults.
@@ -149,6 +153,10 @@ fn read_factor(table: &Table) -> Result<bool, SettingsProblem> {
             Err(SettingsProblem::new("factor is not 1 or 2", hint))
         }
     }
+}
+
+pub(super) fn format_max_age(secs: u32) -> String {
+    format_duration(u64::from(secs) * 1_000)
 }
 
 fn parse_max_age(value: &Json) -> Result<u32, SettingsProblem> {

@@ -3,7 +3,7 @@
 //! Operators name an app, and not the rule that decides about it. They can also do so in the place of a host.
 
 use sojourn_access::OptionsEdit;
-use sojourn_access::edit::{Intent, give};
+use sojourn_access::edit::Intent;
 use sojourn_access::entries::entries;
 use sojourn_base::config::{
     AppConfig, Collection, Member, Policy, SettingValues, SettingsProblem, Site, Target, Value,
@@ -72,7 +72,7 @@ pub(super) fn enter_options(
         before,
         &SettingValues::single(row, Value::Rule(access.apply_to(&Policy::everyone()))),
     )?;
-    give(&app.name, &access, entered);
+    options.write_to_app(&app.name, entered);
     intent.options.insert(app.name.clone(), options.clone());
     Ok(())
 }

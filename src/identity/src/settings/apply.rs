@@ -236,17 +236,13 @@ fn plan_removals(
     let mut change: SettingValues = removed.map(|key| (key.clone(), Value::UNSET)).collect();
     // an app loses its whole host beside an app of the file, so a rule keeps that host closed
     let joined: BTreeSet<Site> = named.to_apps().iter().flat_map(AppConfig::sites).collect();
-    for tenant in kept_apps().flat_map(|app| table.tenancies(&app.name)) {
-        if let Some(host) = tenant.place.as_ref().filter(|it| it.is_whole_site())
+    for app in kept_apps().flat_map(|app| table.hosts_of(&app.name)) {
+        if let Some(host) = app.place.as_ref().filter(|it| it.is_whole_site())
             && joined.contains(&host.site)
             && cluster.policy_at(host).is_none()
-            && !tenant.claim.access.is_empty()
+            && !app.access.own.is_empty()
         {
-            let mut rule = tenant
-                .claim
-                .access
-                .for_sign_in()
-                .apply_to(&Policy::everyone());
+            let mut rule = app.access.own.for_sign_in().apply_to(&Policy::everyone());
             rule.inherits = true;
             change.insert_rule(host.clone(), rule);
         }

@@ -301,7 +301,7 @@ fn edit_groups(
     let edit_rule = |target: Target| -> Result<SettingValues> {
         let row = table.rows.policy_at(&target);
         let people = Policy::for_groups(edited(row)?);
-        let is_of_app = !table.authors(&target).is_empty();
+        let is_of_app = !table.source_apps(&target).is_empty();
         let present = if is_of_app {
             row
         } else {

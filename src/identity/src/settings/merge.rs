@@ -20,8 +20,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use sojourn_access::table::Table;
 use sojourn_access::table::rows::policy_for;
 use sojourn_base::config::{
-    Aspect, Collection, Member, OwnValues, Policy, Setting, SettingValues, Site, Target, Value,
-    ValueKey,
+    AccessValue, Aspect, Collection, Member, OwnValues, Policy, Setting, SettingValues, Site,
+    Target, Value, ValueKey,
 };
 
 use super::last_start::{LastStart, digest, digest_all, digest_implied_rules};
@@ -48,9 +48,9 @@ impl Cluster<'_> {
     pub fn stored_keys(self, key: &ValueKey) -> Vec<ValueKey> {
         let mut keys = vec![key.clone()];
         if let ValueKey::Rule(target) = key {
-            let authors = self.table.authors(target).into_iter();
-            let mut apps: Vec<_> = authors
-                .filter(|it| !it.is_remnant)
+            let sources = self.table.source_apps(target).into_iter();
+            let mut apps: Vec<_> = sources
+                .filter(|it| !it.is_removed)
                 .map(|it| &it.name)
                 .collect();
             if let Site::App(name) = &target.site
@@ -107,8 +107,8 @@ impl Cluster<'_> {
 
     /// Whether an app without groups would need no sign-in.
     fn has_public_host(self, app: &str) -> bool {
-        let mut tenants = self.table.tenancies(app).into_iter();
-        tenants.any(|it| policy_for(&it.url, self.values).is_public())
+        let mut at_host = self.table.hosts_of(app).into_iter();
+        at_host.any(|it| policy_for(&it.url, self.values).is_public())
     }
 
     /// Whether it has this value, or has had it.
@@ -338,7 +338,9 @@ impl Sides<'_> {
                     if *member != Member::AppGroups
                         && own.values.contains(&table)
                         && (*member == Member::AppWholeHost
-                            || member.aspect().is_some_and(|it| it.restricts(value))) =>
+                            || member.aspect().is_some_and(|aspect| {
+                                AccessValue::from_json(aspect, value).restricts()
+                            })) =>
                 {
                     merge.held.insert(key.clone());
                 }

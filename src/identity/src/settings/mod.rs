@@ -144,7 +144,7 @@ fn assess_first(mut values: SettingValues) -> Result<()> {
         format: format::NEWEST,
         ..Intent::default()
     };
-    impact::assess((&none, &Table::of(&none)), &mut values, &intent).map(drop)
+    impact::assess(&none, &Table::of(&none), &mut values, &intent).map(drop)
 }
 
 /// Like [`check_own_access`], for a file that may belong to an existing cluster. Returns a warning for each
@@ -169,9 +169,11 @@ pub fn check_file_access(config: &Config) -> Result<Vec<SettingsProblem>> {
             format!("the cluster must already have it; for a new cluster, set machine = true in [apps.{name}]"),
         ));
     }
-    for (site, tenants) in &table.hosts {
+    for (site, at_host) in &table.hosts {
         let host = table.rows.policy_at(&site.clone().into());
-        if tenants.iter().any(|it| it.lends) && host.is_some_and(Policy::is_clients_only) {
+        if at_host.iter().any(|it| it.covers_rest_of_host)
+            && host.is_some_and(Policy::is_clients_only)
+        {
             warnings.push(SettingsProblem::new(
                 format!(
                     "the apps on {site} name different groups, so the rest of that host is closed"
@@ -425,7 +427,7 @@ fn plan_undo(
     Ok(undo)
 }
 
-/// An undo leaves no remnant, so it must not take an app from a place that it has restricted since that revision.
+/// An undo stores no removed app, so it must not take an app from a place that it has restricted since that revision.
 fn check_leaves_no_later_access(
     before: &StoredSettings,
     undo: &SettingValues,

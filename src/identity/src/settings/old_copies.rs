@@ -3,7 +3,7 @@
 //! Nothing records which rules were copies, so `status` only names them. `settings keep` accepts them.
 
 use sojourn_access::Audience;
-use sojourn_access::table::rows::{list_covering, policy_for, tighten};
+use sojourn_access::table::rows::{Rule, list_covering, policy_for, tighten};
 use sojourn_base::config::{Aspect, OwnAccess, Policy, SettingValues, Target};
 
 use crate::settings_store::StoredSettings;
@@ -22,15 +22,21 @@ pub(super) fn list_open_copies(stored: &StoredSettings, file: &SettingValues) ->
 fn describe(target: &Target, stored: &StoredSettings) -> Option<String> {
     let table = stored.table();
     let row = table.rows.policy_at(target)?;
-    let tenants = table.tenants(&target.site);
-    let app = tenants.iter().find(|it| {
-        !it.is_remnant && (it.url == *target || target.is_whole_site() && tenants.len() == 1)
+    let at_host = table.apps_at(&target.site);
+    let app = at_host.iter().find(|it| {
+        !it.is_removed && (it.url == *target || target.is_whole_site() && at_host.len() == 1)
     });
     let is_place = app.is_some() || target.is_whole_site();
-    let (source, original) = list_covering(target, &table.rows)
+    let Rule {
+        target: source,
+        policy: original,
+    } = list_covering(target, &table.rows)
         .into_iter()
-        .find(|(it, _)| {
-            *it != target && (is_place || it.path == target.path && it.methods == target.methods)
+        .find(|rule| {
+            let is_same_page =
+                rule.target.path == target.path && rule.target.methods == target.methods;
+            let may_be_original = is_place || is_same_page;
+            rule.target != target && may_be_original
         })?;
     let lacks_conditions = tighten(row, &OwnAccess::of(original)) != *row;
     // other groups at an app's place are what somebody chose for it
@@ -51,14 +57,14 @@ fn describe(target: &Target, stored: &StoredSettings) -> Option<String> {
         quote(&format!("access.{target}"))
     );
     // what it adds to the original stays, in a rule that inherits the rest
-    let kept = OwnAccess::named_by(row).select(|it, _| {
-        if it == Aspect::Groups {
+    let kept = OwnAccess::named_by(row).select(|aspect| {
+        if aspect == Aspect::Groups {
             !is_wider && people != inherited
         } else {
-            !OwnAccess::named_by(original).has(it)
+            !OwnAccess::named_by(original).has(aspect)
         }
     });
-    if !kept.is_empty() || row.send_groups.is_some() || !table.authors(target).is_empty() {
+    if !kept.is_empty() || row.send_groups.is_some() || !table.source_apps(target).is_empty() {
         let mut rule = kept.apply_to(&Policy::everyone());
         rule.inherits = true;
         rule.send_groups.clone_from(&row.send_groups);

@@ -76,7 +76,8 @@ impl SettingsStore {
                 intent.file.clone_from(&self.own_values.values);
             }
             draft.access = Some(impact::assess(
-                (&before.values, before.table()),
+                &before.values,
+                before.table(),
                 &mut draft.values,
                 intent,
             )?);

@@ -9,7 +9,7 @@ use proptest::sample::{select, subsequence};
 use serde_json::{Value as Json, json};
 use sojourn_access::entries::rule_on_app;
 use sojourn_access::{AccessTarget, AudienceView};
-use sojourn_base::config::{Aspect, Member, SettingValues};
+use sojourn_base::config::{AccessValue, Aspect, Member, SettingValues};
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::format;
 
@@ -205,7 +205,7 @@ impl Office {
         let mut answers = Answers::new();
         if stored
             .table()
-            .tenancies(name)
+            .hosts_of(name)
             .iter()
             .any(|it| it.place.is_some())
         {
@@ -284,20 +284,20 @@ async fn check_tightening(history: &[Json]) {
             continue;
         }
         assert_eq!(audience.options.max_age.as_deref(), Some("5m"), "{name}");
-        let tenant = stored.table().tenancies(name)[0];
+        let app = stored.table().hosts_of(name)[0];
         // a client without pages inherits from the app that has its callback
         let owner = stored
             .table()
-            .owner(&tenant.url)
-            .filter(|_| tenant.place.is_none());
-        let factor = std::iter::once(tenant)
+            .owner(&app.url)
+            .filter(|_| app.place.is_none());
+        let factor = std::iter::once(app)
             .chain(owner)
-            .find_map(|it| it.claim.access.0.get(&Aspect::Factor));
-        let is_exempt = factor == Some(&json!(1));
+            .find_map(|it| it.access.own.get(Aspect::Factor));
+        let is_exempt = factor == Some(&AccessValue::SecondFactor(false));
         assert_eq!(audience.options.second_factor, !is_exempt, "{name}");
         if is_exempt || audience.admits(&GROUPS.map(str::to_owned)) {
             let target = AccessTarget::of_url(&url).expect("parse the URL");
-            let is_listed = tenant.place.is_none()
+            let is_listed = app.place.is_none()
                 && change
                     .access
                     .iter()
@@ -380,7 +380,7 @@ async fn check_upgrade(history: &[Json]) {
         // alone at a path, new groups are meant for its whole host
         let is_at_its_place = stored
             .table()
-            .tenancies(&app.name)
+            .hosts_of(&app.name)
             .iter()
             .all(|it| it.url.is_whole_site() || stored.table().is_shared(&it.url.site));
         if let Some(groups) = app.groups.filter(|_| has_rule && is_at_its_place) {

@@ -51,7 +51,7 @@ impl World {
         };
         let before = self.values.clone();
         self.values.apply(change);
-        sojourn_access::impact::assess((&before, &Table::of(&before)), &mut self.values, &intent)
+        sojourn_access::impact::assess(&before, &Table::of(&before), &mut self.values, &intent)
             .expect("assess the change");
         self.record.revision += 1;
         for key in before.differences(&self.values) {

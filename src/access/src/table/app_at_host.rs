@@ -1,0 +1,228 @@
+//! Apps at a host: the apps and removed apps at each host, and which pages each of them has.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use sojourn_base::config::{
+    AccessValue, AppConfig, Aspect, OwnAccess, ProxyRoute, Setting, SettingValues, Site, Target,
+    Value, ValueKey, WholeHost, is_at_or_below,
+};
+
+use super::rows::people_of;
+use crate::entries::target_of_url;
+
+/// An app at one of its hosts. An OIDC client with callbacks on two hosts appears at both.
+#[derive(Debug, Clone)]
+pub struct AppAtHost {
+    pub name: String,
+    /// Whether the app was removed, or has moved away. It still protects its pages, because its service may run on.
+    pub is_removed: bool,
+    /// The app's URL, or only the host if that URL is elsewhere.
+    pub url: Target,
+    pub access: HostAccess,
+    /// Where its pages begin: at its URL, or at the whole host. `None` for an OIDC client that has no pages here.
+    pub place: Option<Target>,
+    /// Whether its groups also apply to the pages of no app, and to the apps without groups.
+    pub covers_rest_of_host: bool,
+}
+
+/// The settings of an app that decide access at one host. For a removed app, the cluster stores them as JSON.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct HostAccess {
+    #[serde(rename = "access")]
+    pub own: OwnAccess,
+    #[serde(default)]
+    pub whole_host: WholeHost,
+    /// Whether its OIDC sign-in protects it here, and not a proxy.
+    pub is_client: bool,
+    /// Whether this removed app has left the rest of the host to another app, which had the same groups.
+    #[serde(rename = "has_ceded")]
+    pub is_replaced: bool,
+    /// Whether it has an upstream, and a path in its URL.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_routed_by_path: bool,
+}
+
+impl AppAtHost {
+    fn of_app(app: &AppConfig, site: &Site, has_app_rules: bool) -> Self {
+        let has_sign_in = has_app_rules && app.has_callbacks() && Site::of_app(&app.name).is_some();
+        let routed = app.route.as_ref().and_then(ProxyRoute::place);
+        let url = routed
+            .or_else(|| target_of_url(app))
+            .filter(|url| url.site == *site)
+            .unwrap_or_else(|| site.clone().into());
+        let access = HostAccess {
+            own: app.access.clone(),
+            whole_host: app.whole_host,
+            is_client: has_sign_in && !app.is_proxied_at(site),
+            is_replaced: false,
+            is_routed_by_path: !url.is_whole_site() && app.route.is_some(),
+        };
+        Self {
+            name: app.name.clone(),
+            is_removed: false,
+            url,
+            access,
+            place: None,
+            covers_rest_of_host: false,
+        }
+    }
+
+    fn of_removed_app(key: &ValueKey, value: &Value) -> Option<Self> {
+        let (name, url) = key.name().split_once('@')?;
+        Some(Self {
+            name: name.to_owned(),
+            is_removed: true,
+            url: Target::parse(url).ok()?,
+            access: HostAccess::deserialize(&*value.to_json()).ok()?,
+            place: None,
+            covers_rest_of_host: false,
+        })
+    }
+
+    /// Whether it is the app that has this name now, and not a removed one.
+    pub fn is_app(&self, name: &str) -> bool {
+        !self.is_removed && self.name == name
+    }
+
+    /// Whether its pages begin exactly at this target.
+    pub fn begins_at(&self, target: &Target) -> bool {
+        self.place.as_ref() == Some(target)
+    }
+
+    pub fn has_whole_host(&self) -> bool {
+        self.place.as_ref().is_some_and(Target::is_whole_site)
+    }
+
+    /// Whether the built-in proxy answers 404 below its URL.
+    pub fn blocks_path(&self) -> bool {
+        self.is_removed && self.access.is_routed_by_path
+    }
+
+    /// The key under which it is stored once it is removed.
+    pub fn removed_key(&self) -> ValueKey {
+        ValueKey::RemovedApp(format!("{}@{}", self.name, self.url))
+    }
+
+    /// Replaces its own values in the settings. A removed app that keeps none is forgotten.
+    pub fn store(&self, own: OwnAccess, values: &mut SettingValues) {
+        if !self.is_removed {
+            // an unchanged value keeps the spelling that the admin chose
+            for aspect in Aspect::ALL {
+                let value = own.get(aspect);
+                if value != self.access.own.get(aspect) {
+                    values.set(
+                        &aspect.member().of(&self.name),
+                        value.map(AccessValue::to_json),
+                    );
+                }
+            }
+        } else if own.is_empty() {
+            values.set(&self.removed_key(), Value::UNSET);
+        } else {
+            let access = HostAccess {
+                own,
+                ..self.access.clone()
+            };
+            values.set(&self.removed_key(), json!(access));
+        }
+    }
+}
+
+/// The app that has the page at a path. The longest place wins, and then the app that sets the most values.
+pub(super) fn find_owner<'t>(
+    apps: impl Iterator<Item = &'t AppAtHost>,
+    path: &str,
+) -> Option<&'t AppAtHost> {
+    apps.filter_map(|app| Some((app.place.as_ref()?, app)))
+        .filter(|(place, _)| is_at_or_below(path, &place.path))
+        .max_by_key(|(place, app)| (place.path.len(), app.access.own.len()))
+        .map(|(_, app)| app)
+}
+
+/// The apps at each host, the removed ones first.
+pub(super) fn list_by_host(
+    values: &SettingValues,
+    apps: &[AppConfig],
+    has_app_rules: bool,
+) -> BTreeMap<Site, Vec<AppAtHost>> {
+    let mut hosts: BTreeMap<Site, Vec<AppAtHost>> = BTreeMap::new();
+    for (key, value) in values.of_setting(Setting::Access) {
+        if let Some(app) = AppAtHost::of_removed_app(key, value) {
+            hosts.entry(app.url.site.clone()).or_default().push(app);
+        }
+    }
+    for app in apps {
+        for site in app.sites() {
+            let at_host = AppAtHost::of_app(app, &site, has_app_rules);
+            hosts.entry(site).or_default().push(at_host);
+        }
+    }
+    for (site, apps) in &mut hosts {
+        assign_places(&site.clone().into(), apps, values);
+    }
+    hosts
+}
+
+fn assign_places(host: &Target, apps: &mut [AppAtHost], values: &SettingValues) {
+    let has_rule = values.policy_at(host).and_then(people_of).is_some();
+    let places: Vec<_> = apps
+        .iter()
+        .map(|app| choose_place(app, apps, host, has_rule))
+        .collect();
+    for (app, place) in apps.iter_mut().zip(places) {
+        app.covers_rest_of_host = !has_rule
+            && place.is_some()
+            && !app.access.is_replaced
+            && app.access.whole_host != WholeHost::No
+            && app.access.own.has(Aspect::Groups);
+        app.place = place;
+    }
+}
+
+/// Where the pages of one of a host's `apps` begin. `has_rule` is whether a rule names the people of the host.
+fn choose_place(
+    app: &AppAtHost,
+    apps: &[AppAtHost],
+    host: &Target,
+    has_rule: bool,
+) -> Option<Target> {
+    let wants_host = match app.access.whole_host {
+        WholeHost::Auto => apps.len() == 1 && !has_rule,
+        WholeHost::Yes => true,
+        WholeHost::No => false,
+    };
+    if wants_host && may_have_host(app, apps, host) {
+        Some(host.clone())
+    } else if app.access.is_client {
+        None
+    } else {
+        Some(app.url.clone())
+    }
+}
+
+fn may_have_host(app: &AppAtHost, apps: &[AppAtHost], host: &Target) -> bool {
+    let with_pages = apps.iter().filter(|other| !other.access.is_client);
+    let is_taken = with_pages.clone().any(|other| other.url == *host);
+    // if it took the host, the enclosing app would decide about the requests for its upstream
+    let is_nested = app.access.is_routed_by_path
+        && with_pages
+            .filter(|other| other.url.includes(&app.url))
+            .count()
+            > 1;
+    if is_taken || is_nested {
+        return false;
+    }
+    if !app.access.is_client {
+        return true;
+    }
+    // a removed app with a client's name records that the host is not the client's
+    let has_left_host = if app.is_removed {
+        app.access.own.is_empty()
+    } else {
+        apps.iter()
+            .any(|other| other.is_removed && other.name == app.name)
+    };
+    !has_left_host && !host.site.is_loopback()
+}
