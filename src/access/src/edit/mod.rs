@@ -187,3 +187,6 @@ fn give(app: &str, access: &OwnAccess, values: &mut SettingValues) {
         values.set(&value.aspect().member().of(app), value.to_json());
     }
 }
+
+#[cfg(test)]
+mod tests;
