@@ -29,13 +29,13 @@ pub struct AudienceView {
 }
 
 fn implies(narrower: &[Permit], wider: &[Permit]) -> bool {
-    let is_included = |permit: &Permit| wider.iter().any(|it| permit.implies(it));
+    let is_included = |permit: &Permit| wider.iter().any(|other| permit.implies(other));
     narrower.iter().all(is_included)
 }
 
 /// The addresses that are in both lists.
 pub(crate) fn common_networks(one: &[Network], other: &[Network]) -> Vec<Network> {
-    let is_common = |it: &&Network| it.is_within(one) && it.is_within(other);
+    let is_common = |network: &&Network| network.is_within(one) && network.is_within(other);
     let common: BTreeSet<Network> = one.iter().chain(other).filter(is_common).copied().collect();
     common.into_iter().collect()
 }
@@ -49,8 +49,8 @@ impl Audience {
     pub(super) fn of_all(lists: impl Iterator<Item = Vec<Permit>>) -> Self {
         let mut kept: Vec<Vec<Permit>> = Vec::new();
         for list in lists {
-            if !kept.iter().any(|it| implies(it, &list)) {
-                kept.retain(|it| !implies(&list, it));
+            if !kept.iter().any(|other| implies(other, &list)) {
+                kept.retain(|other| !implies(&list, other));
                 kept.push(list);
             }
         }
@@ -64,7 +64,7 @@ impl Audience {
 
     /// Whether somebody is in this audience who is not in the other one.
     pub fn exceeds(&self, other: &Self) -> bool {
-        let is_ensured = |wider: &Vec<Permit>| self.0.iter().any(|it| implies(it, wider));
+        let is_ensured = |wider: &Vec<Permit>| self.0.iter().any(|list| implies(list, wider));
         !other.0.iter().all(is_ensured)
     }
 
@@ -97,7 +97,8 @@ impl Audience {
             let networks = if one.networks.is_empty() || other.networks.is_empty() {
                 [one.networks, other.networks].concat()
             } else {
-                Some(common_networks(&one.networks, &other.networks)).filter(|it| !it.is_empty())?
+                Some(common_networks(&one.networks, &other.networks))
+                    .filter(|common| !common.is_empty())?
             };
             Some(RuleOptions {
                 demand: one.demand.and(other.demand),
@@ -110,7 +111,7 @@ impl Audience {
                 clients: one
                     .clients
                     .into_iter()
-                    .filter(|it| other.clients.contains(it))
+                    .filter(|name| other.clients.contains(name))
                     .collect(),
             })
         })
@@ -138,7 +139,7 @@ impl Audience {
             public: self
                 .0
                 .iter()
-                .all(|it| it.contains(&Permit::of(Who::Anyone))),
+                .all(|permits| permits.contains(&Permit::of(Who::Anyone))),
             groups: people.0.iter().filter_map(groups_of).collect(),
             options: OptionsView::from(&options),
         }
@@ -154,7 +155,7 @@ impl From<&Policy> for Audience {
 impl AudienceView {
     /// Whether it includes an approved user in these groups who meets its conditions.
     pub fn admits(&self, groups: &[String]) -> bool {
-        let has_one_of = |named: &Vec<String>| named.iter().any(|it| groups.contains(it));
+        let has_one_of = |named: &Vec<String>| named.iter().any(|group| groups.contains(group));
         self.groups.iter().all(has_one_of)
     }
 
@@ -170,7 +171,7 @@ impl AudienceView {
 
 impl fmt::Display for AudienceView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let lists: Vec<String> = self.groups.iter().map(|it| it.join(" or ")).collect();
+        let lists: Vec<String> = self.groups.iter().map(|list| list.join(" or ")).collect();
         let options = self.options.suffix();
         match lists.as_slice() {
             _ if self.public => f.write_str("everyone, without a sign-in"),

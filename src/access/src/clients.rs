@@ -63,12 +63,12 @@ impl AccessRules {
         }
         if callbacks
             .clone()
-            .any(|it| split_web_uri(it) == split_web_uri(callback))
+            .any(|uri| split_web_uri(uri) == split_web_uri(callback))
         {
             return self.rule_on_callback(callback);
         }
         callbacks
-            .map(|it| self.rule_on_sign_in(client, it))
+            .map(|uri| self.rule_on_sign_in(client, uri))
             .collect()
     }
 
@@ -84,7 +84,7 @@ impl AccessRules {
         };
         let mut matches = self.rule_on(&target).0;
         let is_public =
-            |found: &RuleMatch<'_>| found.rule().is_some_and(|it| it.policy.is_public());
+            |found: &RuleMatch<'_>| found.rule().is_some_and(|rule| rule.policy.is_public());
         if matches.iter().any(is_public) {
             matches.retain(|found| !is_public(found));
             matches.extend(self.match_without_public(&target));
@@ -98,7 +98,8 @@ impl AccessRules {
         let folded = path_variants::fold_unicode(path);
         let applies = |rule: &AccessRule| {
             let methods = &rule.target.methods;
-            !rule.policy.is_public() && (methods.is_empty() || methods.iter().any(|it| it == "GET"))
+            !rule.policy.is_public()
+                && (methods.is_empty() || methods.iter().any(|method| method == "GET"))
         };
         let mut matches = vec![RuleMatch::NoRuleForHost];
         let lists = self.lists_for(target.host());

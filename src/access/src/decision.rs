@@ -75,7 +75,10 @@ impl AccessRules {
     #[inline]
     pub fn rule_on_request(&self, request: &ServiceRequest<'_>) -> Ruling<'_> {
         if request.implies_others() {
-            request.targets().map(|it| self.rule_on(it)).collect()
+            request
+                .targets()
+                .map(|target| self.rule_on(target))
+                .collect()
         } else {
             self.rule_on(&request.target)
         }

@@ -24,7 +24,7 @@ pub fn rule_on_entry<'r>(rules: &'r AccessRules, app: &AppConfig, entry: &str) -
 /// The ruling for who may enter an app at all its entries. `None` if it has none.
 pub fn rule_on_app<'r>(rules: &'r AccessRules, app: &AppConfig) -> Option<Ruling<'r>> {
     let entries = entries(app);
-    let rulings = entries.iter().map(|it| rule_on_entry(rules, app, it));
+    let rulings = entries.iter().map(|entry| rule_on_entry(rules, app, entry));
     (!entries.is_empty()).then(|| rulings.collect())
 }
 
@@ -32,7 +32,7 @@ pub fn rule_on_app<'r>(rules: &'r AccessRules, app: &AppConfig) -> Option<Ruling
 pub fn audiences(rules: &AccessRules, app: &AppConfig) -> Vec<Audience> {
     let rulings = entries(app)
         .into_iter()
-        .map(|it| rule_on_entry(rules, app, it));
+        .map(|entry| rule_on_entry(rules, app, entry));
     rulings.map(|ruling| ruling.audience()).collect()
 }
 

@@ -22,7 +22,7 @@
 //! who pass. `clients` finds the ruling for a sign-in to an OIDC client, and `site_rules` keeps the rules
 //! of one host. `machines` finds the hosts for which a machine gets tokens.
 //! `permits` applies one rule's conditions to a `subject`. `stored_rule` is how the cluster keeps a rule.
-//! `table` computes the rules from what admins have said, `edit` stores that, and `entries` says who enters an app.
+//! `table` computes the rules from what admins have set, `edit` stores that, and `entries` says who enters an app.
 //! `impact` finds who gains and who loses access by a change of the settings.
 
 pub(crate) mod audience;
@@ -336,7 +336,7 @@ fn is_escape(text: &[u8], at: usize) -> bool {
 
 /// Whether the path has no dot segments, and no empty ones except the last.
 fn is_normalized(path: &str) -> bool {
-    let has_pair = |pair: &[u8; 2]| path.as_bytes().array_windows().any(|it| it == pair);
+    let has_pair = |pair: &[u8; 2]| path.as_bytes().array_windows().any(|window| window == pair);
     let has_dots = || has_pair(b"/.") && path.split('/').any(|part| matches!(part, "." | ".."));
     !has_pair(b"//") && !has_dots()
 }
@@ -380,7 +380,10 @@ impl AccessRules {
         let path = target.path().unwrap_or_default();
         for found in &mut matches {
             // a case-sensitive service sees another path here, which no rule opened
-            let Some(rule) = found.rule().filter(|it| !path.starts_with(&it.target.path)) else {
+            let Some(rule) = found
+                .rule()
+                .filter(|rule| !path.starts_with(&rule.target.path))
+            else {
                 continue;
             };
             if rule.policy.is_public() {

@@ -22,7 +22,7 @@ impl AccessRules {
     /// The rulings for the parts of `host` that a device's token can open. No token meets `max_age`.
     pub fn list_open_to_devices(&self, host: &str) -> Vec<Ruling<'_>> {
         let mut rulings = self.list_accepting(&Who::Device, host);
-        rulings.retain(|it| it.demand().max_age_secs.is_none());
+        rulings.retain(|ruling| ruling.demand().max_age_secs.is_none());
         rulings
     }
 
@@ -35,7 +35,7 @@ impl AccessRules {
                 rulings.push(self.rule_on(&AccessTarget::probe(host, &rule.target.path, method)));
             }
         }
-        rulings.retain(|it| it.accepts(who));
+        rulings.retain(|ruling| ruling.accepts(who));
         rulings
     }
 
@@ -51,11 +51,13 @@ impl AccessRules {
     /// The hosts and wildcards whose rules name the machine.
     pub fn list_sites_of_machine(&self, name: &str) -> BTreeSet<&Site> {
         let lists = self.by_host.values().chain(self.by_domain.values());
-        let naming = lists.flat_map(SiteRules::all).filter(|it| names(it, name));
+        let naming = lists
+            .flat_map(SiteRules::all)
+            .filter(|rule| names(rule, name));
         naming.map(|rule| &rule.target.site).collect()
     }
 }
 
 fn names(rule: &AccessRule, machine: &str) -> bool {
-    rule.policy.clients().any(|it| it == machine)
+    rule.policy.clients().any(|name| name == machine)
 }

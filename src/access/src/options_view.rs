@@ -74,13 +74,14 @@ impl OptionsView {
             self.max_age
                 .as_ref()
                 .map(|age| format!("authenticated within {age}")),
-            any_of(&self.networks).map(|it| format!("only from {it}")),
+            any_of(&self.networks).map(|networks| format!("only from {networks}")),
             self.keys.then(|| "also with keys".to_owned()),
             self.passes.then(|| "also with guest links".to_owned()),
             self.agents.then(|| "also with AI agents".to_owned()),
             self.device_tokens
                 .then(|| "also with device tokens".to_owned()),
-            any_of(&self.public_networks).map(|it| format!("without a sign-in from {it}")),
+            any_of(&self.public_networks)
+                .map(|networks| format!("without a sign-in from {networks}")),
             (!self.clients.is_empty()).then(|| format!("machines: {}", self.clients.join(" and "))),
         ];
         phrases.into_iter().flatten().collect()

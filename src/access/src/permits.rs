@@ -13,15 +13,21 @@ use super::subject::{Credential, Subject};
 /// The decision by the permits for people, keys, guests, agents and machines.
 pub(super) fn decide_by_identity(policy: &Policy, subject: &Subject<'_>) -> AccessDecision {
     if let Credential::Client(name) = subject.credential {
-        let own = policy.permits.iter().find(|it| it.client() == Some(name));
-        return own.map_or(AccessDecision::Forbidden, |it| {
-            decide_conditions(it, subject)
+        let own = policy
+            .permits
+            .iter()
+            .find(|permit| permit.client() == Some(name));
+        return own.map_or(AccessDecision::Forbidden, |permit| {
+            decide_conditions(permit, subject)
         });
     }
-    let for_people = policy.permits.iter().filter(|it| it.is_for_people());
+    let for_people = policy
+        .permits
+        .iter()
+        .filter(|permit| permit.is_for_people());
     let Some(user) = subject.user else {
         // a sign-in would be in vain
-        let is_outside = for_people.map(|it| is_outside(it, subject)).min();
+        let is_outside = for_people.map(|permit| is_outside(permit, subject)).min();
         return match is_outside {
             Some(true) => AccessDecision::OutsideNetworks,
             Some(false) | None => AccessDecision::SignInRequired,
@@ -30,8 +36,8 @@ pub(super) fn decide_by_identity(policy: &Policy, subject: &Subject<'_>) -> Acce
     if !user.approved || user.disabled {
         return AccessDecision::Waits;
     }
-    let own = for_people.filter(|it| it.names(&user.groups));
-    let decision = own.map(|it| decide_conditions(it, subject)).min();
+    let own = for_people.filter(|permit| permit.names(&user.groups));
+    let decision = own.map(|permit| decide_conditions(permit, subject)).min();
     let decision = decision.unwrap_or(AccessDecision::Forbidden);
     match subject.credential {
         Credential::Key { .. } if policy.admits(&Who::KeyHolder) => decision,
@@ -56,13 +62,23 @@ pub(super) fn decide_by_identity(policy: &Policy, subject: &Subject<'_>) -> Acce
 
 /// Whether the rule is public, or the request comes from one of its `public_networks`.
 pub(super) fn admits_anonymously(policy: &Policy, subject: &Subject<'_>) -> bool {
-    let mut for_anyone = policy.permits.iter().filter(|it| it.who == Who::Anyone);
-    for_anyone.any(|permit| permit.networks().is_none_or(|it| subject.is_in(it)))
+    let mut for_anyone = policy
+        .permits
+        .iter()
+        .filter(|permit| permit.who == Who::Anyone);
+    for_anyone.any(|permit| {
+        permit
+            .networks()
+            .is_none_or(|networks| subject.is_in(networks))
+    })
 }
 
 fn is_outside(permit: &Permit, subject: &Subject<'_>) -> bool {
     let is_checked = !matches!(subject.credential, Credential::Assumed | Credential::Grant);
-    is_checked && permit.networks().is_some_and(|it| !subject.is_in(it))
+    is_checked
+        && permit
+            .networks()
+            .is_some_and(|networks| !subject.is_in(networks))
 }
 
 fn decide_conditions(permit: &Permit, subject: &Subject<'_>) -> AccessDecision {

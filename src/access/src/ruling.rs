@@ -84,7 +84,10 @@ impl<'r> RuleMatch<'r> {
             Self::Rule(rule) => rule.policy.permits.clone(),
             Self::PeopleOnly(rule) => {
                 let permits = rule.policy.permits.iter();
-                permits.filter(|it| it.is_for_people()).cloned().collect()
+                permits
+                    .filter(|permit| permit.is_for_people())
+                    .cloned()
+                    .collect()
             }
             Self::NoRuleForHost => Policy::everyone().permits,
             Self::NoRuleForPath | Self::Ambiguous(_) => Vec::new(),
@@ -147,7 +150,7 @@ impl<'r> Ruling<'r> {
 
     /// Whether this kind of asker can pass here.
     pub fn accepts(&self, who: &Who) -> bool {
-        let allows = |found: &RuleMatch<'_>| matches!(found, RuleMatch::Rule(it) if it.policy.admits(who) || it.policy.is_public());
+        let allows = |found: &RuleMatch<'_>| matches!(found, RuleMatch::Rule(rule) if rule.policy.admits(who) || rule.policy.is_public());
         self.rules().any(|rule| rule.policy.admits(who)) && self.0.iter().all(allows)
     }
 

@@ -72,7 +72,7 @@ impl SiteRules {
 
     /// The more specific ones first.
     pub fn all(&self) -> impl Iterator<Item = &AccessRule> {
-        self.rules.iter().map(|it| &it.rule)
+        self.rules.iter().map(|entry| &entry.rule)
     }
 
     /// The rules that a path matches, the more specific ones first. `folded` is the path after
@@ -88,7 +88,7 @@ impl SiteRules {
             (0..0, self.look_up(folded))
         };
         let candidates = few.chain(indexed).map(|at| &self.rules[at]);
-        candidates.filter_map(move |it| Some((&it.rule, it.classify_path(path, folded)?)))
+        candidates.filter_map(move |entry| Some((&entry.rule, entry.classify_path(path, folded)?)))
     }
 
     /// The positions of all rules that may match: the stem of their path is above that of this one.
@@ -154,7 +154,7 @@ mod tests {
             for path in [format!("{path}/"), format!("{}{path}", named[0]), format!("{}.x", named[1])] {
                 let folded = fold_unicode(&path);
                 let scanned = rules.rules.iter();
-                let scanned = scanned.filter_map(|it| Some((&it.rule, it.classify_path(&path, &folded)?)));
+                let scanned = scanned.filter_map(|entry| Some((&entry.rule, entry.classify_path(&path, &folded)?)));
                 prop_assert!(rules.matching(&path, &folded).eq(scanned), "{}", path);
             }
         }

@@ -92,7 +92,9 @@ impl<'a> Subject<'a> {
     pub fn meets(&self, demand: Demand) -> bool {
         let asks_no_age = demand.max_age_secs.is_none();
         let meets_with = |has_two_factors: bool| has_two_factors || !demand.second_factor;
-        let has_two_factors = self.authentication.is_some_and(|it| it.has_two_factors());
+        let has_two_factors = self
+            .authentication
+            .is_some_and(|authentication| authentication.has_two_factors());
         match self.credential {
             Credential::Assumed => true,
             Credential::Session => meets_with(has_two_factors) && self.is_recent(demand),
@@ -121,7 +123,7 @@ impl<'a> Subject<'a> {
     }
 
     pub(super) fn is_in(&self, networks: &[Network]) -> bool {
-        let is_inside = |address| networks.iter().any(|it| it.contains(address));
+        let is_inside = |address| networks.iter().any(|network| network.contains(address));
         self.address.is_some_and(is_inside)
     }
 }

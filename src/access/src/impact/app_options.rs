@@ -26,7 +26,8 @@ pub fn find_options(rules: &AccessRules, app: &AppConfig) -> RuleOptions {
 pub(super) fn check_holds(edit: &OptionsEdit, rules: &AccessRules, app: &AppConfig) -> Result<()> {
     let name = &app.name;
     if !holds_at_entries(&edit.conditions(), rules, app)? {
-        let audience = rule_on_app(rules, app).map_or_else(Audience::nobody, |it| it.audience());
+        let audience =
+            rule_on_app(rules, app).map_or_else(Audience::nobody, |ruling| ruling.audience());
         let message = format!(
             "the app {name} is open to {}, and none of its rules can take these conditions",
             audience.to_view()
@@ -45,7 +46,7 @@ pub(super) fn check_holds(edit: &OptionsEdit, rules: &AccessRules, app: &AppConf
     }
     let at_start_page = options_at_start_page(rules, app);
     if edit.without_conditions().apply(&at_start_page)? != at_start_page
-        || edit.sign.is_some_and(|it| it != signs)
+        || edit.sign.is_some_and(|wanted| wanted != signs)
     {
         let message = format!(
             "public_networks, keys, passes, agents, device_tokens, clients and sign apply to forward auth, and the app {name} has no \
@@ -79,7 +80,9 @@ fn audiences_of_methods(rules: &AccessRules, app: &AppConfig) -> Vec<Audience> {
     let probes = methods
         .into_iter()
         .map(|method| AccessTarget::probe(&host, &url.path, method));
-    let mut audiences: Vec<Audience> = probes.map(|it| rules.rule_on(&it).audience()).collect();
+    let mut audiences: Vec<Audience> = probes
+        .map(|probe| rules.rule_on(&probe).audience())
+        .collect();
     audiences.retain(|audience| {
         let view = audience.to_view();
         !view.public && !view.has_no_people()

@@ -30,9 +30,9 @@ fn predecessors<'a>(entry: &str, earlier: &[&'a str], now: &[&str]) -> Vec<&'a s
     let host = |url: &str| split_web_uri(url).map(|(host, _)| host.to_owned());
     let earlier = || earlier.iter().copied();
     let candidates: [Vec<&str>; 4] = [
-        earlier().filter(|it| *it == entry).collect(),
-        earlier().filter(|it| !now.contains(it)).collect(),
-        earlier().filter(|it| host(it) == host(entry)).collect(),
+        earlier().filter(|old| *old == entry).collect(),
+        earlier().filter(|old| !now.contains(old)).collect(),
+        earlier().filter(|old| host(old) == host(entry)).collect(),
         earlier().collect(),
     ];
     let found = candidates.into_iter().find(|urls| !urls.is_empty());
@@ -92,7 +92,7 @@ pub(super) fn compare_pages<'a>(
         before
             .apps
             .iter()
-            .all(|it| it.name == earlier.name || !it.sites().contains(&site))
+            .all(|other| other.name == earlier.name || !other.sites().contains(&site))
     };
     let takes_all_paths = old.host() != new.host() && was_alone();
     let is_proxied = app.route.is_some();
@@ -105,12 +105,12 @@ pub(super) fn compare_pages<'a>(
         .list_named(old.host(), &mut paths, &mut methods);
     after.rules.list_named(new.host(), &mut paths, &mut methods);
     let [old_base, new_base] =
-        [old, new].map(|it| it.path().unwrap_or_default().trim_end_matches('/'));
+        [old, new].map(|url| url.path().unwrap_or_default().trim_end_matches('/'));
     let mut pairs = BTreeSet::from([(old_base.to_owned(), new_base.to_owned())]);
     for path in paths {
         for base in [old_base, new_base]
             .into_iter()
-            .filter(|it| is_at_or_below(path, it))
+            .filter(|prefix| is_at_or_below(path, prefix))
         {
             let rest = &path[base.len()..];
             pairs.insert((format!("{old_base}{rest}"), format!("{new_base}{rest}")));
@@ -140,7 +140,9 @@ pub(super) fn compare_pages<'a>(
     let is_guarded_by_sign_in = (app.has_callbacks() || earlier.has_callbacks()) && !is_proxied;
     if app.wanted.is_some() || is_guarded_by_sign_in {
         let start = before.rules.rule_on(old).audience();
-        comparisons.retain(|it| start.exceeds(&it.before) && it.before != Audience::nobody());
+        comparisons.retain(|comparison| {
+            start.exceeds(&comparison.before) && comparison.before != Audience::nobody()
+        });
     }
     comparisons
 }
@@ -164,7 +166,9 @@ pub(super) fn check_move(
         compare_all
     };
     let mut comparisons = compare(earlier, now).into_iter();
-    let Some(gain) = comparisons.find(|it| it.opens() && !it.is_decided_by(written)) else {
+    let Some(gain) =
+        comparisons.find(|comparison| comparison.opens() && !comparison.is_decided_by(written))
+    else {
         return Ok(());
     };
     let (app, audience) = (now.0, gain.after.audience().to_view().to_string());

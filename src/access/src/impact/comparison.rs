@@ -46,7 +46,7 @@ impl AccessChange {
         let mut networks = self.before.options.public_networks.iter();
         self.closes
             && !self.after.public
-            && (self.before.public || networks.any(|it| !kept.contains(it)))
+            && (self.before.public || networks.any(|network| !kept.contains(network)))
     }
 
     /// The name of the app, if this is about its entry.
@@ -149,8 +149,9 @@ impl<'r> Comparison<'r> {
             after: after.rule_on(&AccessTarget::probe(host, path, method)),
         };
         let others = probe(OTHER_METHOD);
-        let differs = |it: &Self| {
-            it.before != others.before || it.after.audience() != others.after.audience()
+        let differs = |comparison: &Self| {
+            comparison.before != others.before
+                || comparison.after.audience() != others.after.audience()
         };
         let named = methods.iter().map(|method| probe(method)).filter(differs);
         let named: Vec<Self> = named.collect();

@@ -17,21 +17,22 @@ pub(super) fn compare(before: &SettingValues, after: &SettingValues) -> Vec<Acce
     let mut changes = Vec::new();
     let removed = earlier.as_ref().filter(|_| directory.is_none());
     // its accounts stay, so the same people may pass
-    changes.extend(removed.map(|it| AccessChange {
-        target: format!("{DIRECTORY_PREFIX}{}", it.name),
+    changes.extend(removed.map(|directory| AccessChange {
+        target: format!("{DIRECTORY_PREFIX}{}", directory.name),
         opens: false,
         closes: true,
         before: everyone.clone(),
         after: everyone.clone(),
     }));
-    let is_new = |it: &LdapConfig| earlier.as_ref().map(selection) != Some(selection(it));
+    let is_new =
+        |directory: &LdapConfig| earlier.as_ref().map(selection) != Some(selection(directory));
     let Some(directory) = directory.filter(is_new) else {
         return changes;
     };
     let name = &directory.name;
     let prefix = format!("{name}:");
     let admits = |audience: &AudienceView| {
-        let has_own = |groups: &Vec<String>| groups.iter().any(|it| it.starts_with(&prefix));
+        let has_own = |groups: &Vec<String>| groups.iter().any(|group| group.starts_with(&prefix));
         !audience.public && audience.groups.iter().all(has_own)
     };
     let rules = after.rules();

@@ -39,8 +39,10 @@ pub(super) fn warn_of_second_hosts(
     after: &Snapshot<'_>,
     changed: &BTreeSet<&Target>,
 ) -> Vec<String> {
-    let policies = changed.iter().filter_map(|it| after.values.policy_at(it));
-    let names: BTreeSet<&str> = policies.flat_map(|it| it.clients()).collect();
+    let policies = changed
+        .iter()
+        .filter_map(|target| after.values.policy_at(target));
+    let names: BTreeSet<&str> = policies.flat_map(|policy| policy.clients()).collect();
     let describe = |name: &str| {
         let host = before.rules.find_only_host_of(name)?;
         let is_stopped = after.rules.find_only_host_of(name).is_none()
@@ -63,7 +65,7 @@ pub(super) fn compare_device_flows(
         let opens = app.connection.device;
         let earlier = before
             .app(&app.name)
-            .filter(|it| it.connection.device != opens)?;
+            .filter(|other| other.connection.device != opens)?;
         let (with_flow, moment) = if opens {
             (app, after)
         } else {

@@ -47,7 +47,7 @@ pub(super) fn compare(
     for app in after.apps {
         let earlier = before.app(&app.name);
         let mut probes = apps::compare_entries((earlier, &before.rules), (app, &after.rules));
-        if let Some(earlier) = earlier.filter(|it| apps::has_moved(it, app)) {
+        if let Some(earlier) = earlier.filter(|old| apps::has_moved(old, app)) {
             let pages = apps::compare_pages((earlier, before), (app, after));
             probes.extend(pages.into_iter().filter(Comparison::opens));
         }
@@ -74,7 +74,10 @@ fn list_affected(
     changed: &BTreeSet<&Target>,
 ) -> BTreeMap<Site, BTreeSet<String>> {
     let mut paths: BTreeMap<Site, BTreeSet<String>> = BTreeMap::new();
-    for target in changed.iter().filter(|it| !matches!(it.site, Site::App(_))) {
+    for target in changed
+        .iter()
+        .filter(|target| !matches!(target.site, Site::App(_)))
+    {
         let of_site = paths.entry(target.site.clone()).or_default();
         of_site.insert(target.path.to_ascii_lowercase());
     }
@@ -84,7 +87,7 @@ fn list_affected(
     let named = after.values.rules().map(|(target, _)| &target.site);
     let sites: BTreeSet<&Site> = named.chain(paths.keys()).collect();
     let with_paths = sites.into_iter().map(|site| {
-        let inherited = site.with_wildcards().filter_map(|it| paths.get(&it));
+        let inherited = site.with_wildcards().filter_map(|site| paths.get(&site));
         (
             site.clone(),
             inherited.flatten().cloned().collect::<BTreeSet<_>>(),
@@ -116,7 +119,7 @@ pub(super) fn find_restriction(before: &Snapshot<'_>, target: &Target, rule: &Po
     let earlier = before.values.policy_at(target);
     if options.has_conditions()
         && !rule.is_clients_only()
-        && earlier.is_some_and(|it| it.people() == rule.people())
+        && earlier.is_some_and(|old| old.people() == rule.people())
     {
         Policy::everyone().with_options(&options)
     } else {
@@ -133,25 +136,29 @@ fn warn_of_outranking_hosts(
     let mut restrictions: BTreeMap<&Site, Vec<(&Target, Policy)>> = BTreeMap::new();
     for target in changed
         .iter()
-        .filter(|it| matches!(it.site, Site::Subdomains(_)))
+        .filter(|target| matches!(target.site, Site::Subdomains(_)))
     {
         let policy = after.values.policy_at(target);
         let policy = policy.filter(|policy| policy.restricts());
         restrictions
             .entry(&target.site)
             .or_default()
-            .extend(policy.map(|it| (*target, find_restriction(before, target, it))));
+            .extend(policy.map(|policy| (*target, find_restriction(before, target, policy))));
     }
     if restrictions.is_empty() {
         return Vec::new();
     }
     let mut missed: BTreeMap<&Target, BTreeSet<String>> = BTreeMap::new();
-    let sites: BTreeSet<&Site> = after.values.rules().map(|it| &it.0.site).collect();
+    let sites: BTreeSet<&Site> = after
+        .values
+        .rules()
+        .map(|(target, _)| &target.site)
+        .collect();
     for site in sites {
         let host = site.to_string();
         for (target, policy) in site
             .wildcards()
-            .filter_map(|it| restrictions.get(&it))
+            .filter_map(|site| restrictions.get(&site))
             .flatten()
         {
             let is_wider = |method: &str| {
@@ -198,7 +205,7 @@ fn warn_of_unaffected_clients(after: &Snapshot<'_>, changed: &BTreeSet<&Target>)
     for app in after.apps {
         let own = Site::App(app.name.clone());
         let has_own = !sites.contains(&own) && after.values.policy_at(&own.into()).is_some();
-        let is_changed = |site: &Site| site.with_wildcards().any(|it| sites.contains(&it));
+        let is_changed = |site: &Site| site.with_wildcards().any(|site| sites.contains(&site));
         if has_own && app.wanted.is_none() && app.sites().iter().any(is_changed) {
             names.insert(app.name.clone());
         }
@@ -216,7 +223,7 @@ fn warn_of_wider_apps(after: &Snapshot<'_>) -> impl Iterator<Item = String> {
     after.apps.iter().filter_map(|app| {
         let wanted = Audience::from(app.wanted.as_ref()?);
         let audiences = audiences(&after.rules, app);
-        let wider = audiences.iter().find(|it| it.people().exceeds(&wanted))?;
+        let wider = audiences.iter().find(|audience| audience.people().exceeds(&wanted))?;
         Some(format!(
             "the app {0} stays open to {1}, because a more specific rule decides\n  hint: `sojourn app show {0}` names it",
             app.name,

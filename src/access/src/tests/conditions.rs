@@ -216,7 +216,7 @@ proptest! {
         let machine = Subject::machine("billing", from.parse().ok());
         for path in ["/", "/admin", "/ADMIN", "/admin.json"] {
             let ruling = rules.rule_on(&target(path));
-            let is_named = |rule: &AccessRule| rule.policy.clients().any(|it| it == "billing");
+            let is_named = |rule: &AccessRule| rule.policy.clients().any(|name| name == "billing");
             match ruling.decide(&machine) {
                 AccessDecision::Pass => {
                     prop_assert!(ruling.rules().all(is_named), "{path}");

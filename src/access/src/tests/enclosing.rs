@@ -57,7 +57,7 @@ proptest! {
             enter(&mut values, &key, rule);
         }
         let written = AccessRules::new(&values.to_rules());
-        let is_complete = values.rules().all(|it| !it.1.inherits);
+        let is_complete = values.rules().all(|(_, rule)| !rule.inherits);
         add_app(&mut values, "users", ROUTE, &["admins", "users"]);
         if has[0] {
             add_app(&mut values, "site", "", &["site"]);
@@ -78,7 +78,7 @@ proptest! {
                 let probe = AccessTarget::probe(HOST, &path, method);
                 let admitted = rules.rule_on(&probe).audience();
                 prop_assert!(!admitted.exceeds(&members), "opened: {:?}", probe);
-                let has_factor = admitted.options().is_some_and(|it| it.demand.second_factor);
+                let has_factor = admitted.options().is_some_and(|options| options.demand.second_factor);
                 let needs_factor = has[3] && !path.ends_with("docs") && admitted != Audience::nobody();
                 prop_assert!(has_factor || !needs_factor, "MFA is lost: {:?}", probe);
                 let deciding = written.rule_on(&probe).rules().last();
@@ -169,7 +169,11 @@ fn wildcard_page_lifts_no_rule_for_a_method() {
                 Audience::from(&Policy::for_groups(groups)),
                 "{method} {path}"
             );
-            assert!(admitted.options().is_some_and(|it| it.demand.second_factor));
+            assert!(
+                admitted
+                    .options()
+                    .is_some_and(|options| options.demand.second_factor)
+            );
         }
     }
 }
