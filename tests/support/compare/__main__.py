@@ -2,6 +2,7 @@
 
 files    new nodes of both versions start with the same random file
 states   the old version writes a random state, which the new one upgrades, and whose apps get their groups again
+changes  both get the same commands, files and undos, and must also print and store the same; this checks a refactoring
 
 Each case has its own seed. A difference is shrunk and printed, and the exit status is 1.
 """
@@ -19,6 +20,7 @@ from functools import partial
 from pathlib import Path
 
 from cases import Case, Dice
+from changes import compare_changes
 from comparison import Comparison, Difference, Version
 from node import PREAMBLE, Refused
 
@@ -34,7 +36,8 @@ def try_seed(kind: str, seed: int, old: Version, compare: Compare) -> tuple[Case
     for _ in range(500):
         file = dice.file(rules, apps)
         if old.accepts(file):
-            case = Case(file, dice.steps(file) if kind == "states" else [])
+            draw_steps = dice.changes if kind == "changes" else dice.steps
+            case = Case(file, [] if kind == "files" else draw_steps(file))
             with suppress(Refused):
                 return case, compare(case)
     raise RuntimeError("the old binary refuses every file")
@@ -64,14 +67,14 @@ def cpu_secs() -> float:
 
 def run(options: argparse.Namespace, comparison: Comparison) -> bool:
     kind = options.kind
-    compare_seed = comparison.compare_files if kind == "files" else comparison.compare_states
+    modes = {"files": Comparison.compare_files, "states": Comparison.compare_states, "changes": compare_changes}
     started = cpu_secs()
     differing = []
     done = 0
     for done, seed in enumerate(range(options.seed, options.seed + options.count), 1):
         words = [sys.argv[0], str(options.old), str(options.new), kind, "1", f"--seed={seed}"]
         again = f"repeat it with: python3 -B {shlex.join(words)}"
-        compare = partial(compare_seed, seed=seed)
+        compare = partial(modes[kind], comparison, seed=seed)
         try:
             case, difference = try_seed(kind, seed, comparison.old, compare)
         except Exception as error:
@@ -96,7 +99,7 @@ def run(options: argparse.Namespace, comparison: Comparison) -> bool:
     for name, count in sorted(comparison.counts.items()):
         print(f"{count:6} {name}")
     cost = (cpu_secs() - started) / max(done, 1)
-    print(f"{done} {kind}, {cost:.1f} CPU seconds each; seeds that differ or fail: {differing or 'none'}")
+    print(f"{done} {kind}, {cost:.2f} CPU seconds each; seeds that differ or fail: {differing or 'none'}")
     return not differing
 
 
@@ -104,7 +107,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("old", type=Path, help="the binary of the last release")
     parser.add_argument("new", type=Path, help="the binary to compare with it")
-    parser.add_argument("kind", choices=["files", "states"])
+    parser.add_argument("kind", choices=["files", "states", "changes"])
     parser.add_argument("count", type=int, help="the number of cases")
     parser.add_argument("--seed", type=int, default=os.environ.get("TEST_SEED", "1"), help="that of the first case")
     parser.add_argument("--keep-going", action="store_true", help="print all cases that differ, without shrinking")

@@ -255,3 +255,26 @@ class Dice(Random):
             else:
                 steps.append(self.command(apps, file))
         return steps
+
+    def rare_command(self, apps: list[str]) -> Entry:
+        """Edits a single value of an app, adds a removed app again, or undoes an earlier change."""
+        name = self.choice(apps)
+        member = self.choice(["groups", "factor", "networks", "whole_host"])
+        commands = [
+            Entry(f"settings unset apps.{name}.{member}", {}),
+            Entry(f"settings set apps.{name}.whole_host={self.choice(['true', 'false'])}", {}),
+            Entry(f"settings allow {name}", {"groups": self.some(GROUPS)}),
+            Entry(f"app set {name}", {"upstream": self.choice([UPSTREAM, ""])}),
+            Entry(f"app remove {name}", {}),
+            Entry(f"app add {self.choice(APPS)}", self.connection()),
+            Entry("settings undo", {}),
+            Entry(f"settings undo {self.randint(2, 5)}", {}),
+        ]
+        return self.choice(commands)
+
+    def changes(self, file: File) -> list[Entry | Deployment]:
+        apps = [name for name in APPS if f"[apps.{name}]" in str(file)]
+        steps = self.steps(file)
+        for _ in range(2):
+            steps.insert(self.randint(1, len(steps)), self.rare_command(apps))
+        return steps

@@ -91,9 +91,9 @@ class Node:
                 self.process.kill()
         self.process = self.connection = None
 
-    def run(self, *arguments: str) -> str:
+    def execute(self, *arguments: str) -> subprocess.CompletedProcess[str]:
         """Runs a command, which can read `SECRET` as a password or a client secret."""
-        done = subprocess.run(
+        return subprocess.run(
             [self.binary, *map(fill_in_upstream, arguments), "--config", "sojourn.toml"],
             cwd=self.folder,
             env={},
@@ -103,6 +103,10 @@ class Node:
             timeout=TIMEOUT_SECS,
             check=False,
         )
+
+    def run(self, *arguments: str) -> str:
+        """Returns the output of a command, or raises `Refused`."""
+        done = self.execute(*arguments)
         if done.returncode != 0:
             raise Refused(f"`sojourn {' '.join(arguments)}` fails: {done.stderr}")
         return done.stdout.strip()
