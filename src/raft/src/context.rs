@@ -33,6 +33,7 @@ use super::transport::stream::StreamHandler;
 use super::transport::transfers::Transfers;
 use super::tuning::LogTuning;
 use super::types::{LogId, Member, NodeId, TypeConfig};
+use super::upgrade::UpgradeGuard;
 
 /// This node, and what it knows about its cluster. It contains no queue of Ops: the tasks that
 /// decide and forward Ops end when the last sender is dropped.
@@ -66,6 +67,8 @@ pub struct RaftContext {
     pub stream_handler: OnceLock<StreamHandler>,
     /// Counts subscribers for the scripts that this node decides; empty while it starts.
     pub receiver_counter: OnceLock<Arc<dyn ReceiverCounter>>,
+    /// Can hold the automatic upgrade; empty while this node starts, which also holds it.
+    pub upgrade_guard: OnceLock<UpgradeGuard>,
 }
 
 /// A node, and a term that it leads.

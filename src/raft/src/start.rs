@@ -53,7 +53,7 @@ use super::transport::tls;
 use super::transport::transfers::Transfers;
 use super::tuning::{LogTuning, RaftTimers};
 use super::types::{Member, StoredMembership};
-use super::upgrade::FormatUpgrader;
+use super::upgrade::{FormatUpgrader, UpgradeTrigger};
 use super::{Raft, RaftLog, recovery, run_blocking, stamp, upgrade};
 
 /// How long the only voter may take to read its log and lead.
@@ -274,7 +274,7 @@ impl RaftLog {
             // a new cluster has no node that could go back to an older program
             log.membership
                 .controller
-                .upgrade_format(Duration::ZERO)
+                .upgrade_format(UpgradeTrigger::Explicit)
                 .await?;
         }
         upgrade::follow_format(&log.context, dir).await?;
@@ -352,6 +352,7 @@ async fn start_raft(
         question_handler: std::sync::OnceLock::new(),
         stream_handler: std::sync::OnceLock::new(),
         receiver_counter: std::sync::OnceLock::new(),
+        upgrade_guard: std::sync::OnceLock::new(),
     }))
 }
 

@@ -3,8 +3,9 @@
 //! The log contains the format's number. The leader raises it after all members, learners included,
 //! have reported that they can read the newer format; no node can join meanwhile. Before that, each
 //! node can go back to the previous version of the program, afterwards none can. So the leader
-//! waits until all have run for an hour, unless an operator asks for the upgrade. Every node then
-//! notes the format in its data directory, where an older program finds it first.
+//! waits until all have run for an hour and its [`UpgradeGuard`] agrees, unless an operator asks for
+//! the upgrade. Every node then notes the format in its data directory, where an older program finds
+//! it first.
 
 use std::fs;
 use std::io;
@@ -38,7 +39,19 @@ const FORMAT_FILE: &str = "format";
 /// How often the leader asks whether all members can read a newer format.
 const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// How long every node must have run before the leader raises the format by itself.
-pub const UPTIME_MIN: Duration = Duration::from_secs(3_600);
+const UPTIME_MIN: Duration = Duration::from_secs(3_600);
+
+/// Returns whether the leader may raise the format without an operator.
+pub type UpgradeGuard = Box<dyn Fn() -> bool + Send + Sync>;
+
+/// Who wants to raise the format.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum UpgradeTrigger {
+    /// The leader by itself. It waits for the uptime of all nodes, and for its [`UpgradeGuard`].
+    Automatic,
+    /// An operator, or the founder of an empty cluster.
+    Explicit,
+}
 
 /// Checks that this program can read the data directory `dir`. Must run before any other file there
 /// is opened.
@@ -128,7 +141,8 @@ impl LogWorker for FormatUpgrader {
             && context.formats.written() < context.formats.newest
         {
             self.checked_at = uptime;
-            if let Err(e) = log.membership.controller.upgrade_format(UPTIME_MIN).await {
+            let controller = &log.membership.controller;
+            if let Err(e) = controller.upgrade_format(UpgradeTrigger::Automatic).await {
                 tracing::debug!(error = %e, "the cluster cannot write a newer format yet");
             }
         }
@@ -146,6 +160,12 @@ pub fn report_format(context: &RaftContext) -> FormatReport {
 }
 
 impl RaftLog {
+    /// Lets `guard` decide whether this node may raise the format by itself. Until the first call, it
+    /// may not. Later calls have no effect.
+    pub fn set_upgrade_guard(&self, guard: impl Fn() -> bool + Send + Sync + 'static) {
+        let _ = self.context.upgrade_guard.set(Box::new(guard));
+    }
+
     /// Which format the cluster writes, and which nodes prevent a newer one.
     pub async fn upgrade_status(&self) -> UpgradeStatus {
         let format = self.context.state.format();
@@ -170,7 +190,7 @@ impl RaftLog {
     }
 
     /// Has the cluster write the newest format that this node reads, unless other nodes prevent it.
-    /// Does not wait until all nodes have run for an hour.
+    /// Does not wait until all nodes have run for an hour, and does not ask the guard.
     ///
     /// # Errors
     /// Those of [`RaftLog::change_membership`], and `Conflict` if only the leader finds a node that
@@ -192,10 +212,10 @@ impl MembershipController {
     /// can join meanwhile.
     ///
     /// # Errors
-    /// `Conflict` names a member that cannot read the format or has not run for `uptime_min`;
+    /// `Conflict` names a member that cannot read the format, or what an automatic upgrade waits for;
     /// `Unavailable` on a node that does not lead; errors of
     /// [`submit`](sojourn_store::replicated_log::ReplicatedLog::submit).
-    pub async fn upgrade_format(&self, uptime_min: Duration) -> Result<()> {
+    pub async fn upgrade_format(&self, trigger: UpgradeTrigger) -> Result<()> {
         let context = &self.context;
         let _membership_lock = context.members.change_lock.lock().await;
         if !self.op_queues.may_propose() {
@@ -205,6 +225,10 @@ impl MembershipController {
         if context.state.format().number >= newest {
             return Ok(());
         }
+        let uptime_min = match trigger {
+            UpgradeTrigger::Automatic => UPTIME_MIN,
+            UpgradeTrigger::Explicit => Duration::ZERO,
+        };
         let blocks = find_blocks(context, context.members_in_log().await?, uptime_min).await;
         if let Some(UpgradeBlock {
             id,
@@ -216,6 +240,10 @@ impl MembershipController {
             return Err(Error::Conflict(
                 format!("the upgrade waits for node {id} at {address}: {reason}").into(),
             ));
+        }
+        // asked last, because the state may change while the members answer
+        if trigger == UpgradeTrigger::Automatic && !allows_automatic_upgrade(context) {
+            return Err(Error::Conflict("the upgrade waits for an operator".into()));
         }
         let is_new_cluster = context.state.applied() == 0;
         let key = Key::setting("format");
@@ -251,6 +279,10 @@ impl MembershipController {
         }
         Ok(())
     }
+}
+
+fn allows_automatic_upgrade(context: &RaftContext) -> bool {
+    context.upgrade_guard.get().is_some_and(|guard| guard())
 }
 
 /// Finds the members that cannot read this node's newest format, do not answer, or have not run for

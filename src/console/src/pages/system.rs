@@ -54,7 +54,7 @@ pub(super) struct SystemReport {
     pub findings: Vec<Finding>,
     /// What is well: the nodes, the last backup and the certificate.
     pub ticks: Vec<Tick>,
-    /// What goes on and needs nobody, such as an upgrade.
+    /// What goes on and is no problem, such as an upgrade.
     notes: Vec<ClusterFinding>,
     nodes: Vec<ClusterNodeDetails>,
     sites: Vec<SiteRow>,

@@ -89,7 +89,20 @@ impl SettingsKeeper {
         if should_offer && let Err(error) = keeper.offer().await {
             tracing::debug!(%error, "the edits of this node's file are submitted later");
         }
+        keeper.guard_upgrade();
         keeper
+    }
+
+    /// Leaves the upgrade to an operator while it would give anyone access.
+    fn guard_upgrade(&self) {
+        // the settings own the log
+        let settings = Arc::downgrade(&self.identity.settings);
+        self.log.set_upgrade_guard(move || {
+            settings.upgrade().is_some_and(|settings| {
+                let changes = settings.list_upgrade_changes();
+                !changes.iter().any(|change| change.opens)
+            })
+        });
     }
 
     async fn offer(&mut self) -> Result<()> {
@@ -151,6 +164,7 @@ impl SettingsKeeper {
                 SettingsNote::new(
                     identity.settings.find_disagreements(start),
                     &progress.refusal,
+                    &identity.settings.list_upgrade_changes(),
                 )
             });
             note.map(StatusNote::Settings).into_iter().collect()

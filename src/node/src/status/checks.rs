@@ -26,6 +26,7 @@ use super::settings::DifferingSetting;
 use super::settings_checks::{
     check_disagreements, check_drift, check_files_count, check_nested_rules, check_old_copies,
 };
+use super::upgrade_checks::check_upgrade;
 use super::upstream_checks::{UPSTREAM_DOWN, check_proxy_off, check_substituted_upstreams};
 use super::webhook_checks::{check_dropped_webhooks, check_webhook_backlogs};
 
@@ -278,35 +279,6 @@ fn check_clocks(facts: &ClusterFacts) -> Vec<Finding> {
     wrong.map(finding).collect()
 }
 
-/// An upgrade may take days, and scripts that restart one node after another wait until all is
-/// well. So it is no problem.
-fn check_upgrade(facts: &ClusterFacts) -> Vec<Finding> {
-    let upgrade = &facts.upgrade;
-    if upgrade.format >= upgrade.newest {
-        return Vec::new();
-    }
-    let newest = upgrade.newest;
-    if upgrade.blocked_by.is_empty() {
-        let message = format!(
-            "the cluster still writes format {}, and format {newest} within an hour",
-            upgrade.format
-        );
-        return vec![Finding::new(
-            message,
-            "`sojourn cluster upgrade` completes the upgrade now; after that, no node can be downgraded",
-        )];
-    }
-    let blocks = upgrade.blocked_by.iter().map(|block| {
-        let message = format!(
-            "the upgrade to format {newest} waits for {}: {}",
-            facts.call(block.id),
-            block.reason
-        );
-        Finding::new(message, "start the new version on this node, or remove it")
-    });
-    blocks.collect()
-}
-
 fn check_dropped_events(facts: &ClusterFacts) -> Vec<Finding> {
     let hint = "the largest source lost its events first; look for a flood with `sojourn activity`, or raise activity.size";
     let dropped = facts.dropped_events.iter();
@@ -333,7 +305,7 @@ impl ClusterFacts {
 
 #[cfg(test)]
 pub mod tests {
-    use sojourn_control::protocol::{NodeResources, UpgradeBlock, UpgradeStatus};
+    use sojourn_control::protocol::{NodeResources, UpgradeStatus};
     use sojourn_identity::OutboxSummary;
 
     use super::*;
@@ -495,28 +467,5 @@ pub mod tests {
         let mut facts = facts();
         facts.nodes[2].name = "two".to_owned();
         assert_eq!(facts.call_all(&[1, 2, 3]), "one, two (2) and two (3)");
-    }
-
-    #[test]
-    fn waiting_upgrade_is_a_note() {
-        let mut facts = facts();
-        facts.upgrade.newest = 5;
-        let (problems, notes) = run_all(&facts);
-        assert!(
-            problems.is_empty() && notes[0].message.contains("within an hour"),
-            "{notes:?}"
-        );
-        let block = UpgradeBlock {
-            id: 2,
-            address: String::new(),
-            reason: "it is older".to_owned(),
-        };
-        facts.upgrade.blocked_by.push(block);
-        let (problems, notes) = run_all(&facts);
-        assert!(problems.is_empty(), "{problems:?}");
-        assert_eq!(
-            notes[0].message,
-            "the upgrade to format 5 waits for two: it is older"
-        );
     }
 }

@@ -30,6 +30,7 @@ mod script_checks;
 mod self_report;
 mod settings;
 mod settings_checks;
+mod upgrade_checks;
 mod upstream_checks;
 mod upstream_note;
 mod upstream_probes;

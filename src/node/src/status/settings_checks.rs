@@ -4,11 +4,12 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use sojourn_identity::settings::{Conflict, Disagreements};
+use sojourn_identity::settings::{AccessChange, Conflict, Disagreements};
 use sojourn_store::state::format;
 
 use super::ClusterFacts;
 use super::finding::Finding;
+use super::upgrade_checks::UpgradeImpact;
 
 /// Values that a finding names. A file may differ in thousands of rules.
 const NAMED_MAX: usize = 10;
@@ -25,10 +26,17 @@ pub struct SettingsNote {
     /// Why the cluster could not take its settings as the first ones; otherwise empty.
     #[serde(default)]
     founding_refusal: String,
+    /// `None` from a node of an older version.
+    #[serde(default)]
+    pub(super) upgrade_impact: Option<UpgradeImpact>,
 }
 
 impl SettingsNote {
-    pub fn new(mut disagreements: Disagreements, founding_refusal: &str) -> Self {
+    pub fn new(
+        mut disagreements: Disagreements,
+        founding_refusal: &str,
+        upgrade_changes: &[AccessChange],
+    ) -> Self {
         disagreements.conflicts.truncate(NAMED_MAX + 1);
         disagreements.vanished.truncate(NAMED_MAX + 1);
         disagreements.absent.truncate(NAMED_MAX + 1);
@@ -39,6 +47,7 @@ impl SettingsNote {
         Self {
             disagreements,
             founding_refusal: founding_refusal.to_owned(),
+            upgrade_impact: Some(UpgradeImpact::of(upgrade_changes)),
         }
     }
 }

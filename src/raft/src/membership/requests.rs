@@ -30,6 +30,7 @@ use crate::transport::connection::{CallError, PeerConnection};
 use crate::transport::keys::Ed25519PublicKey;
 use crate::transport::pool::Priority;
 use crate::types::{Member, NodeId};
+use crate::upgrade::UpgradeTrigger;
 
 /// How far behind the leader a learner may be when it becomes a voter, in log entries.
 const CAUGHT_UP_ENTRIES: u64 = 1_000;
@@ -212,7 +213,7 @@ impl MembershipController {
             MembershipRequest::Promote { id } => self.promote(id).await,
             MembershipRequest::Remove { id } => self.remove(id).await,
             MembershipRequest::TransferLeadership { id } => self.transfer_leadership(id).await,
-            MembershipRequest::UpgradeFormat => self.upgrade_format(Duration::ZERO).await,
+            MembershipRequest::UpgradeFormat => self.upgrade_format(UpgradeTrigger::Explicit).await,
         }
     }
 

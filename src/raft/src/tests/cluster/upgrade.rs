@@ -7,7 +7,7 @@ use sojourn_store::state::format::{ClusterFormat, FRAMED_USERS, NEWEST};
 
 use super::*;
 use crate::propose::pending_op::LEADER_TIMEOUT;
-use crate::upgrade::{UPTIME_MIN, check_format};
+use crate::upgrade::{UpgradeTrigger, check_format};
 
 const HOUR_MS: i64 = 3_600_000;
 
@@ -92,7 +92,7 @@ impl RaftTestNode {
                 .log
                 .membership
                 .controller
-                .upgrade_format(UPTIME_MIN)
+                .upgrade_format(UpgradeTrigger::Automatic)
                 .await;
             last = upgraded
                 .expect_err("upgrade the cluster too early")
@@ -109,6 +109,7 @@ impl RaftTestNode {
 #[tokio::test(flavor = "multi_thread")]
 async fn format_rises_when_all_nodes_can_read_it() {
     let leader = RaftTestNode::found_old_cluster().await;
+    leader.log.set_upgrade_guard(|| true);
     let learner = leader.add_learner_reading(1).await;
     leader.clock.advance(HOUR_MS);
     leader.wait_for_refusal("reads only up to format 1").await;
@@ -122,6 +123,31 @@ async fn format_rises_when_all_nodes_can_read_it() {
         .iter()
         .for_each(|node| node.clock.advance(HOUR_MS));
     learner
+        .wait_until("the cluster is upgraded", |node| {
+            node.log.format() == NEWEST
+        })
+        .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn guard_holds_only_the_automatic_upgrade() {
+    let leader = RaftTestNode::found_old_cluster().await;
+    leader.log.set_upgrade_guard(|| false);
+    leader.clock.advance(HOUR_MS);
+    leader.wait_for_refusal("waits for an operator").await;
+    assert_eq!(leader.log.format(), 1);
+    let status = leader.log.upgrade().await.expect("upgrade the cluster");
+    assert_eq!(status.format, NEWEST);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn automatic_upgrade_waits_until_guard_is_set() {
+    let leader = RaftTestNode::found_old_cluster().await;
+    leader.clock.advance(HOUR_MS);
+    leader.wait_for_refusal("waits for an operator").await;
+    leader.log.set_upgrade_guard(|| true);
+    leader.clock.advance(HOUR_MS);
+    leader
         .wait_until("the cluster is upgraded", |node| {
             node.log.format() == NEWEST
         })
