@@ -580,8 +580,9 @@ async fn upgrade_to_newest_format_loses_nothing() {
         let Ok(ControlResponse::Upgrade(report)) = upgraded else {
             panic!("upgrade the cluster: {upgraded:?}")
         };
+        let status = &report.status;
         assert!(
-            report.format == report.newest && report.blocked_by.is_empty(),
+            status.format == status.newest && status.blocked_by.is_empty(),
             "{report:?}"
         );
         // also writes a snapshot, which the restarted node reads

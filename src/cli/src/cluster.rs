@@ -11,8 +11,8 @@ use serde::Serialize;
 use sojourn_base::config::parse_duration_flag;
 use sojourn_control::ClusterRequest;
 use sojourn_control::protocol::{
-    ClusterFinding, ClusterNodeDetails, ClusterReport, MAJORITY_LOST, Password, Role,
-    RotationProgress, SHARED_VERSION, UpgradeStatus,
+    AccessChange, ClusterFinding, ClusterNodeDetails, ClusterReport, MAJORITY_LOST, Password, Role,
+    RotationProgress, SHARED_VERSION, UpgradeReport, UpgradeStatus,
 };
 use sojourn_node::private_file::PrivateFile;
 
@@ -111,11 +111,16 @@ Examples:
   sojourn cluster upgrade
 
 First start the new version on every node. The cluster then completes the upgrade by itself after an hour; this \
-command does not wait. Until then, you can downgrade any node to the previous version. Afterwards, you cannot.")]
+command does not wait. Until then, you can downgrade any node to the previous version. Afterwards, you cannot.
+
+If anyone would gain access, the cluster waits for this command. Review the pages with --check first.")]
     Upgrade {
-        /// Change nothing; show whether the upgrade is possible, and which nodes it waits for
+        /// Change nothing; show what the upgrade waits for, and where it will change access
         #[arg(long)]
         check: bool,
+        /// Print JSON
+        #[arg(long)]
+        json: bool,
     },
     /// Remove this node from its cluster and stop it
     #[command(after_help = "Example:\n  sojourn cluster leave --data n3")]
@@ -138,7 +143,7 @@ impl ClusterCommand {
                 ClusterRequest::RotateSigningKeys,
                 "a new key signs tokens, and the old keys are no longer published".into(),
             ),
-            Self::Upgrade { check } => return upgrade(common, check, out),
+            Self::Upgrade { check, json } => return upgrade(common, check, json, out),
             Self::Promote { node } => {
                 let id = find_node_id(common, &node)?;
                 (
@@ -249,10 +254,11 @@ fn print_status(common: &CommonArgs, json: bool, out: &mut dyn Write) -> Result<
     let problems = node
         .call(ClusterRequest::Report)
         .map_or_else(|_| Vec::new(), |report: ClusterReport| report.problems);
-    let upgrade: Option<UpgradeStatus> = node.call(ClusterRequest::Upgrade { check: true }).ok();
+    let upgrade: Option<UpgradeReport> = node.call(ClusterRequest::Upgrade { check: true }).ok();
+    let upgrade_status = upgrade.as_ref().map(|report| &report.status);
     let nodes: Vec<ListedNode> = nodes
         .into_iter()
-        .map(|node| ListedNode::new(node, upgrade.as_ref()))
+        .map(|node| ListedNode::new(node, upgrade_status))
         .collect();
     let header = [
         "ID", "NAME", "ROLE", "ADDRESS", "APPLIED", "LAG", "ANSWERS", "VERSION", "",
@@ -280,7 +286,7 @@ fn print_status(common: &CommonArgs, json: bool, out: &mut dyn Write) -> Result<
 fn print_details(
     out: &mut dyn Write,
     problems: &[ClusterFinding],
-    upgrade: Option<&UpgradeStatus>,
+    upgrade: Option<&UpgradeReport>,
 ) -> Result<(), Failure> {
     let others: Vec<&ClusterFinding> = problems
         .iter()
@@ -292,7 +298,18 @@ fn print_details(
     others
         .into_iter()
         .try_for_each(|problem| print_finding(out, "problem", problem))?;
-    upgrade.map_or(Ok(()), |upgrade| print_upgrade_report(out, upgrade))
+    let Some(upgrade) = upgrade else {
+        return Ok(());
+    };
+    let mut lines = describe_upgrade(upgrade);
+    if upgrade
+        .access
+        .as_ref()
+        .is_some_and(|changes| !changes.is_empty())
+    {
+        lines.push("`sojourn cluster upgrade --check` lists where access will change".into());
+    }
+    print_lines(out, &lines)
 }
 
 fn node_row(node: ClusterNodeDetails) -> Vec<String> {
@@ -361,22 +378,40 @@ fn rotate_secret(common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure
     Ok(())
 }
 
-fn upgrade(common: &CommonArgs, check: bool, out: &mut dyn Write) -> Result<(), Failure> {
-    let report: UpgradeStatus = common.call_node(ClusterRequest::Upgrade { check })?;
-    print_upgrade_report(out, &report)?;
-    if check || report.format >= report.newest {
+fn upgrade(
+    common: &CommonArgs,
+    check: bool,
+    json: bool,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    let report: UpgradeReport = common.call_node(ClusterRequest::Upgrade { check })?;
+    let is_complete = report.status.format >= report.status.newest;
+    if json {
+        output::print_json(out, &report)?;
+    } else {
+        let mut lines = describe_upgrade(&report);
+        for change in report.access.iter().flatten() {
+            lines.push(if is_complete {
+                change.to_string()
+            } else {
+                describe_future_change(change)
+            });
+        }
+        print_lines(out, &lines)?;
+    }
+    if check || is_complete {
         return Ok(());
     }
     let hint = "start the new version on these nodes, or remove them; then run the command again";
     Err(Failure::Other(format!(
         "the upgrade to format {} was not completed\n  hint: {hint}",
-        report.newest
+        report.status.newest
     )))
 }
 
-fn print_upgrade_report(out: &mut dyn Write, report: &UpgradeStatus) -> Result<(), Failure> {
-    for line in describe_upgrade(report) {
-        let line = hints::complete(&line);
+fn print_lines(out: &mut dyn Write, lines: &[String]) -> Result<(), Failure> {
+    for line in lines {
+        let line = hints::complete(line);
         writeln!(out, "{}", output::replace_control_chars(&line))?;
     }
     Ok(())
@@ -384,13 +419,13 @@ fn print_upgrade_report(out: &mut dyn Write, report: &UpgradeStatus) -> Result<(
 
 /// Which format the cluster writes, to which version nodes can go back, and what an upgrade waits
 /// for.
-fn describe_upgrade(report: &UpgradeStatus) -> Vec<String> {
+fn describe_upgrade(report: &UpgradeReport) -> Vec<String> {
     let UpgradeStatus {
         format,
         format_version,
         newest,
         blocked_by,
-    } = report;
+    } = &report.status;
     let is_newest = format >= newest;
     let way_back = match format_version.as_str() {
         SHARED_VERSION if is_newest => "cannot go back to a release with an older format".into(),
@@ -410,12 +445,39 @@ fn describe_upgrade(report: &UpgradeStatus) -> Vec<String> {
             block.id, block.address, block.reason
         )
     }));
-    if !is_newest && blocked_by.is_empty() {
+    if is_newest {
+        return lines;
+    }
+    if report.access.iter().flatten().any(|change| change.opens) {
+        lines.push(format!(
+            "the upgrade to format {newest} waits for `sojourn cluster upgrade`, because someone would gain access"
+        ));
+    } else if report.access.is_none() {
+        lines.push(format!(
+            "this node cannot tell whether format {newest} changes access: it is starting, or runs an older version"
+        ));
+    } else if blocked_by.is_empty() {
         lines.push(format!(
             "it will write format {newest} within an hour, or now with `sojourn cluster upgrade`"
         ));
     }
     lines
+}
+
+/// Who will pass at a page or an app after the upgrade, and who passes now.
+fn describe_future_change(change: &AccessChange) -> String {
+    let target = match change.app() {
+        Some(name) => format!("the app {name}"),
+        None => change.target.clone(),
+    };
+    let effect = if change.after.is_nobody() {
+        "closed to everyone".to_owned()
+    } else if change.opens {
+        format!("open to {}", change.after)
+    } else {
+        format!("limited to {}", change.after)
+    };
+    format!("{target} will be {effect} (now: {})", change.before)
 }
 
 /// Prints only the token to standard output, for scripts. The hint goes to standard error.

@@ -9,7 +9,7 @@ use sojourn_control::protocol::{
     AccountView, AddedUser, ClusterNodeDetails, ClusterReport, FactorType, FactorView,
     FinishedBackup, Health, Invitation, IssuedToken, KeyImportResult, LiveSession, MailDelivery,
     NodeResources, NodeStatus, OneTimeLink, OneTimeLinkPurpose, OpenInvitation, Password, Profile,
-    Role, RotationProgress, UpgradeStatus,
+    Role, RotationProgress, UpgradeReport,
 };
 use sojourn_control::{
     AppRequest, BackupScope, Caller, ClusterRequest, ControlHandler, ControlResponse as Response,
@@ -35,7 +35,7 @@ struct StubCommandHandler {
     backup: PathBuf,
     ready: bool,
     /// `None` for a node of the first version, which does not know the request.
-    upgrade: Mutex<Option<UpgradeStatus>>,
+    upgrade: Mutex<Option<UpgradeReport>>,
 }
 
 fn account(email: &str) -> AccountView {

@@ -6,9 +6,22 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_certificates::StolenKeyView;
+use sojourn_identity::settings::AccessChange;
+use sojourn_store::replicated_log::UpgradeStatus;
 
 /// The kind of the finding that most voters do not answer.
 pub const MAJORITY_LOST: &str = "majority_lost";
+
+/// How far an upgrade has come, and what it does to access.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UpgradeReport {
+    #[serde(flatten)]
+    pub status: UpgradeStatus,
+    /// What the upgrade will change, or has changed if this request completed it. Gains come first.
+    /// `None` if the node cannot tell, because it is starting or runs an older version.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub access: Option<Vec<AccessChange>>,
+}
 
 /// A node of the cluster, as the responding node sees it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

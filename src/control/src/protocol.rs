@@ -38,7 +38,7 @@ pub use sojourn_store::state::format::SHARED_VERSION;
 pub use super::app_messages::{TokenAddRequest, UnauthenticatedRedisClient};
 pub use super::cluster_messages::{
     BackupFailure, BackupStatus, CertificateValidity, ClusterFinding, ClusterNodeDetails,
-    ClusterReport, FinishedBackup, MAJORITY_LOST, NodeResources, Role, StolenReport,
+    ClusterReport, FinishedBackup, MAJORITY_LOST, NodeResources, Role, StolenReport, UpgradeReport,
 };
 pub use super::failure::{ControlFailure, FailureKind};
 pub use super::requests::{
@@ -144,7 +144,7 @@ pub enum ControlResponse {
     Token(Password),
     Rotated(RotationProgress),
     Stolen(StolenReport),
-    Upgrade(UpgradeStatus),
+    Upgrade(UpgradeReport),
     BackupMade(FinishedBackup),
     /// The probes that reached the forward-auth endpoint.
     Sightings(Vec<ReceivedProbe>),
@@ -223,7 +223,7 @@ answers! {
     ClusterReport { ControlResponse::ClusterReport(report) => report, }
     RotationProgress { ControlResponse::Rotated(rotation) => rotation, }
     StolenReport { ControlResponse::Stolen(report) => report, }
-    UpgradeStatus { ControlResponse::Upgrade(report) => report, }
+    UpgradeReport { ControlResponse::Upgrade(report) => report, }
     FinishedBackup { ControlResponse::BackupMade(backup) => backup, }
     SettingsView { ControlResponse::Settings(settings) => settings, }
     AccessCheck { ControlResponse::AccessCheck(check) => check, }

@@ -23,6 +23,7 @@ use sojourn_base::listen::{BACKLOG, PortAcceptor, wait_for_stop};
 use sojourn_base::tasks::Tasks;
 use sojourn_control::protocol::{
     ClusterRequest, ControlRequest, ControlResponse, Health, MAJORITY_LOST, NodeRequest,
+    UpgradeReport,
 };
 use sojourn_control::{BackupScope, Caller, ControlHandler, ControlServer, ProgressSender};
 use sojourn_http::HttpListener;
@@ -293,7 +294,10 @@ impl ControlHandler for CommandGate {
                 (ControlRequest::Cluster(ClusterRequest::Upgrade { check: true }), Some(log))
                     if !is_open =>
                 {
-                    Ok(ControlResponse::Upgrade(log.upgrade_status().await))
+                    Ok(ControlResponse::Upgrade(UpgradeReport {
+                        status: log.upgrade_status().await,
+                        access: None,
+                    }))
                 }
                 _ => {
                     let response = match self.wait_for_service().await {

@@ -4,11 +4,21 @@
 
 use reqwest::{Method, StatusCode};
 use serde_json::json;
+use sojourn_store::jobs::Job;
 use sojourn_store::state::format;
 
-use super::GoldenData;
-use crate::harness::{PASSWORD, eventually};
+use super::format_8::forward_auth_request;
+use super::{GoldenData, as_items, run_json};
+use crate::harness::{PASSWORD, TestBrowser, TestNode, eventually};
 use crate::settings::wiki_rule;
+
+const NESTED_RULES: &str = r#"
+access = [
+    { host = "*.held.example.com", path = "/admin", groups = ["admins"] },
+    { host = "*.held.example.com", path = "/admin/help", groups = ["staff"] },
+]
+apps.held = { url = "https://wiki.held.example.com", groups = ["staff"] }
+"#;
 
 /// The data of all releases from before this format.
 fn older_than(step: u32) -> Vec<GoldenData> {
@@ -152,4 +162,69 @@ async fn stored_languages_wait_for_the_upgrade() {
             node.done(command).await;
         }
     }
+}
+
+fn data_of_format(number: u32) -> GoldenData {
+    let found = GoldenData::all()
+        .into_iter()
+        .find(|golden| golden.format() == number);
+    found.expect("find the data of this format")
+}
+
+async fn open_help_page(browser: &TestBrowser) -> StatusCode {
+    let host = "wiki.held.example.com";
+    let request = forward_auth_request(browser, "GET", host, "/admin/help", "127.0.0.1");
+    request.send().await.expect("ask the node").status()
+}
+
+/// In format 11, only the shorter of two wildcard rules applies to an app. Then the longer one decides.
+async fn check_gain_waits_for_operator(node: &TestNode) {
+    let file = node.write_file("nested.toml", NESTED_RULES);
+    node.done(&["settings", "apply", &file]).await;
+    node.pass(2 * 3_600);
+    node.run_job(Job::FormatUpgrade).await;
+    let report = run_json(node, "cluster upgrade --check").await;
+    assert_eq!(report["format"], 11);
+    let page = "wiki.held.example.com/admin/help";
+    let is_listed = as_items(&report["access"])
+        .iter()
+        .any(|change| change["target"] == page && change["opens"] == true);
+    assert!(is_listed, "{report}");
+    let status = node.run_with(&["status"], "").await.out;
+    assert!(status.contains("waits for an operator"), "{status}");
+    let staff = node.approved("held@example.com").await;
+    node.done(&["group", "join", "staff", "held@example.com"])
+        .await;
+    assert_eq!(open_help_page(&staff).await, StatusCode::FORBIDDEN);
+
+    let output = node.done(&["cluster", "upgrade"]).await;
+    let gain = format!("{page} is now open to members of staff");
+    assert!(output.contains(&gain), "{output}");
+    assert_eq!(open_help_page(&staff).await, StatusCode::OK);
+    let report = run_json(node, "cluster upgrade --check").await;
+    assert_eq!(report["access"], json!([]));
+}
+
+#[tokio::test]
+async fn gain_of_access_holds_the_upgrade() {
+    let node = data_of_format(11).open_directory(&[]).await;
+    check_gain_waits_for_operator(&node).await;
+}
+
+#[tokio::test]
+async fn gain_holds_the_upgrade_after_a_restore() {
+    let node = data_of_format(11).restore_old_backup().await;
+    check_gain_waits_for_operator(&node).await;
+}
+
+#[tokio::test]
+async fn upgrade_without_access_rules_is_automatic() {
+    let node = data_of_format(4).open_directory(&[]).await;
+    node.pass(2 * 3_600);
+    eventually("the cluster is upgraded", async || {
+        node.pass(60);
+        node.run_job(Job::FormatUpgrade).await;
+        run_json(&node, "cluster upgrade --check").await["format"] == format::NEWEST
+    })
+    .await;
 }

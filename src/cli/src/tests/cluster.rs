@@ -1,6 +1,6 @@
 //! Commands of `sojourn cluster`: what they print, and what they request from the node.
 
-use sojourn_control::protocol::UpgradeBlock;
+use sojourn_control::protocol::{AccessChange, UpgradeBlock, UpgradeStatus};
 
 use super::*;
 
@@ -8,18 +8,45 @@ use super::*;
 pub const UNKNOWN_UPGRADE: &str = "invalid request: unknown variant `cluster_upgrade`, expected one of `health`, `status` at line 1 column 38";
 
 /// A cluster that writes `format`, and a node that reads up to format 2.
-fn upgrade_report(format: u32, blocked_by: Vec<UpgradeBlock>) -> UpgradeStatus {
+fn upgrade_report(format: u32, blocked_by: Vec<UpgradeBlock>) -> UpgradeReport {
     let format_version = if format == 1 {
         String::new()
     } else {
         "0.3.0".into()
     };
-    UpgradeStatus {
+    let status = UpgradeStatus {
         format,
         format_version,
         newest: 2,
         blocked_by,
+    };
+    UpgradeReport {
+        status,
+        access: Some(Vec::new()),
     }
+}
+
+/// A gain and two losses.
+fn access_changes() -> Vec<AccessChange> {
+    let only = |groups: &[&str]| serde_json::json!({"public": false, "groups": [groups]});
+    let changes = serde_json::json!([
+        {"target": "wiki.example.com/help", "opens": true, "closes": true,
+         "before": only(&["admins"]), "after": only(&["staff"])},
+        {"target": "app:ci", "opens": false, "closes": true,
+         "before": only(&["admins", "staff"]), "after": only(&["admins"])},
+        {"target": "POST ci.example.com", "opens": false, "closes": true,
+         "before": only(&["staff"]), "after": only(&[])},
+    ]);
+    serde_json::from_value(changes).expect("read the changes")
+}
+
+fn node_reporting(format: u32, access: Option<Vec<AccessChange>>) -> StubCommandNode {
+    let node = StubCommandNode::start(true);
+    *node.stub.upgrade.lock() = Some(UpgradeReport {
+        access,
+        ..upgrade_report(format, Vec::new())
+    });
+    node
 }
 
 fn silent_node() -> UpgradeBlock {
@@ -113,6 +140,48 @@ fn cluster_upgrade_shows_whether_nodes_can_return() {
 }
 
 #[test]
+fn upgrade_with_gains_waits_for_the_command() {
+    let node = node_reporting(1, Some(access_changes()));
+    insta::assert_snapshot!(node.run_successfully(&["cluster", "upgrade", "--check"]), @"
+    the cluster writes format 1; nodes can still go back to the previous version
+    the upgrade to format 2 waits for `sojourn cluster upgrade`, because someone would gain access
+    wiki.example.com/help will be open to members of staff (now: members of admins)
+    the app ci will be limited to members of admins (now: members of admins or staff)
+    POST ci.example.com will be closed to everyone (now: members of staff)
+    ");
+    let status = node.run_successfully(&["cluster", "status"]);
+    assert!(status.contains("cluster upgrade --check"), "{status}");
+    assert!(!status.contains("within an hour"), "{status}");
+
+    let json = node.run_successfully(&["cluster", "upgrade", "--check", "--json"]);
+    let report: UpgradeReport = serde_json::from_str(&json).expect("parse the output");
+    assert_eq!(report.access, Some(access_changes()));
+    let older: UpgradeStatus = serde_json::from_str(&json).expect("parse it as older commands do");
+    assert_eq!(older, report.status);
+}
+
+#[test]
+fn automatic_upgrade_is_promised_only_without_gains() {
+    let losses = access_changes().split_off(1);
+    for (access, is_promised) in [(Some(losses), true), (None, false)] {
+        let node = node_reporting(1, access);
+        let output = node.run_successfully(&["cluster", "upgrade", "--check"]);
+        assert_eq!(output.contains("within an hour"), is_promised, "{output}");
+    }
+}
+
+#[test]
+fn cluster_upgrade_prints_what_it_changed() {
+    let node = node_reporting(2, Some(access_changes()));
+    insta::assert_snapshot!(node.run_successfully(&["cluster", "upgrade"]), @"
+    the cluster writes format 2; nodes cannot go back to versions before 0.3.0
+    wiki.example.com/help is now open to members of staff (before: members of admins)
+    the app ci is now limited to members of admins (before: members of admins or staff)
+    POST ci.example.com is now closed to everyone (before: members of staff)
+    ");
+}
+
+#[test]
 fn releases_with_one_version_differ_by_format() {
     let node = StubCommandNode::start(true);
     for (format, version, newest, expected) in [
@@ -137,11 +206,15 @@ fn releases_with_one_version_differ_by_format() {
         ),
         (12, "0.3.0", 13, "can still go back to version 0.3.0"),
     ] {
-        *node.stub.upgrade.lock() = Some(UpgradeStatus {
+        let status = UpgradeStatus {
             format,
             format_version: version.into(),
             newest,
             blocked_by: Vec::new(),
+        };
+        *node.stub.upgrade.lock() = Some(UpgradeReport {
+            status,
+            access: None,
         });
         let output = node.run_successfully(&["cluster", "upgrade", "--check"]);
         let first_line = format!("the cluster writes format {format}; nodes {expected}\n");

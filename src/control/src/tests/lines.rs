@@ -654,15 +654,18 @@ fn answers() -> Vec<(ControlResponse, &'static str)> {
             r#"{"done":{"rotated":{"waits_for":[[2,"10.0.0.2:3001"]],"set_on":[1]}}}"#,
         ),
         (
-            ControlResponse::Upgrade(UpgradeStatus {
-                format: 3,
-                format_version: "0.1.0".into(),
-                newest: 4,
-                blocked_by: vec![UpgradeBlock {
-                    id: 2,
-                    address: "10.0.0.2:3001".into(),
-                    reason: "it does not answer".into(),
-                }],
+            ControlResponse::Upgrade(UpgradeReport {
+                status: UpgradeStatus {
+                    format: 3,
+                    format_version: "0.1.0".into(),
+                    newest: 4,
+                    blocked_by: vec![UpgradeBlock {
+                        id: 2,
+                        address: "10.0.0.2:3001".into(),
+                        reason: "it does not answer".into(),
+                    }],
+                },
+                access: None,
             }),
             r#"{"done":{"upgrade":{"format":3,"format_version":"0.1.0","newest":4,"blocked_by":[{"id":2,"address":"10.0.0.2:3001","reason":"it does not answer"}]}}}"#,
         ),

@@ -9,7 +9,7 @@ use sojourn_base::limits;
 use sojourn_certificates::Certificates;
 use sojourn_control::protocol::{
     ClusterFinding, ClusterReport, ClusterRequest, ControlResponse, Password,
-    UnauthenticatedRedisClient, UpstreamReport,
+    UnauthenticatedRedisClient, UpgradeReport, UpstreamReport,
 };
 use sojourn_identity::Identity;
 use sojourn_raft::{MembershipRequest, RaftLog};
@@ -47,11 +47,19 @@ pub async fn execute(
             identity.signing_keys.replace_signing_keys().await?;
             Ok(ControlResponse::Done)
         }
-        ClusterRequest::Upgrade { check: true } => {
-            Ok(ControlResponse::Upgrade(log.upgrade_status().await))
-        }
-        ClusterRequest::Upgrade { check: false } => {
-            log.upgrade().await.map(ControlResponse::Upgrade)
+        ClusterRequest::Upgrade { check } => {
+            // listed first, because the list is empty after the upgrade
+            let mut access = identity.settings.list_upgrade_changes();
+            access.sort_by_key(|change| !change.opens);
+            let status = if check {
+                log.upgrade_status().await
+            } else {
+                log.upgrade().await?
+            };
+            Ok(ControlResponse::Upgrade(UpgradeReport {
+                status,
+                access: Some(access),
+            }))
         }
         ClusterRequest::Token { uses, ttl_ms } => {
             let ttl = Duration::from_millis(ttl_ms);
