@@ -3,7 +3,7 @@
 import shutil
 import tempfile
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -12,6 +12,10 @@ from cases import APPS, Case, Deployment, File
 from node import Node, Refused
 from people import add_people
 from survey import Answers, Survey
+from upgrade import ListedChanges, complete_upgrade, is_gain
+
+# Says whether the answer to a question may differ between the old and the new answers.
+Tolerance = Callable[[tuple[str, str], Answers, Answers], bool]
 
 
 @dataclass(frozen=True)
@@ -20,13 +24,22 @@ class Difference:
     details: list[str]
 
 
-def find_difference(stage: str, old: Answers, new: Answers) -> Difference | None:
+def find_difference(stage: str, old: Answers, new: Answers, may_differ: Tolerance | None = None) -> Difference | None:
     details = [
         f"{target}: {who}\n  old: {before}\n  new: {after}"
         for target, who in old | new
         if (before := old.get((target, who), "cannot ask")) != (after := new.get((target, who), "cannot ask"))
+        if may_differ is None or not may_differ((target, who), old, new)
     ]
     return Difference(stage, details) if details else None
+
+
+def find_unlisted(stage: str, old: Answers, new: Answers, listed: ListedChanges) -> Difference | None:
+    return find_difference(f"{stage}; listed: {listed.targets}, gains: {listed.gains}", old, new, listed.explains)
+
+
+def is_no_gain(question: tuple[str, str], old: Answers, new: Answers) -> bool:
+    return not is_gain(question, old, new)
 
 
 class Version:
@@ -58,20 +71,19 @@ class Version:
         with self.node(file) as node:
             return node.accepts("config", "check")
 
-    def ask_new_node(self, case: Case, may_use_template: bool) -> tuple[Answers, str]:
-        """Starts a node without data. Returns its answers, and which node gave them.
+    def ask_new_node(self, founder: Node, case: Case, may_use_template: bool) -> tuple[Answers, str]:
+        """Starts `founder`, which has no data. Returns its answers, and which node gave them.
 
         Password hashes and an RSA key cost about as much as all questions. So a copy of the template answers in its
         place, but only if the file gives both nodes exactly the same settings.
         """
-        with self.node(case.file) as founder:
-            founder.start()
-            if may_use_template:
-                with self.node(case.file, self.template) as copy:
-                    copy.start()
-                    if copy.settings() == founder.settings():
-                        return Survey(copy, self.people, case).take(), "copies of the template"
-            return Survey(founder, add_people(founder), case).take(), "nodes without data"
+        founder.start()
+        if may_use_template:
+            with self.node(case.file, self.template) as copy:
+                copy.start()
+                if copy.settings() == founder.settings():
+                    return Survey(copy, self.people, case).take(), "copies of the template"
+        return Survey(founder, add_people(founder), case).take(), "nodes without data"
 
 
 class Comparison:
@@ -87,14 +99,18 @@ class Comparison:
     def compare_files(self, case: Case, seed: int) -> Difference | None:
         """Raises `Refused` if the old binary does not accept the file."""
         may_use_template = seed % 20 != 0
-        expected, old_source = self.old.ask_new_node(case, may_use_template)
-        self.count(expected)
-        try:
-            answers, new_source = self.new.ask_new_node(case, may_use_template)
-        except Refused as refusal:
-            return Difference("the new binary refuses the file", [str(refusal)])
+        with self.old.node(case.file) as old_node, self.new.node(case.file) as new_node:
+            expected, old_source = self.old.ask_new_node(old_node, case, may_use_template)
+            self.count(expected)
+            try:
+                answers, new_source = self.new.ask_new_node(new_node, case, may_use_template)
+                old_node.binary = self.new.binary
+                old_node.start()
+                listed = self.upgrade(old_node)
+            except Refused as refusal:
+                return Difference("the new binary refuses the file or the upgrade", [str(refusal)])
         self.counts.update([f"old {old_source} asked", f"new {new_source} asked"])
-        return find_difference("on new nodes", expected, answers)
+        return find_unlisted("on new nodes", expected, answers, listed)
 
     def compare_states(self, case: Case, seed: int) -> Difference | None:
         """Raises `Refused` if the old binary does not accept the first file."""
@@ -106,18 +122,64 @@ class Comparison:
             survey = Survey(node, self.old.people, case)
             expected = survey.take()
             self.count(expected)
-            groups = {it["name"]: it["groups"] for it in survey.list_apps() if it["name"] in APPS}
+            commands = list_group_commands(survey, with_public=True)
+            early = list_group_commands(survey, with_public=False) if seed % 3 == 0 else {}
             node.stop()
-            repeats = self.list_repeats(file, node.folder, groups)
-            self.counts["apps whose groups were set again"] += len(repeats)
+            # for other apps, the command is a real change: it may extend groups from one method to all
+            apps = {name for name, command in commands.items() if self.changes_nothing(file, node.folder, command)}
+            repeats = [command for name, command in early.items() if name in apps]
             node.binary = self.new.binary
             try:
-                for stage in skip_unchanged(node, upgrade(node, repeats, repeats_early=seed % 3 == 0)):
-                    if difference := find_difference(stage, expected, survey.take()):
-                        return difference
+                difference = self.compare_old_format(survey, expected, repeats)
+                return difference or self.compare_new_format(survey, expected, apps)
             except Refused as refusal:
                 return Difference("the new binary refuses a step of the upgrade", [str(refusal)])
-        return None
+
+    def compare_old_format(self, survey: Survey, expected: Answers, repeats: list[str]) -> Difference | None:
+        """Until `cluster upgrade`, no answer may change."""
+        node = survey.node
+        node.start()
+        if difference := find_difference("after the start of the new binary", expected, survey.take()):
+            return difference
+        settings = node.settings()
+        for command in repeats:
+            node.run(*command.split())
+        self.counts["groups set again before the upgrade"] += len(repeats)
+        if node.settings() == settings:
+            return None
+        return find_difference(f"before `cluster upgrade`, after {'; '.join(repeats)}", expected, survey.take())
+
+    def compare_new_format(self, survey: Survey, expected: Answers, apps: set[str]) -> Difference | None:
+        node = survey.node
+        settings = node.settings()
+        listed = self.upgrade(node)
+        # a survey is expensive, and one follows the restart in any case
+        has_changed = bool(listed.targets) or node.settings() != settings
+        if has_changed and (difference := find_unlisted("after `cluster upgrade`", expected, survey.take(), listed)):
+            return difference
+        node.start()
+        answers = survey.take()
+        stage = "after `cluster upgrade` and a restart with the same file"
+        return find_unlisted(stage, expected, answers, listed) or self.repeat_groups(survey, answers, apps)
+
+    def upgrade(self, node: Node) -> ListedChanges:
+        listed = complete_upgrade(node)
+        self.counts["cases with listed pages"] += bool(listed.targets)
+        self.counts["cases with listed gains"] += bool(listed.gains)
+        return listed
+
+    def repeat_groups(self, survey: Survey, before: Answers, apps: set[str]) -> Difference | None:
+        """Gives `apps` the groups that are in effect. That may fail or close a public app, but admits nobody new."""
+        node = survey.node
+        settings = node.settings()
+        commands = [command for name, command in list_group_commands(survey, with_public=True).items() if name in apps]
+        for command in commands:
+            outcome = "accepted" if node.accepts(*command.split()) else "refused"
+            self.counts[f"groups set again after the upgrade: {outcome}"] += 1
+        if node.settings() == settings:
+            return None
+        stage = f"after `cluster upgrade`, someone gains access by {'; '.join(commands)}"
+        return find_difference(stage, before, survey.take(), is_no_gain)
 
     def play(self, node: Node, case: Case) -> File:
         """Takes the steps that the node accepts, and returns its last file."""
@@ -138,49 +200,22 @@ class Comparison:
             self.counts["steps accepted" if is_done else "steps refused"] += 1
         return file
 
-    def list_repeats(self, file: File, folder: Path, groups: dict[str, list[str] | None]) -> list[str]:
-        """The commands that give apps their present groups, and change no setting in the old version."""
-        commands = []
-        for name, own in groups.items():
-            if own is None:
-                continue
-            command = f"app set {name} " + (f"--allow {','.join(own)}" if own else "--allow-everyone")
-            with self.old.node(file, folder) as copy:
-                copy.start()
-                before = copy.settings()
-                if copy.accepts(*command.split()) and copy.settings() == before:
-                    commands.append(command)
-        return commands
+    def changes_nothing(self, file: File, folder: Path, command: str) -> bool:
+        """Whether the old version accepts a command, and keeps all settings."""
+        with self.old.node(file, folder) as copy:
+            copy.start()
+            before = copy.settings()
+            return copy.accepts(*command.split()) and copy.settings() == before
 
 
-def skip_unchanged(node: Node, stages: Iterator[str]) -> Iterator[str]:
-    """The first and the last stage, and those between them at which the node shows other settings."""
-    shown = None
-    skipped: list[str] = []
-    for stage in stages:
-        before = shown
-        shown = node.settings()
-        skipped = [stage] if shown == before else []
-        if not skipped:
-            yield stage
-    yield from skipped
-
-
-def upgrade(node: Node, repeats: list[str], repeats_early: bool) -> Iterator[str]:
-    """Upgrades a stopped node, and pauses with the name of each stage that it has reached."""
-    node.start()
-    yield "after the start of the new binary"
-    if repeats_early:
-        yield from repeat_groups(node, repeats, "before")
-    node.run("cluster", "upgrade")
-    yield "after `cluster upgrade`"
-    node.start()
-    yield "after `cluster upgrade` and a restart with the same file"
-    yield from repeat_groups(node, repeats, "after")
-
-
-def repeat_groups(node: Node, commands: list[str], when: str) -> Iterator[str]:
-    for command in commands:
-        node.run(*command.split())
-    if commands:
-        yield f"with groups set again {when} `cluster upgrade`: {'; '.join(commands)}"
+def list_group_commands(survey: Survey, with_public: bool) -> dict[str, str]:
+    """The commands that give apps the groups that are in effect, by app."""
+    commands = {}
+    for app in survey.list_apps():
+        name, groups = app["name"], app["groups"]
+        if name not in APPS or groups is None:
+            continue
+        is_public = any(rule["public"] for rule in app["rules"] if rule["door"] in app["decided_by"])
+        if with_public or not is_public:
+            commands[name] = f"app set {name} " + (f"--allow {','.join(groups)}" if groups else "--allow-everyone")
+    return commands

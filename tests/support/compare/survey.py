@@ -21,6 +21,7 @@ from people import INSIDER, People
 
 # Only ever written into X-Forwarded-For: one for each combination of the networks in rules.
 ADDRESSES = ["203.0.113.7", "10.1.0.7", "10.2.0.7", "192.168.0.7"]
+AMBIGUOUS_PATH = "/a%2Fb"
 PKCE_VERIFIER = "v" * 43
 PKCE = {
     "code_challenge": base64.urlsafe_b64encode(hashlib.sha256(PKCE_VERIFIER.encode()).digest()).decode().rstrip("="),
@@ -41,7 +42,8 @@ def list_requests(case: Case) -> list[tuple[str, str, str]]:
     pages = [it for it in RULE_PATHS if it in text]
     # rules for pages follow an app to another path
     ends = ["", *(it for it in pages if it.count("/") == 1 and it not in APP_PATHS)]
-    paths = {"/a%2Fb", "/admin.json", "/one.json", *pages, *(base + end or "/" for base in bases for end in ends)}
+    paths = {AMBIGUOUS_PATH, "/admin.json", "/one.json", *pages}
+    paths |= {base + end or "/" for base in bases for end in ends}
     return list(product(methods, hosts, sorted(paths)))
 
 
