@@ -1,13 +1,13 @@
 //! Apps: what else changes when the groups or options of an app are set.
 
 use sojourn_base::config::{
-    AccessRule, AppConfig, Aspect, Member, OwnAccess, Policy, Site, ValueKey, WholeHost,
+    AccessRule, AppConfig, Aspect, Member, OwnAccess, Policy, Target, Value, ValueKey,
 };
 
 use super::rules::edit_rule;
 use super::{Edit, give, unset};
 use crate::entries::target_of_url;
-use crate::table::rows::{Rule, find_rule, people_of, policy_for, start_page};
+use crate::table::rows::{Rule, find_rule, is_named, people_of, policy_for, start_page};
 use crate::table::{AppAtHost, Table};
 
 impl Edit<'_> {
@@ -28,15 +28,8 @@ impl Edit<'_> {
     }
 
     fn set_app(&mut self, app: &AppConfig, entered: &OwnAccess, table: &Table) {
-        let fallback = self
-            .repeats_groups(app, entered)
-            .then(|| self.values.clone());
         if app.whole_host.is_auto() {
-            let whole_host = if table.shares_a_host(app) {
-                self.choose_whole_host_if_shared(app, entered, table)
-            } else {
-                self.choose_whole_host_if_alone(app, table)
-            };
+            let whole_host = self.choose_whole_host(app, entered, table);
             self.values
                 .set(&Member::AppWholeHost.of(&app.name), whole_host);
         }
@@ -45,69 +38,6 @@ impl Edit<'_> {
         }
         if self.intent.options.contains_key(&app.name) {
             self.drop_needless(app, entered);
-        }
-        if let Some(fallback) = fallback {
-            self.keep_decisions(app, fallback);
-        }
-    }
-
-    /// The app as it was before the change, unless it had other hosts.
-    fn old_app_on_same_hosts(&self, app: &AppConfig) -> Option<&AppConfig> {
-        let old = self.old_table.app(&app.name)?;
-        (old.sites() == app.sites()).then_some(old)
-    }
-
-    /// On a shared host, new groups apply only to the app's own pages, so that its neighbours do not change.
-    fn choose_whole_host_if_shared(
-        &self,
-        app: &AppConfig,
-        entered: &OwnAccess,
-        table: &Table,
-    ) -> WholeHost {
-        if !entered.has(Aspect::Groups) || app.has_callbacks() {
-            return WholeHost::Auto;
-        }
-        let old = self.old_app_on_same_hosts(app);
-        let gets_first_groups = old.is_none_or(|old| old.wanted.is_none());
-        let another_covers_host = app
-            .sites()
-            .iter()
-            .flat_map(|site| table.apps_at(site))
-            .any(|other| other.covers_rest_of_host && !other.is_app(&app.name));
-        if gets_first_groups || another_covers_host {
-            WholeHost::No
-        } else {
-            WholeHost::Auto
-        }
-    }
-
-    /// The only app of a host takes over from the host's rule, unless that rule names other groups than the app had.
-    /// Such a rule may protect another service.
-    fn choose_whole_host_if_alone(&self, app: &AppConfig, table: &Table) -> WholeHost {
-        let old = self.old_app_on_same_hosts(app).unwrap_or(app);
-        let sign_in_rule = self
-            .old_values
-            .policy_at(&Site::App(app.name.clone()).into());
-        let app_people = old
-            .wanted
-            .clone()
-            .or_else(|| sign_in_rule.and_then(people_of));
-        let host_people: Vec<Policy> = app
-            .sites()
-            .into_iter()
-            .filter_map(|site| people_of(self.values.policy_at(&site.into())?))
-            .collect();
-        let has_host_rule = !host_people.is_empty();
-        let rules_agree =
-            app_people.is_none_or(|own| host_people.iter().all(|people| *people == own));
-        let has_all_hosts = table
-            .hosts_of(&app.name)
-            .into_iter()
-            .all(AppAtHost::has_whole_host);
-        if has_host_rule && rules_agree && !has_all_hosts {
-            WholeHost::Yes
-        } else {
-            WholeHost::Auto
         }
     }
 
@@ -125,8 +55,18 @@ impl Edit<'_> {
             if !self.follows_app(Rule { target, policy }, app, table) {
                 continue;
             }
+            let gets_groups = target == url && app.is_at_path() && entered.has(Aspect::Groups);
+            if policy.is_public() {
+                // the groups of an OIDC client take effect at its sign-in
+                if gets_groups && !table.app(&app.name).is_some_and(AppConfig::is_client) {
+                    self.close_public_app(url, entered);
+                }
+                continue;
+            }
             let changes = if was_here && target == url {
                 entered.except(Aspect::Sign)
+            } else if gets_groups {
+                entered.only(Aspect::Groups)
             } else if was_here && start_rule == Some(target) {
                 entered.options().except(Aspect::Sign)
             } else {
@@ -140,15 +80,25 @@ impl Edit<'_> {
         }
     }
 
+    /// Removes the public rule for an app's URL, so that its new groups apply.
+    fn close_public_app(&mut self, url: &Target, entered: &OwnAccess) {
+        self.values.set(&ValueKey::Rule(url.clone()), Value::UNSET);
+        // a host that loses its last rule would open to every approved user
+        if !is_named(&url.site, self.values) {
+            let rule = entered.only(Aspect::Groups).apply_to(&Policy::everyone());
+            self.values.insert_rule(url.clone(), rule);
+        }
+    }
+
     /// Whether a change of an app may edit this written rule.
     fn follows_app(&self, rule: Rule<'_>, app: &AppAtHost, table: &Table) -> bool {
         let Rule { target, policy } = rule;
         let is_for_all_apps =
             target.path.is_empty() && table.is_shared(&target.site) && policy.exempt.is_empty();
+        let mut around = table.apps_around(target).into_iter();
         !self.intent.names_rule(target)
-            && table.is_page_of(target, &app.name)
+            && around.any(|outer| outer.is_app(&app.name))
             && !is_for_all_apps
-            && !policy.is_public()
             && !policy.is_clients_only()
     }
 
@@ -197,12 +147,13 @@ impl Edit<'_> {
         let new = app.wanted.filter(Policy::restricts)?;
         let old = self.old_table.stated_groups(self.old_table.app(name)?)?;
         let was_open_to_all = people_of(rule) == Some(Policy::everyone()) && !old.restricts();
-        let people = if was_open_to_all {
+        let loses_all = rule.groups().next().is_some()
+            && rule.groups().all(|group| is_revoked(group, &old, &new));
+        let people = if was_open_to_all || loses_all {
             new
         } else {
             Policy::for_groups(rule.groups().filter(|group| !is_revoked(group, &old, &new)))
         };
-        // a rule that lost its last group would admit everyone
         if !people.restricts() {
             return None;
         }

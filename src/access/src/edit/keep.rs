@@ -61,6 +61,9 @@ impl Edit<'_> {
             return OwnAccess::default();
         }
         let old_app = self.old_table.app(&app.name);
+        if old_app.is_none() && !self.takes_pages_unasked(app) {
+            return OwnAccess::default();
+        }
         let old = self.old_table.access_of(old_app.unwrap_or(app));
         let mut lost = find_stricter(&old, &new);
         let loses_groups = match (old.people(), new.people()) {
@@ -78,6 +81,25 @@ impl Edit<'_> {
             lost = lost.select(|aspect| self.is_unknown_to_file(aspect, app));
         }
         lost.select(|aspect| !self.intent.entered.contains(&aspect.member().of(&app.name)))
+    }
+
+    /// Whether a new app may take pages out of the protection of another one, from which it does not inherit.
+    ///
+    /// An app whose URL is only its start page also serves the other paths of its host.
+    fn takes_pages_unasked(&self, app: &AppConfig) -> bool {
+        let Some(url) = target_of_url(app).filter(|_| !app.is_client()) else {
+            return true;
+        };
+        let states_extent = self.intent.is_command()
+            && self
+                .intent
+                .entered
+                .sets(&Member::AppWholeHost.of(&app.name));
+        let had_no_upstream = self
+            .old_table
+            .owner(&url)
+            .is_some_and(|owner| owner.access.is_routed_by_path && !owner.url.includes(&url));
+        !states_extent && !had_no_upstream
     }
 
     /// Whether a new app enters the pages of one that has this value from elsewhere than the file.
@@ -98,7 +120,7 @@ impl Edit<'_> {
         })
     }
 
-    /// Leaves the other apps on the hosts of a changed app as they are.
+    /// Leaves the other apps on the hosts of a changed app as they are, unless they lie inside it.
     ///
     /// If an OIDC client inherits `staff` from the wiki on its host, and the wiki is opened to `guests`, the client
     /// gets `staff` as its own.
@@ -166,6 +188,10 @@ impl Edit<'_> {
             .filter(|app| !changed.contains(app.name.as_str()))
             .filter(|app| app.sites().iter().any(|site| changed_hosts.contains(site)))
             .filter(|app| !is_decided_at(app, &named_sites))
+            .filter(|app| {
+                let mut enclosing = table.enclosing_apps(&app.name);
+                !enclosing.any(|outer| !outer.is_removed && changed.contains(outer.name.as_str()))
+            })
             .collect()
     }
 

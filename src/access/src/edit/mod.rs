@@ -2,22 +2,21 @@
 //!
 //! Admins see the `table`, so a change of one of its rows goes to its source (`rules`). `apps` sets the values
 //! of an app, `moves` follows apps that come, move and go, and `keep` writes the only values that nobody typed.
-//! `adoption` turns the rules that format 10 stored for an app into its values, and `repeats` keeps groups that are
-//! named again from changing a decision.
+//! `adoption` turns the rules that format 10 stored for an app into its values, and `whole_host` decides whether an
+//! app has the pages outside its URL.
 
 mod adoption;
 mod apps;
 mod keep;
 mod moves;
-mod repeats;
 mod rules;
+mod whole_host;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use keep::{has_conflicting_app, neighbour_error};
 use sojourn_base::config::{Aspect, OwnAccess, SettingValues, Target, Value, ValueKey, ViaNodes};
 use sojourn_base::error::Result;
-use sojourn_store::state::format;
 
 use super::OptionsEdit;
 use super::table::Table;
@@ -63,7 +62,7 @@ pub struct Intent {
 
 impl Intent {
     pub fn table(&self, values: &SettingValues) -> Table {
-        Table::compute(values, self.format >= format::APP_RULES)
+        Table::compute(values, self.format)
     }
 
     fn is_command(&self) -> bool {
@@ -146,6 +145,7 @@ pub fn complete(
     match intent.kind {
         EditKind::Command => {
             edit.edit_rows()?;
+            edit.release_hosts();
             let moved = edit.follow_moves();
             edit.keep_foreign_hosts();
             edit.set_apps();
@@ -154,6 +154,7 @@ pub fn complete(
         }
         EditKind::File => {
             edit.yield_to_rules();
+            edit.release_hosts();
             edit.follow_moves();
             edit.keep_foreign_hosts();
             edit.revoke_at_paths();

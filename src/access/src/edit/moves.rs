@@ -187,7 +187,7 @@ impl Edit<'_> {
         let had_host_alone = app.has_whole_host() && !self.old_table.is_shared(site);
         if app.place.is_none() {
             access.own = OwnAccess::default();
-        } else if had_host_alone && access.whole_host.is_auto() {
+        } else if had_host_alone && !access.is_routed_by_path && access.whole_host.is_auto() {
             access.whole_host = WholeHost::Yes;
         }
         self.values.insert(app.removed_key(), json!(access));
@@ -224,7 +224,9 @@ impl Edit<'_> {
             }
             return;
         }
-        if self.intent.is_command() && !old_apps.is_empty() && !app.access.is_client {
+        let joins_others = !old_apps.is_empty() && !app.access.is_client;
+        let has_only_its_path = joins_others || app.access.is_routed_by_path;
+        if self.intent.is_command() && has_only_its_path {
             self.set_whole_host(&app.name, WholeHost::No);
         }
         if let [owner] = old_apps
@@ -269,7 +271,11 @@ impl Edit<'_> {
                 .own
                 .aspects()
                 .all(|aspect| self.intent.is_in_file(&owner.name, aspect));
-        had_host_by_default && stays && !owner.access.own.is_empty() && !is_defined_by_file
+        had_host_by_default
+            && stays
+            && !owner.access.is_routed_by_path
+            && !owner.access.own.is_empty()
+            && !is_defined_by_file
     }
 
     /// Copies the written rules of an app's old host to its new one. Public rules and `public_networks` stay behind.

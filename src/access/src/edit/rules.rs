@@ -139,10 +139,18 @@ impl Edit<'_> {
         let is_written = self.old_values.contains(&key);
         let mut apps = self.old_table.source_apps(target);
         let at_host = self.old_table.apps_at(&target.site).iter();
-        apps.extend(at_host.filter(|app| app.is_removed && app.url == *target));
+        apps.extend(at_host.filter(|app| {
+            let makes_up_row = !is_written && app.begins_at(target);
+            let is_meant = app.url == *target || makes_up_row;
+            app.is_removed && is_meant
+        }));
         self.keep_other_rows(&apps, false);
         for app in &apps {
-            app.store(self.kept_without_row(app, target), self.values);
+            if app.is_removed {
+                self.values.set(&app.removed_key(), Value::UNSET);
+            } else {
+                app.store(self.kept_without_row(app, target), self.values);
+            }
         }
         if is_written || !apps.is_empty() || !self.old_table.rows.contains(&key) {
             return Ok(());
@@ -160,15 +168,10 @@ impl Edit<'_> {
     /// It keeps those that the same command sets, and beside a written rule, those that the node's file names.
     fn kept_without_row(&self, app: &AppAtHost, row: &Target) -> OwnAccess {
         let is_written = self.old_values.contains(&ValueKey::Rule(row.clone()));
-        let is_own_row = app.begins_at(row) || app.url == *row;
         app.access.own.select(|aspect| {
-            let is_in_row = is_own_row || aspect == Aspect::Groups;
-            if app.is_removed {
-                return !is_in_row;
-            }
             let is_entered = self.intent.entered.sets(&aspect.member().of(&app.name));
             let is_kept_by_file = is_written && self.intent.is_in_file(&app.name, aspect);
-            !is_in_row || is_entered || is_kept_by_file
+            is_entered || is_kept_by_file
         })
     }
 
@@ -202,7 +205,7 @@ impl Edit<'_> {
         (stays && !own.is_empty()).then_some(Client { name, own })
     }
 
-    /// Lets a file's rule for the place of an app replace the values that the file does not give that app.
+    /// Lets a file's rule for the URL of an app replace the values that the file does not give that app.
     ///
     /// If the wiki got `staff` from a command, and a file now reserves its host for `ops`, the wiki loses `staff`.
     pub(super) fn yield_to_rules(&mut self) {
@@ -211,9 +214,7 @@ impl Edit<'_> {
                 continue;
             }
             for app in self.old_table.source_apps(target) {
-                if app.begins_at(target) {
-                    self.yield_to_rule(app, rule);
-                }
+                self.yield_to_rule(app, rule);
             }
             if let Some(Client { name, own }) = self.find_client(target) {
                 let kept = self.kept_beside_rule(name, &own, rule);
@@ -254,17 +255,17 @@ impl Edit<'_> {
             return;
         }
         for (page, rule) in self.intent.entered.rules() {
-            if rule.is_plain()
-                && let Some(owner) = self.old_table.owner(page)
-                && !owner.access.own.conditions().is_empty()
-                && self.values.policy_at(page) == Some(rule)
-            {
-                self.exempt_page(page, rule, owner);
+            if rule.is_plain() && self.values.policy_at(page) == Some(rule) {
+                self.exempt_page(page, rule);
             }
         }
     }
 
-    fn exempt_page(&mut self, page: &Target, rule: &Policy, owner: &AppAtHost) {
+    fn exempt_page(&mut self, page: &Target, rule: &Policy) {
+        let around = self.old_table.apps_around(page);
+        let Some(owner) = around.first() else {
+            return;
+        };
         // a file that only repeats a rule adds no exemption to it
         let repeated = self
             .old_values
@@ -272,9 +273,13 @@ impl Edit<'_> {
             .filter(|old| !self.intent.is_command() && old.plain() == *rule);
         let mut rule = with_exemptions(page, rule, self.old_table);
         rule.exempt.retain(|aspect| {
-            let key = aspect.member().of(&owner.name);
+            let mut apps = around.iter();
+            let source = apps
+                .find(|app| app.access.own.has(*aspect))
+                .unwrap_or(owner);
+            let key = aspect.member().of(&source.name);
             let still_applies =
-                self.values.contains(&key) || self.values.contains(&owner.removed_key());
+                self.values.contains(&key) || self.values.contains(&source.removed_key());
             let comes_with_rule = self.intent.source().contains(&key);
             still_applies
                 && !comes_with_rule
@@ -300,19 +305,16 @@ fn edit_app(
     changes: &OwnAccess,
     destination: Destination,
 ) -> OwnAccess {
-    // the row for the rest of a host has only the app's groups
-    let is_in_row = |aspect| app.begins_at(row.target) || aspect == Aspect::Groups;
     if destination == Destination::Sources {
         let mut own = app.access.own.clone();
-        own.merge(changes.select(is_in_row));
-        return own;
-    }
-    let mut kept = app.access.own.select(|aspect| !is_in_row(aspect));
-    if row.policy.is_public() {
+        own.merge(changes.clone());
+        own
+    } else if row.policy.is_public() {
         // the conditions of a public app still protect its other pages
-        kept.merge(app.access.own.conditions());
+        app.access.own.conditions()
+    } else {
+        OwnAccess::default()
     }
-    kept
 }
 
 /// The rows for the pages of a client on all its hosts but one.
@@ -365,11 +367,11 @@ pub(super) fn edit_rule(rule: &Policy, changes: &OwnAccess) -> Policy {
 /// The rule for a page, exempt from each condition of its app that would change it.
 pub(super) fn with_exemptions(page: &Target, rule: &Policy, table: &Table) -> Policy {
     let mut exempted = rule.clone();
-    if !page.is_whole_site()
-        && !rule.inherits
-        && let Some(owner) = table.owner(page)
-    {
-        let conditions = owner.access.own.conditions();
+    if !page.is_whole_site() && !rule.inherits {
+        let mut conditions = OwnAccess::default();
+        for app in table.apps_around(page).into_iter().rev() {
+            conditions.merge(app.access.own.conditions());
+        }
         for aspect in conditions.aspects() {
             if tighten(rule, &conditions.only(aspect)) != *rule {
                 exempted.exempt.insert(aspect);

@@ -2,6 +2,7 @@
 
 use serde_json::{Value as Json, json};
 use sojourn_base::config::Policy;
+use sojourn_store::state::format;
 
 use super::*;
 
@@ -70,6 +71,22 @@ fn edit_rows_writes_the_row_of_a_host_into_its_app() {
         kind: EditKind::Command,
         change: json!({"access.wiki.example.com": {"groups": ["ops"]}}),
         after: json!({"apps.wiki": {"url": WIKI, "groups": ["ops"]}}),
+    }
+    .check();
+}
+
+/// Without the pass, the rest of the host would stay open to `staff`.
+#[test]
+fn release_hosts_leaves_an_app_only_its_path() {
+    let url = "https://example.com/wiki";
+    Example {
+        before: json!({"apps.wiki": {"url": url, "groups": ["staff"], "whole_host": true}}),
+        kind: EditKind::Command,
+        change: json!({"access.example.com": {"groups": ["ops"]}}),
+        after: json!({
+            "apps.wiki": {"url": url, "groups": ["staff"]},
+            "access.example.com": {"groups": ["ops"]},
+        }),
     }
     .check();
 }

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_base::config::{AppConfig, RuleOptions, SettingsProblem};
+use sojourn_base::config::{AppConfig, Member, RuleOptions, SettingValues, SettingsProblem};
 use sojourn_base::error::Result;
 
 use super::apps::start_page;
 use super::invalid_setting;
 use crate::entries::{audiences, rule_on_app, target_of_url};
+use crate::table::Table;
+use crate::table::rows::{list_covering, people_of, policy_for};
 use crate::{AccessRules, AccessTarget, Audience, OTHER_METHOD, OptionsEdit};
 
 /// The conditions that hold at every entry of an app and for every method, and who else passes at its start page.
@@ -20,6 +22,43 @@ pub fn find_options(rules: &AccessRules, app: &AppConfig) -> RuleOptions {
         networks: common.networks,
         ..options_at_start_page(rules, app)
     }
+}
+
+/// Refuses the `entered` groups of an app if a rule for exactly its path still decides in their place.
+pub(super) fn check_groups_apply(
+    entered: &SettingValues,
+    values: &SettingValues,
+    table: &Table,
+) -> Result<()> {
+    let apps = entered
+        .names_with(Member::AppGroups)
+        .filter_map(|name| table.app(name));
+    for app in apps.filter(|app| !app.is_client()) {
+        let (Some(url), Some(wanted)) = (target_of_url(app), &app.wanted) else {
+            continue;
+        };
+        if url.is_whole_site() || policy_for(&url, &table.rows).people() == *wanted {
+            continue;
+        }
+        let mut covering = list_covering(&url, values).into_iter();
+        if let Some(rule) = covering.find(|rule| people_of(rule.policy).is_some())
+            && url.includes(rule.target)
+            && entered.policy_at(rule.target).is_none()
+        {
+            let message = format!(
+                "the groups of the app {} would have no effect, because the rule for {} decides",
+                app.name, rule.target
+            );
+            let hint = format!(
+                "first run `sojourn settings allow {url} --groups GROUPS`, or remove that rule"
+            );
+            return Err(invalid_setting(
+                "groups",
+                SettingsProblem::new(message, hint),
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// Refuses options that would have no effect.

@@ -94,7 +94,9 @@ pub(super) fn compare_pages<'a>(
             .iter()
             .all(|other| other.name == earlier.name || !other.sites().contains(&site))
     };
-    let takes_all_paths = old.host() != new.host() && was_alone();
+    let mut hosts = after.table.hosts_of(&app.name).into_iter();
+    let gets_only_its_path = hosts.any(|app| app.access.is_routed_by_path);
+    let takes_all_paths = old.host() != new.host() && !gets_only_its_path && was_alone();
     let is_proxied = app.route.is_some();
     if earlier.has_callbacks() && !takes_all_paths && !is_proxied {
         return Vec::new();

@@ -8,7 +8,7 @@
 //!
 //! `agents` adds the callbacks of AI agents to the report, `upstreams` the servers behind the built-in proxy, and
 //! `directory` the users from LDAP. `machines` checks whom rules name in `clients`, and reports the device flow.
-//! `app_options` confirms that new options apply, and `path_warnings` says where a change has another reach than
+//! `app_options` confirms that new values apply, and `path_warnings` says where a change has another reach than
 //! it seems to have. `user_groups` keeps the groups that an app assigns within that app.
 
 mod agents;
@@ -41,8 +41,10 @@ use sojourn_store::state::format;
 use crate::edit::{self, EditKind, Intent};
 use crate::entries::{audiences, rule_on_app};
 use crate::table::Table;
-use crate::table::nested::{GAPS_MAX, list_gaps};
 use crate::{AccessRules, Audience, Routes, invalid_setting};
+
+/// Closed pages that one report explains.
+const CONFLICTS_MAX: usize = 10;
 
 /// What a change does to access.
 #[derive(Debug, Clone, Default)]
@@ -129,18 +131,21 @@ pub fn assess(
     if matches!(intent.kind, EditKind::File | EditKind::Replace) {
         check_apps_without_groups(old_table, &table, after, &intent.file)?;
     }
+    if intent.kind == EditKind::Command {
+        app_options::check_groups_apply(&intent.entered, after, &table)?;
+    }
     let mut report = assess_rules(old_table, &table, intent, &written)?;
     if !report.changes.is_empty() {
-        let gaps = list_gaps(&table.rows, after);
-        scope.check(&report.gains, &gaps, &table)?;
-        let warnings = gaps.iter().map(|gap| gap.to_warning().to_string());
-        report.warnings.extend(warnings.take(GAPS_MAX));
+        scope.check(&report.gains, &table)?;
     }
     if !report.changes.is_empty() || old_table.apps.len() < table.apps.len() {
         let conflicts = table.list_conflicts(after);
-        report
-            .warnings
-            .extend(conflicts.iter().take(GAPS_MAX).map(ToString::to_string));
+        report.warnings.extend(
+            conflicts
+                .iter()
+                .take(CONFLICTS_MAX)
+                .map(ToString::to_string),
+        );
     }
     report.warnings.extend(notes);
     report
@@ -160,6 +165,18 @@ pub fn assess(
         rows: table.rows,
         ..report
     })
+}
+
+/// Who gains and who loses access when the cluster is upgraded from the format of its `table` to the newest.
+pub fn list_upgrade_changes(values: &SettingValues, table: &Table) -> Vec<AccessChange> {
+    if table.format >= format::NESTED_ACCESS {
+        return Vec::new();
+    }
+    let upgraded = Table::of(values);
+    let keys = table.rows.differences(&upgraded.rows);
+    let before = Snapshot::new(table, &table.apps);
+    let after = Snapshot::new(&upgraded, &upgraded.apps);
+    report::compare(&before, &after, &list_rules(&keys).collect()).changes
 }
 
 fn assess_rules(
@@ -234,7 +251,7 @@ fn assess_rules(
     Ok(report)
 }
 
-/// Refuses a file in which the groups of one app would open another that has none: further than the rules do, or
+/// Refuses a file in which the groups of one app would open a neighbour that has none: further than the rules do, or
 /// at all, unless the `file` itself leaves that app without groups.
 fn check_apps_without_groups(
     earlier: &Table,
@@ -252,26 +269,27 @@ fn check_apps_without_groups(
         .filter(|app| !app.is_removed)
         .filter_map(|app| table.app(&app.name));
     let rules = LazyCell::new(|| {
-        let written = Table::of(&values.select(|key| !key.is_own_access()));
+        let written = Table::compute(&values.select(|key| !key.is_own_access()), table.format);
         [earlier, table, &written].map(Table::rules)
     });
-    for app in apps.filter(|app| app.wanted.is_none()) {
+    for app in apps.filter(|app| app.wanted.is_none() && !table.inherits_groups(&app.name)) {
         let [then, now, written] = rules.each_ref().map(|rules| audiences(rules, app));
         let exceeds = |one: &[Audience], other: &[Audience]| {
             let mut pairs = one.iter().zip(other);
             pairs.any(|(one, other)| one.people().exceeds(&other.people()))
         };
         let is_new = earlier.app(&app.name).is_none();
-        let may_inherit = is_new
-            || file.contains(&Collection::Apps.of(&app.name))
-                && !file.contains(&Member::AppGroups.of(&app.name));
+        let has_no_groups_in_file = file.contains(&Collection::Apps.of(&app.name))
+            && !file.contains(&Member::AppGroups.of(&app.name));
+        let may_inherit = is_new || has_no_groups_in_file;
         let has_own_rule = rule_on_app(&rules[2], app).is_some_and(|ruling| {
             let mut targets = ruling.rules().map(|rule| &rule.target);
             targets.any(|target| !target.is_whole_site() || matches!(target.site, Site::App(_)))
         });
-        if (exceeds(&now, &written) || !may_inherit && !has_own_rule)
-            && (is_new || exceeds(&now, &then))
-        {
+        let inherits_unasked = !may_inherit && !has_own_rule;
+        let is_unintended = exceeds(&now, &written) || inherits_unasked;
+        let opens = is_new || exceeds(&now, &then);
+        if is_unintended && opens {
             return Err(edit::neighbour_error(&app.name));
         }
     }

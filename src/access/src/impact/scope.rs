@@ -11,7 +11,6 @@ use sojourn_base::config::{
 use sojourn_base::error::Result;
 
 use crate::edit::{EditKind, Intent};
-use crate::table::nested::Gap;
 use crate::table::{AppAtHost, Table};
 use crate::{AccessTarget, invalid_setting};
 
@@ -52,12 +51,10 @@ impl<'a> Scope<'a> {
     }
 
     /// `gains` are the pages and apps that `table` opens to somebody new.
-    pub fn check(&self, gains: &BTreeSet<Target>, gaps: &[Gap], table: &Table) -> Result<()> {
-        match self.intent.kind {
-            // it restores exactly the previous settings
-            EditKind::UndoLast => return Ok(()),
-            EditKind::Command | EditKind::UndoEarlier => self.check_gaps(gains, gaps)?,
-            EditKind::File | EditKind::Replace => {}
+    pub fn check(&self, gains: &BTreeSet<Target>, table: &Table) -> Result<()> {
+        // it restores exactly the previous settings
+        if self.intent.kind == EditKind::UndoLast {
+            return Ok(());
         }
         let Some(gain) = gains.iter().find(|gain| !self.names(gain, table)) else {
             return Ok(());
@@ -70,33 +67,21 @@ impl<'a> Scope<'a> {
         Err(invalid_setting("", problem))
     }
 
-    fn check_gaps(&self, gains: &BTreeSet<Target>, gaps: &[Gap]) -> Result<()> {
-        for gap in gaps {
-            let path = Target {
-                methods: Vec::new(),
-                ..gap.page.clone()
-            };
-            let key = ValueKey::Rule(gap.page.clone());
-            if gains.contains(&path) && !self.intent.entered.contains(&key) {
-                let problem = SettingsProblem::new(
-                    format!(
-                        "this change would open {} further than the nested rule {} allows",
-                        gap.page, gap.rule
-                    ),
-                    format!("first repeat that rule for the host: `{}`", gap.command()),
-                );
-                return Err(invalid_setting("", problem));
-            }
-        }
-        Ok(())
-    }
-
     fn names(&self, gain: &Target, table: &Table) -> bool {
         self.names_site(&gain.site)
             || match &gain.site {
-                Site::App(name) => table.app(name).is_some_and(|app| self.names_host_of(app)),
+                Site::App(name) => {
+                    table.app(name).is_some_and(|app| self.names_host_of(app))
+                        || table
+                            .enclosing_apps(name)
+                            .any(|outer| self.names_app(outer))
+                }
                 Site::Host(_) | Site::Subdomains(_) => self.names_app_at(gain, table),
             }
+    }
+
+    fn names_app(&self, app: &AppAtHost) -> bool {
+        self.sites.contains(&Site::App(app.name.clone()))
     }
 
     fn names_site(&self, site: &Site) -> bool {
@@ -111,12 +96,13 @@ impl<'a> Scope<'a> {
             .any(|site| self.names_site(&site))
     }
 
-    /// Whether a page belongs to a named app, or lies on its host and belongs to no other.
+    /// Whether a page lies inside a named app, or on its host and belongs to no other.
     fn names_app_at(&self, page: &Target, table: &Table) -> bool {
-        let is_named = |app: &AppAtHost| self.sites.contains(&Site::App(app.name.clone()));
+        let is_named = |app: &AppAtHost| self.names_app(app);
         let protects_page = |app: &AppAtHost| {
             let serves_page = !app.access.is_client && app.url.includes(page);
-            let is_affected = serves_page || !app.access.own.is_empty();
+            let may_serve_page = !app.access.is_routed_by_path && !app.access.own.is_empty();
+            let is_affected = serves_page || may_serve_page;
             !app.is_removed && is_affected
         };
         let tables = [self.old_table, table];
@@ -125,7 +111,8 @@ impl<'a> Scope<'a> {
             .into_iter()
             .flat_map(|table| table.apps_at(&page.site));
         let is_free_on_named_host = at_host.any(is_named) && !owners.clone().any(protects_page);
-        owners.any(is_named) || is_free_on_named_host
+        let is_inside_named = table.apps_around(page).into_iter().any(is_named);
+        owners.any(is_named) || is_inside_named || is_free_on_named_host
     }
 }
 

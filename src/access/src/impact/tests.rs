@@ -735,18 +735,6 @@ fn file_changes_one_of_two_apps_before_the_upgrade() {
 }
 
 #[test]
-fn repeated_groups_leave_each_callback_its_conditions() {
-    let mut world = World::with(json!({
-        "access.a.org": {"networks": ["10.0.0.0/8"]},
-        "apps.ci": {"callbacks": ["https://a.org/ci"]},
-        "apps.git": {"callbacks": ["https://a.org/git", "https://b.org/git"]},
-    }));
-    let before = world.rules();
-    world.change(json!({"apps.git.groups": []}));
-    assert_eq!(world.rules(), before);
-}
-
-#[test]
 fn repeated_groups_apply_when_their_source_changes_too() {
     for (source, first, second) in [
         ("access.*.x.org", json!({"groups": ["staff"]}), Json::Null),
@@ -775,8 +763,12 @@ fn app_at_a_nested_rule_cannot_open_it() {
     }));
     let app =
         json!({"url": "https://a.x.org/api/keys", "upstream": "http://keys", "groups": ["dev"]});
-    world.change(json!({"apps.keys": app}));
-    assert_eq!(world.rule("a.x.org/api/keys"), rule);
+    let refusal = world.try_change(json!({"apps.keys": app}));
+    let message = refusal.expect_err("refuse the app").to_string();
+    assert!(
+        message.contains("the rule for *.x.org/api/keys decides"),
+        "{message}"
+    );
 }
 
 #[test]

@@ -23,7 +23,7 @@ pub struct AppAtHost {
     pub access: HostAccess,
     /// Where its pages begin: at its URL, or at the whole host. `None` for an OIDC client that has no pages here.
     pub place: Option<Target>,
-    /// Whether its groups also apply to the pages of no app, and to the apps without groups.
+    /// Whether its groups also apply to the pages of no app, and to the apps that inherit no groups.
     pub covers_rest_of_host: bool,
 }
 
@@ -95,6 +95,16 @@ impl AppAtHost {
         self.place.as_ref().is_some_and(Target::is_whole_site)
     }
 
+    /// Whether it has pages below a path of its own, which no rule above that path opens.
+    pub fn is_at_path(&self) -> bool {
+        !self.access.is_client && !self.url.is_whole_site()
+    }
+
+    /// Whether an app at this URL lies inside it. `/wiki` does not enclose `/ci`, even if it has the whole host.
+    pub fn encloses(&self, url: &Target) -> bool {
+        self.place.is_some() && self.url.path.len() < url.path.len() && self.url.includes(url)
+    }
+
     /// Whether the built-in proxy answers 404 below its URL.
     pub fn blocks_path(&self) -> bool {
         self.is_removed && self.access.is_routed_by_path
@@ -105,7 +115,7 @@ impl AppAtHost {
         ValueKey::RemovedApp(format!("{}@{}", self.name, self.url))
     }
 
-    /// Replaces its own values in the settings. A removed app that keeps none is forgotten.
+    /// Replaces its own values in the settings. A removed app that keeps none is forgotten, unless it blocks a path.
     pub fn store(&self, own: OwnAccess, values: &mut SettingValues) {
         if !self.is_removed {
             // an unchanged value keeps the spelling that the admin chose
@@ -118,7 +128,7 @@ impl AppAtHost {
                     );
                 }
             }
-        } else if own.is_empty() {
+        } else if own.is_empty() && !self.blocks_path() {
             values.set(&self.removed_key(), Value::UNSET);
         } else {
             let access = HostAccess {
@@ -130,14 +140,19 @@ impl AppAtHost {
     }
 }
 
-/// The app that has the page at a path. The longest place wins, and then the app that sets the most values.
+/// The app that has the page at a path. The longest URL wins, then the longest place, and then the app
+/// that sets the most values.
 pub(super) fn find_owner<'t>(
     apps: impl Iterator<Item = &'t AppAtHost>,
     path: &str,
 ) -> Option<&'t AppAtHost> {
     apps.filter_map(|app| Some((app.place.as_ref()?, app)))
         .filter(|(place, _)| is_at_or_below(path, &place.path))
-        .max_by_key(|(place, app)| (place.path.len(), app.access.own.len()))
+        .max_by_key(|(place, app)| {
+            let is_below_url = app.is_at_path() && is_at_or_below(path, &app.url.path);
+            let depth = if is_below_url { app.url.path.len() } else { 0 };
+            (depth, place.path.len(), app.access.own.len())
+        })
         .map(|(_, app)| app)
 }
 

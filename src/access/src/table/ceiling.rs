@@ -1,4 +1,4 @@
-//! Ceiling: the most that a page of a proxied app at a path may admit, if the app has groups.
+//! Ceiling: the most that a page of an app at a path may admit, if the app has groups.
 //!
 //! Others pass only by a rule that names them at or below the app's path, and the rule that would decide a page
 //! without the app keeps its conditions. Computed rows do not tell what an admin wrote from what they inherited, so
@@ -15,8 +15,8 @@ use super::rows::{Rule, list_covering, people_of, policy_for, tighten};
 use crate::Audience;
 
 pub(super) struct Ceiling<'a> {
-    /// Where the app's upstream begins.
-    pub route: &'a Target,
+    /// The app's URL.
+    pub url: &'a Target,
     /// The app's groups.
     pub people: &'a Policy,
     /// The app's other values.
@@ -28,40 +28,9 @@ pub(super) struct Ceiling<'a> {
 impl Ceiling<'_> {
     /// Replaces the rows of the `view` that admit too much. It has a row for the whole host.
     pub fn enforce(&self, view: &mut SettingValues) {
-        let pages = self.list_pages();
-        let rows: Vec<Policy> = pages
-            .iter()
-            .map(|page| self.limit(page, policy_for(page, view)))
-            .collect();
-        for (page, row) in pages.into_iter().zip(rows) {
-            if policy_for(&page, view) != row {
-                replace_row(page, row, view);
-            }
-        }
-    }
-
-    /// One target for each set of requests that the rules can tell apart, the less specific ones first.
-    fn list_pages(&self) -> Vec<Target> {
-        let mut paths = vec![&self.route.path];
-        let mut methods = BTreeSet::from([Vec::new()]);
-        for site in self.route.site.with_wildcards() {
-            for (target, _) in self.written.rules_at(site) {
-                methods.extend(target.methods.iter().map(|method| vec![method.clone()]));
-                if self.route.includes(target) {
-                    paths.push(&target.path);
-                }
-            }
-        }
-        paths.sort_by_key(|path| path.len());
-        let mut pages = Vec::new();
-        for path in paths {
-            pages.extend(methods.iter().map(|method| Target {
-                site: self.route.site.clone(),
-                path: path.clone(),
-                methods: method.clone(),
-            }));
-        }
-        pages
+        limit_pages(self.url, self.written, view, |page, row| {
+            self.limit(page, row)
+        });
     }
 
     /// The row for a page, without whatever neither the app nor a written rule allows there.
@@ -91,7 +60,7 @@ impl Ceiling<'_> {
         if !is_method_restricted {
             for rule in covering
                 .iter()
-                .filter(|rule| self.route.includes(rule.target))
+                .filter(|rule| self.url.includes(rule.target))
             {
                 let named = rule.policy.options();
                 allowed.clients.extend(named.clients);
@@ -120,7 +89,7 @@ impl Ceiling<'_> {
 
     /// Whether the people of a rule replace the app's groups. A wildcard's rule does so only by restricting them.
     fn may_open(&self, rule: Rule<'_>) -> bool {
-        let restricts_page = self.route.includes(rule.target) && rule.policy.people().restricts();
+        let restricts_page = self.url.includes(rule.target) && rule.policy.people().restricts();
         self.is_own(rule.target) || restricts_page
     }
 
@@ -131,12 +100,55 @@ impl Ceiling<'_> {
 
     /// Whether a rule names the app's host, and its path or a longer one.
     fn is_own(&self, rule: &Target) -> bool {
-        rule.site == self.route.site && self.route.includes(rule)
+        rule.site == self.url.site && self.url.includes(rule)
     }
 }
 
+/// Passes the row of each page below a place through `limit`, and stores those that change.
+pub(super) fn limit_pages(
+    place: &Target,
+    written: &SettingValues,
+    view: &mut SettingValues,
+    limit: impl Fn(&Target, Policy) -> Policy,
+) {
+    let pages = list_pages(place, written);
+    let rows: Vec<Policy> = pages
+        .iter()
+        .map(|page| limit(page, policy_for(page, view)))
+        .collect();
+    for (page, row) in pages.into_iter().zip(rows) {
+        if policy_for(&page, view) != row {
+            replace_row(page, row, view);
+        }
+    }
+}
+
+/// One target for each set of requests that the rules can tell apart, the less specific ones first.
+fn list_pages(place: &Target, written: &SettingValues) -> Vec<Target> {
+    let mut paths = vec![&place.path];
+    let mut methods = BTreeSet::from([Vec::new()]);
+    for site in place.site.with_wildcards() {
+        for (target, _) in written.rules_at(site) {
+            methods.extend(target.methods.iter().map(|method| vec![method.clone()]));
+            if place.includes(target) {
+                paths.push(&target.path);
+            }
+        }
+    }
+    paths.sort_by_key(|path| path.len());
+    let mut pages = Vec::new();
+    for path in paths {
+        pages.extend(methods.iter().map(|method| Target {
+            site: place.site.clone(),
+            path: path.clone(),
+            methods: method.clone(),
+        }));
+    }
+    pages
+}
+
 /// Adds each condition from the `covering` rules that decide it.
-fn add_conditions(mut row: Policy, covering: &[Rule<'_>]) -> Policy {
+pub(super) fn add_conditions(mut row: Policy, covering: &[Rule<'_>]) -> Policy {
     for aspect in Aspect::ALL
         .into_iter()
         .filter(|aspect| aspect.is_condition())

@@ -1,4 +1,4 @@
-//! Enclosing rules: a rule for `/api` can restrict the proxied app at `/api/users`, but never opens it.
+//! Enclosing rules: a rule for `/api` can restrict the app at `/api/users`, but never opens it.
 //!
 //! For each method, the app gets the rule that would decide without it, limited to the app's groups. A row cannot
 //! demand two memberships, so only the groups that both name pass. If there are none, admins are told what to write.
@@ -10,44 +10,49 @@ use sojourn_base::config::{
 use super::app_at_host::AppAtHost;
 use super::rows::{Rule, find_rule, list_covering, list_within, people_of, policy_for, resolve};
 
-/// The rules above the path of a proxied app.
+/// The rules above the path of an app.
 pub(super) struct Enclosing<'a> {
-    route: &'a Target,
+    url: &'a Target,
     /// None is public, and those whose groups yield to the app admit everyone.
     rows: SettingValues,
 }
 
 impl<'a> Enclosing<'a> {
-    pub fn new(route: &'a Target, complete: &SettingValues, inheriting: &[Rule<'_>]) -> Self {
+    pub fn new(
+        url: &'a Target,
+        complete: &SettingValues,
+        inheriting: &[Rule<'_>],
+        format: u32,
+    ) -> Self {
         let mut rows = SettingValues::default();
         // pages inherit from this row if no rule covers them
-        if let Some(widest) = route.site.with_wildcards().last() {
+        if let Some(widest) = url.site.with_wildcards().last() {
             rows.insert_rule(widest.into(), Policy::everyone());
         }
         let complete = complete.rules().map(Rule::from);
-        for Rule { target, policy } in complete.filter(|rule| may_restrict(*rule, route)) {
+        for Rule { target, policy } in complete.filter(|rule| may_restrict(*rule, url)) {
             let permits = binding_people(target, policy).with_options(&policy.options());
             rows.insert_rule(target.clone(), policy.clone().with_permits_of(permits));
         }
-        for rule in inheriting.iter().filter(|rule| may_restrict(**rule, route)) {
+        for rule in inheriting.iter().filter(|rule| may_restrict(**rule, url)) {
             let people = people_of(rule.policy).map(|people| binding_people(rule.target, &people));
-            resolve(*rule, people, &mut rows);
+            resolve(*rule, people, format, &mut rows);
         }
-        Self { route, rows }
+        Self { url, rows }
     }
 
-    /// Replaces all rows above the route by ones that admit at most these people.
+    /// Replaces all rows above the app by ones that admit at most these people.
     ///
     /// The `view` has a row for the whole host, so no row of a wildcard decides in it.
     pub fn confine(&self, people: &Policy, view: &mut SettingValues) {
-        let whole = Target::from(self.route.site.clone());
+        let whole = Target::from(self.url.site.clone());
         let fallback = admit_only(people.clone(), &policy_for(&whole, view));
         for row in view.rules_of(std::iter::once(whole.site.clone())) {
-            if row.target.path.len() < self.route.path.len() {
+            if row.target.path.len() < self.url.path.len() {
                 view.set(&ValueKey::Rule(row.target), Value::UNSET);
             }
         }
-        let (path, _) = self.route.path.rsplit_once('/').unwrap_or_default();
+        let (path, _) = self.url.path.rsplit_once('/').unwrap_or_default();
         let parent = Target {
             path: path.to_owned(),
             ..whole.clone()
@@ -65,10 +70,10 @@ impl<'a> Enclosing<'a> {
     }
 }
 
-/// Whether a rule may restrict a route from above. A public page is skipped, so that the rule around it applies.
-fn may_restrict(rule: Rule<'_>, route: &Target) -> bool {
+/// Whether a rule may restrict the app at this URL from above. A public page is skipped, so that the rule around it applies.
+fn may_restrict(rule: Rule<'_>, url: &Target) -> bool {
     let is_public_page = rule.policy.is_public() && !rule.target.is_whole_site();
-    rule.target.path.len() < route.path.len() && !is_public_page
+    rule.target.path.len() < url.path.len() && !is_public_page
 }
 
 /// The people to whom a rule limits the apps below it. The groups of a whole site are a default, and those of a
@@ -105,13 +110,13 @@ fn admit_only(people: Policy, row: &Policy) -> Policy {
     row.plain().with_permits_of(people.with_options(&options))
 }
 
-/// Where the `rows` close a proxied app because a `written` rule above it names none of its groups.
+/// Where the `rows` close an app because a `written` rule above it names none of its groups.
 pub(super) fn list_conflicts(
     app: &AppAtHost,
     rows: &SettingValues,
     written: &SettingValues,
 ) -> Vec<SettingsProblem> {
-    if app.is_removed || !app.access.is_routed_by_path || app.access.own.people().is_none() {
+    if app.is_removed || !app.is_at_path() || app.access.own.people().is_none() {
         return Vec::new();
     }
     let closed = list_within(&app.url, rows)

@@ -1,15 +1,18 @@
 //! Host: the rows for one host.
 //!
-//! Each app gets a view: the rows that the host would have if the app were alone there. The table takes the
-//! pages of each app from its view, so that no app sees the conditions of another.
+//! Each app gets a view: the rows that the host would have with only this app and those around it. The table takes
+//! the pages of each app from its view, so that no app sees the conditions of its neighbours.
 
 use std::collections::BTreeMap;
 
 use sojourn_base::config::{Aspect, OwnAccess, Policy, SettingValues, Target, Value, ValueKey};
+use sojourn_store::state::format;
 
 use super::app_at_host::AppAtHost;
 use super::ceiling::Ceiling;
 use super::enclosing::Enclosing;
+use super::layers::{Layer, stack};
+use super::own_conditions::OwnConditions;
 use super::rows::{
     Rule, admit, find_rule, is_named, list_within, people_of, policy_for, resolve, set_options,
     start_page, tighten,
@@ -25,57 +28,80 @@ pub(super) struct Host<'a> {
     /// The settings as admins wrote them.
     pub written: &'a SettingValues,
     pub apps: &'a [AppAtHost],
-}
-
-/// The apps whose pages begin at one path.
-struct Place<'a> {
-    target: &'a Target,
-    owners: Vec<&'a AppAtHost>,
-}
-
-/// The values from which a view is computed.
-struct ViewAccess<'a> {
-    /// `None`: the rules decide who passes.
-    people: Option<Policy>,
-    options: OwnAccess,
-    /// The start page.
-    url: &'a Target,
-    /// Where the upstream of these pages begins, if that is at a path.
-    route: Option<&'a Target>,
+    pub format: u32,
 }
 
 impl Host<'_> {
     /// Starts with the view of the whole host, and lays the pages of each app over it, the outer ones first.
     pub fn compute(&self) -> SettingValues {
-        let mut places = self.list_places();
-        let owners = places.remove("").map_or_else(Vec::new, |host| host.owners);
-        let mut rows = self.view_of(&owners, None);
-        for owner in owners.iter().filter(|app| app.access.is_routed_by_path) {
-            let view = self.view_of(&owners, Some(*owner));
-            replace_pages(&owner.url, &view, &mut rows);
-        }
-        for place in places.into_values() {
-            let view = self.view_of(&place.owners, self.find_routed_app(place.target));
-            replace_pages(place.target, &view, &mut rows);
+        let layers = self.list_layers();
+        let mut rows = self.view(&layers[..1]);
+        for layer in &layers[1..] {
+            let view = self.view(&self.list_around(layer, &layers));
+            self.replace_pages(layer.place, &view, &mut rows);
         }
         self.sign_for_paths(&mut rows);
         rows
     }
 
-    /// The places by their paths in lower case, because rules match in any letter case.
-    fn list_places(&self) -> BTreeMap<String, Place<'_>> {
-        let mut places = BTreeMap::new();
+    fn nests_apps(&self) -> bool {
+        self.format >= format::NESTED_ACCESS
+    }
+
+    /// The layer of the whole host, which may have no app, and then those at paths, the outer ones first.
+    fn list_layers(&self) -> Vec<Layer<'_>> {
+        // rules match in any letter case
+        let mut by_path = BTreeMap::from([(String::new(), Layer::new(&self.whole))]);
         for app in self.apps {
-            if let Some(target) = &app.place {
-                let path = target.path.to_ascii_lowercase();
-                let place = places.entry(path).or_insert(Place {
-                    target,
-                    owners: Vec::new(),
-                });
-                place.owners.push(app);
+            if let Some(place) = &app.place {
+                let layer = by_path.entry(place.path.to_ascii_lowercase());
+                layer.or_insert_with(|| Layer::new(place)).add(app);
             }
         }
-        places
+        // even an app with the whole host has a path that the host's rules must not open
+        let host = by_path[""].clone();
+        for app in host.apps.iter().filter(|app| app.is_at_path()) {
+            if self.nests_apps() || app.access.is_routed_by_path {
+                let layer = by_path.entry(app.url.path.to_ascii_lowercase());
+                layer.or_insert_with(|| Layer {
+                    place: &app.url,
+                    ..host.clone()
+                });
+            }
+        }
+        by_path.into_values().collect()
+    }
+
+    /// The layers that apply to the pages of `inner`, the outermost first.
+    fn list_around<'a>(&'a self, inner: &Layer<'a>, all: &[Layer<'a>]) -> Vec<Layer<'a>> {
+        if self.nests_apps() {
+            let mut nested: Vec<_> = all.iter().filter(|outer| outer.encloses(inner)).collect();
+            nested.push(inner);
+            return stack(&nested, self.written);
+        }
+        // an app inherits only the groups of the upstream that serves it
+        let mut layers = Vec::new();
+        if let Some(routed) = self
+            .find_routed_app(inner.place)
+            .filter(|_| !inner.has_groups())
+        {
+            layers.push(Layer {
+                place: &routed.url,
+                apps: vec![routed],
+                values: routed.access.own.only(Aspect::Groups),
+            });
+        }
+        layers.push(inner.clone());
+        layers
+    }
+
+    /// The path above which no rule replaces the groups of a layer.
+    fn find_boundary<'a>(&'a self, layer: &Layer<'a>) -> Option<&'a Target> {
+        if self.nests_apps() {
+            Some(layer.place).filter(|place| !place.is_whole_site())
+        } else {
+            self.find_routed_app(layer.place).map(|app| &app.url)
+        }
     }
 
     /// The app at a path whose upstream serves a place.
@@ -100,31 +126,16 @@ impl Host<'_> {
         }
     }
 
-    /// The view of the apps at one place, or without any, of the rest of the host. `routed` serves that place.
-    fn view_of(&self, owners: &[&AppAtHost], routed: Option<&AppAtHost>) -> SettingValues {
-        let mut own = OwnAccess::default();
-        for owner in owners {
-            own.merge(owner.access.own.clone());
-        }
-        let mut route = routed.map(|app| &app.url);
-        let people = if let Some(stated) = own.people() {
-            let people = self.find_people(owners.iter().copied());
-            // behind a route, groups apply even if they repeat those of the wildcard
-            people.or(route.is_some().then_some(stated))
-        } else if let Some(people) = routed.and_then(|app| app.access.own.people()) {
-            // an app without groups does not open the upstream that serves it
-            Some(people)
-        } else {
-            // the groups of another app are only a default, and set no ceiling
-            route = None;
-            self.find_people(self.apps.iter().filter(|app| app.covers_rest_of_host))
+    /// Whom the layer with groups admits, or without one, the host's default. `None`: the rules decide.
+    fn choose_people(&self, with_groups: Option<&Layer<'_>>) -> Option<Policy> {
+        let Some(layer) = with_groups else {
+            return self.find_people(self.apps.iter().filter(|app| app.covers_rest_of_host));
         };
-        self.view(&ViewAccess {
-            people,
-            options: own.options(),
-            url: owners.first().map_or(&self.whole, |app| &app.url),
-            route,
-        })
+        // an app's groups keep the wildcard's public pages away, even if they only repeat the wildcard's groups
+        let outranks_rules = self.nests_apps() && is_named(&self.whole.site, &self.complete);
+        let needs_row = outranks_rules || self.find_boundary(layer).is_some();
+        self.find_people(layer.apps.iter().copied())
+            .or_else(|| layer.values.people().filter(|_| needs_row))
     }
 
     /// Whom the groups of these apps admit: nobody if they differ. `None` if they need no row.
@@ -147,23 +158,26 @@ impl Host<'_> {
         (!is_needless).then_some(people)
     }
 
-    fn view(&self, access: &ViewAccess<'_>) -> SettingValues {
-        let ViewAccess {
-            people,
-            options,
+    /// The rows that the host would have with only these nested layers.
+    fn view(&self, layers: &[Layer<'_>]) -> SettingValues {
+        let with_groups = layers.iter().find(|layer| layer.has_groups());
+        let people = self.choose_people(with_groups);
+        let boundary = with_groups.and_then(|layer| self.find_boundary(layer));
+        let mut options = OwnAccess::default();
+        for layer in layers {
+            options.merge(layer.values.options());
+        }
+        let ceiling = boundary.zip(people.as_ref()).map(|(url, people)| Ceiling {
             url,
-            route,
-        } = access;
-        let ceiling = route.zip(people.as_ref()).map(|(route, people)| Ceiling {
-            route,
             people,
-            options,
+            options: &options,
             written: self.written,
         });
         let mut rows = self.complete.clone();
         self.add_host_row(people.as_ref(), &mut rows);
-        if let Some(Ceiling { route, people, .. }) = &ceiling {
-            Enclosing::new(route, &self.complete, &self.inheriting).confine(people, &mut rows);
+        if let Some(Ceiling { url, people, .. }) = &ceiling {
+            Enclosing::new(url, &self.complete, &self.inheriting, self.format)
+                .confine(people, &mut rows);
         }
         // before the pages, which inherit from this row
         if !options.is_empty()
@@ -171,12 +185,22 @@ impl Host<'_> {
         {
             rows.insert_rule(self.whole.clone(), options.apply_to(row));
         }
-        self.add_inheriting_pages(*route, &mut rows);
+        self.add_inheriting_pages(boundary, &mut rows);
         if let Some(ceiling) = &ceiling {
             ceiling.enforce(&mut rows);
         }
         if !options.is_empty() {
-            self.apply_options(options, url, &mut rows);
+            self.apply_options(&options, layers, &mut rows);
+        }
+        if self.nests_apps() {
+            for app in layers {
+                let own = OwnConditions {
+                    app,
+                    options: &options,
+                    written: self.written,
+                };
+                own.enforce(&mut rows);
+            }
         }
         rows
     }
@@ -188,60 +212,71 @@ impl Host<'_> {
             resolve(
                 *rule,
                 people.cloned().or_else(|| people_of(rule.policy)),
+                self.format,
                 rows,
             );
         } else if let Some(people) = people {
-            admit(whole, people, rows);
+            admit(whole, people, self.format, rows);
         }
     }
 
-    /// Adds the rows for pages with `inherit`. Those above the `route` are left to [`Enclosing`].
-    fn add_inheriting_pages(&self, route: Option<&Target>, rows: &mut SettingValues) {
-        let route_length = route.map_or(0, |route| route.path.len());
+    /// Adds the rows for pages with `inherit`. Those above the `boundary` are left to [`Enclosing`].
+    fn add_inheriting_pages(&self, boundary: Option<&Target>, rows: &mut SettingValues) {
+        let length_min = boundary.map_or(0, |url| url.path.len());
         for rule in &self.inheriting {
-            if *rule.target != self.whole && rule.target.path.len() >= route_length {
-                resolve(*rule, people_of(rule.policy), rows);
+            if *rule.target != self.whole && rule.target.path.len() >= length_min {
+                resolve(*rule, people_of(rule.policy), self.format, rows);
             }
         }
     }
 
-    /// Gives all pages the app's conditions. Options such as `keys` reach only the host's row and the start page.
-    fn apply_options(&self, options: &OwnAccess, url: &Target, rows: &mut SettingValues) {
+    /// Gives all pages the apps' conditions. Options such as `keys` reach only the host's row and an app's start page.
+    fn apply_options(&self, options: &OwnAccess, layers: &[Layer<'_>], rows: &mut SettingValues) {
         set_options(&self.whole, options, rows);
-        let start = find_rule(&start_page(url), rows).map(|rule| rule.target.clone());
-        let openings = options.select(|aspect| !aspect.is_condition());
         for rule in rows.rules_of(std::iter::once(self.whole.site.clone())) {
-            if rule.target == self.whole {
-                continue;
+            if rule.target != self.whole {
+                rows.insert_rule(rule.target, tighten(&rule.policy, options));
             }
-            let mut row = tighten(&rule.policy, options);
-            if start.as_ref() == Some(&rule.target) {
-                row.permits = openings.apply_to(&row).permits;
+        }
+        for layer in layers {
+            if let Some(start) = find_rule(&start_page(layer.url()), rows).map(Rule::cloned) {
+                let openings = layer
+                    .values
+                    .options()
+                    .select(|aspect| !aspect.is_condition());
+                let permits = openings.apply_to(&start.policy);
+                rows.insert_rule(start.target, start.policy.with_permits_of(permits));
             }
-            rows.insert_rule(rule.target, row);
         }
     }
-}
 
-/// Lets `rows` decide below a place as the `view` does. A host with a row for a path refuses `%2F`, so it gets
-/// none that it does not need.
-fn replace_pages(place: &Target, view: &SettingValues, rows: &mut SettingValues) {
-    let mut wanted = list_within(place, view);
-    let present = list_within(place, rows);
-    if wanted == present {
-        return;
-    }
-    if !is_named(&place.site, rows) {
-        // the first row for a path would close the rest of the host
-        rows.insert_rule(place.site.clone().into(), Policy::everyone());
-    }
-    if !wanted.keys().any(|page| page.includes(place)) {
-        wanted.insert(place.clone(), Policy::clients_only());
-    }
-    for page in present.into_keys() {
-        rows.set(&ValueKey::Rule(page), Value::UNSET);
-    }
-    for (page, row) in wanted {
-        rows.insert_rule(page, row);
+    /// Lets `rows` decide below a place as the `view` does. A host with a row for a path refuses `%2F`, so it gets
+    /// none that it does not need.
+    fn replace_pages(&self, place: &Target, view: &SettingValues, rows: &mut SettingValues) {
+        let mut wanted = list_within(place, view);
+        let present = list_within(place, rows);
+        let is_same = if self.nests_apps() {
+            let mut pairs = wanted.values().zip(present.values());
+            wanted.keys().eq(present.keys())
+                && pairs.all(|(one, other)| one.permits == other.permits)
+        } else {
+            wanted == present
+        };
+        if is_same {
+            return;
+        }
+        if !is_named(&place.site, rows) {
+            // the first row for a path would close the rest of the host
+            rows.insert_rule(place.site.clone().into(), Policy::everyone());
+        }
+        if !wanted.keys().any(|page| page.includes(place)) {
+            wanted.insert(place.clone(), Policy::clients_only());
+        }
+        for page in present.into_keys() {
+            rows.set(&ValueKey::Rule(page), Value::UNSET);
+        }
+        for (page, row) in wanted {
+            rows.insert_rule(page, row);
+        }
     }
 }

@@ -3,31 +3,39 @@
 //! 1. An app has the pages below its URL, except those of another app; alone on a host without a rule, it has the
 //!    whole host (`app_at_host`).
 //! 2. Its groups and conditions belong to it.
-//! 3. Whatever it does not set comes from the rule for its host or wildcard (`host`, `rows`).
+//! 3. Whatever it does not set comes from the nearest app around it (`layers`), or else from the rule for its host
+//!    or wildcard (`host`, `rows`).
 //! 4. A rule for a page decides who may open it, and the app's conditions apply there too.
+//! 5. A rule above an app can restrict it, but never opens it (`enclosing`, `ceiling`, `own_conditions`).
 //!
 //! `sign_in` adds the rows of OIDC clients, and `sources` says where the values of a row come from.
-//! `routes` finds the app for a request of the built-in proxy, and `nested` the wildcard rules that miss a host.
-//! `enclosing` gives a proxied app the rules above its path, and `ceiling` limits what its pages admit.
+//! `routes` finds the app for a request of the built-in proxy.
+//!
+//! All nodes must decide alike, so the table depends on the cluster's format. Before [`format::NESTED_ACCESS`], apps
+//! inherit no conditions from each other, and 5 covers only the groups of apps behind the built-in proxy.
 
 mod app_at_host;
 mod ceiling;
 mod enclosing;
 mod host;
-pub mod nested;
+mod layers;
+mod own_conditions;
 pub(crate) mod routes;
 pub mod rows;
 mod sign_in;
 mod sources;
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use app_at_host::AppAtHost;
 use host::Host;
 use rows::Rule;
 use sojourn_base::config::{
-    AccessRule, AppConfig, Policy, SettingValues, SettingsProblem, Site, Target, Value, ValueKey,
+    AccessRule, AppConfig, Aspect, Policy, SettingValues, SettingsProblem, Site, Target, Value,
+    ValueKey,
 };
+use sojourn_store::state::format;
 pub use sources::describe_sources;
 
 use super::{AccessRules, AccessTarget};
@@ -39,22 +47,29 @@ pub struct Table {
     /// Sorted by name.
     pub apps: Vec<AppConfig>,
     pub hosts: BTreeMap<Site, Vec<AppAtHost>>,
+    /// The storage format of the cluster that it decides for.
+    pub format: u32,
 }
 
 impl Table {
     pub fn of(values: &SettingValues) -> Self {
-        Self::compute(values, true)
+        Self::compute(values, format::NEWEST)
     }
 
-    /// `has_app_rules` is whether the cluster can store the rule of an OIDC client.
-    pub fn compute(values: &SettingValues, has_app_rules: bool) -> Self {
+    pub fn compute(values: &SettingValues, format: u32) -> Self {
+        let has_app_rules = format >= format::APP_RULES;
         let apps = values.to_apps();
         let hosts = app_at_host::list_by_host(values, &apps, has_app_rules);
         let mut rows = values.clone();
         for key in values.keys().filter(|key| key.is_own_access()) {
             rows.set(key, Value::UNSET);
         }
-        let mut table = Self { rows, apps, hosts };
+        let mut table = Self {
+            rows,
+            apps,
+            hosts,
+            format,
+        };
         for site in table.list_computed_sites(values) {
             table.compute_site(&site, values);
         }
@@ -109,6 +124,7 @@ impl Table {
                 .collect(),
             written: values,
             apps: self.apps_at(site),
+            format: self.format,
         };
         for (target, row) in host.compute().rules_at(site.clone()) {
             self.rows.insert_rule(target.clone(), row.clone());
@@ -140,11 +156,14 @@ impl Table {
         hosts.filter_map(|app| app.place.as_ref())
     }
 
-    /// The groups of an app, or if it has none, those that its sign-in or its hosts have.
+    /// The groups of an app, or if it has none, those that its sign-in, the apps around it or its hosts have.
     pub fn stated_groups(&self, app: &AppConfig) -> Option<Policy> {
         let own = self.rows.policy_at(&Site::App(app.name.clone()).into());
         if let Some(people) = app.wanted.clone().or_else(|| own.map(Policy::people)) {
             return Some(people).filter(|people| !people.is_clients_only());
+        }
+        if self.inherits_groups(&app.name) {
+            return self.access_at_place(app).people();
         }
         let mut hosts = app
             .sites()
@@ -175,26 +194,42 @@ impl Table {
         app_at_host::find_owner(self.apps_at(&page.site).iter(), &page.path)
     }
 
-    /// The apps whose own values make up a row: that for their place, or for the rest of their host.
+    /// The owner of a page, and then the apps from which it inherits, the nearest first.
+    pub fn apps_around(&self, page: &Target) -> Vec<&AppAtHost> {
+        let Some(owner) = self.owner(page) else {
+            return Vec::new();
+        };
+        let mut apps = vec![owner];
+        if self.format >= format::NESTED_ACCESS && owner.url.includes(page) {
+            let at_host = self.apps_at(&page.site).iter();
+            apps.extend(at_host.filter(|app| app.encloses(&owner.url)));
+            apps.sort_by_key(|app| Reverse(app.url.path.len()));
+        }
+        apps
+    }
+
+    /// The apps from which the app with this name inherits.
+    pub fn enclosing_apps(&self, name: &str) -> impl Iterator<Item = &AppAtHost> {
+        let hosts = self.hosts_of(name).into_iter();
+        hosts
+            .filter(|app| !app.access.is_client)
+            .flat_map(|app| self.apps_around(&app.url).into_iter().skip(1))
+    }
+
+    /// Whether an app around this one has groups.
+    pub fn inherits_groups(&self, name: &str) -> bool {
+        self.enclosing_apps(name)
+            .any(|app| app.access.own.has(Aspect::Groups))
+    }
+
+    /// The apps that an edit of a row changes: those with exactly its URL, whose own values make it up.
     pub fn source_apps(&self, row: &Target) -> Vec<&AppAtHost> {
-        let apps = self.apps_at(&row.site);
-        let covering = apps.iter().filter(|app| app.covers_rest_of_host);
-        let mut groups = covering.map(|app| app.access.own.people());
-        // if their groups differ, the rest of the host is closed, and comes from none of them
-        let is_covered = row.is_whole_site()
-            && groups
-                .next()
-                .is_some_and(|first| groups.all(|other| other == first));
-        apps.iter()
-            .filter(|app| {
-                let is_own_row = app.begins_at(row) && !app.access.own.is_empty();
-                let covers_row = is_covered && app.covers_rest_of_host;
-                is_own_row || covers_row
-            })
+        let apps = self.apps_at(&row.site).iter();
+        apps.filter(|app| app.url == *row && app.begins_at(row) && !app.access.own.is_empty())
             .collect()
     }
 
-    /// Warns of the proxied apps that a rule above them closes. The table was computed from `values`.
+    /// Warns of the apps that a rule above them closes. The table was computed from `values`.
     pub fn list_conflicts(&self, values: &SettingValues) -> Vec<SettingsProblem> {
         let apps = self.hosts.values().flatten();
         apps.flat_map(|app| enclosing::list_conflicts(app, &self.rows, values))

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sojourn_base::config::{
     AccessRule, OwnAccess, Policy, RuleOptions, SettingValues, Site, Target, is_at_or_below,
 };
+use sojourn_store::state::format;
 
 use crate::path_variants::framework_pages;
 use crate::{AccessRules, AccessTarget, OTHER_METHOD, common_networks};
@@ -105,7 +106,7 @@ fn find_deciding(site: &Site, values: &SettingValues) -> Vec<AccessRule> {
 }
 
 /// Lets these people pass a target. A new row inherits its options, and what wildcards restrict below it.
-pub fn admit(target: &Target, people: &Policy, rows: &mut SettingValues) {
+pub fn admit(target: &Target, people: &Policy, format: u32, rows: &mut SettingValues) {
     if let Some(row) = rows.policy_at(target).cloned() {
         let permits = people.clone().with_options(&row.options());
         rows.insert_rule(target.clone(), row.with_permits_of(permits));
@@ -114,27 +115,40 @@ pub fn admit(target: &Target, people: &Policy, rows: &mut SettingValues) {
     let row = people
         .clone()
         .with_options(&inherited_options(target, rows));
-    copy_wildcard_restrictions(target, people, rows);
+    copy_wildcard_restrictions(target, people, format, rows);
     rows.insert_rule(target.clone(), row);
 }
 
 /// Repeats for a host what its wildcards restrict below a target.
 ///
 /// A new row for `wiki.example.com` outranks `*.example.com/admin`, so `wiki.example.com/admin` needs a row too.
-fn copy_wildcard_restrictions(target: &Target, people: &Policy, rows: &mut SettingValues) {
+/// So does `/admin/keys`, if the wildcard has a rule for it.
+fn copy_wildcard_restrictions(
+    target: &Target,
+    people: &Policy,
+    format: u32,
+    rows: &mut SettingValues,
+) {
     let Some(wildcard) = target.site.wildcards().next() else {
         return;
     };
     let inherited = find_deciding(&wildcard, rows);
+    // by page: the rule that its row was copied from
+    let mut copied: BTreeMap<Target, &Target> = BTreeMap::new();
     for rule in inherited.iter().filter(|rule| rule.policy.restricts()) {
         let Some(page) = find_overlap(&rule.target, target) else {
             continue;
         };
-        // of two nested restrictions only the outer one applies, and existing files rely on that
-        let above = rows.rules_above(&page.site, &page.path);
-        if above.iter().any(|(outer, _)| outer.includes(&page)) {
+        let yields_to_rule = |outer: &Target| {
+            let source = copied.get(outer);
+            format >= format::NESTED_ACCESS
+                && source.is_some_and(|source| source.site == rule.target.site)
+        };
+        let mut above = rows.rules_above(&page.site, &page.path).into_iter();
+        if above.any(|(outer, _)| outer.includes(&page) && !yields_to_rule(outer)) {
             continue;
         }
+        copied.insert(page.clone(), &rule.target);
         let named = rule.policy.people();
         let admitted = if named.restricts() || people.is_public() {
             named
@@ -171,10 +185,10 @@ pub fn people_of(rule: &Policy) -> Option<Policy> {
 }
 
 /// Adds the row for a rule with `inherit`. Without `people`, it admits those who pass there already.
-pub fn resolve(rule: Rule<'_>, people: Option<Policy>, rows: &mut SettingValues) {
+pub fn resolve(rule: Rule<'_>, people: Option<Policy>, format: u32, rows: &mut SettingValues) {
     let Rule { target, policy } = rule;
     match people {
-        Some(people) => admit(target, &people, rows),
+        Some(people) => admit(target, &people, format, rows),
         None => set_options(target, &OwnAccess::default(), rows),
     }
     let options = OwnAccess::named_by(policy).options();
@@ -219,12 +233,16 @@ pub fn list_within(place: &Target, rows: &SettingValues) -> BTreeMap<Target, Pol
 
 /// The row of a page, with the conditions of its app besides its own.
 ///
-/// It is closed if their networks have no IP address in common.
+/// It is closed if their networks have no IP address in common, or if a stored condition is invalid.
 pub fn tighten(row: &Policy, app: &OwnAccess) -> Policy {
     let conditions = app
         .conditions()
         .select(|aspect| !row.exempt.contains(&aspect));
-    let added = conditions.apply_to(&Policy::everyone()).options();
+    let added = conditions.apply_to(&Policy::everyone());
+    if added.is_clients_only() {
+        return added;
+    }
+    let added = added.options();
     let options = with_conditions_of(row.options(), &added);
     let mut networks = options.networks.iter();
     if added.networks.is_empty() || networks.all(|network| network.is_within(&added.networks)) {

@@ -6,7 +6,7 @@ use sojourn_base::config::{
     AccessRule, AccessValue, AppConfig, Aspect, OwnAccess, SettingValues, Site, Target,
 };
 
-use super::rows::{Rule, list_covering};
+use super::rows::{Rule, find_rule, list_covering};
 use super::{AppAtHost, Table};
 use crate::AccessTarget;
 
@@ -49,9 +49,11 @@ impl Candidate {
 
 impl Table {
     /// The source of each value that a row names. The table was computed from `values`.
-    pub fn find_sources(&self, row: &AccessRule, values: &SettingValues) -> Sources {
+    ///
+    /// One row can decide for several apps, so `url` says which page is meant.
+    pub fn find_sources(&self, row: &AccessRule, url: &str, values: &SettingValues) -> Sources {
         let mut candidates = Vec::new();
-        let mut pages = vec![row.target.clone()];
+        let mut pages = vec![self.narrow_to(&row.target, url)];
         if let Site::App(name) = &row.target.site
             && let Some(app) = self.app(name)
         {
@@ -73,15 +75,30 @@ impl Table {
         sources
     }
 
-    /// What may decide a page, the most specific first: rules for pages, apps, and rules for whole sites.
+    /// The page at a URL if this row decides it, or else the row's own target.
+    fn narrow_to(&self, row: &Target, url: &str) -> Target {
+        let page = parse_page(url)
+            .filter(|page| find_rule(page, &self.rows).is_some_and(|rule| rule.target == row));
+        page.unwrap_or_else(|| row.clone())
+    }
+
+    /// What may decide a page, the nearest first: rules for pages and apps, and then rules for whole sites.
     fn list_candidates(&self, page: &Target, values: &SettingValues) -> Vec<Candidate> {
         let (for_sites, for_pages): (Vec<_>, Vec<_>) = list_covering(page, values)
             .into_iter()
             .partition(|rule| rule.target.is_whole_site());
-        let mut candidates: Vec<_> = for_pages.into_iter().map(Candidate::of_rule).collect();
-        if let Some(owner) = self.owner(page) {
-            candidates.push(Candidate::of_app(owner, owner.access.own.clone()));
+        let mut for_pages = for_pages.into_iter().peekable();
+        let mut candidates = Vec::new();
+        for app in self.apps_around(page) {
+            let is_at_path = app.url.includes(page);
+            while let Some(rule) =
+                for_pages.next_if(|rule| !is_at_path || app.url.includes(rule.target))
+            {
+                candidates.push(Candidate::of_rule(rule));
+            }
+            candidates.push(Candidate::of_app(app, app.access.own.clone()));
         }
+        candidates.extend(for_pages.map(Candidate::of_rule));
         for app in self.apps_at(&page.site) {
             if app.covers_rest_of_host {
                 candidates.push(Candidate::of_app(app, app.access.own.only(Aspect::Groups)));
@@ -95,10 +112,12 @@ impl Table {
 /// The callbacks and the URL of a client, from whose rules its sign-in inherits.
 fn list_sign_in_pages(app: &AppConfig) -> impl Iterator<Item = Target> {
     let urls = app.connection.callbacks.iter().chain([&app.url]);
-    urls.filter_map(|url| {
-        let url = AccessTarget::of_url(url).ok()?;
-        Target::parse(&format!("GET {}{}", url.host(), url.path()?)).ok()
-    })
+    urls.filter_map(|url| parse_page(url))
+}
+
+fn parse_page(url: &str) -> Option<Target> {
+    let url = AccessTarget::of_url(url).ok()?;
+    Target::parse(&format!("GET {}{}", url.host(), url.path()?)).ok()
 }
 
 /// The first candidate with exactly this value, or else the first that sets its aspect. An intersection of

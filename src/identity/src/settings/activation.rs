@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
 use sojourn_access::Routes;
+use sojourn_access::impact::AccessChange;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::Config;
 use sojourn_base::error::Result;
@@ -19,7 +20,7 @@ use crate::settings_store::{cookie_secret_key, has_redis_app, settings_key};
 
 struct Activator {
     settings: Weak<Settings>,
-    watched: [Key; 2],
+    watched: [Key; 3],
 }
 
 impl Activator {
@@ -51,9 +52,17 @@ impl Settings {
     pub fn follow_settings(self: &Arc<Self>) {
         self.state.subscribe(Arc::new(Activator {
             settings: Arc::downgrade(self),
-            watched: [settings_key(), cookie_secret_key()],
+            watched: [settings_key(), cookie_secret_key(), Key::setting("format")],
         }));
         self.activate_settings();
+    }
+
+    /// Who will gain and who will lose access when the upgrade is completed. Empty afterwards.
+    pub fn list_upgrade_changes(&self) -> Vec<AccessChange> {
+        self.settings_store
+            .stored_settings()
+            .upgrade_changes()
+            .to_vec()
     }
 
     /// Calls `listener` with the settings: now, and after each change. It must not block.
@@ -111,6 +120,7 @@ impl Settings {
         let is_active = current.source.as_ref().is_some_and(|source| {
             Arc::ptr_eq(source, &stored)
                 || source.values == stored.values
+                    && source.format == stored.format
                     && source.record.via_nodes == stored.record.via_nodes
         });
         if is_active || !stored.is_in_cluster() {

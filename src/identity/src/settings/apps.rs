@@ -403,7 +403,7 @@ fn describe_app(app: &AppConfig, values: &SettingValues, table: &Table) -> AppVi
     let rows = table.rows.rules_of(sites.into_iter());
     let mut rows: Vec<_> = rows
         .iter()
-        .map(|row| RuleView::with_sources(row, table, values))
+        .map(|row| RuleView::with_sources(row, &app.url, table, values))
         .collect();
     rows.sort_by(|one, other| one.door.cmp(&other.door));
     let pages = hosts.iter().flat_map(|site| values.rules_at(site.clone()));
@@ -423,7 +423,7 @@ fn describe_app(app: &AppConfig, values: &SettingValues, table: &Table) -> AppVi
         rules: rows,
         from: deciding
             .iter()
-            .flat_map(|row| table.find_sources(row, values))
+            .flat_map(|row| table.find_sources(row, &app.url, values))
             .collect(),
         exempt: exempt.map(|it| it.0.to_string()).collect(),
         decided_by: deciding

@@ -93,9 +93,10 @@ impl Settings {
             Some(request) => rules.decide(request, &subject.into()),
             None => ruling.decide(&subject),
         };
+        let asked_url = table.app(question.url.trim()).map_or(&*url, |app| &app.url);
         let rows = ruling
             .rules()
-            .map(|row| RuleView::with_sources(row, &table, &said))
+            .map(|row| RuleView::with_sources(row, asked_url, &table, &said))
             .collect();
         if let Some(name) = &question.client {
             let decision = decide(Subject::machine(name, known.from));

@@ -70,7 +70,6 @@ use sojourn_access::impact;
 pub use sojourn_access::impact::AccessChange;
 use sojourn_access::table::Table;
 pub use sojourn_access::table::describe_sources;
-use sojourn_access::table::nested::{Gap, list_gaps};
 pub use sojourn_access::{AudienceView, OptionsEdit, OptionsView, invalid_setting};
 use sojourn_base::config::{
     Collection, Config, Member, OwnValues, Policy, Setting, SettingValues, SettingsProblem, Value,
@@ -182,7 +181,6 @@ pub fn check_file_access(config: &Config) -> Result<Vec<SettingsProblem>> {
             ));
         }
     }
-    warnings.extend(list_gaps(&table.rows, &values).iter().map(Gap::to_warning));
     warnings.extend(table.list_conflicts(&values));
     assess_first(values)?;
     Ok(warnings)

@@ -8,7 +8,6 @@ use serde_json::Value as Json;
 use sojourn_access::Audience;
 use sojourn_access::edit::EditKind;
 use sojourn_access::entries::{rule_on_entry, target_of_url};
-use sojourn_access::table::nested::list_gaps;
 use sojourn_access::table::rows::policy_for;
 use sojourn_base::config::{Member, SettingValues, ValueKey};
 use sojourn_base::error::{Error, Hinted, Result};
@@ -18,7 +17,7 @@ use super::Settings;
 use super::apply::replace_rivals;
 use super::last_start::LastStart;
 use super::merge::{Cluster, Merge, merge, select_or_unset, unit_of};
-use super::old_copies::list_open_copies;
+use super::old_copies::{list_hidden_rules, list_open_copies};
 use super::views::SettingsChange;
 use crate::actor::Actor;
 use crate::settings_store::StoredSettings;
@@ -41,7 +40,7 @@ pub struct Disagreements {
     pub problems: Vec<String>,
     /// Rules from before format 11 that are more open than those that they probably were copied from.
     pub old_copies: Vec<String>,
-    /// Pages that a nested wildcard rule does not restrict, each with the command that corrects it.
+    /// Pages at which such a rule hides a wildcard's longer rule, each with the command that corrects it.
     pub gaps: Vec<String>,
 }
 
@@ -195,7 +194,7 @@ impl Settings {
         let compare = |start| compare(start, &self.own_values.values, (&*stored).into());
         Disagreements {
             problems: problems.chain(unreadable).collect(),
-            gaps: describe_gaps(&stored, &self.own_values.values),
+            gaps: list_hidden_rules(&stored, &self.own_values.values),
             old_copies: if self.log.format() >= format::OWN_ACCESS {
                 list_open_copies(&stored, &self.own_values.values)
             } else {
@@ -204,17 +203,6 @@ impl Settings {
             ..start.map(compare).unwrap_or_default()
         }
     }
-}
-
-/// A rule from before format 11 may be a copy, unless the node's `file` has it.
-fn describe_gaps(stored: &StoredSettings, file: &SettingValues) -> Vec<String> {
-    let old = stored.list_old_rules();
-    let written = stored
-        .values
-        .select(|key| matches!(key, ValueKey::Rule(it) if !old.contains(it) || file.contains(key)));
-    let gaps = list_gaps(&stored.table().rows, &written).into_iter();
-    gaps.map(|it| format!("{} (`{}`)", it.page, it.command()))
-        .collect()
 }
 
 fn compare(start: &LastStart, own: &SettingValues, cluster: Cluster<'_>) -> Disagreements {

@@ -3,7 +3,9 @@
 //! Nothing records which rules were copies, so `status` only names them. `settings keep` accepts them.
 
 use sojourn_access::Audience;
-use sojourn_access::table::rows::{Rule, list_covering, policy_for, tighten};
+use sojourn_access::table::rows::{
+    Rule, find_rule, list_covering, policy_for, tighten, with_conditions_of,
+};
 use sojourn_base::config::{Aspect, OwnAccess, Policy, SettingValues, Target};
 
 use crate::settings_store::StoredSettings;
@@ -17,6 +19,41 @@ pub(super) fn list_open_copies(stored: &StoredSettings, file: &SettingValues) ->
     let rules = stored.list_old_rules();
     let rules = rules.iter().filter(|it| file.policy_at(it).is_none());
     rules.filter_map(|it| describe(it, stored)).collect()
+}
+
+/// The pages at which the copy of a wildcard's `/admin` hides its stricter `/admin/keys`, each with a command.
+pub(super) fn list_hidden_rules(stored: &StoredSettings, file: &SettingValues) -> Vec<String> {
+    let rows = &stored.table().rows;
+    let mut pages = Vec::new();
+    for copy in stored.list_old_rules() {
+        if copy.is_whole_site() || file.policy_at(&copy).is_some() {
+            continue;
+        }
+        let rules = copy.site.wildcards().flat_map(|site| rows.rules_at(site));
+        pages.extend(rules.filter_map(|rule| describe_hidden(rule.into(), &copy, rows)));
+    }
+    pages
+}
+
+fn describe_hidden(rule: Rule<'_>, copy: &Target, rows: &SettingValues) -> Option<String> {
+    if !copy.includes(rule.target) || rule.target.includes(copy) {
+        return None;
+    }
+    let page = Target {
+        site: copy.site.clone(),
+        ..rule.target.clone()
+    };
+    let row = find_rule(&page, rows)
+        .filter(|row| row.target == copy)?
+        .policy;
+    let is_wider = Audience::from(&row.people()).exceeds(&Audience::from(&rule.policy.people()));
+    if !is_wider && tighten(row, &OwnAccess::of(rule.policy)) == *row {
+        return None;
+    }
+    let people = if is_wider { rule.policy } else { row }.people();
+    let remedy = people.with_options(&with_conditions_of(rule.policy.options(), &row.options()));
+    let value = quote(&format!("access.{page}={}", remedy.to_json()));
+    Some(format!("{page} (`sojourn settings set {value}`)"))
 }
 
 fn describe(target: &Target, stored: &StoredSettings) -> Option<String> {

@@ -138,10 +138,15 @@ impl RuleView {
         }
     }
 
-    pub(super) fn with_sources(row: &AccessRule, table: &Table, values: &SettingValues) -> Self {
+    pub(super) fn with_sources(
+        row: &AccessRule,
+        url: &str,
+        table: &Table,
+        values: &SettingValues,
+    ) -> Self {
         let mut view = Self::of(row);
         if values.policy_at(&row.target) != Some(&row.policy) {
-            view.from = table.find_sources(row, values);
+            view.from = table.find_sources(row, url, values);
         }
         view
     }

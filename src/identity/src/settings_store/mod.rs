@@ -70,7 +70,7 @@ impl SettingsStore {
         if draft.access.is_none() {
             self.bind_via(before, draft)?;
             let intent = &mut draft.intent;
-            intent.format = self.log.format();
+            intent.format = before.format;
             intent.old_rules = before.list_old_rules();
             if intent.kind == EditKind::Command && !before.table().apps.is_empty() {
                 intent.file.clone_from(&self.own_values.values);
@@ -91,6 +91,7 @@ impl SettingsStore {
         let is_current = |stored: &&Arc<StoredSettings>| {
             let entry = self.state.current().entries.get(&settings_key());
             stored.encoded.as_deref() == entry.as_ref().map(|entry| entry.value())
+                && stored.format == self.log.format()
                 && stored.apps_version == self.state.apps_version()
                 && (stored.unreadable.is_empty() || stored.data_key == self.log.known_data_key())
         };
@@ -132,7 +133,9 @@ impl SettingsStore {
             record: record.ok().flatten().unwrap_or_default(),
             values: SettingValues::default(),
             unreadable: Vec::new(),
+            format: self.log.format(),
             table: OnceLock::new(),
+            upgrade_changes: OnceLock::new(),
         };
         for (key, slot) in &stored.record.slots {
             let (Ok(key), Some(value)) = (key.parse::<ValueKey>(), &slot.value) else {

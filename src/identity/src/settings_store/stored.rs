@@ -5,12 +5,12 @@ use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use sojourn_access::edit::Intent;
-use sojourn_access::impact::AccessReport;
+use sojourn_access::impact::{self, AccessChange, AccessReport};
 use sojourn_access::table::Table;
 use sojourn_base::config::{Setting, SettingValues, Site, Target, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
-use sojourn_store::state::{AppRecord, Key};
+use sojourn_store::state::{AppRecord, Key, format};
 
 use super::record::{SettingsRecord, StoredValue};
 
@@ -29,11 +29,14 @@ pub(crate) struct StoredSettings {
     pub(super) encoded: Option<Bytes>,
     pub(super) apps_version: u64,
     pub(super) data_key: Option<[u8; 32]>,
+    /// The storage format of the cluster.
+    pub format: u32,
     pub record: SettingsRecord,
     pub values: SettingValues,
     /// Secrets that this node cannot decrypt. `values` has those of its file, or random ones.
     pub unreadable: Vec<ValueKey>,
     pub(super) table: OnceLock<Arc<Table>>,
+    pub(super) upgrade_changes: OnceLock<Vec<AccessChange>>,
 }
 
 /// The settings as they will be after a change.
@@ -68,7 +71,18 @@ impl StoredSettings {
     }
 
     pub fn table(&self) -> &Arc<Table> {
-        self.table.get_or_init(|| Arc::new(Table::of(&self.values)))
+        // earlier formats store only complete rules, and read them as format 11 does
+        self.table.get_or_init(|| {
+            Arc::new(Table::compute(
+                &self.values,
+                self.format.max(format::OWN_ACCESS),
+            ))
+        })
+    }
+
+    pub fn upgrade_changes(&self) -> &[AccessChange] {
+        self.upgrade_changes
+            .get_or_init(|| impact::list_upgrade_changes(&self.values, self.table()))
     }
 
     /// The rules for apps and their hosts that have not changed since format 11 began.

@@ -181,7 +181,7 @@ pub fn check_old_copies(facts: &ClusterFacts) -> Vec<Finding> {
     copies.collect()
 }
 
-/// Finds pages that only the outer one of two nested wildcard rules reaches.
+/// Finds pages at which an old copy of a wildcard's rule hides a longer one.
 pub fn check_nested_rules(facts: &ClusterFacts) -> Vec<Finding> {
     let gaps = group_nodes(facts, |note| list(&note.disagreements.gaps));
     let findings = gaps.map(|(_, text)| {

@@ -1,0 +1,77 @@
+//! Own conditions: no rule above an app lifts the conditions that the app sets, even if it has no groups.
+//!
+//! If `example.com` is public, an app at `/admin` with only `factor = 2` still requires a sign-in with MFA.
+
+use sojourn_base::config::{Aspect, OwnAccess, Policy, SettingValues, Target};
+
+use super::ceiling::{add_conditions, limit_pages};
+use super::layers::Layer;
+use super::rows::{Rule, list_covering, people_of, tighten};
+
+pub(super) struct OwnConditions<'a> {
+    pub app: &'a Layer<'a>,
+    /// The options of all layers together.
+    pub options: &'a OwnAccess,
+    /// The settings as admins wrote them.
+    pub written: &'a SettingValues,
+}
+
+impl OwnConditions<'_> {
+    /// Replaces the rows of the `view` that admit somebody whom the app's options refuse.
+    pub fn enforce(&self, view: &mut SettingValues) {
+        if !self.app.values.options().restricting().is_empty() {
+            limit_pages(self.app.place, self.written, view, |page, row| {
+                self.limit(page, row)
+            });
+        }
+    }
+
+    fn limit(&self, page: &Target, mut row: Policy) -> Policy {
+        let covering = list_covering(page, self.written);
+        let inside: Vec<Rule<'_>> = covering
+            .iter()
+            .copied()
+            .filter(|rule| self.is_inside(rule.target))
+            .collect();
+        let naming_people = covering
+            .iter()
+            .find(|rule| people_of(rule.policy).is_some());
+        let is_public_from_above =
+            row.is_public() && naming_people.is_some_and(|rule| !self.is_inside(rule.target));
+        if is_public_from_above && self.app.has_conditions() {
+            let options = self.options.select(|aspect| !row.exempt.contains(&aspect));
+            let signed_in = options.apply_to(&Policy::everyone());
+            row = row.with_permits_of(add_conditions(signed_in, &covering));
+        }
+        if self.app.place.is_whole_site() {
+            return row;
+        }
+        let is_exempt = |aspect| {
+            inside
+                .iter()
+                .any(|rule| rule.policy.exempt.contains(&aspect))
+        };
+        let binding = self.app.values.select(|aspect| !is_exempt(aspect));
+        let limited = tighten(&row.plain(), &binding);
+        row.with_permits_of(self.list_closed_openings(&inside).apply_to(&limited))
+    }
+
+    /// Values such as `keys = false`, for the openings that the app refuses and no rule `inside` it names.
+    fn list_closed_openings(&self, inside: &[Rule<'_>]) -> OwnAccess {
+        let mut closed = self.app.values.restricting().emptied();
+        if self.app.has_conditions() && !self.options.has(Aspect::PublicNetworks) {
+            closed.merge(OwnAccess::of(&Policy::everyone()).only(Aspect::PublicNetworks));
+        }
+        for rule in inside {
+            closed = closed.missing_from(&OwnAccess::named_by(rule.policy));
+        }
+        closed
+    }
+
+    /// Whether a rule is for the app's URL or one of its pages. That for a whole wildcard is above every app.
+    fn is_inside(&self, rule: &Target) -> bool {
+        let place = self.app.place;
+        let is_whole_wildcard = rule.is_whole_site() && rule.site != place.site;
+        place.includes(rule) && !is_whole_wildcard
+    }
+}
