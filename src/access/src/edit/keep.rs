@@ -182,6 +182,7 @@ impl Edit<'_> {
                 named_sites.insert(&target.site);
             }
         }
+        named_sites.extend(self.intent.list_claimed_hosts(table));
         table
             .apps
             .iter()
@@ -277,6 +278,21 @@ pub fn has_conflicting_app(name: &str, table: &Table) -> bool {
     table.hosts_of(name).into_iter().any(|app| {
         let mut others = table.apps_at(&app.url.site).iter();
         others.any(|other| !other.is_removed && are_in_conflict(app, other))
+    })
+}
+
+/// Whether an app has the whole host, but another app with the same URL replaces one of its values there.
+pub fn is_overridden_at_its_url(name: &str, table: &Table) -> bool {
+    let mut hosts = table.hosts_of(name).into_iter();
+    hosts.any(|app| {
+        let owner = table.owner(&app.url).filter(|_| app.is_at_path());
+        owner.is_some_and(|owner| {
+            !owner
+                .access
+                .own
+                .conflicting_with(&app.access.own)
+                .is_empty()
+        })
     })
 }
 

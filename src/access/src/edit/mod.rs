@@ -14,8 +14,10 @@ mod whole_host;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use keep::{has_conflicting_app, neighbour_error};
-use sojourn_base::config::{Aspect, OwnAccess, SettingValues, Target, Value, ValueKey, ViaNodes};
+pub use keep::{has_conflicting_app, is_overridden_at_its_url, neighbour_error};
+use sojourn_base::config::{
+    Aspect, Member, OwnAccess, SettingValues, Site, Target, Value, ValueKey, ViaNodes, WholeHost,
+};
 use sojourn_base::error::Result;
 
 use super::OptionsEdit;
@@ -63,6 +65,15 @@ pub struct Intent {
 impl Intent {
     pub fn table(&self, values: &SettingValues) -> Table {
         Table::compute(values, self.format)
+    }
+
+    /// The hosts that a command names by setting `whole_host = true` for one of their apps.
+    pub fn list_claimed_hosts<'t>(&self, table: &'t Table) -> impl Iterator<Item = &'t Site> {
+        let names = self.entered.names_with(Member::AppWholeHost);
+        names
+            .flat_map(|name| table.hosts_of(name))
+            .filter(|app| self.is_command() && app.access.whole_host == WholeHost::Yes)
+            .map(|app| &app.url.site)
     }
 
     fn is_command(&self) -> bool {

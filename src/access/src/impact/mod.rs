@@ -209,7 +209,10 @@ fn assess_rules(
     let before = Snapshot::new(earlier, &earlier_apps);
     let after = Snapshot::new(table, &apps);
     for app in &apps {
-        if edit::has_conflicting_app(&app.name, table) {
+        let is_newly_overridden = matches!(intent.kind, EditKind::Command | EditKind::File)
+            && edit::is_overridden_at_its_url(&app.name, table)
+            && !edit::is_overridden_at_its_url(&app.name, earlier);
+        if is_newly_overridden || edit::has_conflicting_app(&app.name, table) {
             return Err(edit::neighbour_error(&app.name));
         }
         if let Some(options) = intent.options.get(&app.name) {

@@ -51,11 +51,13 @@ impl<'a> Scope<'a> {
     }
 
     /// `gains` are the pages and apps that `table` opens to somebody new.
-    pub fn check(&self, gains: &BTreeSet<Target>, table: &Table) -> Result<()> {
+    pub fn check(mut self, gains: &BTreeSet<Target>, table: &Table) -> Result<()> {
         // it restores exactly the previous settings
         if self.intent.kind == EditKind::UndoLast {
             return Ok(());
         }
+        self.sites
+            .extend(self.intent.list_claimed_hosts(table).cloned());
         let Some(gain) = gains.iter().find(|gain| !self.names(gain, table)) else {
             return Ok(());
         };

@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use sojourn_base::config::{
     AccessRule, Aspect, OwnAccess, Policy, RuleOptions, SettingValues, Target, Value, ValueKey,
 };
+use sojourn_store::state::format;
 
 use super::enclosing::{binding_people, common_people};
 use super::rows::{Rule, list_covering, people_of, policy_for, tighten};
@@ -23,6 +24,7 @@ pub(super) struct Ceiling<'a> {
     pub options: &'a OwnAccess,
     /// The settings as admins wrote them.
     pub written: &'a SettingValues,
+    pub format: u32,
 }
 
 impl Ceiling<'_> {
@@ -78,7 +80,13 @@ impl Ceiling<'_> {
 
     /// The people of the innermost rule if it may open the app, or else the app's, limited by each of the rules.
     fn find_people(&self, deciding: &[Rule<'_>]) -> Policy {
-        let opening = deciding.last().filter(|rule| self.may_open(**rule));
+        let mut opening = deciding.last().filter(|rule| self.may_open(**rule));
+        if self.format >= format::NESTED_ACCESS {
+            // a wildcard's rule that only adds conditions leaves the people to the page around it
+            opening = opening.or(deciding
+                .first()
+                .filter(|rule| self.is_own(rule.target) && rule.target.methods.is_empty()));
+        }
         let people = opening.map_or_else(|| self.people.clone(), |rule| rule.policy.people());
         deciding
             .iter()

@@ -4,7 +4,7 @@
 //! demand two memberships, so only the groups that both name pass. If there are none, admins are told what to write.
 
 use sojourn_base::config::{
-    Policy, RuleOptions, SettingValues, SettingsProblem, Site, Target, Value, ValueKey,
+    OwnAccess, Policy, RuleOptions, SettingValues, SettingsProblem, Site, Target, Value, ValueKey,
 };
 
 use super::app_at_host::AppAtHost;
@@ -18,10 +18,12 @@ pub(super) struct Enclosing<'a> {
 }
 
 impl<'a> Enclosing<'a> {
+    /// The app's `conditions` replace those of the rules for whole sites.
     pub fn new(
         url: &'a Target,
         complete: &SettingValues,
         inheriting: &[Rule<'_>],
+        conditions: &OwnAccess,
         format: u32,
     ) -> Self {
         let mut rows = SettingValues::default();
@@ -33,10 +35,12 @@ impl<'a> Enclosing<'a> {
         for Rule { target, policy } in complete.filter(|rule| may_restrict(*rule, url)) {
             let permits = binding_people(target, policy).with_options(&policy.options());
             rows.insert_rule(target.clone(), policy.clone().with_permits_of(permits));
+            replace_defaults(target, conditions, &mut rows);
         }
         for rule in inheriting.iter().filter(|rule| may_restrict(**rule, url)) {
             let people = people_of(rule.policy).map(|people| binding_people(rule.target, &people));
             resolve(*rule, people, format, &mut rows);
+            replace_defaults(rule.target, conditions, &mut rows);
         }
         Self { url, rows }
     }
@@ -67,6 +71,12 @@ impl<'a> Enclosing<'a> {
                 view.insert_rule(page, admit_only(common_people(people, &row.people()), &row));
             }
         }
+    }
+}
+
+fn replace_defaults(target: &Target, conditions: &OwnAccess, rows: &mut SettingValues) {
+    if let Some(row) = rows.policy_at(target).filter(|_| target.is_whole_site()) {
+        rows.insert_rule(target.clone(), conditions.apply_to(row));
     }
 }
 

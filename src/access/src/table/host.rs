@@ -14,8 +14,8 @@ use super::enclosing::Enclosing;
 use super::layers::{Layer, stack};
 use super::own_conditions::OwnConditions;
 use super::rows::{
-    Rule, admit, find_rule, is_named, list_within, people_of, policy_for, resolve, set_options,
-    start_page, tighten,
+    Rule, admit, find_rule, is_named, list_within, people_of, policy_for, reaches_groups, resolve,
+    set_options, start_page, tighten,
 };
 
 pub(super) struct Host<'a> {
@@ -63,10 +63,12 @@ impl Host<'_> {
         for app in host.apps.iter().filter(|app| app.is_at_path()) {
             if self.nests_apps() || app.access.is_routed_by_path {
                 let layer = by_path.entry(app.url.path.to_ascii_lowercase());
-                layer.or_insert_with(|| Layer {
+                let layer = layer.or_insert_with(|| Layer {
                     place: &app.url,
                     ..host.clone()
                 });
+                // another app may have the same URL
+                layer.values.merge(host.values.missing_from(&layer.values));
             }
         }
         by_path.into_values().collect()
@@ -172,12 +174,21 @@ impl Host<'_> {
             people,
             options: &options,
             written: self.written,
+            format: self.format,
         });
-        let mut rows = self.complete.clone();
+        // these replace the conditions of a whole site, also for the pages that inherit from it
+        let conditions = options.conditions().select(|_| self.nests_apps());
+        let mut rows = self.list_base_rules(boundary, &conditions);
         self.add_host_row(people.as_ref(), &mut rows);
         if let Some(Ceiling { url, people, .. }) = &ceiling {
-            Enclosing::new(url, &self.complete, &self.inheriting, self.format)
-                .confine(people, &mut rows);
+            Enclosing::new(
+                url,
+                &self.complete,
+                &self.inheriting,
+                &conditions,
+                self.format,
+            )
+            .confine(people, &mut rows);
         }
         // before the pages, which inherit from this row
         if !options.is_empty()
@@ -205,6 +216,22 @@ impl Host<'_> {
         rows
     }
 
+    /// The complete rules from which a view starts. A public page above the `boundary` hides no wildcard's rule.
+    fn list_base_rules(&self, boundary: Option<&Target>, conditions: &OwnAccess) -> SettingValues {
+        let mut rows = self.complete.clone();
+        let length_min = boundary
+            .filter(|_| self.nests_apps())
+            .map_or(0, |url| url.path.len());
+        for (target, rule) in self.complete.rules() {
+            if target.is_whole_site() {
+                rows.insert_rule(target.clone(), conditions.apply_to(rule));
+            } else if rule.is_public() && target.path.len() < length_min {
+                rows.set(&ValueKey::Rule(target.clone()), Value::UNSET);
+            }
+        }
+        rows
+    }
+
     /// Adds the row for the whole host. The app's `people` win over those of the host's rule.
     fn add_host_row(&self, people: Option<&Policy>, rows: &mut SettingValues) {
         let whole = &self.whole;
@@ -226,6 +253,39 @@ impl Host<'_> {
         for rule in &self.inheriting {
             if *rule.target != self.whole && rule.target.path.len() >= length_min {
                 resolve(*rule, people_of(rule.policy), self.format, rows);
+                if self.nests_apps() && rule.target.methods.is_empty() {
+                    self.pass_groups_to_copies(*rule, rows);
+                }
+            }
+        }
+    }
+
+    /// Gives the groups of a rule to the pages below it at which a wildcard's rule names none.
+    ///
+    /// If the wiki's `/admin` is for `admins`, MFA for `*.example.com/admin/keys` must not open that page to `staff`.
+    fn pass_groups_to_copies(&self, rule: Rule<'_>, rows: &mut SettingValues) {
+        let Some(people) = people_of(rule.policy).filter(|people| !people.is_public()) else {
+            return;
+        };
+        let wildcards = self.whole.site.wildcards();
+        for (original, policy) in wildcards.flat_map(|site| self.complete.rules_at(site)) {
+            if !rule.target.includes(original) || policy.people().restricts() {
+                continue;
+            }
+            let page = Target {
+                site: self.whole.site.clone(),
+                ..original.clone()
+            };
+            let is_copy = self.written.policy_at(&page).is_none()
+                && find_rule(&page, &self.complete).is_some_and(|first| first.target == original);
+            let Some(copy) = rows.policy_at(&page).filter(|_| is_copy).cloned() else {
+                continue;
+            };
+            if reaches_groups(Rule::from((original, policy)), self.format, &self.complete) {
+                let permits = people.clone().with_options(&copy.options());
+                rows.insert_rule(page, copy.with_permits_of(permits));
+            } else {
+                rows.set(&ValueKey::Rule(page), Value::UNSET);
             }
         }
     }

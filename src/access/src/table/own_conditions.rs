@@ -38,19 +38,19 @@ impl OwnConditions<'_> {
             .find(|rule| people_of(rule.policy).is_some());
         let is_public_from_above =
             row.is_public() && naming_people.is_some_and(|rule| !self.is_inside(rule.target));
+        let exempt = row.exempt.clone();
+        let is_exempt = |aspect| {
+            let mut for_pages = inside.iter().filter(|rule| !rule.target.is_whole_site());
+            exempt.contains(&aspect) && for_pages.any(|rule| rule.policy.exempt.contains(&aspect))
+        };
         if is_public_from_above && self.app.has_conditions() {
-            let options = self.options.select(|aspect| !row.exempt.contains(&aspect));
+            let options = self.options.select(|aspect| !is_exempt(aspect));
             let signed_in = options.apply_to(&Policy::everyone());
             row = row.with_permits_of(add_conditions(signed_in, &covering));
         }
         if self.app.place.is_whole_site() {
             return row;
         }
-        let is_exempt = |aspect| {
-            inside
-                .iter()
-                .any(|rule| rule.policy.exempt.contains(&aspect))
-        };
         let binding = self.app.values.select(|aspect| !is_exempt(aspect));
         let limited = tighten(&row.plain(), &binding);
         row.with_permits_of(self.list_closed_openings(&inside).apply_to(&limited))

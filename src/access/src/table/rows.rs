@@ -135,7 +135,10 @@ fn copy_wildcard_restrictions(
     let inherited = find_deciding(&wildcard, rows);
     // by page: the rule that its row was copied from
     let mut copied: BTreeMap<Target, &Target> = BTreeMap::new();
-    for rule in inherited.iter().filter(|rule| rule.policy.restricts()) {
+    for rule in &inherited {
+        if !reaches_groups(Rule::from((&rule.target, &rule.policy)), format, rows) {
+            continue;
+        }
         let Some(page) = find_overlap(&rule.target, target) else {
             continue;
         };
@@ -161,6 +164,20 @@ fn copy_wildcard_restrictions(
         };
         rows.insert_rule(page, row);
     }
+}
+
+/// Whether a wildcard's rule for a page applies where a host has groups of its own.
+///
+/// It must restrict the page, or be an exception from a rule that does, as `/admin/help` is from `/admin`.
+pub(super) fn reaches_groups(rule: Rule<'_>, format: u32, rows: &SettingValues) -> bool {
+    if rule.policy.restricts() {
+        return true;
+    }
+    format >= format::NESTED_ACCESS
+        && !rule.policy.is_public()
+        && list_covering(rule.target, rows)
+            .iter()
+            .any(|outer| !outer.target.is_whole_site() && outer.policy.restricts())
 }
 
 /// Gives a target a row with these options. Everything below it is decided as before.
