@@ -6,6 +6,7 @@ use sojourn_base::config::{
 
 use super::rules::edit_rule;
 use super::{Edit, give, unset};
+use crate::Audience;
 use crate::entries::target_of_url;
 use crate::table::rows::{Rule, find_rule, is_named, people_of, policy_for, start_page};
 use crate::table::{AppAtHost, Table};
@@ -37,7 +38,7 @@ impl Edit<'_> {
             self.edit_written_rules(at_host, entered, table);
         }
         if self.intent.options.contains_key(&app.name) {
-            self.drop_needless(app, entered);
+            self.drop_needless(app, entered, table);
         }
     }
 
@@ -65,7 +66,7 @@ impl Edit<'_> {
             }
             let changes = if was_here && target == url {
                 entered.except(Aspect::Sign)
-            } else if gets_groups {
+            } else if gets_groups && !widens(entered, policy) {
                 entered.only(Aspect::Groups)
             } else if was_here && start_rule == Some(target) {
                 entered.options().except(Aspect::Sign)
@@ -105,8 +106,18 @@ impl Edit<'_> {
     /// Stores `--factor 1` and the like only if the app would inherit something else.
     ///
     /// Otherwise the app would be exempt from MFA that a wildcard demands later.
-    fn drop_needless(&mut self, app: &AppConfig, entered: &OwnAccess) {
-        let emptied = entered.options().emptied();
+    fn drop_needless(&mut self, app: &AppConfig, entered: &OwnAccess, table: &Table) {
+        let mut emptied = entered.options().emptied();
+        let lies_in_another = target_of_url(app).is_some_and(|url| {
+            table
+                .apps_at(&url.site)
+                .iter()
+                .any(|outer| outer.encloses(&url))
+        });
+        if lies_in_another {
+            // `--keys=false` must still hold when the outer app gets keys
+            emptied = emptied.without(&emptied.restricting());
+        }
         if emptied.is_empty() {
             return;
         }
@@ -147,16 +158,13 @@ impl Edit<'_> {
         let new = app.wanted.filter(Policy::restricts)?;
         let old = self.old_table.stated_groups(self.old_table.app(name)?)?;
         let was_open_to_all = people_of(rule) == Some(Policy::everyone()) && !old.restricts();
-        let loses_all = rule.groups().next().is_some()
-            && rule.groups().all(|group| is_revoked(group, &old, &new));
-        let people = if was_open_to_all || loses_all {
+        let people = if was_open_to_all {
             new
+        } else if rule.groups().next().is_some() {
+            revoke_groups(rule, &old, &new)
         } else {
-            Policy::for_groups(rule.groups().filter(|group| !is_revoked(group, &old, &new)))
-        };
-        if !people.restricts() {
             return None;
-        }
+        };
         let policy = rule
             .clone()
             .with_permits_of(people.with_options(&rule.options()));
@@ -164,7 +172,26 @@ impl Edit<'_> {
     }
 }
 
-fn is_revoked(group: &str, old: &Policy, new: &Policy) -> bool {
-    let was_admitted = !old.restricts() || old.groups().any(|name| name == group);
-    was_admitted && !new.groups().any(|name| name == group)
+/// Whether the groups of an app admit somebody whom a rule refuses.
+fn widens(app: &OwnAccess, rule: &Policy) -> bool {
+    app.people()
+        .is_some_and(|people| Audience::from(&people).exceeds(&Audience::from(&rule.people())))
+}
+
+/// The groups of a rule without those that its app loses. If none is left, it gets those that the app gains.
+fn revoke_groups(rule: &Policy, old: &Policy, new: &Policy) -> Policy {
+    let mut groups: Vec<&str> = rule.groups().collect();
+    groups.retain(|group| admits(new, group) || !admits(old, group));
+    if groups.is_empty() {
+        groups.extend(new.groups().filter(|group| !admits(old, group)));
+    }
+    if groups.is_empty() {
+        Policy::clients_only()
+    } else {
+        Policy::for_groups(groups)
+    }
+}
+
+fn admits(people: &Policy, group: &str) -> bool {
+    !people.restricts() || people.groups().any(|name| name == group)
 }

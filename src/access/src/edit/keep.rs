@@ -48,10 +48,40 @@ impl Edit<'_> {
         let table = self.new_table();
         for app in names.iter().filter_map(|name| table.app(name)) {
             if !self.is_decided_by_change(app, &table) {
-                let lost = self.find_lost_restrictions(app, &table);
+                let mut lost = self.find_default_of_file(app, &table).unwrap_or_default();
+                lost.merge(self.find_lost_restrictions(app, &table));
                 self.keep_apart(app, &lost, &table);
             }
         }
+    }
+
+    /// The groups that a file's new app would get from a neighbour, had no command given that `whole_host = false`.
+    fn find_default_of_file(&self, app: &AppConfig, table: &Table) -> Option<OwnAccess> {
+        let is_new_in_file = !self.intent.is_command() && self.old_table.app(&app.name).is_none();
+        if !is_new_in_file || app.wanted.is_some() || !table.shares_a_host(app) {
+            return None;
+        }
+        let sites = app.sites();
+        let mut values = None;
+        for neighbour in sites.iter().flat_map(|site| table.apps_at(site)) {
+            let key = Member::AppWholeHost.of(&neighbour.name);
+            let is_set_by_command =
+                neighbour.access.whole_host == WholeHost::No && !self.intent.file.contains(&key);
+            if is_set_by_command && self.intent.is_in_file(&neighbour.name, Aspect::Groups) {
+                values
+                    .get_or_insert_with(|| self.values.clone())
+                    .set(&key, WholeHost::Auto);
+            }
+        }
+        let default = self
+            .intent
+            .table(&values?)
+            .access_of(app)
+            .only(Aspect::Groups);
+        let admitted = Audience::from(&table.access_of(app).people()?);
+        admitted
+            .exceeds(&Audience::from(&default.people()?))
+            .then_some(default)
     }
 
     /// The inherited groups and conditions that an app loses although the change does not name them.
@@ -191,7 +221,11 @@ impl Edit<'_> {
             .filter(|app| !is_decided_at(app, &named_sites))
             .filter(|app| {
                 let mut enclosing = table.enclosing_apps(&app.name);
-                !enclosing.any(|outer| !outer.is_removed && changed.contains(outer.name.as_str()))
+                !enclosing.any(|outer| {
+                    !outer.is_removed
+                        && changed.contains(outer.name.as_str())
+                        && self.intent.reaches_inner_apps(outer, self.old_table)
+                })
             })
             .collect()
     }

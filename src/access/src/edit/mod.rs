@@ -21,7 +21,7 @@ use sojourn_base::config::{
 use sojourn_base::error::Result;
 
 use super::OptionsEdit;
-use super::table::Table;
+use super::table::{AppAtHost, Table};
 
 /// Where a change comes from.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -65,6 +65,13 @@ pub struct Intent {
 impl Intent {
     pub fn table(&self, values: &SettingValues) -> Table {
         Table::compute(values, self.format)
+    }
+
+    /// Whether the apps inside an `outer` one are meant to change with it: it was there before, or a command adds it.
+    pub fn reaches_inner_apps(&self, outer: &AppAtHost, old_table: &Table) -> bool {
+        let is_added = self.is_command() && old_table.app(&outer.name).is_none();
+        let mut old_apps = old_table.apps_at(&outer.url.site).iter();
+        is_added || old_apps.any(|old| old.name == outer.name && old.url == outer.url)
     }
 
     /// The hosts that a command names by setting `whole_host = true` for one of their apps.

@@ -12,7 +12,7 @@ use sojourn_base::config::{
 };
 
 use super::rules::with_exemptions;
-use super::{Edit, EditKind, unset};
+use super::{Edit, unset};
 use crate::Audience;
 use crate::entries::entries;
 use crate::table::rows::{find_rule, inherited_options, with_conditions_of};
@@ -154,15 +154,6 @@ impl Edit<'_> {
         let has_taken_over =
             !was_here && owner.is_removed && !self.values.contains(&owner.removed_key());
         owner.name == app.name || has_taken_over
-    }
-
-    /// Sets `whole_host`, unless the admin has chosen it.
-    fn set_whole_host(&mut self, name: &str, whole_host: WholeHost) {
-        let key = Member::AppWholeHost.of(name);
-        let is_in_file = self.intent.kind == EditKind::File && self.intent.file.contains(&key);
-        if !self.intent.entered.contains(&key) && !is_in_file {
-            self.values.set(&key, whole_host);
-        }
     }
 
     /// Stores an app as removed from a host, so that no decision changes there.

@@ -5,7 +5,7 @@
 use serde_json::json;
 use sojourn_base::config::{AppConfig, Aspect, Member, OwnAccess, Policy, Site, WholeHost};
 
-use super::Edit;
+use super::{Edit, EditKind};
 use crate::table::rows::people_of;
 use crate::table::{AppAtHost, Table};
 
@@ -17,10 +17,13 @@ impl Edit<'_> {
         let rules = self.intent.entered.rules();
         for (host, rule) in rules.filter(|(target, _)| target.is_whole_site()) {
             for app in self.old_table.apps_at(&host.site) {
-                let insists_on_host =
-                    app.has_whole_host() && app.access.whole_host == WholeHost::Yes;
-                if insists_on_host && app.url != *host && self.overrides(app, rule) {
-                    self.release_host(app);
+                if !app.has_whole_host() || app.url == *host {
+                    continue;
+                }
+                match (app.access.whole_host, self.overrides(app, rule)) {
+                    (WholeHost::Yes, true) => self.release_host(app),
+                    (WholeHost::Auto, false) => self.keep_conditions_on_host(app),
+                    (WholeHost::Yes, false) | (WholeHost::Auto, true) | (WholeHost::No, _) => {}
                 }
             }
         }
@@ -35,6 +38,19 @@ impl Edit<'_> {
         let mut named = OwnAccess::named_by(rule);
         named.merge(self.intent.flags.clone());
         own.people().is_some_and(|own| own != people) || !own.conflicting_with(&named).is_empty()
+    }
+
+    /// A file's rule that agrees with an app leaves the host the conditions of which that file knows nothing.
+    fn keep_conditions_on_host(&mut self, app: &AppAtHost) {
+        let conditions = app.access.own.conditions().restricting();
+        let is_unknown_to_file = conditions
+            .aspects()
+            .any(|aspect| !self.intent.is_in_file(&app.name, aspect));
+        let serves_host = !app.is_removed && !app.access.is_routed_by_path;
+        let stays = self.values.contains(&Member::AppUrl.of(&app.name));
+        if !self.intent.is_command() && is_unknown_to_file && serves_host && stays {
+            self.set_whole_host(&app.name, WholeHost::Yes);
+        }
     }
 
     fn release_host(&mut self, app: &AppAtHost) {
@@ -54,6 +70,15 @@ impl Edit<'_> {
             self.notes.push(format!(
                 "the values of the app {name} replace those of the rule for {host}\n  hint: remove whole_host from [apps.{name}]"
             ));
+        }
+    }
+
+    /// Sets `whole_host`, unless the admin has chosen it.
+    pub(super) fn set_whole_host(&mut self, name: &str, whole_host: WholeHost) {
+        let key = Member::AppWholeHost.of(name);
+        let is_in_file = self.intent.kind == EditKind::File && self.intent.file.contains(&key);
+        if !self.intent.entered.contains(&key) && !is_in_file {
+            self.values.set(&key, whole_host);
         }
     }
 

@@ -9,7 +9,8 @@
 //! `agents` adds the callbacks of AI agents to the report, `upstreams` the servers behind the built-in proxy, and
 //! `directory` the users from LDAP. `machines` checks whom rules name in `clients`, and reports the device flow.
 //! `app_options` confirms that new values apply, and `path_warnings` says where a change has another reach than
-//! it seems to have. `user_groups` keeps the groups that an app assigns within that app.
+//! it seems to have. `user_groups` keeps the groups that an app assigns within that app. `upgrade` lists
+//! what the next format changes.
 
 mod agents;
 mod app_options;
@@ -22,6 +23,7 @@ mod report;
 mod scope;
 #[cfg(test)]
 mod tests;
+mod upgrade;
 mod upstreams;
 mod user_groups;
 
@@ -37,6 +39,7 @@ use sojourn_base::config::{
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_store::state::format;
+pub use upgrade::list_upgrade_changes;
 
 use crate::edit::{self, EditKind, Intent};
 use crate::entries::{audiences, rule_on_app};
@@ -137,6 +140,9 @@ pub fn assess(
     let mut report = assess_rules(old_table, &table, intent, &written)?;
     if !report.changes.is_empty() {
         scope.check(&report.gains, &table)?;
+        if matches!(intent.kind, EditKind::Command | EditKind::UndoEarlier) {
+            upgrade::check_gains(&report.changes, after, &table)?;
+        }
     }
     if !report.changes.is_empty() || old_table.apps.len() < table.apps.len() {
         let conflicts = table.list_conflicts(after);
@@ -165,18 +171,6 @@ pub fn assess(
         rows: table.rows,
         ..report
     })
-}
-
-/// Who gains and who loses access when the cluster is upgraded from the format of its `table` to the newest.
-pub fn list_upgrade_changes(values: &SettingValues, table: &Table) -> Vec<AccessChange> {
-    if table.format >= format::NESTED_ACCESS {
-        return Vec::new();
-    }
-    let upgraded = Table::of(values);
-    let keys = table.rows.differences(&upgraded.rows);
-    let before = Snapshot::new(table, &table.apps);
-    let after = Snapshot::new(&upgraded, &upgraded.apps);
-    report::compare(&before, &after, &list_rules(&keys).collect()).changes
 }
 
 fn assess_rules(

@@ -76,7 +76,7 @@ impl<'a> Scope<'a> {
                     table.app(name).is_some_and(|app| self.names_host_of(app))
                         || table
                             .enclosing_apps(name)
-                            .any(|outer| self.names_app(outer))
+                            .any(|outer| self.names_outer_app(outer))
                 }
                 Site::Host(_) | Site::Subdomains(_) => self.names_app_at(gain, table),
             }
@@ -84,6 +84,10 @@ impl<'a> Scope<'a> {
 
     fn names_app(&self, app: &AppAtHost) -> bool {
         self.sites.contains(&Site::App(app.name.clone()))
+    }
+
+    fn names_outer_app(&self, outer: &AppAtHost) -> bool {
+        self.names_app(outer) && self.intent.reaches_inner_apps(outer, self.old_table)
     }
 
     fn names_site(&self, site: &Site) -> bool {
@@ -113,7 +117,10 @@ impl<'a> Scope<'a> {
             .into_iter()
             .flat_map(|table| table.apps_at(&page.site));
         let is_free_on_named_host = at_host.any(is_named) && !owners.clone().any(protects_page);
-        let is_inside_named = table.apps_around(page).into_iter().any(is_named);
+        let is_inside_named = table
+            .apps_around(page)
+            .into_iter()
+            .any(|outer| self.names_outer_app(outer));
         owners.any(is_named) || is_inside_named || is_free_on_named_host
     }
 }

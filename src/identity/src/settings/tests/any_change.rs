@@ -540,7 +540,13 @@ fn check_factor(
     for loss in before.difference(after) {
         let is_at_app = loss.0 == app.name || app.hosts().iter().any(|host| host == loss.0);
         prop_assert!(is_at_app, "{loss:?} is not at {}", app.name);
-        prop_assert!(lacks_factor(loss), "{loss:?} has a factor");
+        let has_factor = (1..=LAST_WITH_FACTOR).contains(&loss.3);
+        let was_public = before.contains(&(loss.0, loss.1, loss.2, 0));
+        let needed_no_sign_in = was_public && !has_factor;
+        prop_assert!(
+            lacks_factor(loss) || needed_no_sign_in,
+            "{loss:?} has a factor"
+        );
     }
     Ok(())
 }

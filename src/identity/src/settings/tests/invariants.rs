@@ -286,12 +286,9 @@ async fn check_tightening(history: &[Json]) {
         assert_eq!(audience.options.max_age.as_deref(), Some("5m"), "{name}");
         let app = stored.table().hosts_of(name)[0];
         // a client without pages inherits from the app that has its callback
-        let owner = stored
-            .table()
-            .owner(&app.url)
-            .filter(|_| app.place.is_none());
+        let around = stored.table().apps_around(&app.url);
         let factor = std::iter::once(app)
-            .chain(owner)
+            .chain(around)
             .find_map(|it| it.access.own.get(Aspect::Factor));
         let is_exempt = factor == Some(&AccessValue::SecondFactor(false));
         assert_eq!(audience.options.second_factor, !is_exempt, "{name}");
@@ -312,7 +309,15 @@ async fn check_tightening(history: &[Json]) {
 
 async fn check_neighbours(history: &[Json], name: &str, change: &Json) {
     let office = Office::after(history).await;
-    let others = || APPS.map(|(it, _)| (it != name).then(|| office.answers_of(it)));
+    let stored = office.0.settings_store.stored_settings();
+    let is_neighbour = |other: &str| {
+        other != name
+            && !stored
+                .table()
+                .enclosing_apps(other)
+                .any(|outer| outer.is_app(name))
+    };
+    let others = || APPS.map(|(other, _)| is_neighbour(other).then(|| office.answers_of(other)));
     let before = others();
     office.set(change).await.expect("change the app");
     assert_eq!(others(), before);
@@ -450,7 +455,7 @@ proptest! {
     }
 
     #[test]
-    fn command_for_one_app_changes_no_other(history in history(), change in app_change()) {
+    fn command_for_one_app_changes_no_neighbour(history in history(), change in app_change()) {
         run(check_neighbours(&history, change.0, &change.1));
     }
 
