@@ -5,9 +5,15 @@ use sojourn_base::config::{Policy, Target};
 
 use super::*;
 
+mod cluster;
 mod conditions;
 mod enclosing;
+mod fleets;
+mod manual;
+mod model;
 mod path_variants;
+mod site;
+mod unnamed_apps;
 
 fn user(groups: &[&str]) -> User {
     User {

@@ -1,0 +1,174 @@
+//! Apps at the paths of one host: what commands, files and the upgrade do to them.
+
+use serde_json::{Value as Json, json};
+use sojourn_store::state::format;
+
+use super::cluster::{Cluster, intent, parse_settings};
+use crate::edit::EditKind;
+use crate::impact::list_upgrade_changes;
+use crate::table::Table;
+
+fn proxied(path: &str, mut members: Json) -> Json {
+    members["url"] = json!(format!("https://a.x.org{path}"));
+    members["upstream"] = json!(format!("http://app{}", path.replace('/', "-")));
+    members
+}
+
+fn staff_with_mfa() -> Json {
+    json!({"groups": ["staff"], "factor": 2})
+}
+
+#[test]
+fn proxied_app_at_a_path_leaves_its_host() {
+    let mut cluster = Cluster::new();
+    cluster.run(&json!({"apps.users": proxied("/users", staff_with_mfa())}));
+    cluster.run(&json!({"apps.projects": proxied("/projects", json!({}))}));
+    assert_eq!(cluster.policy("a.x.org").to_json(), json!({}));
+    assert_eq!(cluster.policy("a.x.org/projects").to_json(), json!({}));
+    assert_eq!(cluster.policy("a.x.org/users").to_json(), staff_with_mfa());
+}
+
+#[test]
+fn groups_in_a_file_stay_the_default() {
+    let file = json!({"apps.users": proxied("/users", staff_with_mfa()), "apps.site": proxied("", json!({}))});
+    let mut cluster = Cluster::from_file(&file).expect("start with the file");
+    assert_eq!(
+        cluster.policy("a.x.org").to_json(),
+        json!({"groups": ["staff"]})
+    );
+
+    cluster.run(&json!({"access.a.x.org": {"public": true}}));
+    assert!(cluster.policy("a.x.org").is_public());
+    assert_eq!(cluster.policy("a.x.org/users").to_json(), staff_with_mfa());
+}
+
+#[test]
+fn groups_replace_the_rule_for_the_path() {
+    for rule in [
+        json!({"public": true}),
+        json!({"groups": ["staff", "temps"]}),
+    ] {
+        let mut cluster = Cluster::new();
+        cluster.run(&json!({"access.a.x.org/docs": rule}));
+        cluster.run(&json!({"apps.docs": proxied("/docs", staff_with_mfa())}));
+        assert_eq!(cluster.policy("a.x.org/docs").to_json(), staff_with_mfa());
+        assert!(cluster.policy("a.x.org").is_clients_only());
+    }
+}
+
+#[test]
+fn file_revokes_the_last_group_of_a_path() {
+    let temps = json!({"groups": ["temps"]});
+    let file = json!({"access.a.x.org/docs": temps, "apps.docs": proxied("/docs", temps.clone())});
+    let mut cluster = Cluster::from_file(&file).expect("start with the file");
+    let edited = json!({"apps.docs": proxied("/docs", staff_with_mfa())});
+    cluster
+        .submit(&intent(EditKind::File, &edited))
+        .expect("apply the file");
+    assert_eq!(cluster.policy("a.x.org/docs").to_json(), staff_with_mfa());
+}
+
+#[test]
+fn stricter_rule_for_the_path_never_widens_unasked() {
+    let admins = json!({"groups": ["admins"]});
+    let app = json!({"apps.docs": proxied("/docs", staff_with_mfa())});
+    let mut cluster = Cluster::new();
+    cluster.run(&json!({"access.a.x.org/docs": admins}));
+    cluster
+        .submit(&intent(EditKind::Command, &app))
+        .expect_err("refuse the app");
+
+    let file = json!({"access.a.x.org/docs": admins, "apps.docs": proxied("/docs", json!({"groups": []}))});
+    let mut cluster = Cluster::from_file(&file).expect("start with the file");
+    cluster
+        .submit(&intent(EditKind::File, &app))
+        .expect("apply the file");
+    assert!(cluster.policy("a.x.org/docs").is_clients_only());
+}
+
+#[test]
+fn app_that_moves_around_another_leaves_it() {
+    let mut cluster = Cluster::new();
+    cluster.run(&json!({"access.*.x.org": staff_with_mfa()}));
+    cluster.run(&json!({"apps.inner": proxied("/api/users", json!({}))}));
+    cluster.run(&json!({"apps.outer": proxied("/old", json!({"groups": [], "factor": 1}))}));
+    cluster.run(&json!({"apps.outer.url": "https://a.x.org/api"}));
+    assert_eq!(
+        cluster.policy("a.x.org/api/users").to_json(),
+        staff_with_mfa()
+    );
+}
+
+#[test]
+fn file_keeps_what_commands_have_restricted() {
+    let users = proxied("/users", json!({"groups": ["staff"]}));
+    let mut cluster = Cluster::new();
+    cluster.run(&json!({"apps.users": users}));
+    cluster.run(
+        &json!({"apps.wiki": {"url": "https://b.x.org/start", "groups": ["staff"], "factor": 2}}),
+    );
+    let file = json!({
+        "apps.users": users,
+        "apps.projects": proxied("/projects", json!({})),
+        "access.b.x.org": {"groups": ["staff"]},
+    });
+    cluster
+        .submit(&intent(EditKind::File, &file))
+        .expect("apply the file");
+    assert_eq!(
+        cluster.policy("a.x.org/projects").to_json(),
+        json!({"groups": ["staff"]})
+    );
+    assert_eq!(cluster.policy("b.x.org/edit").to_json(), staff_with_mfa());
+}
+
+#[test]
+fn unfinished_upgrade_opens_no_ignored_page() {
+    let values = parse_settings(&json!({
+        "access.*.x.org/admin": {"groups": ["ops"]},
+        "access.*.x.org/admin/keys": {"groups": ["admins"]},
+    }));
+    let mut command = intent(
+        EditKind::Command,
+        &json!({"apps.wiki": proxied("", staff_with_mfa())}),
+    );
+    command.format = format::OWN_ACCESS;
+    let mut cluster = Cluster {
+        table: command.table(&values),
+        values,
+    };
+    let refusal = cluster
+        .submit(&command)
+        .expect_err("refuse the app")
+        .to_string();
+    assert!(
+        refusal.contains("would open a.x.org/admin/keys"),
+        "{refusal}"
+    );
+}
+
+#[test]
+fn upgrade_lists_what_was_ignored_before() {
+    let values = parse_settings(&json!({
+        "access.a.x.org": {"public": true},
+        "apps.admin": proxied("/admin", json!({"groups": ["admins"]})),
+        "apps.users": proxied("/admin/users", json!({})),
+        "access.*.x.org/admin": {"groups": ["admins"]},
+        "access.*.x.org/admin/help": {"groups": ["staff"]},
+        "apps.wiki": {"url": "https://b.x.org", "groups": ["staff"]},
+    }));
+    let changes = list_upgrade_changes(&values, &Table::compute(&values, format::OWN_ACCESS));
+    let listed: Vec<_> = changes
+        .iter()
+        .map(|change| (change.target.as_str(), change.opens))
+        .collect();
+    assert_eq!(
+        listed,
+        [
+            ("a.x.org/admin/users", false),
+            ("b.x.org/admin/help", true),
+            ("app:users", false)
+        ]
+    );
+    assert_eq!(list_upgrade_changes(&values, &Table::of(&values)), []);
+}
