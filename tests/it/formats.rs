@@ -11,6 +11,7 @@ mod format_10;
 mod format_11;
 mod format_8;
 mod format_9;
+mod nested_access;
 mod upgrade;
 mod versions;
 
@@ -109,14 +110,25 @@ struct NewerData {
 impl GoldenData {
     /// Reads the data of all releases.
     fn all() -> Vec<Self> {
+        Self::read_all(|_| {})
+    }
+
+    /// With what is expected once the upgrade is complete.
+    fn all_upgraded() -> Vec<Self> {
+        Self::read_all(nested_access::expect_upgrade)
+    }
+
+    fn read_all(adjust: fn(&mut Value)) -> Vec<Self> {
         let formats = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/formats");
         let read = |entry: std::io::Result<fs::DirEntry>| {
             let folder = entry.expect("list the formats").path();
             let text =
                 fs::read_to_string(folder.join("expected.json")).expect("read expected.json");
+            let mut expected = serde_json::from_str(&text).expect("parse expected.json");
+            adjust(&mut expected);
             Self {
                 folder,
-                ..serde_json::from_str(&text).expect("parse expected.json")
+                ..serde_json::from_value(expected).expect("read the expectations")
             }
         };
         let all: Vec<_> = fs::read_dir(formats)
@@ -574,7 +586,7 @@ async fn old_backups_are_restored_without_loss() {
 
 #[tokio::test]
 async fn upgrade_to_newest_format_loses_nothing() {
-    for golden in GoldenData::all() {
+    for golden in GoldenData::all_upgraded() {
         let mut node = golden.open_directory(&[]).await;
         let upgraded = node.ask(ClusterRequest::Upgrade { check: false }).await;
         let Ok(ControlResponse::Upgrade(report)) = upgraded else {

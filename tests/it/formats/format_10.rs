@@ -117,7 +117,7 @@ async fn features_work_with_old_backups() {
 
 #[tokio::test]
 async fn upgrade_changes_no_decision_of_copied_rules() {
-    for golden in GoldenData::all() {
+    for golden in GoldenData::all_upgraded() {
         if let Some(site) = &golden.format_10 {
             let mut node = golden.open_directory(&[]).await;
             node.done(&["cluster", "upgrade"]).await;

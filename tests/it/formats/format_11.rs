@@ -90,7 +90,7 @@ async fn features_work_with_old_backups() {
 
 #[tokio::test]
 async fn features_work_after_the_upgrade() {
-    for golden in GoldenData::all() {
+    for golden in GoldenData::all_upgraded() {
         if let Some(site) = &golden.format_11 {
             let mut node = golden.open_directory(&[]).await;
             node.done(&["cluster", "upgrade"]).await;

@@ -21,7 +21,7 @@ async fn rules(node: &TestNode) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn factor_reaches_only_the_named_app() {
+async fn factor_reaches_the_named_app_and_inner_ones() {
     let node = node_with(&[
         "settings allow *.example.com --groups staff",
         "app add wiki --url https://wiki.example.com",
@@ -35,7 +35,14 @@ async fn factor_reaches_only_the_named_app() {
     let apps = ["wiki", "grafana", "home", "files", "git", "deploy"];
     let first = rules(&node).await;
     for app in apps {
-        let expected = apps.map(|it| if it == app { NEEDS_FACTOR } else { MEMBER });
+        let is_reached = |other| other == app || [app, other] == ["home", "files"];
+        let expected = apps.map(|other| {
+            if is_reached(other) {
+                NEEDS_FACTOR
+            } else {
+                MEMBER
+            }
+        });
         run(&node, &format!("app set {app} --factor 2")).await;
         assert_eq!(reasons(&node, STAFF, apps).await, expected, "{app}");
         assert_has(
@@ -406,8 +413,11 @@ async fn changes_reach_apps_or_name_them() {
         &["the app files is now limited to members of ops"],
     );
     let warning = warnings_of(&node, "app set files --allow admins").await;
-    assert_has(&warning, &["can still open POST tools.example.com/files\n"]);
-    // it keeps the groups that its URL had
+    assert_has(
+        &warning,
+        &["POST tools.example.com/files is closed, because"],
+    );
+    // it inherits the groups of `files`
     run(
         &node,
         "app add inner --url https://tools.example.com/files/inner",
@@ -424,15 +434,15 @@ async fn changes_reach_apps_or_name_them() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn app_that_both_rules_decide_is_not_missed() {
+async fn rule_for_host_names_the_app_it_misses() {
     let node = node_with(&[
         "app add files --url https://tools.example.com/files.php --allow staff",
         "settings allow tools.example.com/files --groups staff,ops",
     ])
     .await;
     let warning = warnings_of(&node, "settings allow tools.example.com --groups ops").await;
-    assert_has(&warning, &["the app files is now"]);
-    assert!(!warning.contains("does not restrict"), "{warning}");
+    assert_has(&warning, &["does not restrict files"]);
+    assert_eq!(reasons(&node, STAFF, ["files"]).await, [MEMBER]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -549,30 +559,23 @@ async fn group_commands_edit_groups_that_a_rule_hides() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn repeated_groups_change_no_rule_of_a_shared_host() {
+async fn inner_app_goes_on_refusing_keys() {
     let node = node_with(&[
-        "settings allow *.example.com --groups staff --keys",
-        "settings allow *.example.com/health --public",
-        "settings allow *.example.com/files/health --public",
-        "app add home --url https://tools.example.com",
-        "app add files --url https://tools.example.com/files",
+        "app add home --url https://tools.example.com --allow staff",
+        "app add files --url https://tools.example.com/files --allow ops --keys=false",
+        "app set home --keys --factor 2",
     ])
     .await;
-    let first = rules(&node).await;
-    for app in ["home", "files"] {
-        let warning = warnings_of(&node, &format!("app set {app} --allow staff")).await;
-        assert_has(&warning, &["still inherits them"]);
-        assert_eq!(rules(&node).await, first, "{app}");
-    }
-    run(&node, "app set home --allow staff,ops").await;
-    assert_eq!(
-        reasons(&node, STAFF, ["tools.example.com/health"]).await,
-        [MEMBER]
+    let rule = value(&node, "access.tools.example.com/files").await;
+    assert_eq!(rule, json!({"groups": ["ops"], "factor": 2}));
+    assert_has(
+        &run(&node, "app show files").await,
+        &["groups, from the app files", "MFA, from the app home"],
     );
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn repeated_groups_that_change_no_decision_outlast_the_wildcard() {
+async fn repeated_groups_outlast_the_wildcard() {
     let node = node_with(&[
         "settings allow *.example.com --groups staff",
         "app add home --url https://tools.example.com",
@@ -581,6 +584,5 @@ async fn repeated_groups_that_change_no_decision_outlast_the_wildcard() {
         "settings allow *.example.com --everyone",
     ])
     .await;
-    let expected = [MEMBER, "approved_user"];
-    assert_eq!(reasons(&node, STAFF, ["home", "files"]).await, expected);
+    assert_eq!(reasons(&node, STAFF, ["home", "files"]).await, [MEMBER; 2]);
 }

@@ -54,7 +54,7 @@ async fn rule_that_differs_from_host_loses_groups_too() {
 #[tokio::test(flavor = "multi_thread")]
 async fn resolved_conflict_narrows_rule_for_path() {
     let mut node = node_with_path_rule().await;
-    run(&node, "group allow hr tools.example.com").await;
+    run(&node, "group allow hr files").await;
     restart_with(&mut node, &file(FILES, &["ops"])).await;
     assert_groups(&node, FILES, &["hr", "ops", "staff"]).await;
     run(&node, "settings apply --conflicts").await;
@@ -158,14 +158,14 @@ async fn groups_reach_app_that_a_command_moved() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn apply_names_groups_of_a_shorter_path() {
+async fn groups_in_file_outrank_a_shorter_path() {
     let place = "tools.example.com/old/files";
     let node = TestNode::with_file(&file(place, &["staff", "ops"]), &[PROXY]).await;
     run(&node, "settings allow tools.example.com/old --groups staff").await;
     node.write_file("new.toml", file(place, &["ops"]));
     assert_has(
         &warnings_of(&node, "settings apply new.toml").await,
-        &["the app files stays open to members of staff"],
+        &["the app files is now limited to members of ops"],
     );
 }
 
@@ -189,10 +189,14 @@ async fn groups_in_file_leave_its_own_path_rule_alone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn status_names_groups_of_a_shorter_path() {
+async fn status_names_groups_of_a_wildcard_path() {
     let place = "tools.example.com/old/files";
     let mut node = TestNode::with_file(&file(place, &["staff", "ops"]), &[PROXY]).await;
-    run(&node, "settings allow tools.example.com/old --groups staff").await;
+    run(
+        &node,
+        "settings allow *.example.com/old/files --groups staff",
+    )
+    .await;
     restart_with(&mut node, &file(place, &["ops"])).await;
     let note = r#"apps.files.groups is ["ops"] there, and ["staff"] in the cluster"#;
     assert_has(&run(&node, "status").await, &[note]);

@@ -111,29 +111,12 @@ const NESTED: &str = "access = [
 apps.wiki.url = 'https://w.x.org'
 ";
 const KEYS: &str = "w.x.org/admin/keys";
-const REMEDY: &str = r#"access.w.x.org/admin/keys={"groups":["root"]}"#;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn command_opens_no_page_of_a_nested_rule() {
-    let node = node_with(NESTED, &[APPLY, "app set wiki --keys"]).await;
-    let allow = ["app", "set", "wiki", "--allow", "staff"];
-    assert_has(&node.refused(&allow).await, &[REMEDY]);
-    assert!(is_closed(&node, KEYS).await);
-    node.done(&["settings", "set", REMEDY]).await;
-    node.done(&allow).await;
-    assert!(is_closed(&node, KEYS).await && !is_closed(&node, "w.x.org/admin").await);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn file_with_a_missed_nested_rule_gets_the_remedy() {
-    let node = node_with(&format!("{NESTED}apps.wiki.groups = ['staff']"), &[]).await;
-    assert_has(&warnings_of(&node, APPLY).await, &[REMEDY]);
-    assert!(!is_closed(&node, KEYS).await);
-    wait_for_status(&node, REMEDY).await;
-    node.done(&["settings", "set", REMEDY]).await;
-    assert!(is_closed(&node, KEYS).await);
-    eventually("the note ends", async || {
-        !status(&node).await.contains(KEYS)
-    })
-    .await;
+async fn longer_wildcard_rule_reaches_app_with_groups() {
+    let by_command = node_with(NESTED, &[APPLY, "app set wiki --allow staff"]).await;
+    let by_file = node_with(&format!("{NESTED}apps.wiki.groups = ['staff']"), &[APPLY]).await;
+    for node in [by_command, by_file] {
+        assert!(is_closed(&node, KEYS).await && !is_closed(&node, "w.x.org/admin").await);
+    }
 }

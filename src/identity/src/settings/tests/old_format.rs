@@ -312,3 +312,33 @@ async fn paths_and_several_upstreams_wait_for_the_upgrade() {
         change(key, value).await.expect(key);
     }
 }
+
+#[tokio::test]
+async fn status_names_a_rule_that_a_copy_hides() {
+    let (identity, log) = Identity::with_in_memory_log();
+    log.set_format(format::OWN_ACCESS - 1);
+    let settings = &identity.settings;
+    settings.found_settings().await.expect("store the settings");
+    let set = async |key: &str, value: serde_json::Value| {
+        let mut values = SettingValues::default();
+        let key = key.parse().expect("parse the key");
+        values.enter(key, value).expect("enter the value");
+        let changed = settings.change_settings(Actor::Operator, values.into());
+        changed.await.expect("change the settings");
+    };
+    let rule = json!({"groups": ["root"]});
+    set("access.*.x.org/admin", json!({"groups": ["ops"]})).await;
+    set(
+        "apps.wiki",
+        json!({"url": "https://a.x.org", "groups": ["staff"]}),
+    )
+    .await;
+    set("access.*.x.org/admin/keys", rule.clone()).await;
+    log.set_format(format::NEWEST);
+
+    let note =
+        format!("a.x.org/admin/keys (`sojourn settings set 'access.a.x.org/admin/keys={rule}'`)");
+    assert_eq!(settings.find_disagreements(None).gaps, [note]);
+    set("access.a.x.org/admin/keys", rule).await;
+    assert!(settings.find_disagreements(None).gaps.is_empty());
+}
