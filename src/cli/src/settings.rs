@@ -223,6 +223,7 @@ impl SettingsCommand {
                 let edit = SettingsEdit {
                     is_dry_run: allow.options.dry_run,
                     app_options: allow.flags.to_edit(),
+                    keeps_wildcards: true,
                     ..allow.to_values(common)?.into()
                 };
                 return allow

@@ -38,7 +38,7 @@ impl Edit<'_> {
             self.edit_written_rules(at_host, entered, table);
         }
         if self.intent.options.contains_key(&app.name) {
-            self.drop_needless(app, entered, table);
+            self.drop_needless(app, entered);
         }
     }
 
@@ -106,16 +106,10 @@ impl Edit<'_> {
     /// Stores `--factor 1` and the like only if the app would inherit something else.
     ///
     /// Otherwise the app would be exempt from MFA that a wildcard demands later.
-    fn drop_needless(&mut self, app: &AppConfig, entered: &OwnAccess, table: &Table) {
+    fn drop_needless(&mut self, app: &AppConfig, entered: &OwnAccess) {
         let mut emptied = entered.options().emptied();
-        let lies_in_another = target_of_url(app).is_some_and(|url| {
-            table
-                .apps_at(&url.site)
-                .iter()
-                .any(|outer| outer.encloses(&url))
-        });
-        if lies_in_another {
-            // `--keys=false` must still hold when the outer app gets keys
+        if target_of_url(app).is_some_and(|url| !url.is_whole_site()) {
+            // `--keys=false` must still hold when an app around it gets keys
             emptied = emptied.without(&emptied.restricting());
         }
         if emptied.is_empty() {

@@ -55,6 +55,13 @@ impl Edit<'_> {
         }
     }
 
+    /// The apps inside a removed one keep their restrictions when it is forgotten.
+    pub(super) fn keep_inner_apps(&mut self, removed: &AppAtHost) {
+        let apps = self.old_table.apps_at(&removed.url.site).iter();
+        let inner = apps.filter(|app| !app.is_removed && removed.encloses(&app.url));
+        self.keep_restrictions(&inner.map(|app| app.name.clone()).collect());
+    }
+
     /// The groups that a file's new app would get from a neighbour, had no command given that `whole_host = false`.
     fn find_default_of_file(&self, app: &AppConfig, table: &Table) -> Option<OwnAccess> {
         let is_new_in_file = !self.intent.is_command() && self.old_table.app(&app.name).is_none();

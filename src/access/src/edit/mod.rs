@@ -52,6 +52,8 @@ pub struct Intent {
     pub flags: OwnAccess,
     /// Whether its rules say only who may open a page, and exempt none.
     pub keeps_conditions: bool,
+    /// Whether a host's first rule gets `inherit`, if it would otherwise hide a wildcard's rules from an app.
+    pub keeps_wildcards: bool,
     /// The rules from before format 11, which may be copies.
     pub old_rules: BTreeSet<Target>,
     /// Before the change, and after it.

@@ -57,7 +57,8 @@ impl Edit<'_> {
         }
         let apps = self.old_table.source_apps(row.target);
         let written = self.old_values.policy_at(row.target);
-        let is_computed = !apps.is_empty() || written.is_some_and(|rule| rule.inherits);
+        let is_computed = !apps.is_empty()
+            || written.map_or_else(|| self.must_inherit(row.target), |rule| rule.inherits);
         if !is_computed {
             return;
         }
@@ -77,8 +78,24 @@ impl Edit<'_> {
         self.store_rule(row, &changes, destination, &apps);
     }
 
+    /// Whether the first rule for a host must leave its apps the rules of the wildcards.
+    fn must_inherit(&self, host: &Target) -> bool {
+        if !host.is_whole_site() {
+            return false;
+        }
+        let mut of_wildcards = host
+            .site
+            .wildcards()
+            .flat_map(|site| self.old_values.rules_at(site));
+        let would_hide =
+            self.intent.keeps_wildcards && of_wildcards.any(|(_, rule)| rule.restricts());
+        let apps = self.old_table.apps_at(&host.site).iter();
+        apps.filter(|app| app.place.is_some() && !app.access.own.is_empty())
+            .any(|app| would_hide || app.has_whole_host() || app.covers_rest_of_host)
+    }
+
     /// The values that the admin means to set: the groups, the typed flags, and whatever differs from the old row.
-    fn list_changes(&self, row: Rule<'_>) -> OwnAccess {
+    pub(super) fn list_changes(&self, row: Rule<'_>) -> OwnAccess {
         let everyone = Policy::everyone();
         let old_row = self
             .old_table
@@ -148,6 +165,7 @@ impl Edit<'_> {
         for app in &apps {
             if app.is_removed {
                 self.values.set(&app.removed_key(), Value::UNSET);
+                self.keep_inner_apps(app);
             } else {
                 app.store(self.kept_without_row(app, target), self.values);
             }

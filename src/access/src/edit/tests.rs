@@ -85,7 +85,7 @@ fn release_hosts_leaves_an_app_only_its_path() {
         change: json!({"access.example.com": {"groups": ["ops"]}}),
         after: json!({
             "apps.wiki": {"url": url, "groups": ["staff"]},
-            "access.example.com": {"groups": ["ops"]},
+            "access.example.com": {"groups": ["ops"], "inherit": true},
         }),
     }
     .check();

@@ -5,8 +5,9 @@
 use serde_json::json;
 use sojourn_base::config::{AppConfig, Aspect, Member, OwnAccess, Policy, Site, WholeHost};
 
+use super::rules::edit_rule;
 use super::{Edit, EditKind};
-use crate::table::rows::people_of;
+use crate::table::rows::{Rule, people_of, policy_for, tighten};
 use crate::table::{AppAtHost, Table};
 
 impl Edit<'_> {
@@ -17,39 +18,74 @@ impl Edit<'_> {
         let rules = self.intent.entered.rules();
         for (host, rule) in rules.filter(|(target, _)| target.is_whole_site()) {
             for app in self.old_table.apps_at(&host.site) {
-                if !app.has_whole_host() || app.url == *host {
-                    continue;
-                }
-                match (app.access.whole_host, self.overrides(app, rule)) {
-                    (WholeHost::Yes, true) => self.release_host(app),
-                    (WholeHost::Auto, false) => self.keep_conditions_on_host(app),
-                    (WholeHost::Yes, false) | (WholeHost::Auto, true) | (WholeHost::No, _) => {}
+                if app.has_whole_host() && app.url != *host && people_of(rule).is_some() {
+                    self.hand_over(
+                        app,
+                        Rule {
+                            target: host,
+                            policy: rule,
+                        },
+                    );
                 }
             }
         }
     }
 
-    /// Whether an app would replace a value of its host's rule. A rule that names no people leaves it the host.
-    fn overrides(&self, app: &AppAtHost, rule: &Policy) -> bool {
+    /// Whichever of the two gets the host, its pages keep the app's conditions that the change does not name.
+    fn hand_over(&mut self, app: &AppAtHost, rule: Rule<'_>) {
         let own = &app.access.own;
-        let Some(people) = people_of(rule) else {
-            return false;
-        };
-        let mut named = OwnAccess::named_by(rule);
-        named.merge(self.intent.flags.clone());
-        own.people().is_some_and(|own| own != people) || !own.conflicting_with(&named).is_empty()
+        let mut stated = OwnAccess::named_by(rule.policy);
+        if self.intent.is_command() && !self.intent.keeps_conditions && !rule.policy.inherits {
+            stated = self.list_changes(rule);
+        }
+        let disagrees = own.people().is_some_and(|own| own != rule.policy.people())
+            || !own.conflicting_with(&stated).is_empty();
+        let unnamed = own.conditions().restricting().select(|aspect| {
+            let is_replaced = own.conflicting_with(&stated).has(aspect);
+            !is_replaced
+                && !self
+                    .intent
+                    .source()
+                    .contains(&aspect.member().of(&app.name))
+        });
+        if disagrees && app.access.whole_host == WholeHost::Yes {
+            self.release_host(app);
+        }
+        if unnamed.is_empty() || app.access.is_routed_by_path {
+            return;
+        }
+        let stays = !app.is_removed && self.values.contains(&Member::AppUrl.of(&app.name));
+        if stays && !disagrees {
+            self.set_whole_host(&app.name, WholeHost::Yes);
+        }
+        self.keep_on_pages(app, &unnamed);
     }
 
-    /// A file's rule that agrees with an app leaves the host the conditions of which that file knows nothing.
-    fn keep_conditions_on_host(&mut self, app: &AppAtHost) {
-        let conditions = app.access.own.conditions().restricting();
-        let is_unknown_to_file = conditions
-            .aspects()
-            .any(|aspect| !self.intent.is_in_file(&app.name, aspect));
-        let serves_host = !app.is_removed && !app.access.is_routed_by_path;
-        let stays = self.values.contains(&Member::AppUrl.of(&app.name));
-        if !self.intent.is_command() && is_unknown_to_file && serves_host && stays {
-            self.set_whole_host(&app.name, WholeHost::Yes);
+    /// Writes the `conditions` of an app into the rules for the pages that had them, and would lose them.
+    fn keep_on_pages(&mut self, app: &AppAtHost, conditions: &OwnAccess) {
+        let table = self.new_table();
+        for (page, old_row) in self.old_table.rows.rules_at(app.url.site.clone()) {
+            let was_its_page = self
+                .old_table
+                .owner(page)
+                .is_some_and(|owner| owner.name == app.name);
+            let had =
+                conditions.select(|aspect| tighten(old_row, &conditions.only(aspect)) == *old_row);
+            let row = policy_for(page, &table.rows);
+            let tightened = tighten(&row, &had);
+            if !was_its_page || tightened == row {
+                continue;
+            }
+            let lost = OwnAccess::of(&tightened).without(&OwnAccess::of(&row));
+            let rule = match self.values.policy_at(page) {
+                Some(written) if !tightened.is_clients_only() => edit_rule(written, &lost),
+                Some(_) | None => tightened,
+            };
+            self.values.insert_rule(page.clone(), rule);
+            self.notes.push(format!(
+                "{page} keeps the conditions of the app {} in its rule",
+                app.name
+            ));
         }
     }
 

@@ -123,6 +123,57 @@ fn file_keeps_what_commands_have_restricted() {
 }
 
 #[test]
+fn pages_that_an_app_gives_up_keep_mfa() {
+    for (kind, inherits) in [(EditKind::Command, true), (EditKind::File, false)] {
+        let mut cluster = Cluster::new();
+        cluster.run(&json!({"access.a.x.org/admin": {"groups": ["staff"]}}));
+        cluster.run(&json!({"access.*.x.org/keys": {"groups": ["staff"]}}));
+        cluster.run(&json!({"apps.wiki": {"url": "https://a.x.org/start", "groups": ["ops", "staff"], "factor": 2}}));
+        let rule = json!({"access.a.x.org": {"groups": ["staff"], "inherit": inherits}});
+        cluster.submit(&intent(kind, &rule)).expect("add the rule");
+        for page in ["a.x.org", "a.x.org/admin", "a.x.org/keys"] {
+            assert_eq!(
+                cluster.policy(page).to_json(),
+                staff_with_mfa(),
+                "{kind:?} {page}"
+            );
+        }
+    }
+}
+
+#[test]
+fn public_host_leaves_an_app_its_wildcards() {
+    let admins = json!({"groups": ["admins"]});
+    let mut cluster = Cluster::new();
+    cluster.run(&json!({"access.*.x.org": {"factor": 2}, "access.*.x.org/api/admin": admins}));
+    cluster.run(&json!({"apps.api": proxied("/api", json!({"groups": ["staff"]}))}));
+    let mut command = intent(
+        EditKind::Command,
+        &json!({"access.a.x.org": {"public": true}}),
+    );
+    command.keeps_wildcards = true;
+    cluster.submit(&command).expect("add the rule");
+    assert!(cluster.policy("a.x.org").is_public());
+    assert_eq!(cluster.policy("a.x.org/api").to_json(), staff_with_mfa());
+    assert_eq!(cluster.policy("a.x.org/api/admin").to_json(), admins);
+}
+
+#[test]
+fn inner_app_outlives_the_removed_one_around_it() {
+    let mut cluster = Cluster::new();
+    cluster.run(&json!({"access.a.x.org": {"public": true}}));
+    cluster.run(&json!({"apps.api": proxied("/api", staff_with_mfa())}));
+    cluster.run(&json!({"apps.users": proxied("/api/users", json!({}))}));
+    cluster.run(&json!({"apps.api": null}));
+    cluster.run(&json!({"access.a.x.org/api": null}));
+    assert!(cluster.policy("a.x.org/api").is_public());
+    assert_eq!(
+        cluster.policy("a.x.org/api/users").to_json(),
+        staff_with_mfa()
+    );
+}
+
+#[test]
 fn unfinished_upgrade_opens_no_ignored_page() {
     let values = parse_settings(&json!({
         "access.*.x.org/admin": {"groups": ["ops"]},

@@ -268,6 +268,7 @@ impl RuleForm {
         let edit = SettingsEdit {
             revision,
             keeps_conditions: self.door.is_empty(),
+            keeps_wildcards: true,
             ..values.into()
         };
         context.identity.settings.change_settings(actor, edit).await

@@ -8,9 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use sojourn_access::entries::target_of_url;
-use sojourn_access::table::Table;
 use sojourn_base::config::{
-    Collection, Member, OwnAccess, Policy, Setting, SettingValues, Site, Target, Value, ValueKey,
+    Collection, Member, Policy, Setting, SettingValues, Site, Target, Value, ValueKey,
     group_name_error,
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
@@ -277,16 +276,6 @@ fn to_values(name: &str, change: &GroupChange, before: &StoredSettings) -> Resul
     })
 }
 
-/// The conditions that a host has from an app at a path. It would lose them when it gets a rule of its own.
-fn find_host_conditions(target: &Target, table: &Table) -> OwnAccess {
-    let owner = table
-        .owner(target)
-        .filter(|app| target.is_whole_site() && !app.access.is_routed_by_path);
-    owner.map_or_else(OwnAccess::default, |app| {
-        app.access.own.conditions().restricting()
-    })
-}
-
 /// The change that edits which groups may pass a target, or enter the app that it names.
 fn edit_groups(
     target: &str,
@@ -324,7 +313,7 @@ fn edit_groups(
                 .with_permits_of(people.with_options(&rule.options())),
             None => Policy {
                 inherits: !matches!(target.site, Site::App(_)),
-                ..find_host_conditions(&target, table).apply_to(&people)
+                ..people
             },
         };
         Ok(SettingValues::single(

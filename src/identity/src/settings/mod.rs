@@ -111,6 +111,9 @@ pub struct SettingsEdit {
     /// Whether the conditions of an app also apply to new rules for its pages.
     #[serde(skip)]
     pub keeps_conditions: bool,
+    /// Whether a host's first rule gets `inherit`, if it would otherwise hide a wildcard's rules from an app.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_wildcards: bool,
 }
 
 impl From<SettingValues> for SettingsEdit {
@@ -237,6 +240,7 @@ impl Settings {
                 draft.record.has_had_redis_app = false;
             }
             draft.intent.keeps_conditions = edit.keeps_conditions;
+            draft.intent.keeps_wildcards = edit.keeps_wildcards;
             app_access::resolve_app_names(
                 &edit.values,
                 &edit.app_options,
