@@ -182,7 +182,8 @@ impl Sides<'_> {
         let has_file = own.has_file();
         let mut deleted = BTreeSet::new();
         for (name, earlier) in &last.digests {
-            let present = start.digests.get(name).cloned();
+            let mut present = start.digests.get(name).cloned();
+            present.take_if(|digest| digest != earlier && self.is_deleted_rule(name, earlier));
             let variable = last.variable_of(name);
             if present.is_some() && (variable.is_none() || start.variable_of(name).is_some()) {
                 continue;
@@ -222,6 +223,21 @@ impl Sides<'_> {
             }
         }
         deleted
+    }
+
+    /// Whether the file had a written rule with this digest, where now the groups of an app only imply one.
+    fn is_deleted_rule(&self, name: &str, earlier: &str) -> bool {
+        let key = name
+            .parse()
+            .ok()
+            .filter(|key| !self.own.values.contains(key));
+        key.is_some_and(|key| match self.cluster.values.get(&key) {
+            Some(stored @ Value::Rule(rule)) => {
+                let could_be_implied = *rule == Policy::for_groups(rule.groups());
+                !could_be_implied && digest(&key, stored) == earlier
+            }
+            Some(Value::Plain(_)) | None => false,
+        })
     }
 
     fn is_edited(&self, key: &ValueKey, start: &LastStart) -> bool {

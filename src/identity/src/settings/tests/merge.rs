@@ -113,6 +113,14 @@ fn deleted_public_rule_goes_and_its_host_stays_closed() {
 }
 
 #[test]
+fn deleted_public_rule_goes_beside_an_app() {
+    let api = json!({"url": "https://a.org/api", "groups": ["staff"]});
+    let mut world = World::founded_by(&json!({"access.a.org": {"public": true}, "apps.api": api}));
+    world.start(&own(&json!({"apps.api": api})));
+    assert_eq!(world.shown()["access.a.org"], Json::Null);
+}
+
+#[test]
 fn deleted_empty_groups_make_no_app_public() {
     let file = |app: Json| json!({"access.*.x.org": {"public": true}, "apps.wiki": app});
     let mut world = World::founded_by(&file(json!({"url": "https://a.x.org", "groups": []})));
