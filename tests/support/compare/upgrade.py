@@ -54,6 +54,10 @@ class ListedChanges:
         if who.startswith("OIDC"):
             return f"app:{request.split()[0]}" in targets
         page = Page.parse(request.split(" from ")[0])
+        start_page = new.get((request.replace(AMBIGUOUS_PATH, "/"), who), "")
+        if page.path == AMBIGUOUS_PATH and passes(start_page):
+            # a host that loses its last rule for a path accepts this spelling from those who may open every page
+            targets = self.targets
         if any(self.entries.get(target) == Page("", page.host, page.path) for target in targets):
             return True
         pages = [Page.parse(target) for target in targets if not target.startswith("app:")]
