@@ -100,7 +100,7 @@ Examples:
   sojourn app set wiki --factor 2
   sojourn app set shop --users read --webhook https://shop.example.com/hooks/sojourn
   sojourn app set photos --networks 10.0.0.0/8 --keys
-  sojourn app set wiki --upstream http://10.0.0.5:8080
+  sojourn app set wiki --upstream http://10.0.0.5:8080 --wait
   sojourn app set shop --prefix sess: --prefix rl:
   sojourn app set wiki --callback https://wiki.example.org/callback
   sojourn app set wiki --logout-url https://wiki.example.org/backchannel-logout
@@ -185,7 +185,7 @@ pub(super) struct AppAddArgs {
     #[arg(long, requires = "oauth", conflicts_with_all = ["public", "native"])]
     secret_stdin: bool,
     /// Public OIDC client without a secret, such as a single-page app
-    #[arg(long, requires = "sign_in")]
+    #[arg(long)]
     public: bool,
     /// Native OIDC client without a secret, such as a desktop or mobile app; its callback can use
     /// any localhost port or a custom URL scheme
@@ -317,6 +317,12 @@ impl AppCommand {
 
 impl AppAddArgs {
     fn run(mut self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
+        if self.public && self.callback.is_empty() && !self.device {
+            let reason = "--public makes an OIDC client without a secret, which needs --callback or --device\n  \
+                hint: for a site without a sign-in, add the app without --public, and then run \
+                `sojourn settings allow HOST --public` with the host and any path of its URL";
+            return Err(Failure::Usage(reason.to_owned()));
+        }
         let profile = std::mem::take(&mut self.profile);
         let changes_settings = profile.is_given() || self.machine || self.device;
         let yes = self.yes;

@@ -2,9 +2,9 @@
 //!
 //! Operators name an app, and not the rule that decides about it. They can also do so in the place of a host.
 
-use sojourn_access::OptionsEdit;
 use sojourn_access::edit::Intent;
 use sojourn_access::entries::entries;
+use sojourn_access::{AccessTarget, OptionsEdit};
 use sojourn_base::config::{
     AppConfig, Collection, Member, Policy, SettingValues, SettingsProblem, Site, Target, Value,
     ValueKey,
@@ -29,6 +29,11 @@ pub(super) fn resolve_app_names(
     let is_named = |key: &ValueKey| matches!(key, ValueKey::Rule(target) if named.iter().any(|it| it.0 == target));
     let mut values = entered.select(|key| !is_named(key));
     for (target, policy, app) in &named {
+        if policy.is_public()
+            && let Some(error) = public_app_error(app, target)
+        {
+            return Err(error);
+        }
         let is_for_users = !policy.is_public() && !policy.is_clients_only();
         if !target.is_whole_site() || !is_for_users || policy.send_groups.is_some() {
             return Err(not_a_host_error(app));
@@ -91,6 +96,28 @@ pub(super) fn find_named_app(target: &Target, values: &SettingValues) -> Option<
             .iter()
             .any(|app| app.sites().contains(&target.site));
     values.read_app(name).ok().flatten().filter(|_| !is_host)
+}
+
+/// The refusal of a public rule that names an app, with the command that opens the same pages by their URL.
+fn public_app_error(app: &AppConfig, target: &Target) -> Option<Error> {
+    let url = AccessTarget::of_url(&app.url)
+        .ok()
+        .filter(|_| target.methods.is_empty())?;
+    let place = format!(
+        "{}{}{}",
+        url.host(),
+        url.path()?.trim_end_matches('/'),
+        target.path
+    );
+    let message = format!(
+        "{} is an app, not a host, and only the rule for a host or a path can be public",
+        app.name
+    );
+    let hint = format!("`sojourn settings allow {place} --public` opens it without a sign-in");
+    Some(invalid_setting(
+        "place",
+        SettingsProblem::new(message, hint),
+    ))
 }
 
 /// The refusal of a rule that names an app, and says what only the rule for a host can say.
