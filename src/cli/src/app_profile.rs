@@ -19,12 +19,13 @@ use super::setting_input::enter_text;
 use super::{CommonArgs, Failure};
 
 /// The names of the options here besides those of a rule, for the rules of clap.
-pub(super) const OPTIONS: [&str; 10] = [
+pub(super) const OPTIONS: [&str; 11] = [
     "url",
     "upstream",
     "health",
     "upstream_cert",
     "via",
+    "strip_path",
     "title",
     "description",
     "logo",
@@ -40,7 +41,7 @@ pub(super) struct AppProfileArgs {
     /// Server to which the built-in reverse proxy passes allowed requests; repeat it for each instance; '' for none
     #[arg(long, value_name = "URL")]
     upstream: Option<Vec<String>>,
-    /// Path that answers 2xx or 3xx when an upstream is ready; '' if connecting is enough
+    /// Path that answers 2xx or 3xx when an upstream is ready; '' to accept any status
     #[arg(long, value_name = "PATH")]
     health: Option<String>,
     /// Accept only the upstream certificate with this SHA-256 fingerprint; can be repeated; '' for any from a trusted CA
@@ -49,6 +50,9 @@ pub(super) struct AppProfileArgs {
     /// Name or id of the only node that connects to the upstreams, such as an edge site; '' for every node
     #[arg(long, value_name = "NODE")]
     via: Option<String>,
+    /// Remove the path of the app's URL from each request to the upstream, and send it in X-Forwarded-Prefix
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    strip_path: Option<bool>,
     /// Display name of the app
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
@@ -98,6 +102,9 @@ impl AppProfileArgs {
             if let Some(text) = text {
                 enter_text(&mut values, member.of(name), text)?;
             }
+        }
+        if let Some(strips_path) = self.strip_path {
+            values.enter(Member::AppStripPath.of(name), strips_path.into())?;
         }
         for (member, value) in members {
             if let Some(value) = value {

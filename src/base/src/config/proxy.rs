@@ -4,7 +4,7 @@
 //! be, so that an admin cannot publish any internal server.
 
 use hyper::http::uri::PathAndQuery;
-use percent_encoding::percent_decode_str;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use serde_json::Value as Json;
 
 use super::fingerprint::Fingerprint;
@@ -19,6 +19,14 @@ use super::value::as_items;
 use super::via::Via;
 use crate::limits::APP_URL_BYTES_MAX;
 use crate::limits::proxy::{FINGERPRINTS_MAX, UPSTREAMS_MAX};
+
+/// All but slashes and unreserved characters (RFC 3986). Frameworks split `X-Forwarded-Prefix` at commas.
+const ENCODED_IN_PREFIX: &AsciiSet = &NON_ALPHANUMERIC
+    .remove(b'/')
+    .remove(b'-')
+    .remove(b'.')
+    .remove(b'_')
+    .remove(b'~');
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProxyConfig {
@@ -36,12 +44,14 @@ pub struct ProxyRoute {
     pub path: String,
     /// At least one, and all different.
     pub upstreams: Vec<Origin>,
-    /// `None`: an upstream is healthy if it accepts a connection.
+    /// `None`: an upstream is healthy whatever status it responds with.
     pub health: Option<PathAndQuery>,
     /// The only certificates that the upstreams may have; empty: any that a trusted CA has issued.
     pub fingerprints: Vec<Fingerprint>,
     /// `None`: every node connects to the upstreams.
     pub via: Option<Via>,
+    /// Whether the upstreams receive requests without `path`. Never for a whole host.
+    pub strips_path: bool,
 }
 
 impl ProxyRoute {
@@ -77,6 +87,25 @@ impl ProxyRoute {
         self.via.is_none() || other.via.is_none() || self.has_same_site(other)
     }
 
+    /// The beginning of each path that the upstreams do not receive; empty if they get all of it.
+    pub fn stripped_path(&self) -> &str {
+        if self.strips_path { &self.path } else { "" }
+    }
+
+    /// The value of `X-Forwarded-Prefix`, if the route strips its path.
+    pub fn forwarded_prefix(&self) -> Option<String> {
+        self.strips_path
+            .then(|| utf8_percent_encode(&self.path, ENCODED_IN_PREFIX).to_string())
+    }
+
+    /// The path at which the upstreams receive a request for the app's `url`.
+    pub fn start_page(&self) -> String {
+        if self.strips_path || self.path.is_empty() {
+            return "/".to_owned();
+        }
+        utf8_percent_encode(&self.path, ENCODED_IN_PREFIX).to_string()
+    }
+
     /// Its host and path, as access rules name them.
     pub fn place(&self) -> Option<Target> {
         Some(Target {
@@ -106,7 +135,7 @@ pub(super) fn read_route(table: &mut TableReader<'_, '_>) -> Option<ProxyRoute> 
 fn parse_route<'a>(
     get: impl Fn(Member) -> Option<&'a Json>,
 ) -> Result<Option<ProxyRoute>, (Member, SettingsProblem)> {
-    use Member::{AppHealth, AppUpstream, AppUpstreamCert, AppUrl, AppVia};
+    use Member::{AppHealth, AppStripPath, AppUpstream, AppUpstreamCert, AppUrl, AppVia};
     let upstreams = get(AppUpstream).map_or(Ok(Vec::new()), parse_upstreams);
     let upstreams = upstreams.map_err(|problem| (AppUpstream, problem))?;
     let health = get(AppHealth).filter(|it| **it != "").map(parse_health);
@@ -115,6 +144,10 @@ fn parse_route<'a>(
     let fingerprints = fingerprints.map_err(|problem| (AppUpstreamCert, problem))?;
     let via = get(AppVia).filter(|it| **it != "").map(Via::parse);
     let via = via.transpose().map_err(|problem| (AppVia, problem))?;
+    let Some(strips_path) = get(AppStripPath).map_or(Some(false), Json::as_bool) else {
+        let problem = SettingsProblem::new("is not true or false", "write it without quotes");
+        return Err((AppStripPath, problem));
+    };
     if upstreams.is_empty() {
         return Ok(None);
     }
@@ -127,6 +160,7 @@ fn parse_route<'a>(
     let (origin, path) = parse_url(url).map_err(|problem| (AppUrl, problem))?;
     Ok(Some(ProxyRoute {
         origin,
+        strips_path: strips_path && !path.is_empty(),
         path,
         upstreams,
         health,

@@ -125,7 +125,7 @@ schema! {
         "user groups: [groups.NAME] with description, members";
     Apps = "apps" in Cluster since 8: Tables(Collection::Apps), {},
         "apps: [apps.NAME] with title, description, url, logo, and groups (who has access); for the built-in \
-         proxy: upstream, health, upstream_cert, via; \
+         proxy: upstream, health, upstream_cert, via, strip_path; \
          for OIDC: callbacks, logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens, \
          machine, device; for a backend: users, user_groups, own_form, webhook; for the \
          Redis port: prefixes, may_sign_in, share; for the last three: secret or secret_file";
@@ -391,11 +391,13 @@ schema! {
         "server to which the built-in reverse proxy passes allowed requests, such as http://10.0.0.5:8080, or a list \
          of its instances; empty: none";
     AppHealth = "health" in Apps(Route) since 11: Text, "",
-        "path that answers 2xx or 3xx when an upstream is ready, such as /healthz; empty: connecting is enough";
+        "path that answers 2xx or 3xx when an upstream is ready, such as /healthz; empty: any status is accepted";
     AppUpstreamCert = "upstream_cert" in Apps(Route) since 11: TextOrList, [],
         "SHA-256 fingerprints of the only certificates that https upstreams may have; empty: any from a trusted CA";
     AppVia = "via" in Apps(Route) since 11: Text, "",
         "name or id of the only node that connects to the upstreams, such as an edge site; empty: every node does";
+    AppStripPath = "strip_path" in Apps(Route) since 12: Boolean, false,
+        "whether the built-in proxy removes the path of url from each request, and sends it in X-Forwarded-Prefix";
     AppLogo = "logo" in Apps(Profile) since 8: Logo, "", "an SVG, PNG, WebP or JPEG file";
     AppCallbacks = "callbacks" in Apps(Client) since 8: Lines, [],
         "OIDC redirect URIs, where the browser returns after sign-in";

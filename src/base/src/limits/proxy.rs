@@ -6,6 +6,8 @@ use std::time::Duration;
 
 /// Most upstreams of one app. Every node probes each of them.
 pub const UPSTREAMS_MAX: usize = 16;
+/// Most instances behind the DNS name of one upstream. Every node probes each of them.
+pub const ADDRESSES_PER_NAME_MAX: usize = 64;
 /// Most pinned certificates of one app: the present and the next one of each upstream.
 pub const FINGERPRINTS_MAX: usize = 2 * UPSTREAMS_MAX;
 /// Time to resolve an upstream and connect to it, with TLS. It allows for two lost SYN packets.
@@ -27,8 +29,12 @@ pub const RETRY_TIME: Duration = Duration::from_secs(5);
 pub const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 /// A longer outage is no restart, so requests try each upstream only once.
 pub const RESTART_TIME_MAX: Duration = Duration::from_secs(30);
-/// How long `app set --wait` waits: as long as a removed upstream may take to respond.
+/// How long `app set --wait` waits for the new upstreams, and then for the removed ones: as
+/// long as a removed upstream may take to respond.
 pub const DEPLOY_TIMEOUT: Duration = RESPONSE_TIMEOUT;
+/// How long a stream of JSON lines may keep a removed instance. Its type does not say whether it is an export,
+/// which should finish, or a feed, which never does. It closes at the next check, within [`DEPLOY_TIMEOUT`].
+pub const JSON_STREAM_DRAIN_TIME: Duration = Duration::from_secs(120);
 /// Time from the end of a request to the head of its response. Exports and long polls take minutes.
 pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(300);
 /// Most open requests for one app, so that a slow upstream leaves room for the others.

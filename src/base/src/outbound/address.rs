@@ -1,7 +1,7 @@
 //! Address: decides to which IP addresses and ports `proxy.networks` lets a node connect.
 //!
-//! A name is resolved for each new connection, and the caller connects to the result. So a second
-//! answer of the name server cannot lead elsewhere.
+//! The caller connects to the addresses that were checked, and not to their name. So a second answer of
+//! the name server cannot lead elsewhere.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 

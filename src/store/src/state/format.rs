@@ -110,6 +110,8 @@ pub const RECEIPTS: u32 = 12;
 /// Apps inherit from the apps around them, no rule above an app opens it, and nested wildcard rules reach apps.
 /// Nothing new is stored, but all nodes must decide alike.
 pub const NESTED_ACCESS: u32 = 12;
+/// Apps can strip their path, and nodes probe the upstreams of a deploy before the settings list them.
+pub const FLEETS: u32 = 12;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \
