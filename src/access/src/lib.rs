@@ -23,6 +23,7 @@
 //! of one host. `machines` finds the hosts for which a machine gets tokens.
 //! `permits` applies one rule's conditions to a `subject`. `stored_rule` is how the cluster keeps a rule.
 //! `table` computes the rules from what admins have set, `edit` stores that, and `entries` says who enters an app.
+//! `stripped` has the further spellings at a service that does not receive its path prefix.
 //! `impact` finds who gains and who loses access by a change of the settings.
 
 pub(crate) mod audience;
@@ -40,6 +41,7 @@ mod request;
 pub(crate) mod ruling;
 mod site_rules;
 pub mod stored_rule;
+mod stripped;
 mod subject;
 pub mod table;
 

@@ -242,6 +242,8 @@ fn assess_rules(
         .warnings
         .extend(machines::warn_of_second_hosts(&before, &after, &changed));
     report.changes.extend(upstreams::compare(&before, &after));
+    let bypasses = upstreams::warn_of_bypasses(&before, &after, &report.changes);
+    report.warnings.extend(bypasses);
     report
         .changes
         .extend(machines::compare_device_flows(&before, &after));
@@ -307,6 +309,7 @@ fn affects_access(key: &ValueKey) -> bool {
             Member::AppUrl
                 | Member::AppUpstream
                 | Member::AppVia
+                | Member::AppStripPath
                 | Member::AppCallbacks
                 | Member::AppMachine
                 | Member::AppDevice

@@ -3,7 +3,8 @@
 //! A new upstream publishes a server that nobody could reach through Sojourn. If another app has the same
 //! upstream, the server may not tell their hosts apart, so the wider rules of the two open both apps.
 //! Each upstream is compared within the paths that reach it, so one that takes over a path gains its users.
-//! With another `via`, the same URL is another server.
+//! With another `via`, the same URL is another server. Paths are compared as the server receives
+//! them: with `strip_path`, `/users/admin` and `/people/admin` can be one page.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,23 +16,24 @@ use sojourn_base::error::{Error, Result};
 
 use super::Snapshot;
 use super::comparison::{AccessChange, UPSTREAM_PREFIX};
+use crate::stripped::below;
 use crate::table::Table;
 use crate::table::rows::with_conditions_of;
 use crate::{AccessTarget, Audience, OTHER_METHOD, Routing, invalid_setting};
 
 /// Who may send a method to a path at the host of an app, if that is more people than before.
 struct Gain<'a> {
+    /// As the upstream receives it.
     path: &'a str,
     method: &'a str,
     audience: Audience,
-    /// Whether the path did not reach the upstream before.
+    /// Whether the path did not reach the upstream before, or did so below another prefix.
     is_new: bool,
 }
 
 /// The gains at new and changed upstreams, and at the apps that share an upstream with another one.
 pub(super) fn compare<'a>(before: &'a Snapshot<'a>, after: &'a Snapshot<'a>) -> Vec<AccessChange> {
-    let with_route = |app: &'a AppConfig| Some((app, app.route.as_ref()?));
-    let proxied: Vec<_> = after.apps.iter().filter_map(with_route).collect();
+    let proxied = list_proxied(after);
     let mut changes: Vec<AccessChange> = Vec::new();
     for &(app, route) in &proxied {
         for upstream in &route.upstreams {
@@ -69,6 +71,68 @@ pub(super) fn compare<'a>(before: &'a Snapshot<'a>, after: &'a Snapshot<'a>) -> 
     changes
 }
 
+/// Warns of new restrictions that a second app with the same upstream lacks, if either strips its path.
+/// Nobody gains access by them, so they are not among the `reported` changes.
+pub(super) fn warn_of_bypasses<'a>(
+    before: &'a Snapshot<'a>,
+    after: &'a Snapshot<'a>,
+    reported: &[AccessChange],
+) -> Vec<String> {
+    let known = list_bypasses(before);
+    let mut bypasses = list_bypasses(after);
+    bypasses.retain(|bypass| !known.contains(bypass) && !reported.contains(&bypass.page));
+    bypasses.iter().map(Bypass::to_warning).collect()
+}
+
+/// A page that more people can reach through another app than its own rule admits.
+#[derive(PartialEq)]
+struct Bypass {
+    page: AccessChange,
+    through: String,
+}
+
+impl Bypass {
+    fn to_warning(&self) -> String {
+        let Self { page, through } = self;
+        format!(
+            "other users can still reach {} through the app {through}, which has the same upstream\n  hint: give \
+             that page of {through} the same rule",
+            page.target
+        )
+    }
+}
+
+fn list_bypasses<'a>(snapshot: &'a Snapshot<'a>) -> Vec<Bypass> {
+    let proxied = list_proxied(snapshot);
+    let mut bypasses = Vec::new();
+    for &(app, route) in &proxied {
+        for &(other, other_route) in &proxied {
+            let is_stripped = route.strips_path || other_route.strips_path;
+            if is_stripped
+                && other.name != app.name
+                && other_route.shares_node_with(route)
+                && route
+                    .upstreams
+                    .iter()
+                    .any(|server| has_server(other_route, server))
+            {
+                let reached =
+                    find_gains(&app.name, (None, snapshot), (route, snapshot), other_route);
+                for page in describe_shared(reached, &other.name, other_route, snapshot) {
+                    let through = app.name.clone();
+                    bypasses.push(Bypass { page, through });
+                }
+            }
+        }
+    }
+    bypasses
+}
+
+fn list_proxied<'a>(snapshot: &Snapshot<'a>) -> Vec<(&'a AppConfig, &'a ProxyRoute)> {
+    let with_route = |app: &'a AppConfig| Some((app, app.route.as_ref()?));
+    snapshot.apps.iter().filter_map(with_route).collect()
+}
+
 /// The gains at the pages of an `app` whose server another app reaches, too.
 fn describe_shared(
     mut gains: Vec<Gain<'_>>,
@@ -77,16 +141,16 @@ fn describe_shared(
     after: &Snapshot<'_>,
 ) -> Vec<AccessChange> {
     let host = host_of(route);
-    gains.retain(|gain| reaches(after, &host, gain.path, app));
+    gains.retain(|gain| reaches(after, &host, &public_path(route, gain.path), app));
     let name = |gain: &Gain<'_>| {
-        if gain.path == route.path && gain.method == OTHER_METHOD {
+        if public_path(route, gain.path) == route.path && gain.method == OTHER_METHOD {
             format!("app:{app}")
         } else {
-            gain.place_at(&host)
+            gain.place_at(&format!("{host}{}", route.stripped_path()))
         }
     };
     describe(&gains, name, |gain| {
-        audience_at(after, &host, gain.path, gain.method)
+        audience_at(after, &host, &public_path(route, gain.path), gain.method)
     })
 }
 
@@ -184,10 +248,12 @@ fn find_gains<'a>(
 ) -> Vec<Gain<'a>> {
     let mut paths = BTreeSet::new();
     let mut methods = BTreeSet::from([OTHER_METHOD]);
-    for host in [route, beside].into_iter().chain(earlier).map(host_of) {
+    for compared in [route, beside].into_iter().chain(earlier) {
+        let host = host_of(compared);
+        let mut named = BTreeSet::new();
         for snapshot in [before, after] {
-            snapshot.rules.list_named(&host, &mut paths, &mut methods);
-            paths.extend(
+            snapshot.rules.list_named(&host, &mut named, &mut methods);
+            named.extend(
                 snapshot
                     .routes
                     .apps_at(&host)
@@ -195,30 +261,39 @@ fn find_gains<'a>(
                     .map(|app| app.url.path.as_str()),
             );
         }
+        paths.extend(
+            named
+                .into_iter()
+                .filter_map(|path| below(path, compared.stripped_path())),
+        );
     }
     let host = host_of(route);
-    paths.retain(|path| reaches(after, &host, path, app));
+    paths.retain(|path| reaches(after, &host, &public_path(route, path), app));
     let mut gains = Vec::new();
     for path in paths {
-        let old_host = earlier
-            .map(host_of)
-            .filter(|host| reaches(before, host, path, app));
+        let earlier =
+            earlier.filter(|old| reaches(before, &host_of(old), &public_path(old, path), app));
         for &method in &methods {
-            let audience = audience_at(after, &host, path, method);
-            let admitted = old_host.as_ref().map_or_else(Audience::nobody, |host| {
-                audience_at(before, host, path, method)
+            let audience = audience_at(after, &host, &public_path(route, path), method);
+            let admitted = earlier.map_or_else(Audience::nobody, |old| {
+                audience_at(before, &host_of(old), &public_path(old, path), method)
             });
             if audience.exceeds(&admitted) {
                 gains.push(Gain {
                     path,
                     method,
                     audience,
-                    is_new: old_host.is_none(),
+                    is_new: earlier.is_none_or(|old| old.stripped_path() != route.stripped_path()),
                 });
             }
         }
     }
     gains
+}
+
+/// The path that clients ask for, so that the route's upstreams receive this one.
+fn public_path(route: &ProxyRoute, received: &str) -> String {
+    format!("{}{received}", route.stripped_path())
 }
 
 /// As rules name it.

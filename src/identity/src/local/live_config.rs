@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use arc_swap::{ArcSwap, Guard};
-use sojourn_access::{AccessRules, Routes};
+use sojourn_access::{AccessRules, AccessTarget, Routes};
 use sojourn_base::config::{Config, MfaPolicy, SettingsProblem};
 use sojourn_base::random;
 use sojourn_store::replicated_log::ReplicatedLog;
@@ -103,6 +103,13 @@ impl LiveConfig {
     /// Whether no setting has changed since [`routes`](Self::routes) returned these.
     pub fn has_routes(&self, routes: &Arc<Routes>) -> bool {
         Arc::ptr_eq(&self.load().routes, routes)
+    }
+
+    /// See [`AccessRules::holds_without_prefix`].
+    pub fn holds_without_prefix(&self, target: &AccessTarget<'_>, prefix: &str) -> bool {
+        self.load()
+            .access_rules
+            .holds_without_prefix(target, prefix)
     }
 
     pub(crate) fn session_key(&self, sid: &str) -> Key {

@@ -1,0 +1,59 @@
+//! Stripped: the spellings of a path at a service that receives it without the app's prefix.
+//!
+//! Rules name public paths, but such a service reads the rest from its own root. Below `/users`, it may
+//! serve `/users/admin` for `/users/x/index.php/admin`. One that knows its prefix may remove it again, as
+//! FastAPI does with `root_path`, and serve that page for `/users/users/admin`.
+
+use sojourn_base::config::is_at_or_below;
+
+use super::path_variants::{find_php_script, framework_pages, lenient_path};
+use super::{AccessRules, AccessTarget};
+
+/// The rest of a decoded path; `None` unless it is at or below the prefix.
+pub(crate) fn below<'p>(path: &'p str, prefix: &str) -> Option<&'p str> {
+    path.get(prefix.len()..)
+        .filter(|_| is_at_or_below(path, prefix))
+}
+
+impl AccessRules {
+    /// Whether the rules for a target include those for all pages that it may lead to without `prefix`.
+    pub fn holds_without_prefix(&self, target: &AccessTarget<'_>, prefix: &str) -> bool {
+        let Some(rest) = target.path().and_then(|path| below(path, prefix)) else {
+            return false;
+        };
+        let mut pages = list_other_pages(rest, prefix);
+        if let Some(lenient) = lenient_path(rest).flatten() {
+            pages.extend(list_other_pages(&lenient, prefix));
+        }
+        pages
+            .iter()
+            .all(|page| self.covers_page(target, prefix, page))
+    }
+
+    /// As on a whole host, only the rules for paths within the service restrict other spellings.
+    fn covers_page(&self, target: &AccessTarget<'_>, prefix: &str, page: &str) -> bool {
+        let path = format!("{prefix}/{}", page.trim_start_matches('/'));
+        let matches = self.match_framework_paths(target.host(), &path, target.method.as_deref());
+        let applied = self.rule_on(target);
+        matches
+            .iter()
+            .filter_map(|found| found.rule())
+            .filter(|rule| rule.target.path.len() > prefix.len() && !rule.policy.is_public())
+            .all(|rule| applied.rules().any(|own| own.target == rule.target))
+    }
+}
+
+/// What a service may serve in place of the path that it receives.
+fn list_other_pages(received: &str, prefix: &str) -> Vec<String> {
+    let stripped_again = below(received, prefix);
+    let mut pages = Vec::from_iter(stripped_again.map(str::to_owned));
+    for path in std::iter::once(received).chain(stripped_again) {
+        pages.extend(framework_pages(path));
+        if let Some(script) = find_php_script(path) {
+            let action = &path[script.end..];
+            pages.push(action.to_owned());
+            pages.push(format!("{}{action}", &path[..script.start]));
+        }
+    }
+    pages
+}
