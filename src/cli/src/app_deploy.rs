@@ -1,19 +1,24 @@
-//! App deploy: the wait of `sojourn app set --wait`.
+//! App deploy: the two waits of `sojourn app set --wait`.
+//!
+//! The command waits for the new upstreams, makes one change of the settings, and waits for the removed ones.
+//! It needs no signal handler: before the change there is nothing to undo, and afterwards the nodes drain by
+//! themselves.
 
 use std::io::Write;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use sojourn_base::config::ProxyRoute;
-use sojourn_base::limits::proxy::DEPLOY_TIMEOUT;
-use sojourn_control::AppRequest;
-use sojourn_control::protocol::{AppView, UpstreamReport};
+use sojourn_control::protocol::{AppChange, AppView, PreflightReport, UpstreamReport};
+use sojourn_control::{AppRequest, ControlError};
 
 use super::app_profile::list_views;
 use super::output::replace_control_chars;
 use super::{CommonArgs, Failure};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// Longer, because every node probes the new upstreams each time.
+const PREFLIGHT_INTERVAL: Duration = Duration::from_millis(500);
 
 fn request(app: &AppView, applied_min: u64) -> AppRequest {
     AppRequest::Upstreams {
@@ -22,14 +27,69 @@ fn request(app: &AppView, applied_min: u64) -> AppRequest {
     }
 }
 
+/// Returns when the upstreams that the change would give the app are up on all nodes.
+///
+/// Gives the change the present revision, so that it fails if another deploy of the app finishes first.
+pub(super) fn wait_until_ready(
+    common: &CommonArgs,
+    change: &mut AppChange,
+    limit: Duration,
+) -> Result<(), Failure> {
+    let deadline = Instant::now() + limit;
+    let mut printed = Vec::new();
+    loop {
+        let report: PreflightReport = match common
+            .connect()?
+            .call(AppRequest::Preflight(change.clone()))
+        {
+            Err(ControlError::UnknownRequest) => {
+                eprintln!(
+                    "warning: the node runs an older version, which switches before it probes"
+                );
+                return Ok(());
+            }
+            report => report?,
+        };
+        change.revision.get_or_insert(report.revision);
+        if report.missing.is_empty() {
+            if !report.unasked.is_empty() {
+                let nodes = replace_control_chars(&report.unasked.join(", "));
+                eprintln!(
+                    "warning: these nodes probe the upstreams only after the switch: {nodes}"
+                );
+            }
+            return Ok(());
+        }
+        if Instant::now() >= deadline {
+            let missing = replace_control_chars(&report.missing.join("; "));
+            let hint = "nothing was changed; fix that and repeat the command, or leave out --wait to switch anyway";
+            return Err(Failure::because(
+                "the upstreams are not ready",
+                missing,
+                hint,
+            ));
+        }
+        print_news(report.missing, &mut printed);
+        sleep(PREFLIGHT_INTERVAL);
+    }
+}
+
+fn print_news(missing: Vec<String>, printed: &mut Vec<String>) {
+    for line in missing.iter().filter(|line| !printed.contains(line)) {
+        eprintln!("waiting: {}", replace_control_chars(line));
+    }
+    *printed = missing;
+}
+
 /// Returns when the upstreams that the app no longer lists have none of its requests.
 pub(super) fn wait_for_deploy(
     common: &CommonArgs,
     app: &AppView,
     earlier: Option<ProxyRoute>,
+    limit: Duration,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
-    let deadline = Instant::now() + DEPLOY_TIMEOUT;
+    let deadline = Instant::now() + limit;
     let listed = name_upstreams(app.route());
     // after a rollback, a node that has missed both changes has the same upstreams
     let applied = common.call_node::<UpstreamReport>(request(app, 0))?.applied;
@@ -46,10 +106,7 @@ pub(super) fn wait_for_deploy(
             let outcome = describe_removed(earlier, &listed, &list_views(common)?);
             return Ok(writeln!(out, "all upstreams are up, {outcome}")?);
         }
-        for line in report.missing.iter().filter(|it| !printed.contains(*it)) {
-            eprintln!("waiting: {}", replace_control_chars(line));
-        }
-        printed = report.missing;
+        print_news(report.missing, &mut printed);
         sleep(POLL_INTERVAL);
     }
 }

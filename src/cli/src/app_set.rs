@@ -4,17 +4,19 @@
 //! The command prints each earlier value, so that the operator can go back to it.
 
 use std::io::Write;
+use std::time::Duration;
 
 use clap::builder::NonEmptyStringValueParser;
 use clap::{ArgGroup, Args, ValueEnum};
 use sojourn_base::config::Member;
+use sojourn_base::limits::proxy::DEPLOY_TIMEOUT;
 use sojourn_control::AppRequest;
 use sojourn_control::protocol::{
     AppChange, AppDetails, AppView, ChangedApp, OauthChange, OauthDetails,
 };
 
 use super::app_backend::BACKEND_FLAGS;
-use super::app_deploy::wait_for_deploy;
+use super::app_deploy::{wait_for_deploy, wait_until_ready};
 use super::app_profile::{AppProfileArgs, OPTIONS, are_in_cluster, list_views};
 use super::change_output::{print_change, print_dns_hint, print_warnings, session_access_warning};
 use super::output::replace_control_chars;
@@ -38,7 +40,7 @@ pub(super) enum GroupsDelivery {
 }
 
 #[derive(Debug, Args)]
-#[command(group = ArgGroup::new("servers").args(["upstream", "via"]).multiple(true))]
+#[command(group = ArgGroup::new("servers").args(["upstream", "via", "health", "upstream_cert", "strip_path"]).multiple(true))]
 #[command(group = ArgGroup::new("change").args(OPTIONS).args(BACKEND_FLAGS).args(RULE_FLAGS).required(true).multiple(true))]
 pub(super) struct AppSetArgs {
     /// Name of the app
@@ -75,15 +77,21 @@ pub(super) struct AppSetArgs {
     device: Option<bool>,
     #[command(flatten)]
     profile: AppProfileArgs,
-    /// Wait until all upstreams are up on every node, and the removed ones may stop; fail after 5 minutes
+    /// Deploy: make the change only when its upstreams are up on every node, then wait until the removed ones may stop
     #[arg(long, requires = "servers")]
     wait: bool,
+    /// Fail if either step of --wait takes longer than this [default: 300]
+    #[arg(long, value_name = "SECONDS", requires = "wait")]
+    wait_timeout: Option<u32>,
 }
 
 impl AppSetArgs {
     pub(super) fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
         let name = self.name.clone();
         let waits = self.wait;
+        let limit = self
+            .wait_timeout
+            .map_or(DEPLOY_TIMEOUT, |secs| Duration::from_secs(secs.into()));
         let before = find_app(common, &name)?;
         let view = list_views(common)?.into_iter().find(|app| app.name == name);
         let earlier_route = view.as_ref().and_then(AppView::route);
@@ -103,8 +111,11 @@ impl AppSetArgs {
             || view.as_ref().is_some_and(has_further_grants)
             || view.is_some_and(|app| before.is_none() || moves && has_groups(&app));
         if prints_values || moves {
-            let changed: ChangedApp =
-                common.call_node(AppRequest::from(self.into_app_change()?))?;
+            let mut change = self.into_app_change()?;
+            if waits {
+                wait_until_ready(common, &mut change, limit)?;
+            }
+            let changed: ChangedApp = common.call_node(AppRequest::from(change))?;
             if prints_values {
                 print_change(&changed.change, out)?;
                 print_dns_hint(&changed);
@@ -119,7 +130,7 @@ impl AppSetArgs {
             }
             if waits {
                 out.flush()?;
-                wait_for_deploy(common, &changed.app, earlier_route, out)?;
+                wait_for_deploy(common, &changed.app, earlier_route, limit, out)?;
             }
         } else {
             common.call_node::<()>(self.into_request())?;

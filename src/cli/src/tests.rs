@@ -317,6 +317,7 @@ impl StubCommandHandler {
             AppRequest::Change(_)
             | AppRequest::ChangeWithOptions(_)
             | AppRequest::RotateWebhook { .. }
+            | AppRequest::Preflight(_)
             | AppRequest::Upstreams { .. } => {
                 unreachable!("tests/it/settings has it")
             }

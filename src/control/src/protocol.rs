@@ -47,7 +47,9 @@ pub use super::requests::{
 };
 pub use super::response_line::ResponseLine;
 pub use super::settings_messages::{GroupRequest, SettingsRequest};
-pub use super::upstream_messages::{UpstreamOnNode, UpstreamReport, UpstreamState};
+pub use super::upstream_messages::{
+    PreflightReport, UpstreamOnNode, UpstreamReport, UpstreamState,
+};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UserAddRequest {
@@ -165,6 +167,7 @@ pub enum ControlResponse {
     Activity(ActivityPage),
     Certificates(Vec<CertificateView>),
     Ldap(LdapReport),
+    Preflight(PreflightReport),
 }
 
 /// The node answered, but not what the command expects.
@@ -232,6 +235,7 @@ answers! {
     Vec<GroupView> { ControlResponse::Groups(groups) => groups, }
     GroupView { ControlResponse::Group(group) => group, }
     String { ControlResponse::Issuer(issuer) => issuer, }
+    PreflightReport { ControlResponse::Preflight(report) => report, }
     UpstreamReport { ControlResponse::Upstreams(report) => report, }
     Vec<AppView> { ControlResponse::AppViews(apps) => apps, }
     ActivityPage { ControlResponse::Activity(page) => page, }

@@ -292,6 +292,9 @@ pub enum AppRequest {
     /// `Change` with `options`. An older node would ignore them, and so it refuses this request.
     #[serde(rename = "app_change_with_options")]
     ChangeWithOptions(AppChange),
+    /// Probes the upstreams that this change would give an app, and changes nothing. Response: `Preflight`.
+    #[serde(rename = "app_preflight")]
+    Preflight(AppChange),
 }
 
 impl From<AppChange> for AppRequest {

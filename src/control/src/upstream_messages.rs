@@ -23,6 +23,17 @@ pub struct UpstreamReport {
     pub silent_learners: Vec<String>,
 }
 
+/// Whether the upstreams of a deploy are ready to take over.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PreflightReport {
+    /// Of the settings that the change was checked against.
+    pub revision: u64,
+    /// What the deploy still waits for.
+    pub missing: Vec<String>,
+    /// The nodes that cannot be asked to probe: by a learner, or before the cluster's upgrade is complete.
+    pub unasked: Vec<String>,
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UpstreamOnNode {
     pub upstream: String,

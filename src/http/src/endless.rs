@@ -12,6 +12,24 @@ use tokio::sync::watch;
 use super::ResponseBody;
 
 const MEDIA_TYPES: [&str; 2] = ["text/event-stream", "multipart/x-mixed-replace"];
+const JSON_STREAM_TYPES: [&str; 5] = [
+    "application/x-ndjson",
+    "application/ndjson",
+    "application/jsonl",
+    "application/json-seq",
+    "application/stream+json",
+];
+
+/// Whether an exchange finishes by itself.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Ending {
+    #[default]
+    Finite,
+    /// A stream of JSON lines, which may be an export or a feed.
+    Unknown,
+    /// A WebSocket or an event stream, which its client can reopen.
+    Endless,
+}
 
 /// Makes an endless response end when the sender of `stopped` is dropped. Others pass unchanged.
 pub fn end_at_stop(
@@ -31,13 +49,23 @@ pub fn end_at_stop(
 
 /// Whether a response to a GET with these headers never finishes by itself.
 pub fn is_endless(headers: &HeaderMap) -> bool {
+    find_ending(headers) == Ending::Endless
+}
+
+/// How a response to a GET with these headers ends.
+pub fn find_ending(headers: &HeaderMap) -> Ending {
     if headers.contains_key(header::CONTENT_LENGTH) {
-        return false;
+        return Ending::Finite;
     }
     let content_type = headers.get(header::CONTENT_TYPE);
     let media_type = content_type.and_then(|value| value.to_str().ok()?.split(';').next());
     let media_type = media_type.unwrap_or_default().trim();
-    MEDIA_TYPES
-        .iter()
-        .any(|it| it.eq_ignore_ascii_case(media_type))
+    let is_same = |known: &&str| known.eq_ignore_ascii_case(media_type);
+    if MEDIA_TYPES.iter().any(is_same) {
+        Ending::Endless
+    } else if JSON_STREAM_TYPES.iter().any(is_same) {
+        Ending::Unknown
+    } else {
+        Ending::Finite
+    }
 }

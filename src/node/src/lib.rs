@@ -491,6 +491,7 @@ impl Startup {
             log,
             state,
             doctor_log,
+            upstreams: node.upstreams.clone(),
             data,
             backup_maker,
             drain: node.drain.clone(),

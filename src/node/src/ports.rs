@@ -126,7 +126,7 @@ impl RunningNode {
         }
         let doctor_log = context.doctor_log.clone();
         self.upstreams = context.upstream_groups();
-        crate::site_link::attach(&self.log, self.upstreams.clone());
+        crate::site_link::attach(&self.identity, &self.log, self.upstreams.clone());
         context.readiness_probes = self.drain.readiness_probes.clone();
         let server = Arc::new(WebServer::new(context));
         self.follow_settings(&server, |server, config| {

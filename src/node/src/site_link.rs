@@ -1,16 +1,26 @@
-//! Site link: gives the built-in proxy the streams between nodes, for apps with `via`.
+//! Site link: gives the built-in proxy the streams between nodes, for apps with `via` and for deploys.
 
 use std::sync::{Arc, Weak};
 
 use futures_util::future::BoxFuture;
 use sojourn_http::upstream::{SiteLink, SiteLocation, Stream, UpstreamGroups};
+use sojourn_identity::Identity;
 use sojourn_raft::RaftLog;
 
+use crate::status::preflight;
+
 /// Lets the proxy of this node call sites, and answer as one.
-pub fn attach(log: &Arc<RaftLog>, upstreams: Arc<UpstreamGroups>) {
+pub fn attach(identity: &Identity, log: &Arc<RaftLog>, upstreams: Arc<UpstreamGroups>) {
     upstreams.set_link(Arc::new(ClusterLink(Arc::downgrade(log))));
+    let config = Arc::downgrade(&identity.config);
     log.serve_streams(Arc::new(move |call, stream| {
-        upstreams.clone().serve_call(call, Box::new(stream))
+        let upstreams = upstreams.clone();
+        match preflight::read_call(&call).zip(config.upgrade()) {
+            Some((plan, config)) => Box::pin(async move {
+                preflight::answer(&config.snapshot(), &upstreams, &plan, stream).await;
+            }),
+            None => upstreams.serve_call(call, Box::new(stream)),
+        }
     }));
 }
 

@@ -4,12 +4,14 @@
 //! one in `outbound.ca_file`. If its app pins certificates, it needs one of those instead.
 
 use std::fmt::Display;
+use std::future::ready;
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use sojourn_base::config::{Config, Fingerprint, Origin, ProxyRoute, Via};
-use sojourn_base::outbound::address::{AddressPolicy, is_this_machine};
+use sojourn_base::outbound::address::{AddressError, AddressPolicy, is_this_machine};
 use sojourn_base::outbound::pinning::UntrustedCertificate;
 use sojourn_base::outbound::{tcp, tls};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -75,8 +77,28 @@ impl Connector {
         &self.origin
     }
 
-    pub(super) async fn connect(&self, limit: Duration) -> Result<Box<dyn Stream>, UpstreamError> {
-        let connected = timeout(limit, self.open_stream()).await;
+    /// Whether its host is a name, and not an IP address.
+    pub fn has_name(&self) -> bool {
+        self.host().parse::<IpAddr>().is_err()
+    }
+
+    fn host(&self) -> &str {
+        self.origin.host().trim_matches(['[', ']'])
+    }
+
+    /// The addresses of its host that this node allows.
+    pub(super) async fn resolve(&self) -> Result<Vec<SocketAddr>, AddressError> {
+        let lookup = lookup_host((self.host(), self.origin.port()));
+        self.policy.resolve(lookup, is_this_machine).await
+    }
+
+    /// Connects to this address of its host, or else to any.
+    pub(super) async fn connect(
+        &self,
+        address: Option<IpAddr>,
+        limit: Duration,
+    ) -> Result<Box<dyn Stream>, UpstreamError> {
+        let connected = timeout(limit, self.open_stream(address)).await;
         connected.unwrap_or_else(|_| {
             let secs = limit.as_secs();
             Err(failed(
@@ -86,10 +108,16 @@ impl Connector {
         })
     }
 
-    async fn open_stream(&self) -> Result<Box<dyn Stream>, UpstreamError> {
-        let host = self.origin.host().trim_matches(['[', ']']);
-        let lookup = lookup_host((host, self.origin.port()));
-        let addresses = self.policy.resolve(lookup, is_this_machine).await?;
+    async fn open_stream(&self, address: Option<IpAddr>) -> Result<Box<dyn Stream>, UpstreamError> {
+        let addresses = match address {
+            Some(address) => {
+                let only = std::iter::once(SocketAddr::new(address, self.origin.port()));
+                self.policy
+                    .resolve(ready(Ok(only)), is_this_machine)
+                    .await?
+            }
+            None => self.resolve().await?,
+        };
         let stream = tcp::connect(addresses.as_slice())
             .await
             // Nagle's algorithm would delay small chunks
@@ -98,7 +126,7 @@ impl Connector {
         if !self.origin.is_https() {
             return Ok(Box::new(stream));
         }
-        let name = ServerName::try_from(host.to_owned())
+        let name = ServerName::try_from(self.host().to_owned())
             .map_err(|e| failed("no certificate can name the host", e))?;
         let config = self
             .tls

@@ -21,7 +21,7 @@ pub enum UpstreamError {
     Unreachable(String),
     /// The certificate is refused. Has its fingerprint and the cause.
     Untrusted(String),
-    /// The health check gets neither 2xx nor 3xx. Has the cause.
+    /// A probe gets no response, or at the health path neither 2xx nor 3xx. Has the cause.
     Unhealthy(String),
     /// The node that `via` names is no member. Has the cause.
     NoSite(String),

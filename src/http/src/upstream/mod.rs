@@ -23,6 +23,7 @@ mod spelling;
 mod tunnel;
 mod upload;
 
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -61,14 +62,17 @@ pub struct SendOptions {
 /// A service, and the connections to it.
 pub struct Upstream {
     connector: Connector,
+    /// One address of its name. `None` for a name that is not resolved, and for an IP address.
+    address: Option<IpAddr>,
     site: Option<Site>,
     pool: Arc<Pool>,
 }
 
 impl Upstream {
-    fn new(connector: Connector, site: Option<Site>) -> Self {
+    fn new(connector: Connector, address: Option<IpAddr>, site: Option<Site>) -> Self {
         Self {
             connector,
+            address,
             site,
             pool: Arc::default(),
         }
@@ -162,8 +166,8 @@ impl Upstream {
 
     async fn open(&self, limit: Duration) -> Result<Connection, UpstreamError> {
         let stream = match self.remote_site() {
-            Some(site) => site.call(Purpose::Connect(limit)).await?,
-            None => self.connector.connect(limit).await?,
+            Some(site) => site.call(Purpose::Connect(limit), self.address).await?,
+            None => self.connector.connect(self.address, limit).await?,
         };
         let opened = Connection::open(stream).await;
         opened.map_err(|e| UpstreamError::Unreachable(describe(&e)))

@@ -5,7 +5,7 @@
 use hyper::body::{Body as _, Incoming};
 use hyper::header::{self, HeaderMap};
 use hyper::upgrade::OnUpgrade;
-use hyper::{Method, Request};
+use hyper::{Method, Request, Uri};
 
 use super::error::{ForwardError, UpstreamError};
 use super::tunnel;
@@ -34,6 +34,14 @@ impl Outgoing {
 
     pub fn headers(&self) -> &HeaderMap {
         self.request.headers()
+    }
+
+    pub fn headers_mut(&mut self) -> &mut HeaderMap {
+        self.request.headers_mut()
+    }
+
+    pub fn set_target(&mut self, target: Uri) {
+        *self.request.uri_mut() = target;
     }
 
     /// A copy for another attempt; `None` if the request has a body.

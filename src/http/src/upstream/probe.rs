@@ -1,56 +1,88 @@
 //! Probe: checks on a new connection whether an upstream can take requests.
 //!
-//! It connects like a request does, so `proxy.networks` and pinned certificates apply.
+//! It connects like a request does, so `proxy.networks` and pinned certificates apply. It also has the
+//! `X-Forwarded-` headers of the app's URL: a service that redirects to HTTPS would otherwise answer
+//! before any of its own code runs.
 
-use std::time::Duration;
-
-use futures_util::future::BoxFuture;
 use hyper::{Request, header};
+use sojourn_base::config::ProxyRoute;
+use sojourn_base::limits::proxy::CONNECT_TIMEOUT;
 use tokio::time::timeout;
 
-use super::connect::{Connector, Stream};
+use super::Upstream;
+use super::connect::Stream;
 use super::connection::Connection;
 use super::error::{UpstreamError, describe};
+use super::site::wire::Purpose;
 use super::upload::Upload;
 
-impl Connector {
-    /// Connects. With the host and the path in `health`, also sends a GET and expects 2xx or 3xx.
-    ///
-    /// # Errors
-    /// Why either step has failed, or has taken longer than `limit`.
-    pub fn probe(
+/// Lets a service leave probes out of its access log.
+const USER_AGENT: &str = "sojourn-probe";
+
+impl Upstream {
+    /// Expects 2xx or 3xx at the route's health path. Without one, a connection is enough, or with
+    /// `needs_response` any response for the app's URL. A site reports what its own probes have found.
+    pub(super) async fn probe(
         &self,
-        health: Option<(&str, &str)>,
-        limit: Duration,
-    ) -> BoxFuture<'static, Result<(), UpstreamError>> {
-        let connector = self.clone();
-        let health = health.map(|(host, path)| (host.to_owned(), path.to_owned()));
-        Box::pin(async move {
-            let stream = connector.connect(limit).await?;
-            let Some((host, path)) = health else {
-                return Ok(());
-            };
-            let checked = timeout(limit, check_health(stream, &host, &path)).await;
-            checked
-                .unwrap_or_else(|_| Err(format!("no response within {} s", limit.as_secs())))
-                .map_err(|cause| {
-                    UpstreamError::Unhealthy(format!("the health check {path} failed: {cause}"))
-                })
-        })
+        route: &ProxyRoute,
+        needs_response: bool,
+    ) -> Result<(), UpstreamError> {
+        if let Some(site) = self.remote_site() {
+            return site.call(Purpose::Health, self.address).await.map(drop);
+        }
+        let stream = self
+            .connector
+            .connect(self.address, CONNECT_TIMEOUT)
+            .await?;
+        let path = match &route.health {
+            Some(health) => health.to_string(),
+            None if needs_response => route.start_page(),
+            None => return Ok(()),
+        };
+        let checked = timeout(CONNECT_TIMEOUT, check_health(stream, route, &path)).await;
+        checked
+            .unwrap_or_else(|_| {
+                Err(format!(
+                    "no response within {} s",
+                    CONNECT_TIMEOUT.as_secs()
+                ))
+            })
+            .map_err(|cause| {
+                UpstreamError::Unhealthy(format!("the health check {path} failed: {cause}"))
+            })
     }
 }
 
-async fn check_health(stream: Box<dyn Stream>, host: &str, path: &str) -> Result<(), String> {
-    let request = Request::get(path)
-        .header(header::HOST, host)
-        .header(header::CONNECTION, "close")
-        .body(Upload::default())
-        .map_err(|e| e.to_string())?;
+async fn check_health(
+    stream: Box<dyn Stream>,
+    route: &ProxyRoute,
+    path: &str,
+) -> Result<(), String> {
+    let request = build_request(route, path).map_err(|e| e.to_string())?;
     let mut connection = Connection::open(stream).await.map_err(|e| describe(&e))?;
     let response = connection.send(request).await;
     let status = response.map_err(|e| describe(&e.into_error()))?.status();
-    if status.is_success() || status.is_redirection() {
+    if route.health.is_none() || status.is_success() || status.is_redirection() {
         return Ok(());
     }
     Err(format!("status {}", status.as_u16()))
+}
+
+fn build_request(route: &ProxyRoute, path: &str) -> hyper::http::Result<Request<Upload>> {
+    let host = route.origin.authority();
+    let scheme = if route.origin.is_https() {
+        "https"
+    } else {
+        "http"
+    };
+    let mut request = Request::get(path)
+        .header(header::HOST, &host)
+        .header(header::USER_AGENT, USER_AGENT)
+        .header(header::CONNECTION, "close")
+        .header("x-forwarded-host", &host)
+        .header("x-forwarded-proto", scheme);
+    if let Some(prefix) = route.forwarded_prefix() {
+        request = request.header("x-forwarded-prefix", prefix);
+    }
+    request.body(Upload::default())
 }

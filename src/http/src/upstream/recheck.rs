@@ -12,7 +12,7 @@ use hyper::{HeaderMap, Method};
 use sojourn_base::limits::proxy::RECHECK_INTERVAL;
 use tokio::time::{Instant, Sleep, sleep_until};
 
-use crate::endless::is_endless;
+use crate::endless::{Ending, find_ending};
 
 /// The permission for one exchange with an upstream. It is dropped when the exchange ends.
 pub trait Access: Send + Sync {
@@ -23,8 +23,7 @@ pub trait Access: Send + Sync {
 /// What a check knows about an open exchange.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ExchangeState {
-    /// It is a WebSocket or an event stream, which never finishes, and which its client can reopen.
-    pub is_endless: bool,
+    pub(super) ending: Ending,
     /// The client has sent a text or binary WebSocket frame since the last check.
     pub has_client_data: bool,
 }
@@ -51,7 +50,9 @@ impl Recheck {
 
     /// Learns from the request's method and the response's headers whether the exchange is endless.
     pub fn note_response(&mut self, method: &Method, headers: &HeaderMap) {
-        self.state.is_endless = *method == Method::GET && is_endless(headers);
+        if *method == Method::GET {
+            self.state.ending = find_ending(headers);
+        }
     }
 
     /// Pending while a check runs. After `true`, the task is woken when the next check is due.

@@ -28,6 +28,7 @@ use tokio::io::{AsyncRead, AsyncWriteExt as _, ReadBuf, ReadHalf, WriteHalf, spl
 
 use super::error::ForwardError;
 use super::recheck::Recheck;
+use crate::endless::Ending;
 use crate::{ResponseBody, complete_body};
 use frames::FrameScanner;
 
@@ -105,7 +106,7 @@ pub(super) fn accept(
         return Err(ForwardError::BadResponse(cause.to_owned()));
     };
     let upstream = upgrade::on(&mut response);
-    recheck.state.is_endless = true;
+    recheck.state.ending = Ending::Endless;
     let tunnel = copy_while_allowed(client, upstream, recheck);
     let tunnel = Tunnel(Arc::new(Mutex::new(Some(Box::pin(tunnel)))));
     response.extensions_mut().insert(tunnel);

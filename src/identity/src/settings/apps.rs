@@ -24,6 +24,7 @@ use super::webhooks::WebhookView;
 use super::{Settings, check_is_unchanged};
 use crate::actor::Actor;
 use crate::authorization::apps::digest_password;
+use crate::settings_store::{Draft, StoredSettings};
 use crate::users::group_names::normalize_groups;
 
 /// An app, and who may enter it.
@@ -195,8 +196,6 @@ impl Settings {
     /// # Errors
     /// `NotFound`; `Conflict` if the name is taken; those of [`Settings::change_settings`].
     pub async fn change_app(&self, actor: Actor<'_>, change: AppChange) -> Result<ChangedApp> {
-        let table = Collection::Apps.of(&change.name);
-        let groups = change.groups.clone().map(normalize_groups).transpose()?;
         let secret = random::token::<32>();
         let webhook_secret = WebhookConfig::new_secret();
         let needs_keys = [Member::AppCallbacks, Member::AppMachine, Member::AppDevice];
@@ -208,46 +207,7 @@ impl Settings {
             self.signing_keys.signing_keys().await?;
         }
         let written = self.submit_settings(actor, false, |before, draft| {
-            before.check_is_in_cluster()?;
-            match (change.is_new, before.values.contains(&table)) {
-                (Some(true), true) => return Err(name_taken_error()),
-                (Some(false), false) => return Err(Error::NotFound(ObjectKind::App)),
-                _ => {}
-            }
-            let mut values = change.values.select(|key| key.table() == table);
-            values.insert(table.clone(), Value::table());
-            if let Some(groups) = &groups {
-                values.insert(
-                    Member::AppGroups.of(&change.name),
-                    Vec::from_iter(BTreeSet::from_iter(groups.clone())),
-                );
-            }
-            let mut after = before
-                .values
-                .select(|key| key.table() == table && !key.is_own_access());
-            after.apply(&values);
-            // the check as a whole reports what is wrong with it
-            let Ok(Some(app)) = after.read_app(&change.name) else {
-                return Ok(values);
-            };
-            if app.connection.needs_secret() && app.connection.secrets.is_empty() {
-                values.insert(Member::AppSecret.of(&change.name), vec![digest(&secret)]);
-            }
-            if values.sets(&Member::AppWebhook.of(&change.name))
-                && app.webhook.as_ref().is_some_and(|it| it.secrets.is_empty())
-            {
-                let key = Member::AppWebhookSecret.of(&change.name);
-                values.insert(key, vec![webhook_secret.clone()]);
-            }
-            enter_options(
-                &app,
-                &change.options,
-                &before.table().rows,
-                &mut values,
-                &mut draft.intent,
-            )?;
-            check_is_unchanged(before, &values, change.revision)?;
-            Ok(values)
+            enter_app(&change, &secret, &webhook_secret, before, draft)
         });
         let written = written.await?;
         self.describe_changed_app(&change.name, Some(secret), Some(webhook_secret), written)
@@ -367,6 +327,61 @@ impl Settings {
             change,
         })
     }
+}
+
+/// The values that a change enters. The app gets each of the two secrets only if it needs one.
+pub(super) fn enter_app(
+    change: &AppChange,
+    secret: &str,
+    webhook_secret: &str,
+    before: &StoredSettings,
+    draft: &mut Draft,
+) -> Result<SettingValues> {
+    let table = Collection::Apps.of(&change.name);
+    let groups = change.groups.clone().map(normalize_groups).transpose()?;
+    before.check_is_in_cluster()?;
+    match (change.is_new, before.values.contains(&table)) {
+        (Some(true), true) => return Err(name_taken_error()),
+        (Some(false), false) => return Err(Error::NotFound(ObjectKind::App)),
+        _ => {}
+    }
+    let mut values = change.values.select(|key| key.table() == table);
+    values.insert(table.clone(), Value::table());
+    if let Some(groups) = &groups {
+        values.insert(
+            Member::AppGroups.of(&change.name),
+            Vec::from_iter(BTreeSet::from_iter(groups.clone())),
+        );
+    }
+    let mut after = before
+        .values
+        .select(|key| key.table() == table && !key.is_own_access());
+    after.apply(&values);
+    // the check as a whole reports what is wrong with it
+    let Ok(Some(app)) = after.read_app(&change.name) else {
+        return Ok(values);
+    };
+    if app.connection.needs_secret() && app.connection.secrets.is_empty() {
+        values.insert(Member::AppSecret.of(&change.name), vec![digest(secret)]);
+    }
+    if values.sets(&Member::AppWebhook.of(&change.name))
+        && app
+            .webhook
+            .as_ref()
+            .is_some_and(|webhook| webhook.secrets.is_empty())
+    {
+        let key = Member::AppWebhookSecret.of(&change.name);
+        values.insert(key, vec![webhook_secret.to_owned()]);
+    }
+    enter_options(
+        &app,
+        &change.options,
+        &before.table().rows,
+        &mut values,
+        &mut draft.intent,
+    )?;
+    check_is_unchanged(before, &values, change.revision)?;
+    Ok(values)
 }
 
 fn digest(secret: &str) -> String {

@@ -42,6 +42,7 @@ mod listed_members;
 mod merge;
 mod offer;
 mod old_copies;
+mod planned_route;
 mod services;
 #[cfg(test)]
 mod tests;
@@ -63,6 +64,7 @@ pub use groups::{GroupChange, GroupView, membership_edit};
 pub use last_start::LastStart;
 pub use offer::{Conflict, Disagreements};
 use parking_lot::Mutex;
+pub use planned_route::PlannedRoute;
 use serde::{Deserialize, Serialize};
 pub use services::ServiceView;
 use sojourn_access::edit::{EditKind, Intent};

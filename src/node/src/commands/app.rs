@@ -3,6 +3,7 @@
 use sojourn_base::error::Result;
 use sojourn_control::protocol::{AppWithSecret, Password};
 use sojourn_control::{AppRequest, ControlResponse};
+use sojourn_http::upstream::UpstreamGroups;
 use sojourn_identity::apps::KeptSecret;
 use sojourn_identity::settings::are_in_cluster;
 use sojourn_identity::{Actor, AppDetails, AppRegistration, Identity};
@@ -10,7 +11,7 @@ use sojourn_raft::RaftLog;
 
 use super::cluster;
 use super::settings::warn_of_upstreams;
-use crate::status::report_upstreams;
+use crate::status::{preflight, report_upstreams};
 
 /// Executes a request.
 ///
@@ -19,6 +20,7 @@ use crate::status::report_upstreams;
 pub async fn execute(
     identity: &Identity,
     log: &RaftLog,
+    upstreams: &UpstreamGroups,
     request: AppRequest,
 ) -> Result<ControlResponse> {
     match request {
@@ -88,6 +90,11 @@ pub async fn execute(
             let config = identity.config.snapshot();
             let report = report_upstreams(log, &config, &name, applied_min).await;
             Ok(ControlResponse::Upstreams(report))
+        }
+        AppRequest::Preflight(change) => {
+            let plan = identity.settings.plan_route(&change).await?;
+            let report = preflight::run(log, &identity.config.snapshot(), upstreams, &plan).await?;
+            Ok(ControlResponse::Preflight(report))
         }
         AppRequest::Issuer => Ok(ControlResponse::Issuer(issuer(identity))),
         AppRequest::OpenClients => Ok(ControlResponse::OpenClients(

@@ -211,6 +211,7 @@ impl AuditEntry {
             AppRequest::List
             | AppRequest::ShowAll
             | AppRequest::Upstreams { .. }
+            | AppRequest::Preflight(_)
             | AppRequest::Issuer
             | AppRequest::OpenClients => return None,
         };

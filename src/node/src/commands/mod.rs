@@ -25,6 +25,7 @@ use std::time::Instant;
 use sojourn_base::error::{Error, Result};
 use sojourn_certificates::Certificates;
 use sojourn_control::{BackupScope, Caller, ControlRequest, ControlResponse, ProgressSender};
+use sojourn_http::upstream::UpstreamGroups;
 use sojourn_identity::{Event, Identity};
 use sojourn_raft::RaftLog;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog as _};
@@ -42,6 +43,7 @@ pub struct ControlService {
     pub log: Arc<RaftLog>,
     pub state: Arc<State>,
     pub doctor_log: Arc<DoctorLog>,
+    pub upstreams: Arc<UpstreamGroups>,
     pub data: PathBuf,
     pub backup_maker: Arc<BackupMaker>,
     pub drain: Arc<Drain>,
@@ -60,7 +62,9 @@ impl ControlService {
             ControlRequest::Session(request) => {
                 session::execute(&self.identity, request, caller).await
             }
-            ControlRequest::App(request) => app::execute(&self.identity, &self.log, request).await,
+            ControlRequest::App(request) => {
+                app::execute(&self.identity, &self.log, &self.upstreams, request).await
+            }
             ControlRequest::Token(request) => token::execute(&self.identity, request).await,
             ControlRequest::Cluster(request) => {
                 cluster::execute(

@@ -24,6 +24,7 @@ mod metrics;
 mod metrics_upkeep;
 mod notes;
 mod observation;
+pub mod preflight;
 mod problem;
 mod resource_checks;
 mod script_checks;

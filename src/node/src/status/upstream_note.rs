@@ -1,12 +1,15 @@
 //! Upstream note: what a node tells the others about the upstreams of all apps.
 //!
-//! It lists only those that are down or draining, because every answer about the node's status carries it.
+//! It lists only those that are down, draining or have several addresses, because every answer about the
+//! node's status carries it. An upstream is up while any address of its name is.
+
+use std::net::IpAddr;
 
 use ring::digest;
 use serde::{Deserialize, Serialize};
 use sojourn_base::config::ProxyRoute;
 use sojourn_base::hex;
-use sojourn_http::upstream::{GroupsSnapshot, Health, UpstreamError};
+use sojourn_http::upstream::{GroupsSnapshot, Health, Instance, UpstreamError, UpstreamGroup};
 
 /// Most failures in a note.
 const REPORTED_MAX: usize = 100;
@@ -20,6 +23,17 @@ pub struct UpstreamsNote {
     pub has_more_failures: bool,
     /// `None` if the node's version does not count open requests.
     pub draining: Option<Vec<DrainingUpstream>>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub scaled: Vec<ScaledUpstream>,
+}
+
+/// An upstream whose name has several addresses.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ScaledUpstream {
+    pub app: String,
+    pub upstream: String,
+    pub addresses: usize,
+    pub up: usize,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,6 +41,8 @@ pub struct DrainingUpstream {
     pub app: String,
     pub upstream: String,
     pub open: usize,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<IpAddr>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -111,35 +127,37 @@ impl UpstreamsNote {
         let mut probed_upstreams =
             digest_routes(routes.map(|(app, it)| (app.as_str(), &it.settings.route)));
         let mut failures = Vec::new();
+        let mut scaled = Vec::new();
+        let mut failed_addresses = Vec::new();
         for group in groups.by_app.values() {
-            for instance in &group.instances {
-                match instance.health() {
-                    Health::Up | Health::Suspect => {}
-                    health if health.is_at_other_site() => {}
-                    Health::Unprobed => probed_upstreams.clear(),
-                    Health::Down { cause, .. } => failures.push(UpstreamFailure {
-                        app: instance.app.clone(),
-                        upstream: instance.origin.clone(),
-                        is_untrusted: matches!(cause, UpstreamError::Untrusted(_)),
-                        has_substitute: group.instances.iter().any(|it| it.is_up()),
-                        cause: FailureCause::of(cause, &group.settings.route),
-                    }),
-                }
+            if group
+                .instances()
+                .iter()
+                .any(|instance| instance.health() == Health::Unprobed)
+            {
+                probed_upstreams.clear();
             }
+            failures.extend(list_failed_upstreams(group));
+            failed_addresses.extend(list_failed_addresses(group));
+            scaled.extend(list_scaled(group));
         }
+        scaled.truncate(REPORTED_MAX);
         let has_more_failures = failures.len() > REPORTED_MAX;
         failures.sort_by_key(|it| it.has_substitute);
+        failures.extend(failed_addresses);
         failures.truncate(REPORTED_MAX);
-        let draining = groups.draining.iter().map(|it| DrainingUpstream {
-            app: it.app.clone(),
-            upstream: it.origin.clone(),
-            open: it.open_exchanges(),
+        let draining = groups.draining.iter().map(|instance| DrainingUpstream {
+            app: instance.app.clone(),
+            upstream: instance.origin.clone(),
+            open: instance.open_exchanges(),
+            address: instance.address(),
         });
         Self {
             probed_upstreams,
             failures,
             has_more_failures,
             draining: Some(draining.collect()),
+            scaled,
         }
     }
 
@@ -148,6 +166,68 @@ impl UpstreamsNote {
             .iter()
             .any(|it| it.cause == FailureCause::ProxyOff)
     }
+}
+
+/// The upstreams without any instance that is up.
+pub fn list_failed_upstreams(group: &UpstreamGroup) -> Vec<UpstreamFailure> {
+    let mut failures = Vec::new();
+    for connector in &group.settings.connectors {
+        let instances = group.instances_of(connector);
+        if !instances.iter().any(|instance| instance.is_up()) {
+            failures.extend(
+                instances
+                    .iter()
+                    .find_map(|instance| find_failure(group, instance)),
+            );
+        }
+    }
+    failures
+}
+
+/// The addresses that are down beside one of the same name and IP version that is up. Many services listen
+/// only on IPv4, although their name has both.
+fn list_failed_addresses(group: &UpstreamGroup) -> Vec<UpstreamFailure> {
+    let is_ipv6 = |instance: &Instance| instance.address().is_some_and(|ip| ip.is_ipv6());
+    let instances = group.instances();
+    let mut failures = Vec::new();
+    for instance in instances.iter() {
+        let mut of_name = instances
+            .iter()
+            .filter(|other| other.origin == instance.origin);
+        if let Some(mut failure) = find_failure(group, instance)
+            && of_name.any(|other| other.is_up() && is_ipv6(other) == is_ipv6(instance))
+        {
+            failure.upstream = instance.describe();
+            failures.push(failure);
+        }
+    }
+    failures
+}
+
+fn find_failure(group: &UpstreamGroup, instance: &Instance) -> Option<UpstreamFailure> {
+    match instance.health() {
+        Health::Up | Health::Suspect | Health::Unprobed => None,
+        health if health.is_at_other_site() => None,
+        Health::Down { cause, .. } => Some(UpstreamFailure {
+            app: instance.app.clone(),
+            upstream: instance.origin.clone(),
+            is_untrusted: matches!(cause, UpstreamError::Untrusted(_)),
+            has_substitute: group.is_any_up(),
+            cause: FailureCause::of(cause, &group.settings.route),
+        }),
+    }
+}
+
+fn list_scaled(group: &UpstreamGroup) -> impl Iterator<Item = ScaledUpstream> {
+    group.settings.connectors.iter().filter_map(|connector| {
+        let instances = group.instances_of(connector);
+        (instances.len() > 1).then(|| ScaledUpstream {
+            app: group.settings.app.clone(),
+            upstream: group.settings.route.name_upstream(connector.origin()),
+            addresses: instances.len(),
+            up: instances.iter().filter(|instance| instance.is_up()).count(),
+        })
+    })
 }
 
 /// Equal on all nodes that probe the same upstreams in the same way. Takes the apps in order of name.
@@ -162,7 +242,8 @@ pub fn digest_routes<'a>(routes: impl Iterator<Item = (&'a str, &'a ProxyRoute)>
             .map(|id| id.to_string());
         let health = route.health.iter().map(ToString::to_string);
         let fingerprints = route.fingerprints.iter().map(ToString::to_string);
-        for value in upstreams.chain(health).chain(fingerprints).chain(node) {
+        let options = health.chain(fingerprints).chain(node);
+        for value in upstreams.chain(options).chain(route.forwarded_prefix()) {
             hash.update(format!("{app} {value}\n").as_bytes());
         }
     }

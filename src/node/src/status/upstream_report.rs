@@ -127,7 +127,7 @@ fn list_states(
     let listed = listed.iter().map(|upstream| match note {
         Ok(note) => {
             let (state, detail) = find_state(note, app, upstream);
-            (upstream, state, detail.to_owned())
+            (upstream, state, detail)
         }
         Err(why) => (upstream, UpstreamState::Unknown, format!("the node {why}")),
     });
@@ -136,12 +136,12 @@ fn list_states(
         .unwrap_or_default()
         .iter()
         .filter(|it| it.app == app);
-    let draining = draining.map(|it| {
-        (
-            &it.upstream,
-            UpstreamState::Draining,
-            format!("{} still open", it.open),
-        )
+    let draining = draining.map(|removed| {
+        let detail = match removed.address {
+            Some(address) => format!("{} still open at {address}", removed.open),
+            None => format!("{} still open", removed.open),
+        };
+        (&removed.upstream, UpstreamState::Draining, detail)
     });
     let states = listed
         .chain(draining)
@@ -154,18 +154,23 @@ fn list_states(
     states.collect()
 }
 
-fn find_state<'a>(note: &'a UpstreamsNote, app: &str, upstream: &str) -> (UpstreamState, &'a str) {
+fn find_state(note: &UpstreamsNote, app: &str, upstream: &str) -> (UpstreamState, String) {
     let mut failures = note.failures.iter();
-    match failures.find(|it| it.app == app && it.upstream == upstream) {
-        Some(it) if it.cause == FailureCause::ProxyOff => {
-            (UpstreamState::Unused, it.cause.detail())
+    match failures.find(|failure| failure.app == app && failure.upstream == upstream) {
+        Some(failure) if failure.cause == FailureCause::ProxyOff => {
+            (UpstreamState::Unused, failure.cause.detail().to_owned())
         }
-        Some(it) => (UpstreamState::Down, it.cause.detail()),
+        Some(failure) => (UpstreamState::Down, failure.cause.detail().to_owned()),
         None if note.has_more_failures => (
             UpstreamState::Unknown,
-            "too many upstreams are down to report all",
+            "too many upstreams are down to report all".to_owned(),
         ),
-        None => (UpstreamState::Up, ""),
+        None => {
+            let mut scaled = note.scaled.iter();
+            let name = scaled.find(|name| name.app == app && name.upstream == upstream);
+            let detail = name.map(|name| format!("{} of {} addresses", name.up, name.addresses));
+            (UpstreamState::Up, detail.unwrap_or_default())
+        }
     }
 }
 

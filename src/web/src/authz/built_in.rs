@@ -6,7 +6,7 @@
 use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::http::uri::PathAndQuery;
 use hyper::{Method, StatusCode};
-use sojourn_access::{AccessDecision, Ambiguity};
+use sojourn_access::{AccessDecision, Ambiguity, ServiceRequest};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
 
@@ -26,7 +26,7 @@ use crate::{HttpResponse, Request, WebContext, WebSettings};
 pub(crate) struct ProxiedRequest {
     /// It has one `Host`.
     pub head: Request,
-    /// Path and query: what is checked, and what the upstream receives.
+    /// Path and query: what is checked, and what the upstream receives unless its app strips a prefix.
     pub target: PathAndQuery,
     pub is_websocket: bool,
 }
@@ -131,6 +131,13 @@ impl ProxiedRequest {
         }
         let headers = answer::identity_of(&check, &verdict.sender);
         Ok(verdict.decision == AccessDecision::Pass && admitted.is_confirmed_by(&headers))
+    }
+
+    /// What the access decision reads; `None` if that is ambiguous.
+    pub fn to_service_request(&self) -> Option<ServiceRequest<'_>> {
+        let original =
+            OriginalRequest::from_request(&self.head, self.target.as_str(), self.is_websocket);
+        original.ok().map(|original| original.asked)
     }
 
     /// The response of a host that has rules for paths to one that services may read in different ways.

@@ -97,6 +97,9 @@ impl Failure {
             tracing::warn!(
                 app = app.name(),
                 upstream = upstream.map(|it| it.origin.as_str()),
+                instance = upstream
+                    .and_then(Instance::address)
+                    .map(tracing::field::display),
                 cause,
                 left_out,
                 "a request to an upstream failed; hint: {hint}"

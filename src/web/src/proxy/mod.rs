@@ -3,7 +3,8 @@
 //! `apps` claims the whole host: there, an app's scripts would share an origin with our pages.
 //! `authz/built_in` decides like forward auth, and `routes` selects the app. `headers` cleans the request,
 //! `sojourn_http::upstream` sends it, `failure` explains a missing response, and `record` logs it. While
-//! the response or a WebSocket is open, `visit` holds its `permits` and checks it again.
+//! the response or a WebSocket is open, `visit` holds its `permits` and checks it again. `prefix` removes
+//! the path of an app with `strip_path`.
 //!
 //! The limits and the security headers of our own routes do not apply to what is passed on.
 
@@ -11,6 +12,7 @@ mod apps;
 mod failure;
 mod headers;
 mod permits;
+mod prefix;
 mod record;
 mod routes;
 mod visit;
@@ -130,8 +132,11 @@ async fn check_and_forward(
         admitted,
         _permits: permits,
     });
-    let outgoing = Outgoing::new(raw_request, is_websocket);
+    let mut outgoing = Outgoing::new(raw_request, is_websocket);
     let upstreams = visit.app.upstreams.clone();
+    if upstreams.settings.route.strips_path {
+        prefix::set_path(&mut outgoing, &visit.request, &upstreams.settings.route);
+    }
     let forwarded = upstreams.forward(outgoing, visit.clone(), &mut record.upstream);
     let forwarded = forwarded.await;
     let (context, head) = (visit.connection.context(), &visit.request.head);
@@ -214,6 +219,11 @@ async fn admit(
             return Err(refusal);
         }
         if let Some(app) = record.app.clone() {
+            if let Some(redirect) =
+                prefix::redirect_to_slash(request, &app.upstreams.settings.route)
+            {
+                return Err(redirect);
+            }
             let stranger = admitted.is_anonymous().then_some(head.client_address);
             let Some(permits) = app.limits.reserve(request.is_websocket, stranger) else {
                 return Err(Failure::Busy.report(context, &app, None, head));

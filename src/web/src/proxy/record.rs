@@ -76,9 +76,11 @@ impl Drop for RequestRecord {
             app.count_response(status);
         }
         let Some(line) = &self.line else { return };
+        let instance = self.upstream.as_deref().and_then(Instance::address);
         tracing::info!(
             app = self.app.as_ref().map(|it| it.name()),
             upstream = self.upstream.as_ref().map(|it| it.origin.as_str()),
+            instance = instance.map(tracing::field::display),
             user = line.requester.id(),
             address = %line.address,
             method = line.method.as_str(),

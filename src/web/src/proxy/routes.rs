@@ -3,7 +3,7 @@
 //! Otherwise a request that the rules of one app allow could reach another app that has just taken its path.
 
 use hyper::{StatusCode, header};
-use sojourn_access::{AccessTarget, Routing};
+use sojourn_access::{AccessTarget, RoutedApp, Routes, Routing};
 use sojourn_base::error::Result;
 use sojourn_base::text::text;
 
@@ -38,16 +38,48 @@ pub(super) async fn check_and_route<F: Future<Output: CheckOutcome>>(
     loop {
         let routes = config.routes();
         let outcome = check().await;
+        let routing = find_app(context, request, &routes);
         // an answer of Sojourn itself may have used up a ticket
         if !outcome.is_allowed() || config.has_routes(&routes) {
-            let host = request.head.header(header::HOST).unwrap_or_default();
-            let target = AccessTarget::parse(host, request.target.path(), None);
-            return (
-                outcome,
-                target.map_or(Routing::Ambiguous, |it| routes.find(&it)),
-            );
+            return (outcome, routing);
         }
     }
+}
+
+fn find_app(context: &WebContext, request: &ProxiedRequest, routes: &Routes) -> Routing {
+    let host = request.head.header(header::HOST).unwrap_or_default();
+    let Ok(target) = AccessTarget::parse(host, request.target.path(), None) else {
+        return Routing::Ambiguous;
+    };
+    match routes.find(&target) {
+        Routing::App(app)
+            if app.route.strips_path && !may_strip(context, request, routes, &app) =>
+        {
+            Routing::Ambiguous
+        }
+        routing => routing,
+    }
+}
+
+/// Whether the request and its `Destination` still mean what was checked once they lose the app's path.
+fn may_strip(
+    context: &WebContext,
+    request: &ProxiedRequest,
+    routes: &Routes,
+    app: &RoutedApp,
+) -> bool {
+    let Some(asked) = request.to_service_request() else {
+        return false;
+    };
+    asked.targets().all(|target| {
+        let is_of_app =
+            matches!(routes.find(target), Routing::App(owner) if owner.name == app.name);
+        is_of_app
+            && context
+                .identity
+                .config
+                .holds_without_prefix(target, &app.route.path)
+    })
 }
 
 /// The response to an allowed request that has no app.

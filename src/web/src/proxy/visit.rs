@@ -6,12 +6,16 @@ use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 use sojourn_access::{RoutedApp, Routing};
+use sojourn_base::config::ProxyRoute;
 use sojourn_base::limits;
-use sojourn_http::upstream::{Access, Affinity, AllowedRequest, ExchangeState, UpstreamGroup};
+use sojourn_http::upstream::{
+    Access, Affinity, AllowedRequest, ExchangeState, Outgoing, UpstreamGroup,
+};
 use tokio::time::{sleep, timeout};
 
 use super::apps::{ProxiedApp, TABLE_LAG};
 use super::permits::RequestPermits;
+use super::prefix;
 use super::routes::check_and_route;
 use crate::authz::built_in::{Admitted, ProxiedRequest};
 use crate::authz::requester::Requester;
@@ -72,6 +76,10 @@ impl AllowedRequest for Visit {
 
     fn is_safe(&self) -> bool {
         self.admitted.is_safe
+    }
+
+    fn set_path(&self, request: &mut Outgoing, route: &ProxyRoute) {
+        prefix::set_path(request, &self.request, route);
     }
 
     fn reroute(&self) -> BoxFuture<'_, Option<Arc<UpstreamGroup>>> {

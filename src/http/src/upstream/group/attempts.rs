@@ -2,7 +2,9 @@
 //!
 //! In a round, the request tries to connect to each instance once.
 
-use sojourn_base::limits::proxy::{CONNECT_TIMEOUT, FAILOVER_TIMEOUT, RETRY_TIME};
+use sojourn_base::limits::proxy::{
+    CONNECT_TIMEOUT, FAILOVER_TIMEOUT, RECHECK_INTERVAL, RETRY_TIME,
+};
 use tokio::time::Instant;
 
 use super::choice::{InstanceId, Rank};
@@ -38,6 +40,11 @@ impl Attempts {
             closed_by: Some(instance),
             ..Self::new(now)
         }
+    }
+
+    /// Whether the request has been open for long enough to be checked again.
+    pub fn is_overdue(&self) -> bool {
+        self.started_at.elapsed() >= RECHECK_INTERVAL
     }
 
     pub fn begin_round(&mut self) {

@@ -3,6 +3,7 @@
 //! Only this node's settings decide: the app must list the upstream, with a `via` that is bound to this
 //! node. It connects as for its own requests, so its `proxy.networks` applies.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
@@ -14,7 +15,14 @@ use super::registry::UpstreamGroups;
 use crate::upstream::connect::Stream;
 use crate::upstream::error::UpstreamError;
 use crate::upstream::site::relay::relay;
-use crate::upstream::site::wire::{Call, Purpose, encode_reply, write_frame};
+use crate::upstream::site::wire::{Call, Purpose, encode_reply, write_addresses, write_frame};
+
+/// What follows the reply to a call that the site agrees to.
+enum Answer {
+    Connection(Box<dyn Stream>),
+    Addresses(Vec<IpAddr>),
+    Healthy,
+}
 
 impl UpstreamGroups {
     /// Serves a stream of another node until it ends.
@@ -32,10 +40,15 @@ impl UpstreamGroups {
             };
             let answer = self.answer(&call).await;
             let reply = encode_reply(answer.as_ref().err());
-            if write_frame(&mut caller, &reply).await.is_ok()
-                && let Ok(Some(upstream)) = answer
-            {
-                relay(caller, upstream, &guard).await;
+            if write_frame(&mut caller, &reply).await.is_err() {
+                return;
+            }
+            match answer {
+                Ok(Answer::Connection(upstream)) => relay(caller, upstream, &guard).await,
+                Ok(Answer::Addresses(addresses)) => {
+                    _ = write_addresses(&mut caller, &addresses).await
+                }
+                Ok(Answer::Healthy) | Err(_) => {}
             }
         })
     }
@@ -45,32 +58,45 @@ impl UpstreamGroups {
         let _ = timeout(DRAIN_TIMEOUT, self.relays().finish()).await;
     }
 
-    /// The connection to the upstream, if the call asks for one.
-    async fn answer(&self, call: &str) -> Result<Option<Box<dyn Stream>>, UpstreamError> {
+    async fn answer(&self, call: &str) -> Result<Answer, UpstreamError> {
         // temporary, because one of the two nodes may be about to apply a change
         let unlisted =
             || UpstreamError::Unreachable("its settings do not list the upstream".into());
         let call = Call::decode(call).ok_or_else(unlisted)?;
         let group = self.find(call.app).ok_or_else(unlisted)?;
-        let instance = group.instances.iter().find(|instance| {
-            let site = instance.upstream.site.as_ref();
-            site.is_some_and(|it| it.accepts(&call))
-        });
-        let instance = instance.ok_or_else(unlisted)?;
-        if let Purpose::Connect(limit) = call.purpose {
-            let connected = instance.upstream.connector().connect(limit).await;
-            if let Err(error) = &connected {
-                instance.update_health(|it| it.record(Err(error.clone()), Instant::now()));
+        let instances = group.instances();
+        let accepting = instances.iter().filter(|instance| instance.accepts(&call));
+        let instance = accepting
+            .max_by_key(|instance| instance.is_up())
+            .ok_or_else(unlisted)?;
+        let connector = instance.upstream.connector();
+        match call.purpose {
+            Purpose::Connect(limit) => {
+                let connected = connector.connect(instance.address(), limit).await;
+                if let Err(error) = &connected {
+                    instance
+                        .update_health(|health| health.record(Err(error.clone()), Instant::now()));
+                }
+                connected.map(Answer::Connection)
             }
-            return connected.map(Some);
-        }
-        if instance.health() == Health::Unprobed {
-            group.probe(instance).await;
-        }
-        match instance.health() {
-            Health::Up | Health::Suspect => Ok(None),
-            Health::Down { cause, .. } => Err(cause),
-            Health::Unprobed => Err(unlisted()),
+            Purpose::Addresses => {
+                if instance.address().is_none() {
+                    self.follow_name(&group, connector).await;
+                }
+                let instances = group.instances_of(connector);
+                let addresses = instances.iter().filter_map(|instance| instance.address());
+                Ok(Answer::Addresses(addresses.collect()))
+            }
+            Purpose::Health => {
+                if instance.health() == Health::Unprobed {
+                    group.probe(instance).await;
+                }
+                match instance.health() {
+                    Health::Up | Health::Suspect => Ok(Answer::Healthy),
+                    Health::Down { cause, .. } => Err(cause),
+                    Health::Unprobed => Err(unlisted()),
+                }
+            }
         }
     }
 }

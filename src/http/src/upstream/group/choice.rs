@@ -19,13 +19,31 @@ pub enum Affinity<'a> {
     None,
 }
 
-/// The hash of an upstream's origin.
+/// The hashes of an upstream's origin, and of one address of its name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct InstanceId(u64);
+pub(super) struct InstanceId {
+    origin: u64,
+    address: u64,
+}
 
 impl InstanceId {
     pub fn of(origin: &str) -> Self {
-        Self(hash(origin.as_bytes()))
+        Self {
+            origin: hash(origin.as_bytes()),
+            address: 0,
+        }
+    }
+
+    pub fn at(self, address: Option<IpAddr>) -> Self {
+        Self {
+            address: address.map_or(0, hash_address),
+            ..self
+        }
+    }
+
+    /// The origin decides first, so nodes agree on the upstream even if they resolve its name differently.
+    fn score(self, key: u64) -> [u64; 2] {
+        [mix(self.origin ^ key), mix(self.address ^ key)]
     }
 }
 
@@ -54,15 +72,21 @@ pub(super) fn choose(
     let mut best = (0..candidates.len()).filter(|at| Some(candidates[*at].rank) == rank);
     let key = match affinity {
         Affinity::User(id) => hash(id.as_bytes()),
-        Affinity::Address(IpAddr::V4(address)) => hash(&address.to_ipv6_mapped().octets()),
-        Affinity::Address(IpAddr::V6(address)) => hash(&address.octets()),
+        Affinity::Address(address) => hash_address(address),
         Affinity::None => {
             let turn = turns.fetch_add(1, Ordering::Relaxed) % best.clone().count();
             return best.nth(turn).unwrap_or(0);
         }
     };
-    best.max_by_key(|at| mix(candidates[*at].id.0 ^ key))
+    best.max_by_key(|at| candidates[*at].id.score(key))
         .unwrap_or(0)
+}
+
+fn hash_address(address: IpAddr) -> u64 {
+    match address {
+        IpAddr::V4(address) => hash(&address.to_ipv6_mapped().octets()),
+        IpAddr::V6(address) => hash(&address.octets()),
+    }
 }
 
 /// FNV-1a, mixed so that similar inputs differ in all bits.

@@ -1,16 +1,22 @@
-//! Instance: one upstream of an app, with its health and the number of its open exchanges.
+//! Instance: an upstream or one address of its name, with its health and the number of its open exchanges.
 //!
 //! A removed instance drains: its requests finish, and its WebSockets and event streams close at their
 //! next check.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
+use sojourn_base::limits::proxy::JSON_STREAM_DRAIN_TIME;
+use tokio::time::Instant;
 
+use super::GroupSettings;
 use super::choice::InstanceId;
 use super::health::Health;
+use crate::endless::Ending;
+use crate::upstream::site::wire::Call;
 use crate::upstream::site::{SharedLink, Site};
 use crate::upstream::{Access, Connector, ExchangeState, Upstream};
 
@@ -20,7 +26,9 @@ pub struct Instance {
     pub origin: String,
     pub(super) id: InstanceId,
     pub(super) upstream: Upstream,
-    pub(super) is_removed: AtomicBool,
+    removed_at: Mutex<Option<Instant>>,
+    /// Follows `removed_at`, so that requests need no lock.
+    is_removed: AtomicBool,
     health: Mutex<Health>,
     /// Follows `health`, so that requests need no lock.
     is_up: AtomicBool,
@@ -28,17 +36,77 @@ pub struct Instance {
 }
 
 impl Instance {
-    pub(super) fn new(app: &str, origin: String, connector: Connector, link: &SharedLink) -> Self {
-        let site = Site::of(app, &connector, link);
+    pub(super) fn new(
+        settings: &GroupSettings,
+        connector: &Connector,
+        address: Option<IpAddr>,
+        link: &SharedLink,
+    ) -> Self {
+        let origin = settings.route.name_upstream(connector.origin());
+        let site = Site::of(&settings.app, connector, link);
         Self {
-            app: app.to_owned(),
-            id: InstanceId::of(&origin),
+            app: settings.app.clone(),
+            id: InstanceId::of(&origin).at(address),
             origin,
-            upstream: Upstream::new(connector, site),
+            upstream: Upstream::new(connector.clone(), address, site),
+            removed_at: Mutex::new(None),
             is_removed: AtomicBool::new(false),
             health: Mutex::new(Health::Unprobed),
             is_up: AtomicBool::new(false),
             open_exchanges: AtomicUsize::new(0),
+        }
+    }
+
+    /// `None` if its upstream is an IP address, or a name that is not resolved.
+    pub fn address(&self) -> Option<IpAddr> {
+        self.upstream.address
+    }
+
+    /// Its origin, with the address if that has a name.
+    pub fn describe(&self) -> String {
+        match self.address() {
+            Some(address) => format!("{} at {address}", self.origin),
+            None => self.origin.clone(),
+        }
+    }
+
+    /// Whether this node may use it for a call about its app.
+    pub(super) fn accepts(&self, call: &Call<'_>) -> bool {
+        let has_address = call.address.is_none() || call.address == self.address();
+        has_address
+            && self
+                .upstream
+                .site
+                .as_ref()
+                .is_some_and(|site| site.accepts(call))
+    }
+
+    pub(super) fn is_removed(&self) -> bool {
+        self.is_removed.load(Ordering::SeqCst)
+    }
+
+    pub(super) fn begin_drain(&self) {
+        self.removed_at.lock().get_or_insert_with(Instant::now);
+        self.is_removed.store(true, Ordering::SeqCst);
+    }
+
+    /// Nothing has probed it while it drained, so its health is unknown.
+    pub(super) fn cancel_drain(&self) {
+        *self.removed_at.lock() = None;
+        if self.is_removed.swap(false, Ordering::SeqCst) {
+            self.update_health(|health| *health = Health::Unprobed);
+        }
+    }
+
+    /// Whether an exchange must close, so that the instance can stop.
+    fn must_close(&self, ending: Ending) -> bool {
+        let Some(removed_at) = *self.removed_at.lock() else {
+            return false;
+        };
+        match ending {
+            Ending::Finite => false,
+            Ending::Unknown => removed_at.elapsed() >= JSON_STREAM_DRAIN_TIME,
+            Ending::Endless => true,
         }
     }
 
@@ -82,7 +150,7 @@ impl Drop for Claim {
 
 impl Access for Claim {
     fn is_still_allowed(self: Arc<Self>, state: ExchangeState) -> BoxFuture<'static, bool> {
-        let must_move = state.is_endless && self.instance.is_removed.load(Ordering::Relaxed);
+        let must_move = self.instance.must_close(state.ending);
         // the check also records the user's activity
         let check = self.access.clone().is_still_allowed(state);
         Box::pin(async move { check.await && !must_move })

@@ -1,27 +1,33 @@
 //! Group: the upstreams of one app, and the way of a request to one of them.
 //!
-//! A group never changes, so requests read it without a lock. After a change of the settings, `registry`
+//! Requests read a group without a lock. After a change of the settings, `registry`
 //! replaces it, and each `instance` moves to the new group with its pool and its `health`. A request
 //! that still has the old group is checked again, because the rules may have changed with the upstreams.
 //! `choice` selects the instance, and `attempts` decides what follows a failure. `calls` serves other nodes.
+//! `names` keeps an instance for each address of a name, and `preflight` probes a group before a deploy.
 
 mod attempts;
 mod calls;
 mod choice;
 mod health;
 mod instance;
+mod names;
+mod preflight;
 mod registry;
 
+use std::future::poll_fn;
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::task::Poll;
 
+use arc_swap::ArcSwap;
 use futures_util::future::BoxFuture;
 use hyper::Response;
 use sojourn_base::config::{Config, ProxyRoute};
-use sojourn_base::limits::proxy::{CONNECT_TIMEOUT, RETRY_INTERVAL};
+use sojourn_base::limits::proxy::RETRY_INTERVAL;
 use tokio::time::{Instant, sleep};
 
-use super::site::wire::Purpose;
 use super::{Access, Connector, ForwardError, Outgoing, SendError, UpstreamError};
 use crate::ResponseBody;
 use attempts::{Attempts, NextStep};
@@ -43,6 +49,9 @@ pub trait AllowedRequest: Access {
 
     /// Checks it again, and returns the current group of its app; `None` if it may no longer pass.
     fn reroute(&self) -> BoxFuture<'_, Option<Arc<UpstreamGroup>>>;
+
+    /// Gives the request the path that the upstreams of this route expect.
+    fn set_path(&self, request: &mut Outgoing, route: &ProxyRoute);
 }
 
 /// What the settings say about the upstreams of an app.
@@ -50,7 +59,7 @@ pub trait AllowedRequest: Access {
 pub struct GroupSettings {
     pub app: String,
     pub route: ProxyRoute,
-    connectors: Vec<Connector>,
+    pub connectors: Vec<Connector>,
 }
 
 impl GroupSettings {
@@ -67,8 +76,8 @@ impl GroupSettings {
 
 pub struct UpstreamGroup {
     pub settings: GroupSettings,
-    /// At least one.
-    pub instances: Vec<Arc<Instance>>,
+    /// At least one for each upstream. Only the registry writes it, under its lock.
+    instances: ArcSwap<Vec<Arc<Instance>>>,
     is_replaced: AtomicBool,
     turns: AtomicUsize,
 }
@@ -78,16 +87,29 @@ impl UpstreamGroup {
         self.is_replaced.load(Ordering::SeqCst)
     }
 
+    pub fn instances(&self) -> Arc<Vec<Arc<Instance>>> {
+        self.instances.load_full()
+    }
+
+    /// The instances of one upstream.
+    pub fn instances_of(&self, connector: &Connector) -> Vec<Arc<Instance>> {
+        let mut instances = self.instances().to_vec();
+        instances.retain(|instance| instance.upstream.connector() == connector);
+        instances
+    }
+
+    pub fn is_any_up(&self) -> bool {
+        self.instances().iter().any(|instance| instance.is_up())
+    }
+
     /// Probes one of the instances or asks its site, and updates its health.
     pub async fn probe(&self, instance: &Instance) {
-        let route = &self.settings.route;
-        let host = route.origin.authority();
-        let page = route.health.as_ref().map(|it| (host.as_str(), it.as_str()));
-        let connector = instance.upstream.connector();
-        let result = match instance.upstream.remote_site() {
-            Some(site) => site.call(Purpose::Health).await.map(drop),
-            None => connector.probe(page, CONNECT_TIMEOUT).await,
-        };
+        // a single instance gets the requests anyway
+        let needs_response = self.instances().len() > 1;
+        let result = instance
+            .upstream
+            .probe(&self.settings.route, needs_response)
+            .await;
         instance.update_health(|health| {
             // the next group may have another `health`
             if !self.is_replaced() {
@@ -108,21 +130,34 @@ impl UpstreamGroup {
         Box::pin(deliver(self, request, allowed, chosen))
     }
 
-    fn choose(&self, allowed: &dyn AllowedRequest, attempts: &Attempts) -> &Arc<Instance> {
-        if let [only] = self.instances.as_slice() {
-            return only;
+    /// The next instance for a request, and how many there are.
+    fn choose(&self, allowed: &dyn AllowedRequest, attempts: &Attempts) -> (Arc<Instance>, usize) {
+        let instances = self.instances.load();
+        if let [only] = instances.as_slice() {
+            return (only.clone(), 1);
         }
-        let candidates = self.instances.iter().map(|instance| Candidate {
+        let candidates = instances.iter().map(|instance| Candidate {
             id: instance.id,
             rank: attempts.rank(instance.id, instance.is_up()),
         });
         let candidates: Vec<Candidate> = candidates.collect();
-        &self.instances[choice::choose(&candidates, allowed.affinity(), &self.turns)]
+        let chosen = choice::choose(&candidates, allowed.affinity(), &self.turns);
+        (instances[chosen].clone(), instances.len())
     }
 
     fn may_be_restarting(&self, now: Instant) -> bool {
-        let mut instances = self.instances.iter();
-        instances.any(|it| it.health().may_be_restarting(now))
+        self.instances()
+            .iter()
+            .any(|instance| instance.health().may_be_restarting(now))
+    }
+
+    /// Whether a request has waited long at an instance that is down, and could go elsewhere.
+    fn is_stuck(&self, instance: &Instance, attempts: &Attempts) -> bool {
+        if instance.is_up() || !attempts.is_overdue() {
+            return false;
+        }
+        let has_substitute = instance.is_removed() || self.is_any_up();
+        has_substitute && matches!(instance.health(), Health::Down { .. })
     }
 
     fn count_retry(&self) {
@@ -144,18 +179,33 @@ async fn deliver(
     // there is only one copy, so no request is sent three times
     let mut copy = allowed.is_safe().then(|| request.try_clone()).flatten();
     loop {
-        let instance = &*chosen.insert(group.choose(&*allowed, &attempts).clone());
+        let (instance, choices) = group.choose(&*allowed, &attempts);
+        let instance = &*chosen.insert(instance);
         // in this order, either the registry sees the claim, or the request sees the replacement
         let claim = Claim::new(instance.clone(), allowed.clone());
-        if group.is_replaced() {
+        if group.is_replaced() || instance.is_removed() {
             drop(claim);
             group = allowed.reroute().await.ok_or(ForwardError::Revoked)?;
+            for unsent in std::iter::once(&mut request).chain(&mut copy) {
+                allowed.set_path(unsent, &group.settings.route);
+            }
             attempts.begin_round();
             continue;
         }
-        let options = attempts.options(group.instances.len());
-        let sent = instance.upstream.send(request, options, Arc::new(claim));
-        let failure = match sent.await {
+        let options = attempts.options(choices);
+        let can_repeat = copy.is_some();
+        let outcome = {
+            let mut sending = pin!(instance.upstream.send(request, options, Arc::new(claim)));
+            // each recheck of the request wakes the task, so this needs no timer
+            poll_fn(|cx| match sending.as_mut().poll(cx) {
+                Poll::Pending if can_repeat && group.is_stuck(instance, &attempts) => {
+                    Poll::Ready(Err(SendError::Closed("it is down".to_owned())))
+                }
+                progress => progress,
+            })
+            .await
+        };
+        let failure = match outcome {
             Ok(response) => return Ok(response),
             Err(failure) => failure,
         };
@@ -171,14 +221,11 @@ async fn deliver(
                 instance.update_health(|health| health.record(Err(error.clone()), now));
                 // all instances are behind the same link
                 let is_link_down = matches!(error, UpstreamError::NoLink(_));
-                let choices = if is_link_down {
-                    1
-                } else {
-                    group.instances.len()
-                };
+                let choices = if is_link_down { 1 } else { choices };
+                let is_outdated = group.is_replaced() || instance.is_removed();
                 match attempts.after_no_connection(instance.id, choices, now) {
                     NextStep::TryAnother => {}
-                    NextStep::Pause | NextStep::GiveUp if group.is_replaced() => {}
+                    NextStep::Pause | NextStep::GiveUp if is_outdated => {}
                     NextStep::Pause if group.may_be_restarting(now) => sleep(RETRY_INTERVAL).await,
                     NextStep::Pause | NextStep::GiveUp => return Err(error.into()),
                 }

@@ -8,6 +8,7 @@ pub(super) mod drain;
 pub(super) mod relay;
 pub(super) mod wire;
 
+use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 
 use futures_util::future::BoxFuture;
@@ -72,7 +73,11 @@ impl Site {
     }
 
     /// Returns the stream once the site has agreed. Until then, nothing can have reached the upstream.
-    pub async fn call(&self, purpose: Purpose) -> Result<Box<dyn Stream>, UpstreamError> {
+    pub async fn call(
+        &self,
+        purpose: Purpose,
+        address: Option<IpAddr>,
+    ) -> Result<Box<dyn Stream>, UpstreamError> {
         let name = &self.via.name;
         let no_site = |why: &str| UpstreamError::NoSite(format!("the node {name} {why}"));
         let Some((node, link)) = self.via.node.zip(self.link.get()) else {
@@ -86,9 +91,9 @@ impl Site {
         let time_at_site = match purpose {
             Purpose::Connect(limit) => limit,
             // a first probe connects, and then waits for a response
-            Purpose::Health => 2 * CONNECT_TIMEOUT,
+            Purpose::Health | Purpose::Addresses => 2 * CONNECT_TIMEOUT,
         };
-        let answer = self.ask(link.clone(), node, purpose);
+        let answer = self.ask(link.clone(), node, purpose, address);
         let answer = timeout(time_at_site + SITE_LINK_TIMEOUT, answer).await;
         answer.map_err(|_| self.no_link("it takes too long"))?
     }
@@ -98,11 +103,13 @@ impl Site {
         link: Arc<dyn SiteLink>,
         node: u64,
         purpose: Purpose,
+        address: Option<IpAddr>,
     ) -> Result<Box<dyn Stream>, UpstreamError> {
         let call = Call {
             purpose,
             app: &self.app,
             server: &self.server,
+            address,
         };
         let stream = link.open(node, call.encode()).await;
         let stream = stream.map_err(|why| self.no_link(&why))?;

@@ -5,6 +5,7 @@
 //! off could look complete, because a cancelled stream ends like any other.
 
 use std::io;
+use std::net::IpAddr;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
@@ -29,6 +30,8 @@ pub enum Purpose {
     Connect(Duration),
     /// Only asks what the site's probes have found.
     Health,
+    /// Asks for the addresses of the upstream's name. They follow the reply. An older site refuses it.
+    Addresses,
 }
 
 pub struct Call<'a> {
@@ -36,6 +39,8 @@ pub struct Call<'a> {
     pub app: &'a str,
     /// The upstream with its pinned certificates.
     pub server: &'a str,
+    /// One of the addresses that the site has listed; `None`: the site chooses.
+    pub address: Option<IpAddr>,
 }
 
 impl<'a> Call<'a> {
@@ -43,8 +48,10 @@ impl<'a> Call<'a> {
         let purpose = match self.purpose {
             Purpose::Connect(limit) => limit.as_millis().to_string(),
             Purpose::Health => "health".to_owned(),
+            Purpose::Addresses => "addresses".to_owned(),
         };
-        format!("{purpose}\n{}\n{}", self.app, self.server)
+        let address = self.address.map(|ip| ip.to_string()).unwrap_or_default();
+        format!("{purpose}\n{}\n{}\n{address}", self.app, self.server)
     }
 
     /// Ignores further lines, which a later release may add.
@@ -52,12 +59,14 @@ impl<'a> Call<'a> {
         let mut lines = text.lines();
         let purpose = match lines.next()? {
             "health" => Purpose::Health,
+            "addresses" => Purpose::Addresses,
             ms => Purpose::Connect(Duration::from_millis(ms.parse().ok()?).min(CONNECT_TIMEOUT)),
         };
         Some(Self {
             purpose,
             app: lines.next()?,
             server: lines.next()?,
+            address: lines.next().and_then(|line| line.parse().ok()),
         })
     }
 }
@@ -67,6 +76,26 @@ pub async fn write_frame(to: &mut (impl AsyncWrite + Unpin), content: &[u8]) -> 
     let frame = [&length.to_be_bytes()[..], content].concat();
     to.write_all(&frame).await?;
     to.flush().await
+}
+
+/// Writes one address a line, and the regular end.
+pub async fn write_addresses(
+    to: &mut (impl AsyncWrite + Unpin),
+    addresses: &[IpAddr],
+) -> io::Result<()> {
+    let lines: Vec<String> = addresses.iter().map(ToString::to_string).collect();
+    if !lines.is_empty() {
+        write_frame(to, lines.join("\n").as_bytes()).await?;
+    }
+    write_frame(to, &[]).await
+}
+
+/// `None` if the list is incomplete or malformed.
+pub async fn read_addresses(from: Box<dyn Stream>) -> Option<Vec<IpAddr>> {
+    let mut lines = String::new();
+    let mut limited = from.take(FRAME_BYTES_MAX as u64);
+    limited.read_to_string(&mut lines).await.ok()?;
+    lines.lines().map(|line| line.parse().ok()).collect()
 }
 
 pub fn encode_reply(failure: Option<&UpstreamError>) -> Vec<u8> {

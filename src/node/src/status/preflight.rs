@@ -1,0 +1,173 @@
+//! Preflight: has the nodes probe the upstreams of a deploy before the settings change.
+//!
+//! Each round is one question on a stream to each node, or only to the app's site. Nothing is stored, so
+//! a deploy that fails or is killed leaves nothing to undo, and its options never reach the old instances.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use sojourn_base::config::{Config, ProxyRoute};
+use sojourn_base::error::{Error, Result};
+use sojourn_base::limits::proxy::CONNECT_TIMEOUT;
+use sojourn_control::protocol::{ClusterNodeDetails, PreflightReport, Role};
+use sojourn_http::upstream::{GroupSettings, Stream, UpstreamGroups};
+use sojourn_identity::settings::PlannedRoute;
+use sojourn_raft::RaftLog;
+use sojourn_store::replicated_log::ReplicatedLog as _;
+use sojourn_store::state::format;
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::time::timeout;
+
+use super::ClusterFacts;
+use super::upstream_note::{FailureCause, UpstreamFailure, list_failed_upstreams};
+
+/// Begins the call. The plan follows, and the reply is a line with the upstreams that are down; both are JSON.
+const CALL_PREFIX: &str = "preflight\n";
+/// Time for a lookup, for two probes of two steps each, and for the link.
+const REPLY_TIMEOUT: Duration = CONNECT_TIMEOUT.saturating_mul(6);
+/// Far more than the failures of all upstreams of an app take.
+const REPLY_BYTES_MAX: u64 = 1 << 20;
+
+/// Runs one round.
+///
+/// # Errors
+/// `Conflict` on a learner that would replace all upstreams, but cannot have the new ones probed.
+pub async fn run(
+    log: &RaftLog,
+    config: &Config,
+    groups: &UpstreamGroups,
+    plan: &PlannedRoute,
+) -> Result<PreflightReport> {
+    let mut report = PreflightReport {
+        revision: plan.revision,
+        ..PreflightReport::default()
+    };
+    let Some(route) = plan.to_route() else {
+        return Ok(report);
+    };
+    let facts = ClusterFacts::collect(log, log.member_statuses()).await;
+    let may_ask = log.may_open_streams() && log.format() >= format::FLEETS;
+    let (asked, unasked): (Vec<_>, Vec<_>) = facts
+        .nodes
+        .iter()
+        .filter(|node| must_probe(node, &route))
+        .partition(|node| may_ask || node.id == log.node_id());
+    report.unasked = unasked.iter().map(|node| facts.call(node.id)).collect();
+    let replies = join_all(
+        asked
+            .iter()
+            .map(|node| ask(log, node.id, config, groups, plan)),
+    )
+    .await;
+    let mut has_probed = false;
+    for (node, reply) in asked.iter().zip(replies) {
+        let node = facts.call(node.id);
+        let Some(failures) = reply else {
+            report.missing.push(format!("{node} does not answer"));
+            continue;
+        };
+        if failures
+            .iter()
+            .any(|failure| failure.cause == FailureCause::ProxyOff)
+        {
+            continue;
+        }
+        has_probed = true;
+        for UpstreamFailure {
+            upstream, cause, ..
+        } in failures
+        {
+            report
+                .missing
+                .push(format!("{upstream} is down on {node}: {}", cause.detail()));
+        }
+    }
+    if has_probed || !report.missing.is_empty() {
+        return Ok(report);
+    }
+    if unasked.is_empty() {
+        report.missing.push(match &route.via {
+            Some(via) => format!("the node {} is not in the cluster", via.name),
+            None => "the built-in proxy is off on all nodes".to_owned(),
+        });
+    } else if !log.may_open_streams() && !keeps_an_upstream(config, &plan.app, &route) {
+        let why = "this learner cannot probe the new upstreams\nhint: run the command on a voter";
+        return Err(Error::Conflict(why.into()));
+    }
+    Ok(report)
+}
+
+/// A deploy waits for a learner that is cut off only if that is the app's site.
+fn must_probe(node: &ClusterNodeDetails, route: &ProxyRoute) -> bool {
+    match &route.via {
+        Some(via) => via.node == Some(node.id),
+        None => node.answers || node.role != Role::Learner,
+    }
+}
+
+fn keeps_an_upstream(config: &Config, name: &str, planned: &ProxyRoute) -> bool {
+    config.proxied_apps().any(|(app, route)| {
+        app.name == name
+            && route.has_same_site(planned)
+            && route
+                .upstreams
+                .iter()
+                .any(|upstream| planned.upstreams.contains(upstream))
+    })
+}
+
+/// The upstreams that are down on a node; `None` if it does not answer.
+async fn ask(
+    log: &RaftLog,
+    node: u64,
+    config: &Config,
+    groups: &UpstreamGroups,
+    plan: &PlannedRoute,
+) -> Option<Vec<UpstreamFailure>> {
+    if node == log.node_id() {
+        return probe(config, groups, plan).await;
+    }
+    timeout(REPLY_TIMEOUT, call(log, node, plan)).await.ok()?
+}
+
+async fn call(log: &RaftLog, node: u64, plan: &PlannedRoute) -> Option<Vec<UpstreamFailure>> {
+    let call = format!("{CALL_PREFIX}{}", serde_json::to_string(plan).ok()?);
+    let stream = log.open_stream(node, call).await.ok()?;
+    let mut reply = String::new();
+    let mut reader = BufReader::new(stream.take(REPLY_BYTES_MAX));
+    reader.read_line(&mut reply).await.ok()?;
+    serde_json::from_str(&reply).ok()
+}
+
+/// `None` if a stream is for something else.
+pub fn read_call(call: &str) -> Option<PlannedRoute> {
+    serde_json::from_str(call.strip_prefix(CALL_PREFIX)?).ok()
+}
+
+/// Probes for another node. Ignores errors: the caller reports a missing reply.
+pub async fn answer(
+    config: &Config,
+    groups: &UpstreamGroups,
+    plan: &PlannedRoute,
+    mut caller: impl Stream,
+) {
+    if let Some(failures) = probe(config, groups, plan).await
+        && let Ok(reply) = serde_json::to_string(&failures)
+        && caller
+            .write_all(format!("{reply}\n").as_bytes())
+            .await
+            .is_ok()
+    {
+        let _ = caller.shutdown().await;
+    }
+}
+
+async fn probe(
+    config: &Config,
+    groups: &UpstreamGroups,
+    plan: &PlannedRoute,
+) -> Option<Vec<UpstreamFailure>> {
+    let settings = GroupSettings::new(config, &plan.app, &plan.to_route()?);
+    let group = groups.preflight(settings).await;
+    Some(list_failed_upstreams(&group))
+}
