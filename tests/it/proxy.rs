@@ -5,6 +5,7 @@
 
 mod access;
 mod connections;
+mod deploys;
 mod differential;
 mod failures;
 mod fleet_guide;
@@ -17,6 +18,7 @@ mod paths;
 mod pinning;
 mod sites;
 mod streams;
+mod stripped;
 pub mod wire;
 
 use std::time::Duration;

@@ -20,15 +20,18 @@ use super::*;
 use crate::harness::{TestCluster, eventually, free_address};
 
 /// A service that responds with its URL and the request's body, and closes each connection.
-struct Service {
-    url: String,
-    is_ready: AtomicBool,
+pub struct Service {
+    pub url: String,
+    pub is_ready: AtomicBool,
+    /// Whether it leaves requests open, and closes probes without a response.
+    is_hung: AtomicBool,
+    pub probes: Mutex<Vec<Head>>,
     heads: Mutex<Vec<Head>>,
     listener: Mutex<Option<JoinHandle<()>>>,
 }
 
 impl Service {
-    async fn start() -> Arc<Self> {
+    pub async fn start() -> Arc<Self> {
         Self::at(free_address()).await
     }
 
@@ -37,6 +40,8 @@ impl Service {
         let service = Arc::new(Self {
             url: format!("http://{address}"),
             is_ready: AtomicBool::new(true),
+            is_hung: AtomicBool::new(false),
+            probes: Mutex::default(),
             heads: Mutex::default(),
             listener: Mutex::default(),
         });
@@ -52,7 +57,18 @@ impl Service {
     async fn respond(self: Arc<Self>, mut wire: Wire) -> Option<()> {
         let head = wire.try_head().await?;
         let body = wire.body(&head).await?;
-        self.heads.lock().push(head.clone());
+        let received = if head.is_probe() {
+            &self.probes
+        } else {
+            &self.heads
+        };
+        received.lock().push(head.clone());
+        if self.is_hung.load(Ordering::SeqCst) {
+            if !head.is_probe() {
+                wire.rest().await;
+            }
+            return None;
+        }
         let response = match head.subject().split('?').next()? {
             "/close" => String::new(),
             "/break" => "HTTP/1.1 2".to_owned(),
@@ -75,12 +91,12 @@ impl Service {
         .await;
     }
 
-    fn take(&self) -> Vec<Head> {
+    pub fn take(&self) -> Vec<Head> {
         std::mem::take(&mut *self.heads.lock())
     }
 }
 
-async fn deploy(node: &TestNode, upstreams: &[&str], flags: &[&str]) -> String {
+pub async fn deploy(node: &TestNode, upstreams: &[&str], flags: &[&str]) -> String {
     let mut args = vec!["app", "set", "wiki"];
     for &upstream in upstreams {
         args.extend(["--upstream", upstream]);
@@ -101,7 +117,7 @@ async fn pair() -> (TestNode, TestBrowser, [Arc<Service>; 2]) {
     (node, ada, services)
 }
 
-async fn text(request: RequestBuilder) -> String {
+pub async fn text(request: RequestBuilder) -> String {
     send(request).await.text().await.expect("read the body")
 }
 
@@ -237,7 +253,9 @@ async fn unhealthy_instances_are_the_last_resort() {
     await_state(&node, &hers.url, UpstreamState::Down).await;
     assert_eq!(text(get(&ada, "/")).await, other.url);
     assert!(report(&node).await.missing[0].contains(&hers.url));
-    let probe = hers.take().remove(0);
+    let probe = hers.probes.lock().remove(0);
+    assert_eq!(probe.values("x-forwarded-host"), [WIKI]);
+    assert_eq!(probe.values("x-forwarded-proto"), ["http"]);
     assert_eq!(probe.values("host"), [WIKI]);
     assert!(probe.values("remote-user").is_empty());
 
@@ -308,9 +326,13 @@ async fn wait_fails_if_upstreams_change_again() {
     let _export = old.request().await;
     let new = Service::start().await;
     let args = ["app", "set", "wiki", "--upstream", &new.url, "--wait"];
+    let old_list = [old.url.as_str()];
     let roll_back = async {
         await_state(&node, &old.url, UpstreamState::Draining).await;
-        deploy(&node, &[&old.url], &["--wait"]).await;
+        tokio::select! {
+            _ = deploy(&node, &old_list, &["--wait"]) => {}
+            _ = old.request() => panic!("only probes arrive"),
+        }
     };
     let (refusal, ()) = tokio::join!(node.refused(&args), roll_back);
     assert!(refusal.contains("changed again"), "{refusal}");
@@ -401,4 +423,44 @@ async fn wait_names_other_apps_of_a_removed_upstream() {
     let said = deploy(&node, &[&new.url], &["--wait"]).await;
     assert!(said.contains("the app docs still uses"), "{said}");
     assert!(!said.contains("may stop"), "{said}");
+}
+
+#[tokio::test]
+async fn only_safe_requests_leave_a_hung_instance() {
+    let (node, ada, [hers, other]) = pair().await;
+    hers.is_hung.store(true, Ordering::SeqCst);
+    let mut reader = begin(&node, &ada, "GET /page", "").await;
+    let _writer = begin(&node, &ada, "POST /order", "").await;
+    eventually("both arrive", async || hers.heads.lock().len() == 2).await;
+    await_state(&node, &hers.url, UpstreamState::Down).await;
+    assert_eq!(text(get(&ada, "/")).await, other.url);
+    skip_timers(30).await;
+    assert_eq!(reader.head().await.subject(), "200");
+    let received = other.take();
+    assert_eq!(
+        Vec::from_iter(received.iter().map(Head::subject)),
+        ["/", "/page"]
+    );
+}
+
+#[tokio::test]
+async fn json_stream_gets_time_and_then_drains() {
+    let old = ManualService::start().await;
+    let (node, ada) = site(&old.url).await;
+    let mut reader = begin(&node, &ada, "GET /feed", "").await;
+    let (mut feed, _) = old.request().await;
+    feed.write("HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\n\r\n")
+        .await;
+    reader.head().await;
+    let new = Service::start().await;
+    deploy(&node, &[&new.url], &[]).await;
+    for _ in 0..2 {
+        skip_timers(45).await;
+        feed.write("{}\n").await;
+        reader.expect("3\r\n{}\n\r\n").await;
+    }
+    skip_timers(31).await;
+    // without the last chunk, so the client cannot take it for complete
+    assert_eq!(reader.rest().await, "");
+    deploy(&node, &[&new.url], &["--wait"]).await;
 }

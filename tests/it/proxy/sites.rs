@@ -237,3 +237,24 @@ async fn no_other_node_takes_over_an_app() {
     run(&core, "settings undo").await;
     assert_eq!(visit(&core).await, 502);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn learner_deploys_only_what_it_can_probe() {
+    let old = EchoService::start().await;
+    let (core, _) = site(&old.url).await;
+    let core_id = core.id().await.to_string();
+    let shop = join(&core, "shop", LOOPBACK).await;
+    let refusal = shop
+        .refused(&["app", "set", "wiki", "--via", &core_id, "--wait"])
+        .await;
+    assert!(refusal.contains("run the command on a voter"), "{refusal}");
+    let new = EchoService::start().await;
+    let by_name = new.url.replace(LOOPBACK, "localhost");
+    run(
+        &shop,
+        &format!("app set wiki --upstream {by_name} --via shop --wait"),
+    )
+    .await;
+    assert_eq!(visit(&core).await, 200);
+    assert_eq!(new.take_one().subject(), "/open");
+}

@@ -18,6 +18,10 @@ impl Head {
         self.0.split(' ').nth(1).expect("read the first line")
     }
 
+    pub fn is_probe(&self) -> bool {
+        self.values("user-agent") == ["sojourn-probe"]
+    }
+
     pub fn values(&self, name: &str) -> Vec<&str> {
         let lines = self.0.lines().filter_map(|line| line.split_once(':'));
         let named = lines.filter(|(found, _)| found.eq_ignore_ascii_case(name));
@@ -119,12 +123,16 @@ impl ManualService {
         Wire::new(self.listener.accept().await.expect("accept").0)
     }
 
-    /// The next connection with a request, and its head. The node's probes send none.
+    /// The next connection with a request, and its head. It answers the node's probes meanwhile.
     pub async fn request(&self) -> (Wire, Head) {
         loop {
             let mut wire = self.accept().await;
-            if let Some(head) = wire.try_head().await {
-                return (wire, head);
+            match wire.try_head().await {
+                Some(head) if head.is_probe() => {
+                    _ = wire.0.write_all(b"HTTP/1.1 204 No Content\r\n\r\n").await
+                }
+                Some(head) => return (wire, head),
+                None => {}
             }
         }
     }
@@ -152,8 +160,14 @@ impl EchoService {
         echo
     }
 
-    /// The heads and bodies since the last call.
+    /// The heads and bodies since the last call, without those of probes.
     pub fn take(&self) -> Vec<(Head, String)> {
+        let mut received = self.take_with_probes();
+        received.retain(|(head, _)| !head.is_probe());
+        received
+    }
+
+    pub fn take_with_probes(&self) -> Vec<(Head, String)> {
         std::mem::take(&mut self.received.lock())
     }
 

@@ -159,7 +159,7 @@ async fn api_reports_gains_and_warns() {
     )
     .await;
     let (_service, upstream) = service();
-    let body = json!({"settings": {"url": "https://wiki.example.com", "upstream": upstream}});
+    let body = json!({"settings": {"url": "https://wiki.example.com", "upstream": upstream, "strip_path": true}});
     let request = node.visitor().request(Method::PATCH, "/api/v1/apps/wiki");
     let response = request.bearer_auth(token.trim()).json(&body).send().await;
     let changed = response.expect("send the change").json::<Value>().await;
@@ -168,6 +168,7 @@ async fn api_reports_gains_and_warns() {
         changed["app"]["settings"]["upstream"], upstream,
         "{changed}"
     );
+    assert_eq!(changed["app"]["settings"]["strip_path"], true);
     let change = &changed["change"];
     assert_eq!(
         change["access"][0]["target"],
@@ -219,10 +220,12 @@ async fn commands_and_console_set_several_upstreams() {
         ("name", "wiki"),
         ("upstream", &only_second),
         ("health", "/ready"),
+        ("strip_path", "true"),
     ];
     save(&mut admin, "/admin/app/connection", &change).await;
     assert_eq!(value(&node, "apps.wiki.upstream").await, second);
     assert_eq!(value(&node, "apps.wiki.health").await, "/ready");
+    assert_eq!(value(&node, "apps.wiki.strip_path").await, true);
 }
 
 #[tokio::test(flavor = "multi_thread")]

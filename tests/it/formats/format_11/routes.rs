@@ -33,7 +33,7 @@ impl ProxiedApp {
         for upstream in &upstreams {
             eventually("the node probes the stored health path", async || {
                 node.run_job(Job::UpstreamProbes).await;
-                let requests = upstream.take();
+                let requests = upstream.take_with_probes();
                 requests
                     .iter()
                     .any(|(head, _)| head.subject() == "/docs/up")

@@ -20,8 +20,8 @@ const roundRobin = (ports) => {
 };
 
 // a POST if there is a form; `body` is null if the response broke off
-const request = ({ agent, cookie = '' }, url, form) => new Promise((resolve, reject) => {
-  const headers = { cookie, ...(form && { 'content-type': 'application/x-www-form-urlencoded' }) };
+const request = ({ agent, cookie = '', headers: own }, url, form) => new Promise((resolve, reject) => {
+  const headers = { cookie, ...own, ...(form && { 'content-type': 'application/x-www-form-urlencoded' }) };
   http.request(url, { agent, headers, method: form ? 'POST' : 'GET' }, async (reply) => {
     resolve({ status: reply.statusCode, headers: reply.headers, body: await text(reply).catch(() => null) });
   }).on('error', reject).end(form && String(new URLSearchParams(form)));
