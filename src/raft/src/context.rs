@@ -33,7 +33,7 @@ use super::transport::stream::StreamHandler;
 use super::transport::transfers::Transfers;
 use super::tuning::LogTuning;
 use super::types::{LogId, Member, NodeId, TypeConfig};
-use super::upgrade::UpgradeGuard;
+use super::upgrade_trigger::UpgradeGuard;
 
 /// This node, and what it knows about its cluster. It contains no queue of Ops: the tasks that
 /// decide and forward Ops end when the last sender is dropped.

@@ -84,6 +84,7 @@ mod transport;
 mod tuning;
 pub mod types;
 mod upgrade;
+mod upgrade_trigger;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -53,7 +53,8 @@ use super::transport::tls;
 use super::transport::transfers::Transfers;
 use super::tuning::{LogTuning, RaftTimers};
 use super::types::{Member, StoredMembership};
-use super::upgrade::{FormatUpgrader, UpgradeTrigger};
+use super::upgrade::FormatUpgrader;
+use super::upgrade_trigger::UpgradeTrigger;
 use super::{Raft, RaftLog, recovery, run_blocking, stamp, upgrade};
 
 /// How long the only voter may take to read its log and lead.

@@ -3,7 +3,7 @@
 //! The log contains the format's number. The leader raises it after all members, learners included,
 //! have reported that they can read the newer format; no node can join meanwhile. Before that, each
 //! node can go back to the previous version of the program, afterwards none can. So the leader
-//! waits until all have run for an hour and its [`UpgradeGuard`] agrees, unless an operator asks for
+//! waits until all have run for an hour and its guard agrees, unless an operator asks for
 //! the upgrade. Every node then notes the format in its data directory, where an older program finds
 //! it first.
 
@@ -31,6 +31,7 @@ use super::rpc::relay::{self, Report};
 use super::transport::connection::CallError;
 use super::transport::format_headers::{format_text, parse_format};
 use super::types::{Member, NodeId};
+use super::upgrade_trigger::UpgradeTrigger;
 use super::{RaftLog, run_blocking};
 
 /// The file in the data directory with the format that the cluster writes. Without it, that is the
@@ -40,18 +41,6 @@ const FORMAT_FILE: &str = "format";
 const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// How long every node must have run before the leader raises the format by itself.
 const UPTIME_MIN: Duration = Duration::from_secs(3_600);
-
-/// Returns whether the leader may raise the format without an operator.
-pub type UpgradeGuard = Box<dyn Fn() -> bool + Send + Sync>;
-
-/// Who wants to raise the format.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum UpgradeTrigger {
-    /// The leader by itself. It waits for the uptime of all nodes, and for its [`UpgradeGuard`].
-    Automatic,
-    /// An operator, or the founder of an empty cluster.
-    Explicit,
-}
 
 /// Checks that this program can read the data directory `dir`. Must run before any other file there
 /// is opened.

@@ -30,7 +30,7 @@ use crate::transport::connection::{CallError, PeerConnection};
 use crate::transport::keys::Ed25519PublicKey;
 use crate::transport::pool::Priority;
 use crate::types::{Member, NodeId};
-use crate::upgrade::UpgradeTrigger;
+use crate::upgrade_trigger::UpgradeTrigger;
 
 /// How far behind the leader a learner may be when it becomes a voter, in log entries.
 const CAUGHT_UP_ENTRIES: u64 = 1_000;

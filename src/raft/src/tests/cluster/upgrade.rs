@@ -7,7 +7,8 @@ use sojourn_store::state::format::{ClusterFormat, FRAMED_USERS, NEWEST};
 
 use super::*;
 use crate::propose::pending_op::LEADER_TIMEOUT;
-use crate::upgrade::{UpgradeTrigger, check_format};
+use crate::upgrade::check_format;
+use crate::upgrade_trigger::UpgradeTrigger;
 
 const HOUR_MS: i64 = 3_600_000;
 
