@@ -13,7 +13,19 @@ def passes(answer: str) -> bool:
     return answer.startswith(("passes", "gets a code"))
 
 
+def adds_no_page(question: tuple[str, str], old: Answers, new: Answers) -> bool:
+    """Whether a new answer is only another way to a page that was open, or is compared by another question."""
+    request, who = question
+    if AMBIGUOUS_PATH in request and new.get(question) == new.get((request.replace(AMBIGUOUS_PATH, "/"), who)):
+        # a host that loses its last row for a path decides this spelling like any other
+        return True
+    is_public = all(passes(answers.get((request, "a visitor"), "")) for answers in (old, new))
+    return is_public and (question not in old or question not in new)
+
+
 def is_gain(question: tuple[str, str], old: Answers, new: Answers) -> bool:
+    if adds_no_page(question, old, new):
+        return False
     target, who = question
     before, after = old.get(question, ""), new.get(question, "")
     if who.endswith("max_age"):
@@ -49,15 +61,13 @@ class ListedChanges:
     entries: dict[str, Page]
 
     def explains(self, question: tuple[str, str], old: Answers, new: Answers) -> bool:
+        if adds_no_page(question, old, new):
+            return True
         request, who = question
         targets = self.gains if is_gain(question, old, new) else self.targets
         if who.startswith("OIDC"):
             return f"app:{request.split()[0]}" in targets
         page = Page.parse(request.split(" from ")[0])
-        start_page = new.get((request.replace(AMBIGUOUS_PATH, "/"), who), "")
-        if page.path == AMBIGUOUS_PATH and passes(start_page):
-            # a host that loses its last rule for a path accepts this spelling from those who may open every page
-            targets = self.targets
         if any(self.entries.get(target) == Page("", page.host, page.path) for target in targets):
             return True
         pages = [Page.parse(target) for target in targets if not target.startswith("app:")]
@@ -66,6 +76,9 @@ class ListedChanges:
         is_always_refused = not passes(old.get(question, "")) and not passes(new.get(question, ""))
         if lacks_credential and is_always_refused:
             # a change at any page can decide whether keys and tokens are issued for its host
+            return bool(on_host)
+        if page.path == AMBIGUOUS_PATH:
+            # a row for any path makes its host reject `%2F`
             return bool(on_host)
         return any(listed.method in ("", page.method) and covers_path(listed.path, page.path) for listed in on_host)
 
@@ -76,8 +89,8 @@ class ListedChanges:
 
 
 def covers_path(listed: str, path: str) -> bool:
-    """A rule for `/admin` also restricts `/admin.json`, and a rule for any path makes its host reject `%2F`."""
-    return path in (listed, f"{listed}.json", AMBIGUOUS_PATH) or path.startswith(f"{listed}/")
+    """A rule for `/admin` also restricts `/admin.json`."""
+    return path in (listed, f"{listed}.json") or path.startswith(f"{listed}/")
 
 
 def list_named_hosts(node: Node) -> set[str]:
