@@ -45,12 +45,26 @@ impl Edit<'_> {
     ///
     /// An app that inherited MFA from `*.example.com` gets `factor = 2` when it moves to `example.org`.
     pub(super) fn keep_restrictions(&mut self, names: &BTreeSet<String>) {
+        if names.is_empty() {
+            return;
+        }
         let table = self.new_table();
         for app in names.iter().filter_map(|name| table.app(name)) {
             if !self.is_decided_by_change(app, &table) {
                 let mut lost = self.find_default_of_file(app, &table).unwrap_or_default();
                 lost.merge(self.find_lost_restrictions(app, &table));
                 self.keep_apart(app, &lost, &table);
+            }
+        }
+    }
+
+    /// A public rule for a shared host lets nobody new sign in to the OIDC clients that inherited from that host.
+    pub(super) fn keep_sign_ins(&mut self) {
+        for (host, rule) in self.intent.entered.rules() {
+            if rule.is_public() && host.is_whole_site() && self.old_table.is_shared(&host.site) {
+                let apps = self.old_table.apps_at(&host.site).iter();
+                let clients = apps.filter(|app| app.access.is_client && !app.is_removed);
+                self.keep_restrictions(&clients.map(|app| app.name.clone()).collect());
             }
         }
     }

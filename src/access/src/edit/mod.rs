@@ -166,6 +166,7 @@ pub fn complete(
         EditKind::Command => {
             edit.edit_rows()?;
             edit.release_hosts();
+            edit.keep_sign_ins();
             let moved = edit.follow_moves();
             edit.keep_foreign_hosts();
             edit.set_apps();

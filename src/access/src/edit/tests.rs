@@ -91,6 +91,27 @@ fn release_hosts_leaves_an_app_only_its_path() {
     .check();
 }
 
+/// Without the pass, every approved user could sign in to the chat.
+#[test]
+fn keep_sign_ins_outlasts_a_public_host() {
+    let callback = "https://wiki.example.com/chat/callback";
+    Example {
+        before: json!({
+            "access.wiki.example.com": {"groups": ["staff"]},
+            "apps.wiki": {"url": WIKI},
+            "apps.chat": {"callbacks": [callback]},
+        }),
+        kind: EditKind::Command,
+        change: json!({"access.wiki.example.com": {"public": true}}),
+        after: json!({
+            "access.wiki.example.com": {"public": true},
+            "apps.wiki": {"url": WIKI},
+            "apps.chat": {"callbacks": [callback], "groups": ["staff"], "whole_host": false},
+        }),
+    }
+    .check();
+}
+
 /// Without the pass, the old host would open to every approved user, although the service may still run there.
 #[test]
 fn follow_moves_keeps_the_old_host_protected() {

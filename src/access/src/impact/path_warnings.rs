@@ -111,6 +111,7 @@ fn warn_of_missed_apps(
     {
         let mut sites = app.url.site.with_wildcards().map(Target::from);
         if let Some(rule) = sites.find(|site| changed.contains(site))
+            && table.rows.policy_at(&rule).is_some()
             && after.app(&app.name).is_some_and(|app| app.wanted.is_none())
             && Audience::from(&policy_for(&app.url, &table.rows)).exceeds(&Audience::from(
                 &find_restriction(before, &rule, &policy_for(&rule, &table.rows)),
