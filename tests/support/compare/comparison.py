@@ -136,7 +136,7 @@ class Comparison:
                 return Difference("the new binary refuses a step of the upgrade", [str(refusal)])
 
     def compare_old_format(self, survey: Survey, expected: Answers, repeats: list[str]) -> Difference | None:
-        """Until `cluster upgrade`, no answer may change."""
+        """Until `cluster upgrade`, no answer may change, and repeated groups admit nobody new."""
         node = survey.node
         node.start()
         if difference := find_difference("after the start of the new binary", expected, survey.take()):
@@ -147,7 +147,13 @@ class Comparison:
         self.counts["groups set again before the upgrade"] += len(repeats)
         if node.settings() == settings:
             return None
-        return find_difference(f"before `cluster upgrade`, after {'; '.join(repeats)}", expected, survey.take())
+        answers = survey.take()
+        stage = f"before `cluster upgrade`, after {'; '.join(repeats)}"
+        difference = find_difference(stage, expected, answers, is_no_gain)
+        # the upgrade starts from these
+        expected.clear()
+        expected.update(answers)
+        return difference
 
     def compare_new_format(self, survey: Survey, expected: Answers, apps: set[str]) -> Difference | None:
         node = survey.node
