@@ -2,8 +2,10 @@
 // It has its own sign-in form at /login: see docs/integrate/own-form.md.
 //
 //   npm install express express-session connect-redis redis passport
-//   sojourn app add express --prefix sess: --own-form       prints the password for REDIS
+//   sojourn app add express --url http://localhost:4000 --prefix sess: --own-form    prints the password for REDIS
 //   REDIS=redis://express:…@localhost:6379 SECRET=… node express.cjs
+//
+// With `sojourn dev`, also set CLIENT_ID and CLIENT_SECRET. If Sojourn has no mail server, set WITHOUT_EMAIL=1.
 'use strict';
 const express = require('express');
 const session = require('express-session');
@@ -14,7 +16,8 @@ const { createClient } = require('redis');
 const { SOJOURN = 'http://localhost:3000', REDIS = 'redis://localhost:6379', SECRET, PORT = '4000' } = process.env;
 const client = createClient({ url: REDIS }).on('error', (why) => console.error(why.message));
 const { username, password } = new URL(REDIS);
-const authorization = `Basic ${btoa(`${username}:${password}`)}`;
+const { CLIENT_ID = username, CLIENT_SECRET = password, WITHOUT_EMAIL } = process.env;
+const authorization = `Basic ${btoa(`${CLIENT_ID}:${CLIENT_SECRET}`)}`;
 
 // behind a reverse proxy, set 'trust proxy', so that req.ip is the visitor's address
 const app = express();
@@ -27,11 +30,13 @@ app.use((req, res, next) => {
   return isOwn || ['GET', 'HEAD'].includes(req.method) ? next() : res.sendStatus(403);
 });
 
+// with email, Sojourn asks for the password behind the emailed link
+const NEW_PASSWORD = '<label>Password <input name="password" type="password" autocomplete="new-password" required></label>';
 const FIELDS = {
   '/login': `<label>Email <input name="email" autocomplete="username" required></label>
     <label>Password <input name="password" type="password" autocomplete="current-password" required></label>`,
   '/signup': `<label>Email <input name="email" type="email" required></label>
-    <label>Password <input name="password" type="password" autocomplete="new-password" required></label>`,
+    ${WITHOUT_EMAIL ? NEW_PASSWORD : ''}`,
   '/verify': `<label>Code <input name="code" autocomplete="one-time-code" required></label>
     <a href="/login">Start again</a>`,
   '/logout': 'Sign out?',

@@ -23,6 +23,10 @@ function findBinary() {
     return require.resolve(`${name}/sojourn`);
   } catch {
     const file = optionalDependencies[name].replace('file:', '');
+    // pnpm does not look for a `file:` dependency beside the package that names it
+    if (__dirname.includes('/.pnpm/')) {
+      fail(`${name} is not installed`, `pnpm needs it as a dependency of your project: pnpm add --save-optional ./vendor/${file}`);
+    }
     fail(`${name} is not installed`, `put ${file} beside Sojourn's package, and reinstall that without --omit=optional`);
   }
 }

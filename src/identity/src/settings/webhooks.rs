@@ -1,8 +1,11 @@
 //! Webhooks: what a change of the settings must observe about them, and how admins see their queues.
 
+use hyper::Uri;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::format_rfc3339;
-use sojourn_base::config::{Config, Member, SettingValues, SettingsProblem, Value, is_local_url};
+use sojourn_base::config::{
+    Config, Member, ProxyRoute, SettingValues, SettingsProblem, Value, is_local_url,
+};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::deliveries::Backlog;
 use utoipa::ToSchema;
@@ -68,6 +71,7 @@ pub(super) fn warn_of_webhooks(
         let key = Member::AppWebhook.of(app);
         let url = after.text(&key);
         let is_internal = url.starts_with("http:") || url.parse().is_ok_and(|it| is_local_url(&it));
+        warnings.extend(warn_of_proxied_host(app, before, after));
         if is_internal && !has_networks && !after.agrees_with(before, &key) {
             warnings.push(SettingsProblem::new(
                 format!("this node will send nothing to {key}, because it is not https at a public address"),
@@ -76,4 +80,43 @@ pub(super) fn warn_of_webhooks(
         }
     }
     warnings
+}
+
+/// Nodes refuse to call their own ports, so a webhook may not pass through the built-in proxy.
+fn warn_of_proxied_host(
+    app: &str,
+    before: &SettingValues,
+    after: &SettingValues,
+) -> Option<SettingsProblem> {
+    let key = Member::AppWebhook.of(app);
+    let direct = find_url_at_upstream(app, after)?;
+    if after.agrees_with(before, &key) && find_url_at_upstream(app, before).is_some() {
+        return None;
+    }
+    Some(SettingsProblem::new(
+        format!(
+            "{key} leads to the built-in proxy, and gets nothing where its host resolves to the node's loopback or private address"
+        ),
+        format!("use the upstream's URL: `sojourn app set {app} --webhook {direct}`"),
+    ))
+}
+
+/// The URL of an app's webhook at its first upstream, if the webhook is at the app's proxied origin.
+fn find_url_at_upstream(app: &str, values: &SettingValues) -> Option<String> {
+    let webhook: Uri = values.text(&Member::AppWebhook.of(app)).parse().ok()?;
+    let route = ProxyRoute::from_table(|member| values.plain(&member.of(app)))?;
+    if !webhook
+        .authority()?
+        .as_str()
+        .eq_ignore_ascii_case(&route.origin.authority())
+    {
+        return None;
+    }
+    let path = webhook.path_and_query()?.as_str();
+    let stripped = path.strip_prefix(&route.path).filter(|_| route.strips_path);
+    Some(format!(
+        "{}{}",
+        route.upstreams.first()?,
+        stripped.unwrap_or(path)
+    ))
 }
