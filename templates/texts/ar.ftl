@@ -116,6 +116,7 @@ signup-closed-why = لا يمكن إنشاء الحسابات هنا إلا عن
 signup-closed-home = الانتقال إلى الصفحة الرئيسية
 signup-create-title = أنشئ حسابك
 signup-invited-title = أنت مدعو إلى { $name }
+signup-link-sent = للمتابعة، افتح الرابط الذي أرسلناه إلى هذا العنوان.
 signup-for = للعنوان <strong>{ $email }</strong>
 signup-create = إنشاء الحساب
 signup-with-passkey = استخدام مفتاح مرور بدل كلمة المرور

@@ -105,6 +105,7 @@ signup-closed-why = Hier können nur Administratoren Konten erstellen. Wenden Si
 signup-closed-home = Zur Startseite
 signup-create-title = Konto erstellen
 signup-invited-title = Sie wurden zu { $name } eingeladen
+signup-link-sent = Öffnen Sie zum Fortfahren den Link, den wir an diese Adresse gesendet haben.
 signup-for = für <strong>{ $email }</strong>
 signup-create = Konto erstellen
 signup-with-passkey = Passkey statt Passwort verwenden

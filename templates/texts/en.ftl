@@ -107,6 +107,7 @@ signup-closed-why = Only an administrator can create accounts here. Ask them if 
 signup-closed-home = Go to the home page
 signup-create-title = Create your account
 signup-invited-title = You are invited to { $name }
+signup-link-sent = To continue, open the link that we have sent to this address.
 signup-for = for <strong>{ $email }</strong>
 signup-create = Create the account
 signup-with-passkey = Use a passkey instead of a password

@@ -105,6 +105,7 @@ signup-closed-why = Aquí solo un administrador puede crear cuentas. Si necesita
 signup-closed-home = Ir a la página de inicio
 signup-create-title = Crea tu cuenta
 signup-invited-title = Tienes una invitación a { $name }
+signup-link-sent = Para continuar, abre el enlace que hemos enviado a esta dirección.
 signup-for = para <strong>{ $email }</strong>
 signup-create = Crear la cuenta
 signup-with-passkey = Usar llave de acceso en vez de contraseña

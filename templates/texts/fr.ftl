@@ -105,6 +105,7 @@ signup-closed-why = Ici, seul un administrateur peut créer des comptes. Contact
 signup-closed-home = Aller à l’accueil
 signup-create-title = Créez votre compte
 signup-invited-title = Invitation à rejoindre { $name }
+signup-link-sent = Pour continuer, ouvrez le lien que nous avons envoyé à cette adresse.
 signup-for = pour <strong>{ $email }</strong>
 signup-create = Créer le compte
 signup-with-passkey = Utiliser une clé d’accès au lieu d’un mot de passe

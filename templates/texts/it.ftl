@@ -105,6 +105,7 @@ signup-closed-why = Qui solo un amministratore può creare account. Se te ne ser
 signup-closed-home = Vai alla pagina iniziale
 signup-create-title = Crea il tuo account
 signup-invited-title = Hai ricevuto un invito per { $name }
+signup-link-sent = Per continuare, apri il link che abbiamo inviato a questo indirizzo.
 signup-for = per <strong>{ $email }</strong>
 signup-create = Crea l’account
 signup-with-passkey = Usa una passkey invece della password

@@ -104,6 +104,7 @@ signup-closed-why = ここでアカウントを作成できるのは管理者だ
 signup-closed-home = ホームページへ
 signup-create-title = アカウントの作成
 signup-invited-title = { $name }に招待されています
+signup-link-sent = 続行するには、このアドレスに送信したリンクを開いてください。
 signup-for = メールアドレス：<strong>{ $email }</strong>
 signup-create = アカウントを作成
 signup-with-passkey = パスワードの代わりにパスキーを使う

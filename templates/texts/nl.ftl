@@ -105,6 +105,7 @@ signup-closed-why = Alleen een beheerder kan hier accounts maken. Vraag het een 
 signup-closed-home = Naar de startpagina
 signup-create-title = Maak je account
 signup-invited-title = Je bent uitgenodigd voor { $name }
+signup-link-sent = Open de link die we naar dit adres hebben gestuurd om verder te gaan.
 signup-for = voor <strong>{ $email }</strong>
 signup-create = Account maken
 signup-with-passkey = Toegangssleutel i.p.v. wachtwoord

@@ -107,6 +107,7 @@ signup-closed-why = Konta może tu tworzyć tylko administrator. Jeśli potrzebu
 signup-closed-home = Przejdź do strony głównej
 signup-create-title = Utwórz konto
 signup-invited-title = Masz zaproszenie do { $name }
+signup-link-sent = Aby kontynuować, otwórz link, który wysłaliśmy na ten adres.
 signup-for = dla <strong>{ $email }</strong>
 signup-create = Utwórz konto
 signup-with-passkey = Użyj klucza dostępu zamiast hasła

@@ -105,6 +105,7 @@ signup-closed-why = Só a administração pode criar contas aqui. Fale com ela s
 signup-closed-home = Ir para a página inicial
 signup-create-title = Crie sua conta
 signup-invited-title = Você recebeu um convite para { $name }
+signup-link-sent = Para continuar, abra o link que enviamos para este endereço.
 signup-for = para <strong>{ $email }</strong>
 signup-create = Criar conta
 signup-with-passkey = Usar chave de acesso em vez de senha

@@ -105,6 +105,7 @@ signup-closed-why = Burada yalnızca yöneticiler hesap oluşturabilir. Hesaba i
 signup-closed-home = Ana sayfaya git
 signup-create-title = Hesabınızı oluşturun
 signup-invited-title = { $name } sizi davet ediyor
+signup-link-sent = Devam etmek için bu adrese gönderdiğimiz bağlantıyı açın.
 signup-for = <strong>{ $email }</strong> için
 signup-create = Hesabı oluştur
 signup-with-passkey = Şifre yerine geçiş anahtarı kullan

@@ -104,6 +104,7 @@ signup-closed-why = 这里只有管理员才能创建账号。如需账号，请
 signup-closed-home = 前往首页
 signup-create-title = 创建您的账号
 signup-invited-title = 您已受邀加入 { $name }
+signup-link-sent = 如需继续，请打开我们发送到此地址的链接。
 signup-for = 账号：<strong>{ $email }</strong>
 signup-create = 创建账号
 signup-with-passkey = 使用通行密钥代替密码

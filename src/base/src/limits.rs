@@ -248,7 +248,10 @@ pub const INVITATIONS_MAX: usize = openid::GRANTS_MAX / 2;
 pub const MAILS_QUEUED_MAX: usize = 10_000;
 /// Number of these mails from which strangers can request no more, so that there is room for mails
 /// about accounts.
-pub const REQUESTED_MAILS_MAX: usize = MAILS_QUEUED_MAX / 2;
+pub const REQUESTED_MAILS_MAX: usize = MAILS_QUEUED_MAX / 4 * 3;
+/// Number of queued emails from which those to addresses without an account are dropped, so that there
+/// is room for password resets.
+pub const STRANGER_MAILS_MAX: usize = MAILS_QUEUED_MAX / 2;
 /// Most mails that are kept for admins after they were given up, so that they leave room for new
 /// ones.
 pub const FAILED_MAILS_MAX: usize = 100;

@@ -11,6 +11,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
 use serde::Serialize;
 use sojourn_base::config::{Config, DEV_APP, DevOptions};
 use sojourn_base::error::Error;
@@ -48,6 +49,9 @@ pub(super) struct DevArgs {
     /// Import the users in this file, with plain passwords, instead of the three test users
     #[arg(long, value_name = "FILE")]
     users: Option<PathBuf>,
+    /// Derive the secrets from this text, so that they are the same on every machine
+    #[arg(long, value_name = "TEXT", value_parser = NonEmptyStringValueParser::new())]
+    seed: Option<String>,
     /// Limit attempts as in production
     #[arg(long)]
     limits: bool,
@@ -92,6 +96,14 @@ impl DevArgs {
         let options = self.to_options(data)?;
         let config = Config::for_development(options.clone(), common.config.clone())?;
         logging::init().map_err(Failure::Usage)?;
+        if let Some(host) = options.host_needing_cookie()
+            && host != options.host_of_pages()
+        {
+            writeln!(
+                io::stderr(),
+                "warning: browsers do not send the session cookie to {host}\n  hint: use localhost or 127.0.0.1 in --app, or add --proxy or --callback"
+            )?;
+        }
         let runtime = prepare_process()?;
         let result = runtime.block_on(self.run_node(config, &options, parent, out));
         // an email may still wait for a reader of standard error
@@ -105,7 +117,7 @@ impl DevArgs {
         let has_fixed_url = !self.temporary && self.port != 0;
         let redis_port = self.port.checked_add(1).filter(|_| has_fixed_url);
         Ok(DevOptions {
-            seed: read_seed(&data)?,
+            seed: read_seed(&data, self.seed.as_deref())?,
             data,
             port: self.port,
             redis_port: redis_port.unwrap_or(0),

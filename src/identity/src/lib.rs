@@ -155,8 +155,8 @@ pub use crypto_costs::CryptoCosts;
 pub use email::mail_link_purpose::MailLinkPurpose;
 pub use email::mail_links::{MailLinks, OldMailLink};
 pub use email::outbox::{
-    AskedMail, CodeRefusal, FailedMail, MailAsker, MailFailure, MailFailureCause, MailKind,
-    MailServerToken, MailTicket, MailedFactor, Outbox, OutboxSummary, RenderableMail,
+    AppReturn, AskedMail, CodeRefusal, FailedMail, MailAsker, MailFailure, MailFailureCause,
+    MailKind, MailServerToken, MailTicket, MailedFactor, Outbox, OutboxSummary, RenderableMail,
 };
 pub use local::access_control::AccessControl;
 pub use local::cookie;
@@ -204,6 +204,8 @@ pub struct Client {
     pub device_cookie: DeviceCookie,
     /// The language in which it reads pages, if it asks for one of several that are offered.
     pub language: Option<Locale>,
+    /// Its answer to "Stay signed in"; `None` if the request has none.
+    pub remember: Option<bool>,
 }
 
 /// The browser in which a session may begin. The visitor's current session ends with that.

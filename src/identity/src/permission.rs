@@ -18,7 +18,7 @@ pub enum Permission {
     /// first and last name, and have a recovery link emailed to them.
     Help,
     /// Create, disable, enable, sign out and delete [plain](User::is_plain_for) accounts. Change what
-    /// their owners could, and the app's `user_groups`.
+    /// their owners could. Assign the app's `user_groups` to any account.
     ManagePlain,
     /// Change accounts, invitations and settings.
     Manage,
@@ -90,7 +90,7 @@ pub(crate) fn has_role_error() -> Error {
 }
 
 pub(crate) fn not_plain_error() -> Error {
-    let why = "an app cannot change this account: it has a role, an expiry date, an LDAP link or a group \
+    let why = "an app can change only its own groups in this account: it has a role, an expiry date, an LDAP link or a group \
                outside the app's user_groups, or somebody else has disabled it";
     Error::Forbidden(why.into())
 }

@@ -413,6 +413,7 @@ impl Identity {
 pub fn client() -> Client {
     Client {
         language: None,
+        remember: None,
         address: [192, 0, 2, 7].into(),
         user_agent: String::new(),
         device_cookie: DeviceCookie::default(),
@@ -426,7 +427,6 @@ async fn uncounted_attempt_verifies_no_password() {
     let form = crate::PasswordSignIn {
         email: "ada@example.com".into(),
         password: "a password".into(),
-        remember: false,
     };
     assert!(matches!(
         identity

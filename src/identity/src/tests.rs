@@ -37,7 +37,6 @@ fn form(email: &str, password: &str) -> PasswordSignIn {
     PasswordSignIn {
         email: email.to_owned(),
         password: password.to_owned(),
-        remember: false,
     }
 }
 

@@ -70,6 +70,7 @@ mod tests {
             lifetime: None,
             code: None,
             factor: None,
+            app_title: String::new(),
             language: String::new(),
         };
         for _ in 0..=DEV_EMAILS_MAX {

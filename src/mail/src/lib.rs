@@ -304,6 +304,7 @@ mod tests {
         let address = [192, 0, 2, 7].into();
         let client = Client {
             language: None,
+            remember: None,
             address,
             user_agent: String::new(),
             device_cookie: DeviceCookie::default(),

@@ -185,15 +185,15 @@ impl Sender {
     }
 
     fn view<'a>(&'a self, mail: &'a RenderableMail, language: &Language) -> MailView<'a> {
+        let wording = match mail.app_title.as_str() {
+            "" => Wording::of(mail.kind, &self.name, mail.factor.as_ref()),
+            title => Wording::of_app(mail.kind, title),
+        };
         MailView {
             lifetime: mail.lifetime.map(format_lifetime),
             code: mail.code.as_deref(),
             is_for_factor: mail.kind == MailKind::ConfirmFactor,
-            ..self.view_of(
-                Wording::of(mail.kind, &self.name, mail.factor.as_ref()),
-                &mail.link,
-                language,
-            )
+            ..self.view_of(wording, &mail.link, language)
         }
     }
 
@@ -349,6 +349,7 @@ mod tests {
             lifetime: Some(Duration::from_secs(7 * 86_400)),
             code: None,
             factor: None,
+            app_title: String::new(),
             language: String::new(),
         }
     }

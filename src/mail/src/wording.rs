@@ -26,6 +26,17 @@ impl Wording {
         }
     }
 
+    /// The wording of a sign-up or an invitation that began in the app with this title.
+    pub fn of_app(kind: MailKind, title: &str) -> Self {
+        if kind != MailKind::Welcome {
+            return Self::of(kind, title, None);
+        }
+        Self {
+            before_link: vec![text!("mail-sign-up-lead", name = title)],
+            ..Self::of(MailKind::Invite, title, None)
+        }
+    }
+
     /// `name` is the operator's name for this site.
     pub fn of(kind: MailKind, name: &str, factor: Option<&MailedFactor>) -> Self {
         match kind {

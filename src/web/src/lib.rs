@@ -107,6 +107,7 @@ pub use server::request::Request;
 pub use server::response::HttpResponse;
 pub use server::route::{BodyType, Route};
 pub use signin::redirect::next_query;
+use sojourn_base::backend_rights::UsersRight;
 use sojourn_base::config::{AttributeConfig, Config, DemoPolicy, SignupPolicy};
 use sojourn_base::error::Result;
 use sojourn_base::limits;
@@ -328,6 +329,10 @@ pub struct WebSettings {
     pub redirect_domains: Vec<String>,
     /// Proxies whose `X-Forwarded-*` headers count.
     pub trusted_proxies: Vec<IpNet>,
+    /// Whether "Stay signed in" is checked at first.
+    remembers_by_default: bool,
+    /// Whether an app manages users or has its own sign-in form.
+    has_own_app: bool,
     /// Who may sign up.
     pub signup_policy: SignupPolicy,
     /// Minimum length of a password in characters.
@@ -438,6 +443,11 @@ impl WebSettings {
             ),
             redirect_domains: config.web.redirect_domains.clone(),
             trusted_proxies: config.web.trusted_proxies.clone(),
+            remembers_by_default: config.sessions.remember_by_default,
+            has_own_app: config.apps.iter().any(|app| {
+                let rights = &app.connection.backend;
+                rights.own_form || rights.users == UsersRight::Manage
+            }),
             signup_policy: config.users.signup,
             password_chars_min: config.users.password_min,
             attributes: config.users.attributes.clone(),

@@ -269,6 +269,7 @@ fn read_sessions(read: &mut SettingsReader<'_>) -> SessionConfig {
         idle: read.duration(Setting::SessionsIdle),
         lifetime: read.duration(Setting::SessionsLifetime),
         remember: read.duration(Setting::SessionsRemember),
+        remember_by_default: read.flag(Setting::SessionsRememberByDefault),
         prefix: read.text(Setting::SessionsPrefix),
         per_user_max: u32::try_from(read.number(Setting::SessionsPerUserMax)).unwrap_or(u32::MAX),
         memory_max: read.size(Setting::SessionsMemoryMax),
@@ -299,6 +300,8 @@ fn read_users(read: &mut SettingsReader<'_>) -> AccountConfig {
         auto_approve: read.flag(Setting::UsersAutoApprove),
         mfa,
         signup_username,
+        stranger_emails_per_hour: u32::try_from(read.number(Setting::UsersStrangerEmailsPerHour))
+            .unwrap_or(u32::MAX),
         attributes: read_attributes(read),
     }
 }

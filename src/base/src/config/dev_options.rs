@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use hyper::Uri;
 use sha2::{Digest as _, Sha256};
 
 use super::secret::Secret;
@@ -24,11 +25,28 @@ pub struct DevOptions {
     pub callbacks: Vec<String>,
     pub webhook: Option<String>,
     pub limits_attempts: bool,
-    /// Random for each data directory, so the secrets survive a restart but are not public.
+    /// Kept in the data directory, so the secrets survive a restart. Random unless `--seed` chooses it.
     pub seed: Secret,
 }
 
 impl DevOptions {
+    /// The host of `public_url`. Browsers keep the cookies of `localhost` and 127.0.0.1 apart.
+    pub fn host_of_pages(&self) -> &'static str {
+        match self.host_needing_cookie().as_deref() {
+            Some("127.0.0.1") => "127.0.0.1",
+            Some(_) | None => "localhost",
+        }
+    }
+
+    /// The app's host, unless the app learns of users through the built-in proxy or by OIDC.
+    pub fn host_needing_cookie(&self) -> Option<String> {
+        if self.is_proxied || !self.callbacks.is_empty() {
+            return None;
+        }
+        let url: Uri = self.app.as_ref()?.parse().ok()?;
+        url.host().map(str::to_ascii_lowercase)
+    }
+
     pub fn client_secret(&self) -> String {
         hex::encode(&self.derive("client"))
     }

@@ -66,6 +66,7 @@ fn assemble(mut written: WrittenSettings, options: DevOptions) -> Result<Config,
     add_app(&mut written.values, &options);
     let (mut config, mut problems) = Config::of_node(&Arc::new(written));
     config.development = Some(options);
+    config.derive_public_url(config.web.listen);
     config.calls_only_loopback = true;
     problems.extend(check_development(&config));
     SettingsProblems(problems).or(config)
@@ -87,6 +88,9 @@ fn add_node(values: &mut SettingValues, options: &DevOptions) {
     }
     let approval = ValueKey::Setting(Setting::UsersAutoApprove);
     add_default(values, approval, json!(true));
+    // a test suite signs the same user in many times, and may still use the first session
+    let sessions_max = ValueKey::Setting(Setting::SessionsPerUserMax);
+    add_default(values, sessions_max, json!(10_000));
 }
 
 fn add_app(values: &mut SettingValues, options: &DevOptions) {

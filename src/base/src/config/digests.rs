@@ -275,6 +275,8 @@ fn digest_sessions(sessions: &SessionConfig, cookie_name: &str) -> [SettingDiges
         idle,
         lifetime,
         remember,
+        // older programs would not know its digest
+        remember_by_default: _,
         prefix,
         per_user_max,
         memory_max,
@@ -306,6 +308,8 @@ fn digest_users(users: &AccountConfig) -> [SettingDigest; 6] {
         auto_approve,
         mfa,
         signup_username,
+        // older programs would not know its digest
+        stranger_emails_per_hour: _,
         attributes,
     } = users;
     // without the default type, so that nodes of versions that lack types have the same digest

@@ -37,6 +37,10 @@ impl Origin {
         }
     }
 
+    pub(super) fn set_host(&mut self, host: &str) {
+        host.clone_into(&mut self.host);
+    }
+
     pub fn is_https(&self) -> bool {
         self.https
     }

@@ -226,6 +226,8 @@ schema! {
         "maximum lifetime of a session, even if it is in use";
     SessionsRemember = "sessions.remember" in Cluster since 1: Duration(SECOND, LIFETIME_MAX), "30d",
         r#"maximum lifetime of a session with "remember me", even if it is in use"#;
+    SessionsRememberByDefault = "sessions.remember_by_default" in Cluster since 12: Boolean, false,
+        r#"whether "Stay signed in" is selected unless the user turns it off"#;
     SessionsPrefix = "sessions.prefix" in Cluster since 1: Prefix, "sess:",
         "Redis key prefix of user sessions";
     SessionsPerUserMax = "sessions.per_user_max" in Cluster since 1: Number(1, 10_000), 100,
@@ -244,6 +246,9 @@ schema! {
          second factor before doing anything else";
     UsersSignupUsername = "users.signup_username" in Cluster since 8: Choice(&["off", "optional", "required"]), "off",
         "whether people choose a username when they sign up or accept an invitation; admins can always assign one";
+    UsersStrangerEmailsPerHour = "users.stranger_emails_per_hour" in Cluster since 12: Number(1, 100_000), 1_000,
+        "maximum number of sign-up and recovery emails in an hour to addresses without an account; further ones are \
+         dropped";
     MailSmtp = "mail.smtp" in Cluster since 4: SmtpUrl, "",
         "SMTP server for outgoing email: smtps://USER:PASSWORD@HOST, or smtp://… with ?tls=required; \
          empty: off";

@@ -182,6 +182,7 @@ pub struct SessionConfig {
     pub lifetime: Duration,
     /// Absolute lifetime with "remember me".
     pub remember: Duration,
+    pub remember_by_default: bool,
     pub prefix: String,
     pub per_user_max: u32,
     /// Maximum bytes of all entries.
@@ -242,6 +243,7 @@ pub struct AccountConfig {
     pub auto_approve: bool,
     pub mfa: MfaPolicy,
     pub signup_username: UsernamePolicy,
+    pub stranger_emails_per_hour: u32,
     /// Sorted by name.
     pub attributes: Vec<AttributeConfig>,
 }
@@ -263,6 +265,9 @@ impl Config {
         if self.is_public_url_derived {
             let scheme = if self.web.has_tls() { "https" } else { "http" };
             self.public_url = Origin::from_listen_address(scheme, address);
+            if let Some(options) = &self.development {
+                self.public_url.set_host(options.host_of_pages());
+            }
         }
     }
 }

@@ -125,6 +125,14 @@ pub async fn rotate(context: &WebContext, request: &Request) -> Result<HttpRespo
     response::json(StatusCode::OK, &changed?)
 }
 
+/// The actions that [`rotate`] takes.
+pub(super) const ROTATIONS: [&str; 4] = [
+    "rotate",
+    "finish-rotation",
+    "rotate-webhook",
+    "finish-webhook-rotation",
+];
+
 /// Changes to an app. What the body does not name stays.
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]

@@ -6,6 +6,7 @@
 pub(crate) mod activity;
 mod apps;
 mod common_errors;
+mod generators;
 mod groups;
 mod invitations;
 mod openapi;
@@ -70,6 +71,9 @@ pub(super) fn routes() -> Vec<Route> {
         )
         .with_auth_source(AuthSource::Header)
         .with_free_params(),
+        post("/api/v1/users/{id}/invite", Empty, handler!(users::invite))
+            .with_auth_source(AuthSource::Header)
+            .with_free_params(),
         post(
             "/api/v1/users/{id}/{action}",
             Empty,

@@ -19,6 +19,7 @@ use utoipa::openapi::security::{ApiKey, ApiKeyValue, Http, HttpAuthScheme, Secur
 use utoipa::{Modify, OpenApi};
 
 use super::common_errors::CommonErrors;
+use super::generators::adjust_for_generators;
 use super::{activity, apps, groups, invitations, settings, users};
 
 #[derive(OpenApi)]
@@ -72,6 +73,7 @@ use super::{activity, apps, groups, invitations, settings, users};
         users::change,
         users::edit,
         users::create,
+        users::invite,
         users::delete,
         invitations::list,
         invitations::invite,
@@ -154,7 +156,10 @@ impl Modify for Credentials {
 }
 
 static DOCUMENT: LazyLock<Bytes> = LazyLock::new(|| {
-    Bytes::from(serde_json::to_vec(&Document::openapi()).expect("encode the OpenAPI document"))
+    let mut document =
+        serde_json::to_value(Document::openapi()).expect("encode the OpenAPI document");
+    adjust_for_generators(&mut document);
+    Bytes::from(document.to_string())
 });
 
 /// The OpenAPI description of this API.

@@ -13,9 +13,10 @@ use sojourn_base::clock::format_rfc3339;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_identity::{
-    AccountOverview, AccountView, Actor, AdminAction, Attributes, Backend, LanguageEdit,
+    AccountOverview, AccountView, Actor, AdminAction, AppReturn, Attributes, Backend, LanguageEdit,
     OneTimeLink, PeopleFilter, Profile, Role, Scopes, User, UserEdit, parse_expiry,
 };
+use sojourn_web::api::app_return::find_app_return;
 use sojourn_web::api::factors::FactorBody;
 use sojourn_web::api::profile::profile_schema;
 use sojourn_web::api::session::ListedBody;
@@ -57,6 +58,11 @@ impl Caller {
         context.identity.replica.catch_up().await?;
         let backend = authenticate::verify_backend(context, request).await?;
         backend.map(Self::App).ok_or(Error::NotSignedIn)
+    }
+
+    fn find_return(&self, context: &WebContext, next: Option<&str>) -> Result<AppReturn> {
+        let app = self.actor().backend().map(|backend| backend.name.as_str());
+        find_app_return(context, app, next.unwrap_or_default())
     }
 
     fn actor(&self) -> Actor<'_> {
@@ -195,8 +201,8 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
 /// Changes the names, the username, the attributes, single groups or the expiry date of an
 /// account. What the body does not name stays. Support can change only the first and last name.
 ///
-/// An app with `users = "manage"` can change the names, the language, editable attributes and its
-/// `user_groups`, for plain accounts.
+/// An app with `users = "manage"` can change the names, the language and editable attributes of plain
+/// accounts. A request that changes only its `user_groups` works for every account.
 #[utoipa::path(patch, path = "/api/v1/users/{id}", tag = "admin", operation_id = "editUser", security(("token" = ["admin"]), ("app" = [])),
     params(("id" = String, Path, description = "the id, the email address or the username")),
     request_body = UserEditBody,
@@ -249,16 +255,47 @@ pub async fn create(context: &WebContext, request: &Request) -> Result<HttpRespo
         language: body.language.map(LanguageEdit::Set),
         ..UserEdit::default()
     };
+    let app = caller.find_return(context, body.next.as_deref())?;
     let invites = body.invite.unwrap_or(true);
     let administration = &context.identity.administration;
     let created = administration
-        .create_account(caller.actor(), &body.email, edit, invites)
+        .create_account(caller.actor(), &body.email, edit, invites, &app)
         .await?;
     let answer = CreatedUserBody {
         user: ManagedUserBody::of(&created.account),
         invited: created.is_invited,
     };
     response::json(StatusCode::CREATED, &answer)
+}
+
+/// Emails an invitation to the owner of an account that has no way to sign in yet.
+///
+/// An app needs `users = "manage"`, and can invite only to plain accounts that it has created.
+#[utoipa::path(post, path = "/api/v1/users/{id}/invite", tag = "admin", operation_id = "inviteAccountOwner", security(("token" = ["admin"]), ("app" = [])),
+    params(("id" = String, Path, description = "the id, the email address or the username")),
+    request_body = Option<InviteUserBody>,
+    responses(
+        (status = 204, description = "the email is queued"),
+        (status = 404, description = "there is no such account"),
+        (status = 409, description = "the account is in use, disabled or not the app's; an admin's invitation is still valid; or email is off"),
+        (status = 422, description = "`next` is invalid"),
+        (status = 429, description = "too many emails to this address"),
+    ))]
+pub async fn invite(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let caller = Caller::authenticate(context, request).await?;
+    let actor = caller.actor();
+    let administration = &context.identity.administration;
+    let id = administration
+        .find_account_id(actor, request.param("id"))
+        .await?;
+    let body = if request.body.is_empty() {
+        InviteUserBody::default()
+    } else {
+        request.parse_body()?
+    };
+    let app = caller.find_return(context, body.next.as_deref())?;
+    administration.invite_again(actor, &id, &app).await?;
+    Ok(response::no_content())
 }
 
 /// Deletes an account, and revokes its sessions and tokens.
@@ -304,6 +341,16 @@ pub struct NewUserBody {
     pub language: Option<String>,
     /// `false`: send no email.
     pub invite: Option<bool>,
+    /// Where an app's invitation ends: a path, or a URL at the app's origin. The default is the app's URL.
+    pub next: Option<String>,
+}
+
+/// An invitation to an existing account.
+#[derive(Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct InviteUserBody {
+    /// Where an app's invitation ends: a path, or a URL at the app's origin. The default is the app's URL.
+    pub next: Option<String>,
 }
 
 /// A new account.

@@ -26,35 +26,49 @@ pub(crate) enum FormAction {
     SetExpiry,
 }
 
+pub(crate) const ACTIONS: &[(&str, Action)] = &[
+    ("approve", Action::Change(AdminAction::Approve)),
+    ("verify", Action::Change(AdminAction::ApproveAndVerify)),
+    ("disable", Action::Change(AdminAction::Disable)),
+    ("enable", Action::Change(AdminAction::Enable)),
+    ("make-admin", Action::Change(AdminAction::MakeAdmin)),
+    ("remove-admin", Action::Change(AdminAction::RemoveAdmin)),
+    (
+        "make-support",
+        Action::Change(AdminAction::SetRole(Some(Role::Support))),
+    ),
+    (
+        "make-auditor",
+        Action::Change(AdminAction::SetRole(Some(Role::Auditor))),
+    ),
+    ("remove-role", Action::Change(AdminAction::SetRole(None))),
+    ("reset-factors", Action::Change(AdminAction::ResetFactors)),
+    ("end-sessions", Action::Change(AdminAction::EndSessions)),
+    ("recover", Action::Recover),
+    ("delete", Action::FormOnly(FormAction::Delete)),
+    ("end-session", Action::FormOnly(FormAction::EndSession)),
+    ("revoke-token", Action::FormOnly(FormAction::RevokeToken)),
+    ("revoke-agent", Action::FormOnly(FormAction::RevokeAgent)),
+    ("groups", Action::FormOnly(FormAction::SetGroups)),
+    ("details", Action::FormOnly(FormAction::SetDetails)),
+    ("email", Action::FormOnly(FormAction::SetEmail)),
+    ("expiry", Action::FormOnly(FormAction::SetExpiry)),
+];
+
 impl Action {
     /// The action with this name.
     ///
     /// # Errors
     /// `NotFound` for an unknown name.
     pub(crate) fn parse(name: &str) -> Result<Self> {
-        Ok(match name {
-            "approve" => Self::Change(AdminAction::Approve),
-            "verify" => Self::Change(AdminAction::ApproveAndVerify),
-            "disable" => Self::Change(AdminAction::Disable),
-            "enable" => Self::Change(AdminAction::Enable),
-            "make-admin" => Self::Change(AdminAction::MakeAdmin),
-            "remove-admin" => Self::Change(AdminAction::RemoveAdmin),
-            "make-support" => Self::Change(AdminAction::SetRole(Some(Role::Support))),
-            "make-auditor" => Self::Change(AdminAction::SetRole(Some(Role::Auditor))),
-            "remove-role" => Self::Change(AdminAction::SetRole(None)),
-            "reset-factors" => Self::Change(AdminAction::ResetFactors),
-            "end-sessions" => Self::Change(AdminAction::EndSessions),
-            "recover" => Self::Recover,
-            "delete" => Self::FormOnly(FormAction::Delete),
-            "end-session" => Self::FormOnly(FormAction::EndSession),
-            "revoke-token" => Self::FormOnly(FormAction::RevokeToken),
-            "revoke-agent" => Self::FormOnly(FormAction::RevokeAgent),
-            "groups" => Self::FormOnly(FormAction::SetGroups),
-            "details" => Self::FormOnly(FormAction::SetDetails),
-            "email" => Self::FormOnly(FormAction::SetEmail),
-            "expiry" => Self::FormOnly(FormAction::SetExpiry),
-            _ => return Err(Error::NotFound(ObjectKind::Action)),
-        })
+        let found = ACTIONS.iter().find(|(known, _)| *known == name);
+        found
+            .map(|(_, action)| *action)
+            .ok_or(Error::NotFound(ObjectKind::Action))
+    }
+
+    pub(crate) fn is_in_api(self) -> bool {
+        !matches!(self, Self::FormOnly(_))
     }
 }
 

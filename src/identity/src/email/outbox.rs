@@ -12,14 +12,17 @@
 //! `codes` lets the browser that asked for a mail go on without its link. `approval` keeps the way
 //! back for new users who wait. `of_admins` has the mails that admins send, and shows them
 //! those that failed. `outage` notices a server that accepts nothing.
+//! `of_apps` has the emails that name an app. `strangers` limits those to addresses without an account.
 //! `server_token` gets the token for mail servers that accept no password.
 
 mod approval;
 mod codes;
 mod new_factor;
 mod of_admins;
+mod of_apps;
 mod outage;
 mod server_token;
+mod strangers;
 mod waiting_people;
 
 use std::sync::Arc;
@@ -28,6 +31,7 @@ use std::time::Duration;
 
 pub use codes::{AskedMail, CodeRefusal, MailAsker, MailTicket};
 pub use new_factor::MailedFactor;
+pub use of_apps::AppReturn;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 pub use server_token::MailServerToken;
@@ -162,6 +166,21 @@ pub struct OutgoingMail {
     /// The tag of the language that an invitation names, or of the page on which the mail was
     /// requested. The language of the recipient's account wins.
     pub language: String,
+    /// The app in which a sign-up or an invitation began; empty for none.
+    pub app_title: String,
+    /// Whether it was requested anonymously, for an address without an account.
+    pub is_to_stranger: bool,
+}
+
+/// The order in which emails leave.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Urgency {
+    /// Password resets and notices.
+    Account,
+    NewAccount,
+    Stranger,
+    /// Nobody waits for these, and there can be thousands.
+    Import,
 }
 
 /// What the leader finds out when it sends a mail.
@@ -220,6 +239,8 @@ pub struct RenderableMail {
     pub factor: Option<MailedFactor>,
     /// The tag of the recipient's language; empty if it is unknown.
     pub language: String,
+    /// The app that it names instead of this site; empty for none.
+    pub app_title: String,
 }
 
 /// The mails that the cluster has to send.
@@ -233,6 +254,8 @@ pub struct OutboxSummary {
     pub failing_since: Option<Millis>,
     /// The last answer of a mail server that accepts no mail at all.
     pub outage: Option<String>,
+    /// Whether an email to a stranger was dropped within the last hour.
+    pub has_dropped_mails: bool,
 }
 
 impl OutboxSummary {
@@ -240,6 +263,7 @@ impl OutboxSummary {
     pub fn of_state(state: &State, now: Millis) -> Self {
         let mut summary = Self {
             outage: outage::find_outage(state),
+            has_dropped_mails: strangers::has_dropped_mails(state, now),
             ..Self::default()
         };
         for (_, mail) in read_outbox(state, now) {
@@ -414,7 +438,20 @@ impl OutgoingMail {
             groups: Vec::new(),
             factor: None,
             language: String::new(),
+            app_title: String::new(),
+            is_to_stranger: false,
         }
+    }
+
+    /// Lower ones leave first. Emails that keep failing delay no others of their urgency.
+    fn place_in_queue(&self) -> impl Ord + use<> {
+        let urgency = match self.kind {
+            _ if self.is_to_stranger => Urgency::Stranger,
+            MailKind::Welcome | MailKind::Moved if self.app_title.is_empty() => Urgency::Import,
+            MailKind::Welcome | MailKind::Invite | MailKind::SignUp => Urgency::NewAccount,
+            _ => Urgency::Account,
+        };
+        (urgency, self.attempts, self.user.is_none(), self.queued_at)
     }
 
     fn is_given_up(&self, now: Millis) -> bool {
@@ -556,9 +593,6 @@ impl Outbox {
             }
             _ => normalize_email(email)?,
         };
-        if self.state.generation().entries.mail_count() >= limits::REQUESTED_MAILS_MAX {
-            return Err(Error::Full);
-        }
         // these mails take the place of sign-ups, and count as such
         let mut budgets = address_budgets(limits::SIGN_UP_ATTEMPTS, "signup", client);
         budgets.push(mail_budget(kind, &to));
@@ -578,40 +612,28 @@ impl Outbox {
         mut budgets: Vec<AttemptBudget>,
         requester: MailRequester<'_>,
     ) -> Result<()> {
-        if !self.rate_limits.are_enabled {
+        // the budget of a welcome also records that it was sent
+        let is_welcome = matches!(mail.kind, MailKind::Welcome | MailKind::Moved);
+        if !self.rate_limits.are_enabled && !is_welcome {
             budgets.clear();
         }
         self.log.needs(format::ACCOUNTS)?;
         let form = mail.form;
-        let mail = codec::encode(&OutgoingMail {
-            queued_at: self.log.now(),
-            secret: self
-                .sealer
-                .secret_id()
-                .filter(|_| mail.kind.is_invitation()),
-            ..mail
-        });
-        let queued = QueuedMail {
-            id: new_uuid(self.log.now()),
-            mail,
-            ttl_ms: KEPT_TIME_MS,
-            budgets,
+        let outcome = match requester {
+            MailRequester::Client(_) => self.submit_anonymous_mail(mail, budgets).await?,
+            MailRequester::Service => self.log.submit(self.queue_op(mail, budgets)).await?,
+            MailRequester::Admin(actor, event) => {
+                let op = self
+                    .admins
+                    .guard_op(actor, self.queue_op(mail, budgets))
+                    .await?;
+                let op = self
+                    .recorder
+                    .with_stored(op, event.and_then(Event::to_stored));
+                self.log.submit(op).await?
+            }
         };
-        let mut op = Op::QueueMail(Box::new(Framed(queued)));
-        if let Some(form) = &form {
-            op = Op::When {
-                conditions: vec![codes::first_sending(form)],
-                op: Box::new(op),
-                change: None,
-            };
-        }
-        if let MailRequester::Admin(actor, event) = requester {
-            op = self.admins.guard_op(actor, op).await?;
-            op = self
-                .recorder
-                .with_stored(op, event.and_then(Event::to_stored));
-        }
-        match self.log.submit(op).await? {
+        match outcome {
             Outcome::Done => Ok(()),
             Outcome::RateLimited { wait_ms } => Err(match requester {
                 MailRequester::Client(client) => {
@@ -630,6 +652,21 @@ impl Outbox {
                 "unexpected outcome of a new mail: {other:?}"
             ))),
         }
+    }
+
+    fn queue_op(&self, mut mail: OutgoingMail, budgets: Vec<AttemptBudget>) -> Op {
+        mail.queued_at = self.log.now();
+        mail.secret = self
+            .sealer
+            .secret_id()
+            .filter(|_| mail.kind.is_invitation());
+        let queued = QueuedMail {
+            id: new_uuid(self.log.now()),
+            mail: codec::encode(&mail),
+            ttl_ms: KEPT_TIME_MS,
+            budgets,
+        };
+        codes::once_for(mail.form, Op::QueueMail(Box::new(Framed(queued))))
     }
 
     /// The mails that this node must send now, with new links. Empty unless it leads the cluster.
@@ -651,17 +688,7 @@ impl Outbox {
             return (Vec::new(), Ok(()));
         }
         let mut due = find_due();
-        // neither mails that fail again and again nor those that strangers request must delay mails
-        // about accounts, and nobody waits for those of an import
-        due.sort_by_key(|(_, mail)| {
-            let is_of_import = matches!(mail.kind, MailKind::Welcome | MailKind::Moved);
-            (
-                mail.attempts,
-                is_of_import,
-                mail.user.is_none(),
-                mail.queued_at,
-            )
-        });
+        due.sort_by_key(|(_, mail)| mail.place_in_queue());
         due.truncate(BATCH_MAX);
         let mut mails = Vec::with_capacity(due.len());
         let mut result = Ok(());
@@ -789,6 +816,17 @@ impl Outbox {
         {
             return Ok(None);
         }
+        if mail.kind == MailKind::SignUp {
+            let config = self.config.snapshot();
+            if self
+                .users
+                .find_app_invitation(&to, &config)
+                .await?
+                .is_some()
+            {
+                kind = MailKind::SignUp;
+            }
+        }
         let language = choose_language(mail, kind, account(&user), account(&holder));
         let has_directory = self.config.load().ldap.is_some();
         if has_directory && let (MailKind::Recover, Some((holder, _))) = (kind, &holder) {
@@ -848,6 +886,7 @@ impl Outbox {
             lifetime,
             factor: mail.factor.clone(),
             language: resolved.language,
+            app_title: mail.app_title.clone(),
         }))
     }
 

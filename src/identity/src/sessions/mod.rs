@@ -14,6 +14,7 @@
 mod development;
 pub(crate) mod edit;
 pub(crate) mod events;
+pub(crate) mod length;
 pub(crate) mod list;
 pub(crate) mod liveness;
 mod local_tickets;
@@ -44,11 +45,12 @@ use crate::audit::security_log::event::Event;
 use crate::authentication::checked_proof::{CheckedProof, gone_error, require_proof};
 use crate::local::live_config::LiveConfig;
 use crate::sessions::events::SessionEventBuffer;
+use crate::sessions::length::SessionLength;
 use crate::sessions::touch_queue::TouchQueue;
 use crate::users::rate_limit::RateLimits;
 use crate::users::user_store::UserStore;
 use crate::visitor::{RESERVED_MEMBERS, digest_account_cookie};
-use crate::{AuthMethod, Browser, DeviceCookie, Session, User, Visitor, users::rate_limit};
+use crate::{AuthMethod, Browser, Client, DeviceCookie, Session, User, Visitor, users::rate_limit};
 
 /// A taken session id is drawn again. More collisions would mean that the random generator is
 /// broken.
@@ -117,8 +119,8 @@ pub(crate) struct NewSession<'a> {
     pub user: Option<ProvedUser<'a>>,
     /// Members of the value besides `cookie` and `passport`.
     pub data: Map<String, Value>,
-    /// Whether the session outlives the browser.
-    pub remember: bool,
+    /// Whether the user stays signed in, if an earlier step has decided that; otherwise the client chooses.
+    pub remember: Option<bool>,
     /// Attempts that are refunded when the session begins.
     pub refund: RefundAttempts,
     /// Its id, if the caller had to know it before; otherwise it is random.
@@ -184,7 +186,7 @@ impl Sessions {
             let sid = new_session.sid.clone().unwrap_or_else(random::token::<24>);
             let begin = self.begin_session_op(&new_session, &sid, &account_cookie, browser);
             let key = begin.key.clone();
-            let lifetime_secs = begin.lifetime_ms / 1_000;
+            let max_age_secs = begin.remember.then_some(begin.lifetime_ms / 1_000);
             let mut op = self.with_proof(begin, &new_session);
             if let (Some(proved), None) = (&new_session.user, &new_session.continues) {
                 op = self.users.with_sign_in_recorded(op, proved.user).await?;
@@ -215,7 +217,7 @@ impl Sessions {
                         session,
                         session_cookie: cookie,
                         account_cookie,
-                        max_age_secs: new_session.remember.then_some(lifetime_secs),
+                        max_age_secs,
                         device_cookie: DeviceCookie::default(),
                     });
                 }
@@ -262,6 +264,16 @@ impl Sessions {
             .ok_or(Error::OutcomeUnknown)
     }
 
+    pub(crate) fn length_of(&self, new_session: &NewSession<'_>, client: &Client) -> SessionLength {
+        let user = new_session.user.as_ref().map(|proved| proved.user);
+        let choice = new_session.remember.or(client.remember);
+        let mut length = SessionLength::decide(&self.config.load(), user, choice);
+        if let Some(continuation) = &new_session.continues {
+            length.lifetime_ms = continuation.lifetime_ms;
+        }
+        length
+    }
+
     fn begin_session_op(
         &self,
         new_session: &NewSession<'_>,
@@ -271,19 +283,14 @@ impl Sessions {
     ) -> BeginSession {
         let Browser { visitor, client } = browser;
         let sessions = &self.config.load().sessions;
-        let millis = |d: std::time::Duration| i64::try_from(d.as_millis()).unwrap_or(i64::MAX);
-        let (idle_ms, lifetime_ms) = if new_session.remember {
-            (millis(sessions.remember), millis(sessions.remember))
-        } else {
-            (millis(sessions.idle), millis(sessions.lifetime))
-        };
-        let lifetime_ms = new_session
-            .continues
-            .as_ref()
-            .map_or(lifetime_ms, |continuation| continuation.lifetime_ms);
+        let SessionLength {
+            is_remembered,
+            idle_timeout_ms,
+            lifetime_ms,
+        } = self.length_of(new_session, client);
         let is_https = self.config.load().public_url.is_https();
         let cookie = ExpressCookie::new(
-            new_session.remember.then_some(lifetime_ms),
+            is_remembered.then_some(lifetime_ms),
             self.log.to_date(self.log.now()),
             is_https,
         );
@@ -314,9 +321,9 @@ impl Sessions {
                 Vec::new()
             },
             signed_in,
-            idle_timeout_ms: idle_ms,
+            idle_timeout_ms,
             lifetime_ms,
-            remember: new_session.remember,
+            remember: is_remembered,
             address: client.address.to_string(),
             client_label: user_agent::label(&client.user_agent),
             replaces: visitor.session.as_ref().map(|session| session.key.clone()),

@@ -72,7 +72,7 @@ impl Ada {
         };
         self.identity
             .sign_in
-            .with_passkey(state, response, false, browser)
+            .with_passkey(state, response, browser)
             .await
             .map(|(_, grant)| grant)
     }

@@ -316,6 +316,7 @@ impl RateLimits {
             user_agent: String::new(),
             device_cookie: DeviceCookie::default(),
             language: None,
+            remember: None,
         };
         let key = Key::attempts("document", user);
         let budgets = vec![budget(limits::AGENT_DOCUMENT_ATTEMPTS, key)];
@@ -655,6 +656,17 @@ pub(crate) fn budget(policy: limits::ThrottlePolicy, key: Key) -> AttemptBudget 
         backoff_ms: policy.first_wait_secs * 1_000,
         backoff_max_ms: policy.wait_max_secs * 1_000,
         forget_after_ms: policy.remembered_secs * 1_000,
+    }
+}
+
+/// A budget that refuses nothing. Its entry only shows that something happened within this time.
+pub(crate) fn marker_budget(key: Key, lifetime_ms: i64) -> AttemptBudget {
+    AttemptBudget {
+        key,
+        free_attempts: 1,
+        backoff_ms: 0,
+        backoff_max_ms: 0,
+        forget_after_ms: lifetime_ms,
     }
 }
 

@@ -25,11 +25,20 @@ const MARKER: &str = "development";
 /// The seed of the secrets in a directory of `sojourn dev`, or a new one.
 ///
 /// # Errors
-/// The directory cannot be read.
-pub fn read_seed(data: &Path) -> Result<Secret> {
+/// The directory cannot be read, or has another seed than the `chosen` one.
+pub fn read_seed(data: &Path, chosen: Option<&str>) -> Result<Secret> {
     match fs::read_to_string(data.join(MARKER)) {
+        Ok(seed) if chosen.is_some_and(|chosen| chosen != seed) => {
+            let why = format!(
+                "the directory {} has the secrets of another seed\nhint: delete it, or choose another with --data",
+                data.display()
+            );
+            Err(Error::Conflict(why.into()))
+        }
         Ok(seed) => Ok(Secret::new(seed)),
-        Err(e) if e.kind() == ErrorKind::NotFound => Ok(Secret::new(random::token::<32>())),
+        Err(e) if e.kind() == ErrorKind::NotFound => Ok(Secret::new(
+            chosen.map_or_else(random::token::<32>, str::to_owned),
+        )),
         Err(e) => Err(file_error(data, &e)),
     }
 }

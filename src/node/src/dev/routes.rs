@@ -10,7 +10,7 @@ use serde_json::json;
 use sojourn_base::config::DEV_APP;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::DEV_EMAIL_WAIT;
-use sojourn_identity::{Administration, OperatorSignUp, User, normalize_email};
+use sojourn_identity::{Identity, OperatorSignUp, User, UserEdit, normalize_email};
 use sojourn_mail::Inbox;
 use sojourn_raft::RaftLog;
 use sojourn_store::jobs::Job;
@@ -30,6 +30,8 @@ struct Emails {
 #[serde(default)]
 struct SessionBody {
     email: String,
+    first_name: Option<String>,
+    last_name: Option<String>,
     /// Replaces the user's groups.
     groups: Option<Vec<String>>,
     factor: Option<u8>,
@@ -72,7 +74,7 @@ async fn add_session(context: &WebContext, request: &Request) -> Result<HttpResp
     }
     let identity = &context.identity;
     let email = normalize_email(&body.email)?;
-    let user = prepare_user(&identity.administration, &email, body.groups).await?;
+    let user = prepare_user(identity, &email, &body).await?;
     let client = request.client(&context.settings);
     let sessions = &identity.sessions;
     let grant = sessions.begin_development_session(&user, body.factor == Some(2), &client);
@@ -85,26 +87,36 @@ async fn add_session(context: &WebContext, request: &Request) -> Result<HttpResp
 }
 
 /// Adds the account first, because parallel tests ask for the same new user.
-async fn prepare_user(
-    accounts: &Administration,
-    email: &str,
-    groups: Option<Vec<String>>,
-) -> Result<Arc<User>> {
+async fn prepare_user(identity: &Identity, email: &str, body: &SessionBody) -> Result<Arc<User>> {
+    let accounts = &identity.administration;
     let mut account = OperatorSignUp {
-        groups: groups.clone().unwrap_or_default(),
+        groups: body.groups.clone().unwrap_or_default(),
         ..OperatorSignUp::default()
     };
     email.clone_into(&mut account.form.email);
+    account.form.profile.first_name = body.first_name.clone().unwrap_or_default();
+    account.form.profile.last_name = body.last_name.clone().unwrap_or_default();
     let added = accounts.add_account(account).await;
     if !matches!(added, Err(Error::Conflict(_))) {
         return added;
     }
     let user = accounts.find_account(email).await?;
     // a disabled user gets no session, and a refusal changes nothing
-    if let Some(groups) = groups.filter(|_| !user.disabled) {
-        accounts.set_account_groups(email, groups).await?;
+    if user.disabled {
+        return Ok(user);
     }
-    Ok(user)
+    let edit = UserEdit {
+        first_name: body.first_name.clone(),
+        last_name: body.last_name.clone(),
+        ..UserEdit::default()
+    };
+    if let Some(groups) = &body.groups {
+        accounts.set_account_groups(email, groups.clone()).await?;
+    }
+    if edit.is_empty() {
+        return Ok(user);
+    }
+    identity.accounts.edit_account(email, edit).await
 }
 
 async fn list_emails(context: &WebContext, request: &Request) -> Result<HttpResponse> {

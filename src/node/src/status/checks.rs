@@ -20,7 +20,7 @@ use super::link_checks::{
 };
 use super::problem::Subject;
 use super::resource_checks::{
-    RESOURCE_CHECKS, check_backup_commands, check_backups_are_configured,
+    RESOURCE_CHECKS, check_backup_commands, check_backups_are_configured, check_dropped_mails,
 };
 use super::settings::DifferingSetting;
 use super::settings_checks::{
@@ -53,7 +53,7 @@ const CLUSTER_CHECKS: [Check; 8] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 24] = [
+const NOTE_CHECKS: [Check; 25] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
@@ -78,6 +78,7 @@ const NOTE_CHECKS: [Check; 24] = [
     ("round_trip_differs", check_round_trip_settings),
     ("round_trips", check_round_trips),
     ("fault_tolerance", check_fault_tolerance),
+    ("stranger_emails_dropped", check_dropped_mails),
 ];
 
 /// Runs all checks. Returns the problems and the notes.

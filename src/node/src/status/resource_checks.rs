@@ -258,6 +258,15 @@ pub fn check_backup_commands(facts: &ClusterFacts) -> Vec<Finding> {
     )]
 }
 
+pub fn check_dropped_mails(facts: &ClusterFacts) -> Vec<Finding> {
+    if !facts.mails.has_dropped_mails {
+        return Vec::new();
+    }
+    let message = "emails to addresses without an account have reached their limit within the last hour, and some sign-ups got none";
+    let hint = "if these sign-ups are real, raise users.stranger_emails_per_hour, and check that emails leave the queue";
+    vec![Finding::new(message.to_owned(), hint)]
+}
+
 fn check_mails(facts: &ClusterFacts) -> Vec<Finding> {
     if let Some(reason) = &facts.mails.outage {
         let message = format!("the mail server accepts no email: {reason}");

@@ -6,7 +6,14 @@ use sojourn_base::clock::Millis;
 
 use super::overlay::MemoryClass;
 use super::{AttemptBudget, Outcome, Overlay, RefundAttempts};
-use crate::state::{Effect, Entry};
+use crate::state::{Effect, Entry, State};
+
+impl AttemptBudget {
+    /// Whether the leader would refuse another attempt, as far as this node knows.
+    pub fn is_used_up(&self, state: &State, now: Millis) -> bool {
+        now < AttemptCounter::from_entry(state.live_entry(&self.key, now)).blocked_until
+    }
+}
 
 pub(super) fn consume_attempts(
     view: &Overlay<'_>,

@@ -383,6 +383,7 @@ impl UserChange {
             | Self::AddLinkedUser { .. }
             | Self::UnlinkAllProviders { .. } => format::OPENID,
             Self::RequirePlain { .. } | Self::MarkDisabledByApp { .. } => format::OWN_APP,
+            Self::Create { user, .. } if !user.creator_app.is_empty() => format::CUSTOMERS,
             Self::Create { user, .. } if user.created_by_app => format::OWN_APP,
             Self::RecordChange { change, .. } if !change.app.is_empty() => format::OWN_APP,
             Self::Create { user, .. } if !user.password_stamp.is_empty() => format::LDAP_SOURCE,

@@ -48,6 +48,8 @@ pub struct User {
     pub disabled_by_app: String,
     /// Whether the backend of an app has created the account.
     pub created_by_app: bool,
+    /// The name and creation time of that app; empty if it was not recorded.
+    pub creator_app: String,
     /// A value that another module caches with this user. It is not stored.
     #[serde(skip)]
     pub extension: UserExtension,

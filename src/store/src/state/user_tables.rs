@@ -274,7 +274,7 @@ pub(super) mod tests {
         // older programs skip the zeros of fields that they do not know
         assert_eq!(
             hex::encode(&user().encode()),
-            format!("013a{fields}000000000000000000000468617368")
+            format!("013b{fields}00000000000000000000000468617368")
         );
         let named = User {
             username: "ada".into(),
@@ -287,7 +287,7 @@ pub(super) mod tests {
         };
         assert_eq!(
             hex::encode(&named.encode()),
-            format!("0141{fields}03616461010161016200000000000000000468617368")
+            format!("0142{fields}0361646101016101620000000000000000000468617368")
         );
         assert_eq!(
             hex::encode(&links()[0].encode()),

@@ -145,19 +145,14 @@ async fn finish_repeated_change(
     if email.is_empty() || password.is_empty() {
         return Ok(None);
     }
-    let sign_in = PasswordSignIn {
-        email,
-        password,
-        remember: false,
-    };
+    let mut client = request.client(&context.settings);
+    // the user may have declined to stay signed in
+    client.remember = Some(false);
+    let sign_in = PasswordSignIn { email, password };
     match context
         .identity
         .sign_in
-        .with_password(
-            sign_in,
-            &Visitor::default(),
-            &request.client(&context.settings),
-        )
+        .with_password(sign_in, &Visitor::default(), &client)
         .await
     {
         Ok(SignInStep::SignedIn(_, grant)) => {

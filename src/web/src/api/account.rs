@@ -69,7 +69,12 @@ pub async fn change_email(context: &WebContext, request: &Request) -> Result<Htt
         }
         EmailChange::MailSent(_) => {
             let message = "To continue, open the link that we have sent to this address.";
-            response::json(StatusCode::ACCEPTED, &MailedBody { message })
+            response::json(
+                StatusCode::ACCEPTED,
+                &MailedBody {
+                    message: message.into(),
+                },
+            )
         }
     }
 }

@@ -6,6 +6,7 @@
 //! (ASVS 3.3.4).
 
 pub mod account;
+pub mod app_return;
 pub mod events;
 pub mod factors;
 pub mod health;

@@ -8,14 +8,15 @@ use hyper::StatusCode;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::format_rfc3339;
 use sojourn_base::error::{Error, Result};
-use sojourn_base::text::Text;
+use sojourn_base::text::{Text, text};
 use sojourn_identity::{
-    Browser, FactorProof, PasswordSignIn, PendingSignIn, Profile, SessionGrant, SignInStep, SignUp,
-    User,
+    Browser, Client, FactorProof, MailAsker, PasswordSignIn, PendingSignIn, Profile, SessionGrant,
+    SignInStep, SignUp, User,
 };
 use utoipa::ToSchema;
 
-use super::own_form::Sender;
+use super::app_return::find_app_return;
+use super::own_form::{Sender, explain_to_app, translate};
 use super::profile::{new_profile_schema, profile_schema};
 use crate::server::problem::{SECOND_FACTOR_REQUIRED, USE_SIGN_IN_PAGE};
 use crate::server::request::MediaType;
@@ -24,7 +25,7 @@ use crate::signin::signed_in::set_signed_in_cookies;
 use crate::{HttpResponse, ProblemDetails, Request, WebContext};
 
 /// Creates an account. Starts no session. If email is configured, it sends a link to create the
-/// account instead, and ignores all fields but `email`. The response is the same for every address
+/// account instead, and ignores all fields but `email` and `next`. The response is the same for every address
 /// then, whether it has an account or not.
 #[utoipa::path(post, path = "/api/v1/signup", tag = "account", operation_id = "signUp",
     params(("Sojourn-Client-Address" = Option<String>, Header, description = "the visitor's IP address; needs the secret of an app with `own_form`")),
@@ -39,23 +40,37 @@ use crate::{HttpResponse, ProblemDetails, Request, WebContext};
         (status = 429, description = "too many attempts"),
     ))]
 pub async fn signup(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let result = sign_up(context, request).await;
+    result.or_else(|error| explain_to_app(context, request, error))
+}
+
+async fn sign_up(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let SignUpBody {
         email,
         password,
         profile,
         username,
+        next,
     } = request.parse_body()?;
-    let client = Sender::of(context, request).await?.client;
+    let Sender { app, client } = Sender::of(context, request).await?;
     if context.identity.outbox.is_enabled() {
         if email.trim().is_empty() {
-            return Err(Error::BadRequest("Please fill in all the fields.".into()));
+            return Err(Error::BadRequest(text!("refusal-fields-missing")));
         }
+        let next = if app.is_some() { next.as_str() } else { "" };
+        let app = find_app_return(context, app.as_deref(), next)?;
+        let asker = MailAsker {
+            once: "",
+            next: &app.next,
+            app_title: &app.title,
+            is_own_form: true,
+        };
         context
             .identity
             .accounts
-            .request_sign_up(&email, &client, None)
+            .request_sign_up(&email, &client, Some(asker))
             .await?;
-        let message = "To continue, open the link that we have sent to this address.";
+        let message = translate(context, request, &text!("signup-link-sent"));
         return response::json(StatusCode::ACCEPTED, &MailedBody { message });
     }
     let form = SignUp {
@@ -92,6 +107,11 @@ pub async fn signup(context: &WebContext, request: &Request) -> Result<HttpRespo
         (status = 503, description = "the session store is full, or no leader is available; nothing was changed"),
     ))]
 pub async fn signin(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let result = begin_sign_in(context, request).await;
+    result.or_else(|error| explain_to_app(context, request, error))
+}
+
+async fn begin_sign_in(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let is_form = request.media_type() == MediaType::Form;
     let sender = Sender::of(context, request).await?;
     match sign_in_with_password(context, request, &sender).await {
@@ -116,14 +136,14 @@ async fn sign_in_with_password(
         remember,
     } = request.parse_body()?;
     let visitor = sender.identify(context, request).await?;
-    let form = PasswordSignIn {
-        email,
-        password,
-        remember,
+    let form = PasswordSignIn { email, password };
+    let client = &Client {
+        remember: remember.or_else(|| request.remember_choice()),
+        ..sender.client.clone()
     };
     let browser = Browser {
         visitor: &visitor,
-        client: &sender.client,
+        client,
     };
     match context
         .identity
@@ -208,6 +228,11 @@ fn second_factor_response(
         (status = 429, description = "too many attempts"),
     ))]
 pub async fn verify(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let result = finish_sign_in(context, request).await;
+    result.or_else(|error| explain_to_app(context, request, error))
+}
+
+async fn finish_sign_in(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let VerifySignInBody { code } = request.parse_body()?;
     let sender = Sender::of(context, request).await?;
     let visitor = sender.identify(context, request).await?;
@@ -239,6 +264,11 @@ pub async fn verify(context: &WebContext, request: &Request) -> Result<HttpRespo
     (status = 204, description = "the browser has no session now"),
 ))]
 pub async fn signout(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+    let result = sign_out(context, request).await;
+    result.or_else(|error| explain_to_app(context, request, error))
+}
+
+async fn sign_out(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let sender = Sender::of(context, request).await?;
     let visitor = sender.identify(context, request).await?;
     context.identity.sessions.sign_out(&visitor).await?;
@@ -254,13 +284,17 @@ pub struct SignUpBody {
     #[schema(example = "ada@example.com", required = true)]
     pub email: String,
     /// At least 8 characters, unless the operator requires more. Common passwords are refused.
-    #[schema(format = Password, required = true)]
+    /// Required unless email is configured.
+    #[schema(format = Password)]
     pub password: String,
     #[serde(flatten)]
     #[schema(schema_with = new_profile_schema)]
     pub profile: Profile,
     /// Ignored unless `users.signup_username` asks for it.
     pub username: String,
+    /// Where the emailed link leads in the end: a path, or a URL at the app's origin. Ignored without the
+    /// secret of an app with `own_form`.
+    pub next: String,
 }
 
 /// The credentials for a sign-in.
@@ -272,8 +306,9 @@ pub struct SignInBody {
     pub email: String,
     #[schema(format = Password, required = true)]
     pub password: String,
-    /// Whether the session continues after the browser is closed.
-    pub remember: bool,
+    /// Whether the session continues after the browser is closed. Without it, `sessions.remember_by_default`
+    /// decides.
+    pub remember: Option<bool>,
 }
 
 /// The second factor of a sign-in.
@@ -289,7 +324,7 @@ pub struct VerifySignInBody {
 #[derive(Serialize, ToSchema)]
 pub struct MailedBody {
     /// A sentence for people.
-    pub message: &'static str,
+    pub message: String,
 }
 
 /// A new account.

@@ -71,7 +71,7 @@ fn read_query(request: &Request) -> Option<String> {
 }
 
 /// Accepts the pages of apps that `web.redirect_domains` does not cover, such as OIDC clients.
-fn validate_app_url(url: &str, settings: &WebSettings) -> Option<String> {
+pub(crate) fn validate_app_url(url: &str, settings: &WebSettings) -> Option<String> {
     let origin = origin_of(url);
     let page = url[origin.len()..].trim_start_matches('/');
     let page = validate_own_page(&format!("/{page}"))?;

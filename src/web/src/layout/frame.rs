@@ -32,6 +32,9 @@ pub struct PageFrame {
     /// Whether sign-up is open.
     sign_up: bool,
     pub(super) app_link: Option<AppLink>,
+    pub(super) hides_tokens: bool,
+    /// Whether "Stay signed in" is checked.
+    pub(super) remember: bool,
 }
 
 /// The signed-in user as pages show them.
@@ -70,6 +73,8 @@ impl PageFrame {
             user: user.map(PageUser::of),
             sign_up: settings.signup_policy == SignupPolicy::Open,
             app_link: None,
+            hides_tokens: false,
+            remember: false,
         }
     }
 }

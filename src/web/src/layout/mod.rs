@@ -225,6 +225,8 @@ pub struct Reader<'a> {
     language: &'static Language,
     /// Without it, the page has no language switch.
     request: Option<&'a Request>,
+    /// Whether the account pages leave out the tab for tokens.
+    hides_tokens: bool,
 }
 
 impl<'a> Reader<'a> {
@@ -252,6 +254,7 @@ impl<'a> Reader<'a> {
         Self {
             language: request.find_language(settings, user).unwrap_or(default),
             request: Some(request),
+            hides_tokens: false,
         }
     }
 
@@ -260,6 +263,7 @@ impl<'a> Reader<'a> {
         Self {
             language,
             request: None,
+            hides_tokens: false,
         }
     }
 }
@@ -274,11 +278,19 @@ pub(crate) fn render_page<P: Page>(
     user: Option<&User>,
     reader: Reader<'_>,
 ) -> Result<String> {
-    let Reader { language, request } = reader;
+    let Reader {
+        language,
+        request,
+        hides_tokens,
+    } = reader;
     let switch = request
         .and_then(|request| LanguageSwitch::new(request, settings, language, page.return_to()));
     let mut frame = PageFrame::new(settings, user, language, switch);
     frame.app_link = request.and_then(|request| AppLink::find(request, settings));
+    frame.hides_tokens = hides_tokens;
+    frame.remember = request
+        .and_then(Request::remember_choice)
+        .unwrap_or(settings.remembers_by_default);
     let html = settings
         .languages
         .speak(language, || render_in_frame(page, &frame))?;

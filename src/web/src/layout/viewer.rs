@@ -9,9 +9,10 @@ use std::sync::Arc;
 
 use hyper::StatusCode;
 use sojourn_base::error::{Error, Result};
-use sojourn_identity::{Actor, Browser, Client, User, Visitor};
+use sojourn_identity::{Actor, Browser, Client, User, Visitor, is_privileged};
 use sojourn_languages::Language;
 
+use super::app_link::AppLink;
 use super::{FormError, Page, Reader, RejectedForm, render_page};
 use crate::server::response;
 use crate::{HttpResponse, Request, WebContext, WebSettings};
@@ -24,6 +25,7 @@ pub struct Viewer<'a> {
     pub settings: &'a WebSettings,
     /// The language of pages if the viewer names none that is offered.
     default_language: &'static Language,
+    hides_tokens: bool,
 }
 
 /// A viewer who is signed in and holds the account cookie, which apps never get.
@@ -63,7 +65,11 @@ impl WebContext {
         Ok(Viewer {
             request,
             visitor: self.identify_visitor(request).await?,
-            client: request.client(&self.settings),
+            client: Client {
+                remember: request.remember_choice(),
+                ..request.client(&self.settings)
+            },
+            hides_tokens: false,
             settings: &self.settings,
             default_language: self.settings.languages.default_language(),
         })
@@ -85,9 +91,23 @@ impl WebContext {
         &'a self,
         request: &'a Request,
     ) -> Result<Option<Owner<'a>>> {
-        let viewer = self.anyone(request).await?;
+        let mut viewer = self.anyone(request).await?;
+        viewer.hides_tokens = self.has_no_use_for_tokens(&viewer).await;
         let user = viewer.user.clone().filter(|_| viewer.has_account_cookie);
         Ok(user.map(|user| Owner { user, viewer }))
+    }
+
+    /// Whether this is an app's customer who has no token, and whom no rule offers keys or guest links.
+    async fn has_no_use_for_tokens(&self, viewer: &Viewer<'_>) -> bool {
+        let keys = &self.identity.keys;
+        let has_role = viewer.user.as_deref().is_some_and(is_privileged);
+        let is_customer =
+            self.settings.has_own_app || AppLink::find(viewer.request, &self.settings).is_some();
+        if !is_customer || has_role || keys.offers_keys() || keys.offers_guest_links() {
+            return false;
+        }
+        let tokens = self.identity.tokens.list_own_tokens(viewer).await;
+        tokens.is_ok_and(|tokens| tokens.is_empty())
     }
 }
 
@@ -107,6 +127,7 @@ impl Viewer<'_> {
             request: self.request,
             visitor: self.visitor.clone(),
             client: self.client.clone(),
+            hides_tokens: self.hides_tokens,
             settings: self.settings,
             default_language: language.unwrap_or(self.default_language),
         }
@@ -172,12 +193,13 @@ impl Viewer<'_> {
 
     fn render(&self, page: &impl Page) -> Result<String> {
         let user = self.user.as_deref();
-        let reader = Reader::with_default(
+        let mut reader = Reader::with_default(
             self.request,
             self.settings,
             &self.visitor,
             self.default_language,
         );
+        reader.hides_tokens = self.hides_tokens;
         render_page(page, self.settings, user, reader)
     }
 }

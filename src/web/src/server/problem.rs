@@ -54,6 +54,7 @@ pub struct ProblemBody<'a> {
     /// A sentence for people.
     detail: &'a str,
     /// What to do first, on some 403: `second_factor_required`, `use_sign_in_page` or `proof_required`.
+    /// An app's own form also gets a code for other errors, such as `invalid_credentials`.
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<&'a str>,
     /// The field to change, on 422.

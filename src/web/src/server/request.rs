@@ -93,7 +93,16 @@ impl Request {
             user_agent: agent,
             device_cookie: DeviceCookie(device),
             language: self.language_to_store(settings),
+            remember: None,
         }
+    }
+
+    /// Whether "Stay signed in" is checked in the form that this request sends; `None` without a form.
+    pub(crate) fn remember_choice(&self) -> Option<bool> {
+        if self.body.is_empty() || self.media_type() != MediaType::Form {
+            return None;
+        }
+        Some(self.parse_form().ok()?.is_checked("remember"))
     }
 
     /// The value of the route's `{name}` segment; empty if it has none.
@@ -299,25 +308,30 @@ fn form_to_json(form: Form) -> Map<String, Value> {
     members.collect()
 }
 
-/// The fields as a `T`. An error names the first field with a wrong type.
+/// The fields as a `T`. An error names the first field that is unknown or has a wrong type.
 fn deserialize_fields<T: DeserializeOwned>(fields: Map<String, Value>) -> Result<T> {
-    match serde_json::from_value(Value::Object(fields.clone())) {
-        Ok(value) => Ok(value),
-        Err(_) => {
-            let mut names = fields.into_iter().filter_map(|(name, value)| {
-                let single = Map::from_iter([(name.clone(), value)]);
-                serde_json::from_value::<T>(Value::Object(single))
-                    .is_err()
-                    .then_some(name)
-            });
-            Err(Error::BadRequest(match names.next() {
-                Some(name) => {
-                    format!("The field `{}` has the wrong type.", truncate_name(&name)).into()
-                }
-                None => "The body has the wrong shape.".into(),
-            }))
-        }
-    }
+    serde_json::from_value(Value::Object(fields.clone())).map_err(|_| {
+        let why = fields
+            .into_iter()
+            .find_map(|(name, value)| explain_field::<T>(name, value));
+        Error::BadRequest(why.unwrap_or("The body has the wrong shape.".into()).into())
+    })
+}
+
+/// Why a `T` cannot have this field; `None` if it can.
+fn explain_field<T: DeserializeOwned>(name: String, value: Value) -> Option<String> {
+    let shown = truncate_name(&name);
+    let single = Value::Object(Map::from_iter([(name, value)]));
+    // serde's errors have no kinds
+    let error = serde_json::from_value::<T>(single).err()?.to_string();
+    let Some(rest) = error.strip_prefix("unknown field `") else {
+        return Some(format!("The field `{shown}` has the wrong type."));
+    };
+    let (unknown, expected) = rest.rsplit_once("`, expected ")?;
+    Some(format!(
+        "The field `{}` is unknown; expected {expected}.",
+        truncate_name(unknown)
+    ))
 }
 
 /// Whether a method may change something.

@@ -33,3 +33,15 @@ pub(crate) fn find_titled_host(settings: &WebSettings, next: &str) -> Option<Str
     find_title_by_url(&settings.apps, &final_page(next))?;
     other_service(next, settings).map(str::to_owned)
 }
+
+/// The title of the app at which people continue. Unlike a host, it always comes from the settings.
+pub(super) fn find_app_title<'a>(settings: &'a WebSettings, next: &str) -> Option<&'a str> {
+    let Some(fields) = parse_query_of(RESTART_PATH, next) else {
+        return find_title_by_url(&settings.apps, &final_page(next));
+    };
+    let app = settings
+        .apps
+        .iter()
+        .find(|app| app.name == fields.raw("client_id"))?;
+    Some(&app.title)
+}

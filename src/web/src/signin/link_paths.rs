@@ -22,6 +22,13 @@ pub(super) fn find_invitation<'a>(context: &WebContext, path: &'a str) -> Option
     link.purpose.is_invitation().then_some(token)
 }
 
+/// The validated page after a link that has just been used.
+pub(super) fn find_next_of_used_link(context: &WebContext, token: &str) -> String {
+    let link = context.identity.mail_links.read_old_mail_link(token);
+    link.and_then(|link| validate_redirect(&link.next, &context.settings))
+        .unwrap_or_default()
+}
+
 /// The identity providers that the page of this link offers.
 pub(super) fn offered_providers(context: &WebContext, link: &MailLink) -> Vec<ProviderButton> {
     if !link.purpose.is_invitation() {

@@ -79,6 +79,7 @@ impl MailForm {
         MailAsker {
             once: &self.once,
             next: &self.next_in_mail,
+            ..MailAsker::default()
         }
     }
 

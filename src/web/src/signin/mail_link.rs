@@ -29,6 +29,9 @@ pub async fn show_mail_link(context: &WebContext, viewer: &Viewer<'_>) -> Result
         MailLinkPurpose::SignUp | MailLinkPurpose::Invite => {
             new_account::show_form(context, viewer, &link)
         }
+        MailLinkPurpose::Welcome if link.invited.is_some() => {
+            new_account::show_form(context, viewer, &link)
+        }
         MailLinkPurpose::Recover | MailLinkPurpose::Welcome => {
             new_password::show_form(context, viewer, &link)
         }
@@ -52,6 +55,13 @@ pub async fn submit_mail_link(context: &WebContext, viewer: &Viewer<'_>) -> Resu
             let viewer = &viewer.with_default_language(&link.language);
             match link.purpose {
                 MailLinkPurpose::SignUp | MailLinkPurpose::Invite => {
+                    new_account::submit_form(context, viewer, &link).await
+                }
+                // the form of an older node has only the password
+                MailLinkPurpose::Welcome
+                    if link.invited.is_some()
+                        && viewer.request.parse_form()?.has_field("first_name") =>
+                {
                     new_account::submit_form(context, viewer, &link).await
                 }
                 MailLinkPurpose::Recover | MailLinkPurpose::Welcome => {
@@ -101,7 +111,7 @@ pub(super) async fn show_refused_invitation(
         link => link?,
     };
     let viewer = &viewer.with_default_language(&link.language);
-    if link.purpose == MailLinkPurpose::Welcome {
+    if link.purpose == MailLinkPurpose::Welcome && link.invited.is_none() {
         let page = NewPasswordPage::load(context, &link, link_path(token));
         return viewer
             .refuse_with(refusal, async |form_error| {

@@ -158,7 +158,6 @@ pub async fn submit_sign_in(context: &WebContext, viewer: &Viewer<'_>) -> Result
     // the current session of this browser, if any, ends when the new one begins
     let next = submitted_redirect(&context.settings, &form)?;
     let email = form.text("email")?;
-    let remember = form.is_checked("remember");
     if context.identity.replica.is_cut_off() {
         // a write into a silent link would end with "outcome unknown"
         context.identity.replica.catch_up().await?;
@@ -166,7 +165,6 @@ pub async fn submit_sign_in(context: &WebContext, viewer: &Viewer<'_>) -> Result
     let sign_in = PasswordSignIn {
         email: email.to_owned(),
         password: form.raw("password").to_owned(),
-        remember,
     };
     match context
         .identity
@@ -193,7 +191,6 @@ pub async fn submit_sign_in(context: &WebContext, viewer: &Viewer<'_>) -> Result
                 .refuse(error, &["email", "password"], async |form_error| {
                     Ok(SignInPage {
                         email: email.to_owned(),
-                        remember,
                         is_refused,
                         form_error,
                         ..SignInPage::load(context, viewer.request, next).await
@@ -217,11 +214,10 @@ pub async fn submit_passkey(context: &WebContext, viewer: &Viewer<'_>) -> Result
     let form = viewer.request.parse_form()?;
     let next = submitted_redirect(&context.settings, &form)?;
     let answer = parse_passkey_answer(&form);
-    let remember = form.is_checked("remember");
     match context
         .identity
         .sign_in
-        .with_passkey(form.raw("state"), &answer, remember, viewer.browser())
+        .with_passkey(form.raw("state"), &answer, viewer.browser())
         .await
     {
         Ok((_, granted)) => signed_in_response(context, viewer, &next, &granted),
@@ -239,7 +235,6 @@ pub async fn submit_passkey(context: &WebContext, viewer: &Viewer<'_>) -> Result
             viewer
                 .refuse_with(refusal, async |form_error| {
                     Ok(SignInPage {
-                        remember,
                         form_error,
                         ..SignInPage::load(context, viewer.request, next)
                             .await
@@ -255,7 +250,6 @@ pub async fn submit_passkey(context: &WebContext, viewer: &Viewer<'_>) -> Result
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct SignInPage {
     pub email: String,
-    pub remember: bool,
     /// The validated page after sign-in; empty for the default page.
     pub next: String,
     pub next_query: String,

@@ -7,8 +7,9 @@ use serde::Serialize;
 use sojourn_base::config::UsernamePolicy;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::{Text, text};
-use sojourn_identity::{MailLink, MailLinkPurpose, Profile, ProviderButton, SessionGrant, SignUp};
+use sojourn_identity::{MailLink, Profile, ProviderButton, SessionGrant, SignUp};
 
+use super::destination::find_app_title;
 use super::link_paths::{find_next, form_path, offered_providers};
 use super::provider_cookies::{LINK_PATH, read_provider_cookie};
 use super::redirect::{next_for_mail, next_query, sign_in_with_notice};
@@ -113,6 +114,8 @@ pub struct NewAccountPage {
     pub path: String,
     pub email: String,
     pub is_invitation: bool,
+    /// The app at which the user continues.
+    pub app_title: Option<String>,
     #[serde(flatten)]
     pub profile: Profile,
     pub username: String,
@@ -124,13 +127,20 @@ pub struct NewAccountPage {
 
 impl NewAccountPage {
     pub(super) fn load(context: &WebContext, link: &MailLink, path: String) -> Self {
+        let invited = link.invited.as_deref();
+        let has_username = invited.is_some_and(|user| !user.username.is_empty());
         Self {
             path,
             email: link.email.clone(),
-            is_invitation: link.purpose == MailLinkPurpose::Invite,
-            profile: Profile::default(),
+            is_invitation: link.purpose.is_invitation(),
+            app_title: find_app_title(&context.settings, &link.next).map(str::to_owned),
+            profile: invited.map(|user| user.profile.clone()).unwrap_or_default(),
             username: String::new(),
-            username_policy: context.identity.accounts.username_policy(),
+            username_policy: if has_username {
+                UsernamePolicy::Off
+            } else {
+                context.identity.accounts.username_policy()
+            },
             password_hint: password_hint(&context.settings),
             providers: offered_providers(context, link),
             form_error: None,

@@ -17,7 +17,7 @@ use sojourn_base::error::Result;
 use sojourn_identity::{ProviderCallback, ProviderOutcome, SignInStep};
 
 use super::SignInPage;
-use super::link_paths::find_invitation;
+use super::link_paths::{find_invitation, find_next_of_used_link};
 use super::mail_link::show_refused_invitation;
 use super::provider_cookies::{LINK_PATH, begin_trip};
 use super::redirect::{
@@ -34,10 +34,14 @@ use crate::server::request::is_cross_site;
 use crate::server::response;
 use crate::{HttpResponse, Request, Viewer, WebContext};
 
-/// `GET /auth/{name}`. Query: `next` (the page after sign-in). A link on another site leads to the
+/// `GET /auth/{name}`. Query: `next` (the page after sign-in), `remember`. A link on another site leads to the
 /// sign-in page.
 pub async fn begin_sign_in(context: &WebContext, request: &Request) -> Result<HttpResponse> {
-    let next = requested_redirect(&context.settings, &request.parse_query()?)?;
+    let query = request.parse_query()?;
+    let next = requested_redirect(&context.settings, &query)?;
+    let remember = query
+        .has_field("remember")
+        .then(|| query.is_checked("remember"));
     if is_cross_site(request, &context.settings) {
         return redirect_to_sign_in(&next);
     }
@@ -45,7 +49,7 @@ pub async fn begin_sign_in(context: &WebContext, request: &Request) -> Result<Ht
     let provider = context
         .identity
         .providers
-        .begin_provider_sign_in_for(&next, request.param("name"))
+        .begin_provider_sign_in_for(&next, request.param("name"), remember)
         .await?;
     let response = response::redirect(&provider.url)?;
     begin_trip(response, &context.settings, request, &provider, &next)
@@ -80,11 +84,8 @@ pub async fn finish_sign_in(context: &WebContext, request: &Request) -> Result<H
     {
         Ok(outcome) => {
             // an accepted invitation has no page any more
-            let next = if invitation.is_some() {
-                ""
-            } else {
-                next.as_str()
-            };
+            let after_invitation = invitation.map(|token| find_next_of_used_link(context, token));
+            let next = after_invitation.as_ref().unwrap_or(&next);
             if let ProviderOutcome::SignedIn(SignInStep::SignedIn(_, granted), _) = &outcome {
                 let kept = next_for_mail(next);
                 context

@@ -14,9 +14,9 @@ use sojourn_store::state::{Expiry, User, UserEdit, UserRow, Users};
 
 use super::check::CheckedRow;
 use super::{ImportOptions, RejectedRow};
-use crate::account_changes::invitations::welcome::can_sign_in;
 use crate::permission::{Permission, is_privileged};
 use crate::users::person_name::is_in_family_first_script;
+use crate::users::user_store::app_invitation::can_sign_in;
 use crate::users::user_store::changes::too_many_groups_error;
 use crate::users::username::derive_usernames;
 

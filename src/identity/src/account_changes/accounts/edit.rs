@@ -111,8 +111,18 @@ impl Accounts {
         what: AccountChange,
     ) -> Result<()> {
         let kind = kind_of(&edit);
+        let assigns_own_groups = actor
+            .backend()
+            .is_some_and(|backend| changes_only_groups(&edit, &backend.rights.user_groups));
         let change = self.prepare_edit(id, edit).await?;
         let op = Op::ChangeUser { change, end: None };
+        if assigns_own_groups {
+            // they open nothing but the app itself
+            return self
+                .admins
+                .submit_for_any_account(actor, op, id, what, kind)
+                .await;
+        }
         self.admins.submit_change(actor, op, id, what, kind).await
     }
 
@@ -279,6 +289,14 @@ fn permission_for(edit: &UserEdit) -> Permission {
     } else {
         Permission::Manage
     }
+}
+
+/// Whether an edit adds or removes some of these groups, and does nothing else.
+fn changes_only_groups(edit: &UserEdit, groups: &[String]) -> bool {
+    let mut rest = edit.clone();
+    rest.add_groups.retain(|group| !groups.contains(group));
+    rest.remove_groups.retain(|group| !groups.contains(group));
+    rest.is_empty() && !edit.is_empty()
 }
 
 /// How the history names an edit. Groups give access, so they count more than the rest.

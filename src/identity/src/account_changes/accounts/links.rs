@@ -443,7 +443,6 @@ impl Accounts {
         let credentials = PasswordSignIn {
             email: form.email,
             password: form.password,
-            remember: false,
         };
         let (user, grant) = match self
             .sign_in

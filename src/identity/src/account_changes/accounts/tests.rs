@@ -58,7 +58,6 @@ async fn sign_in(identity: &Identity, email: &str, password: &str) -> Result<Sig
     let form = PasswordSignIn {
         email: email.to_owned(),
         password: password.to_owned(),
-        remember: false,
     };
     identity
         .sign_in

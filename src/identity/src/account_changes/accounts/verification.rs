@@ -9,6 +9,8 @@
 //! an account is neither approved nor verified, and the owner of the address replaces it
 //! (`replaceable_user`).
 
+use std::sync::Arc;
+
 use sojourn_base::config::SignupPolicy;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::random;
@@ -23,6 +25,7 @@ use crate::authentication::factors::FactorProof;
 use crate::email::mail_link_purpose::MailLinkPurpose;
 use crate::email::mail_links::{LinkContent, OpenedLink};
 use crate::email::outbox::{MailAsker, MailKind, MailTicket};
+use crate::users::user_store::app_invitation::AppInvitation;
 use crate::users::user_store::replaceable::replace_user;
 use crate::{AuthMethod, Browser, Client, SessionGrant, User, Visitor};
 
@@ -40,6 +43,8 @@ pub struct MailLink {
     pub next: String,
     /// The language tag of the account, or else of the invitation; empty if there is none.
     pub language: String,
+    /// The account that an app has created, if the link accepts its invitation.
+    pub invited: Option<Arc<User>>,
 }
 
 impl Accounts {
@@ -65,6 +70,7 @@ impl Accounts {
             }
             _ => false,
         };
+        let invitation = self.find_app_invitation(&link).await?;
         let LinkContent {
             email,
             user,
@@ -81,6 +87,7 @@ impl Accounts {
             needs_second_factor,
             next,
             language,
+            invited: invitation.map(|invitation| invitation.user),
         })
     }
 
@@ -128,7 +135,7 @@ impl Accounts {
         browser: Browser<'_>,
     ) -> Result<Option<SessionGrant>> {
         let link = self.open_sign_up_link(token).await?;
-        let edit = self.read_chosen_username(&form.username)?;
+        let edit = self.read_username_for(&link, &form.username).await?;
         let (user, password) = self.validate_sign_up(SignUp {
             email: link.content.email.clone(),
             ..form
@@ -176,7 +183,7 @@ impl Accounts {
             password,
             ..form
         };
-        let edit = self.read_chosen_username(&form.username)?;
+        let edit = self.read_username_for(&link, &form.username).await?;
         let (user, _) = self.validate_sign_up(form)?;
         self.add_linked_account(&link, user, &edit, browser).await
     }
@@ -185,8 +192,33 @@ impl Accounts {
         let link = self.mail_links.open_mail_link(token).await?;
         match link.purpose {
             MailLinkPurpose::Invite => Ok(link),
+            MailLinkPurpose::Welcome if self.find_app_invitation(&link).await?.is_some() => {
+                Ok(link)
+            }
             MailLinkPurpose::SignUp => self.check_sign_up_is_open().map(|()| link),
             _ => Err(Error::NotFound(ObjectKind::Link)),
+        }
+    }
+
+    /// The invitation of an app that this link accepts.
+    async fn find_app_invitation(&self, link: &OpenedLink) -> Result<Option<AppInvitation>> {
+        let is_sign_up = link.purpose == MailLinkPurpose::SignUp;
+        if !is_sign_up && link.purpose != MailLinkPurpose::Welcome {
+            return Ok(None);
+        }
+        let config = self.config.snapshot();
+        let found = self
+            .users
+            .find_app_invitation(&link.content.email, &config)
+            .await?;
+        Ok(found.filter(|invitation| is_sign_up || invitation.user.id == link.content.user))
+    }
+
+    /// An invited user keeps a username that an admin has assigned.
+    async fn read_username_for(&self, link: &OpenedLink, entered: &str) -> Result<UserEdit> {
+        match self.find_app_invitation(link).await? {
+            Some(invitation) if !invitation.user.username.is_empty() => Ok(UserEdit::default()),
+            Some(_) | None => self.read_chosen_username(entered),
         }
     }
 
@@ -197,13 +229,27 @@ impl Accounts {
         edit: &UserEdit,
         browser: Browser<'_>,
     ) -> Result<Option<SessionGrant>> {
-        let id = user.id.clone();
+        let mut id = user.id.clone();
         // SQLite would refuse a taken username only after the link is used
         self.log.refresh().await?;
         self.check_username_is_free(&id, edit).await?;
-        self.invitations
-            .create_account_by_link(link, user, edit, None, browser.client.address)
-            .await?;
+        let address = browser.client.address;
+        match self.find_app_invitation(link).await? {
+            Some(invitation) => {
+                id.clone_from(&invitation.user.id);
+                self.invitations
+                    .accept_app_invitation(&invitation, link, user, edit, address)
+                    .await?;
+            }
+            None if link.purpose == MailLinkPurpose::Welcome => {
+                return Err(Error::NotFound(ObjectKind::Link));
+            }
+            None => {
+                self.invitations
+                    .create_account_by_link(link, user, edit, None, address)
+                    .await?;
+            }
+        }
         self.sign_in
             .without_password(&*self.users.load(id).await?, AuthMethod::Link, browser)
             .await

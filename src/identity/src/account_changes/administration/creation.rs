@@ -7,12 +7,13 @@ use sojourn_base::config::SignupPolicy;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::Op;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{User, UserChange, UserEdit};
+use sojourn_store::state::{User, UserChange, UserEdit, format};
 
 use super::Administration;
 use crate::account_changes::account_view::AccountView;
-use crate::actor::Actor;
+use crate::actor::{Actor, Backend};
 use crate::audit::security_log::event::{AccountChange, Event};
+use crate::email::outbox::AppReturn;
 use crate::local::uuid_v7::new_uuid;
 use crate::permission::Permission;
 use crate::users::email_address::normalize_email;
@@ -36,6 +37,7 @@ impl Administration {
         email: &str,
         edit: UserEdit,
         invites: bool,
+        app: &AppReturn,
     ) -> Result<CreatedAccount> {
         actor.require(Permission::ManagePlain, self.log.now())?;
         self.accounts.check_may_edit(actor, &edit)?;
@@ -57,13 +59,48 @@ impl Administration {
         let event = Event::AccountChanged(actor, &user.id, AccountChange::Add);
         check_user_outcome(self.users.submit_user_change(op, event).await?)?;
         // the account exists, so the caller must get its id
-        if invites && let Err(error) = self.invite_owner(actor, &user).await {
+        if invites && let Err(error) = self.send_invitation(actor, &user, app).await {
             tracing::warn!(user = user.id, %error, "could not invite the owner of a new account");
         }
         Ok(CreatedAccount {
             account: AccountView::of_user(&user, ""),
             is_invited: self.invitations.is_welcome_mailed(&user.id, &user.email),
         })
+    }
+
+    /// Emails an invitation to the owner of the account with this id. An app can repeat only its own.
+    ///
+    /// # Errors
+    /// As for [`Actor::require`]; `NotFound`; `Forbidden` if the account is not plain; `Conflict` if it is no
+    /// open invitation, or email is off; `RateLimited`.
+    pub async fn invite_again(&self, actor: Actor<'_>, id: &str, app: &AppReturn) -> Result<()> {
+        actor.require(Permission::ManagePlain, self.log.now())?;
+        self.admins.check_target(actor, id).await?;
+        let user = self.users.load(id.to_owned()).await?;
+        if let Some(backend) = actor.backend() {
+            let config = self.config.snapshot();
+            let invitation = self.users.find_app_invitation(&user.email, &config).await?;
+            let is_creator = user.creator_app.is_empty() || user.creator_app == backend.mark();
+            if invitation.is_none() || !is_creator {
+                let why = "an app can invite only to an enabled account that it has created, and that nobody has used yet";
+                return Err(Error::Conflict(why.into()));
+            }
+        }
+        self.check_is_not_invited(&user.email).await?;
+        self.invitations.check_can_mail_welcomes()?;
+        self.send_invitation(actor, &user, app).await
+    }
+
+    async fn send_invitation(&self, actor: Actor<'_>, user: &User, app: &AppReturn) -> Result<()> {
+        if actor.backend().is_none() {
+            return self.invite_owner(actor, user).await;
+        }
+        self.invitations
+            .mail_app_invitation(actor, user, app)
+            .await?;
+        let account = AccountView::of_user(user, "");
+        self.invitations.list_welcomes(actor, vec![&account]).await;
+        Ok(())
     }
 
     /// Creating, disabling or deleting an account makes the invitation for its email address unusable.
@@ -81,6 +118,9 @@ impl Administration {
         let approves_sign_ups =
             config.users.auto_approve && config.users.signup == SignupPolicy::Open;
         let created_by_app = actor.backend().is_some();
+        let creator = actor
+            .backend()
+            .filter(|_| self.log.format() >= format::CUSTOMERS);
         let now = self.log.now();
         User {
             id: new_uuid(now),
@@ -89,6 +129,7 @@ impl Administration {
             approved: !created_by_app || approves_sign_ups,
             verified: !created_by_app,
             created_by_app,
+            creator_app: creator.map(Backend::mark).unwrap_or_default(),
             ..User::default()
         }
     }

@@ -21,7 +21,6 @@ async fn sign_in(identity: &Identity, email: &str) -> SignInStep {
     let form = PasswordSignIn {
         email: email.to_owned(),
         password: PASSWORD.to_owned(),
-        remember: false,
     };
     identity
         .sign_in

@@ -9,10 +9,11 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::state::{AccountStatus, Expiry, LanguageEdit, NewUser, UserChange, UserEdit};
 
 use super::Invitations;
-use crate::account_changes::accounts::edit::add_change;
+use crate::account_changes::accounts::edit::{add_change, edit_change};
 use crate::audit::security_log::event::Event;
 use crate::email::mail_link_purpose::MailLinkPurpose;
 use crate::email::mail_links::OpenedLink;
+use crate::users::user_store::app_invitation::AppInvitation;
 use crate::users::user_store::changes::all_sessions_of;
 use crate::users::user_store::replaceable::{is_replaceable, replace_user};
 
@@ -65,6 +66,43 @@ impl Invitations {
         Ok(())
     }
 
+    /// Gives the account that an app has created what its owner entered in the sign-up form.
+    ///
+    /// # Errors
+    /// `NotFound` if the link or the invitation was used meanwhile; `Forbidden` if the account is no longer plain.
+    pub(crate) async fn accept_app_invitation(
+        &self,
+        invitation: &AppInvitation,
+        link: &OpenedLink,
+        entered: NewUser,
+        edit: &UserEdit,
+        address: IpAddr,
+    ) -> Result<()> {
+        let id = &invitation.user.id;
+        let edit = UserEdit {
+            first_name: Some(entered.profile.first_name),
+            last_name: Some(entered.profile.last_name),
+            ..edit.clone()
+        };
+        let mut changes = vec![edit_change(id, edit)];
+        if !entered.password_hash.is_empty() {
+            changes.push(UserChange::SetPassword {
+                user: id.clone(),
+                hash: entered.password_hash,
+                only_if: None,
+            });
+        }
+        // an app's link must not approve anyone while sign-up is closed
+        let approves = entered.approved && link.purpose == MailLinkPurpose::SignUp;
+        let change = invitation.accept(changes, approves);
+        let mut conditions = link.conditions();
+        conditions.push(invitation.still_open());
+        let event = Event::MailLinkUsed(id, link.purpose, address);
+        self.mail_links
+            .spend_mail_link(conditions, change, all_sessions_of(id.clone()), event)
+            .await
+    }
+
     /// Gives the imported account of a welcome link its first credential, instead of a password.
     ///
     /// # Errors
@@ -78,7 +116,8 @@ impl Invitations {
         let id = &link.content.user;
         let row = self.find_welcomed_user(id.clone()).await?;
         let is_waiting = row.is_some_and(|row| {
-            row.user.email == link.content.email && !row.user.disabled && !is_replaceable(&row.user)
+            let may_be_a_strangers = is_replaceable(&row.user) && !row.user.created_by_app;
+            row.user.email == link.content.email && !row.user.disabled && !may_be_a_strangers
         });
         if !is_waiting {
             return Err(Error::NotFound(ObjectKind::Link));

@@ -23,12 +23,14 @@ use crate::actor::Actor;
 use crate::audit::security_log::event::Event;
 use crate::email::mail_link_purpose::MailLinkPurpose;
 use crate::email::mail_links::LinkContent;
-use crate::email::outbox::MailKind;
+use crate::email::outbox::{AppReturn, MailKind};
+use crate::users::rate_limit::marker_budget;
+use crate::users::user_store::app_invitation::can_sign_in;
 
 const LIFETIME_MS: i64 = limits::INVITATION_LIFETIME.as_millis() as i64;
 /// Number of queued emails from which a page invites no more people, because it cannot wait as an
 /// import does. With one more batch, there is still room for the emails that strangers request.
-const PAGE_MAILS_WAITING_MAX: usize = limits::REQUESTED_MAILS_MAX / 2;
+const PAGE_MAILS_WAITING_MAX: usize = limits::STRANGER_MAILS_MAX / 2;
 /// How often an import looks whether mails have left.
 const OUTBOX_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -37,13 +39,6 @@ pub(crate) struct WelcomeStatus {
     pub is_mailed: bool,
     /// When the first entry expires on which this answer depends.
     pub valid_until: Millis,
-}
-
-/// Whether the user has a password, a factor or an account at a provider.
-pub(crate) fn can_sign_in(users: &Users, row: &UserRow) -> io::Result<bool> {
-    Ok(!row.password_hash.is_empty()
-        || !users.factors_of(&row.user.id)?.is_empty()
-        || !users.provider_accounts_of(&row.user.id)?.is_empty())
 }
 
 /// Whether a welcome link would let the user with this id in.
@@ -211,6 +206,27 @@ impl Invitations {
         }
     }
 
+    /// Queues an app's invitation. Its earlier links stay valid.
+    ///
+    /// # Errors
+    /// `RateLimited` after too many emails to this address; `Full`, `Unavailable`, `OutcomeUnknown`.
+    pub(crate) async fn mail_app_invitation(
+        &self,
+        actor: Actor<'_>,
+        user: &User,
+        app: &AppReturn,
+    ) -> Result<()> {
+        let key = self.mailed_key(&user.id, &user.email);
+        // the marker of an admin's invitation would refuse another one
+        let marker = self
+            .marker_deadline(&key)
+            .is_none()
+            .then(|| marker_budget(key, LIFETIME_MS));
+        self.outbox
+            .queue_app_invitation(actor, marker, user, app)
+            .await
+    }
+
     /// Checks that a page can queue a batch of invitations now.
     ///
     /// # Errors
@@ -222,7 +238,7 @@ impl Invitations {
                 "nobody was invited, because no mail server is configured".into(),
             ));
         }
-        let waiting = self.state.generation().entries.mail_count();
+        let waiting = self.outbox.count_mails_except_to_strangers();
         if waiting >= PAGE_MAILS_WAITING_MAX {
             let why = format!(
                 "these people were not invited, because {waiting} emails still wait to be sent; try again in a few minutes"

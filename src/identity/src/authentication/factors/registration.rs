@@ -480,7 +480,10 @@ impl Factors {
         confirmed: bool,
         next: &str,
     ) -> Option<MailTicket> {
-        let asker = (!confirmed).then_some(MailAsker { once: "", next });
+        let asker = (!confirmed).then_some(MailAsker {
+            next,
+            ..MailAsker::default()
+        });
         let queued = self.outbox.queue_factor_mail(user, factor, asker).await;
         queued.unwrap_or_else(|error| {
             tracing::warn!(user = user.id, %error, "could not queue the mail about a new factor");

@@ -67,7 +67,6 @@ async fn sign_in(identity: &Identity) -> SignInStep {
     let form = PasswordSignIn {
         email: "ada@example.com".into(),
         password: PASSWORD.into(),
-        remember: false,
     };
     identity
         .sign_in
@@ -279,7 +278,7 @@ async fn each_passkey_answer_signs_in_once() {
     let sign_in = || {
         identity
             .sign_in
-            .with_passkey(&request.state, &answer, false, browser)
+            .with_passkey(&request.state, &answer, browser)
     };
     let (user, grant) = sign_in().await.expect("sign in with the passkey");
     assert_eq!(user.email, "ada@example.com");
@@ -291,7 +290,7 @@ async fn each_passkey_answer_signs_in_once() {
     let foreign = device.answer(&request.options, "https://evil.example");
     let refused = identity
         .sign_in
-        .with_passkey(&request.state, &foreign, false, browser)
+        .with_passkey(&request.state, &foreign, browser)
         .await;
     assert!(matches!(refused, Err(Error::InvalidCredentials)));
 }
@@ -577,7 +576,7 @@ async fn session_forgets_the_last_factor() {
             };
             let signed_in = identity
                 .sign_in
-                .with_passkey(&request.state, &response, false, stranger)
+                .with_passkey(&request.state, &response, stranger)
                 .await;
             browser.accept(&signed_in.expect("sign in with the passkey").1);
         }

@@ -97,6 +97,18 @@ impl Providers {
         if profile.address_proof == AddressProof::Missing {
             return Ok(Err(ask_for_sign_in()));
         }
+        if let Some(invitation) = self.find_app_invitation(&profile.email).await? {
+            if answer.provider.config.trust_email && profile.address_proof == AddressProof::Proved {
+                return self
+                    .accept_app_invitation(answer, &invitation)
+                    .await
+                    .map(Ok);
+            }
+            // an emailed link keeps the account, which a sign-up here would replace
+            if self.outbox.is_enabled() {
+                return Ok(Err(ask_for_sign_in()));
+            }
+        }
         let holder = self
             .users
             .find_by_email(profile.email.clone())

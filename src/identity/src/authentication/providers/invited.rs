@@ -4,6 +4,7 @@
 //! signed in there. So otherwise, an earlier user of the browser could get the invitation, and an
 //! attacker could pass on their own to have a victim work in an account that they can recover.
 
+use sojourn_base::config::SignupPolicy;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::state::UserEdit;
@@ -16,6 +17,8 @@ use super::sign_in::VerifiedAnswer;
 use crate::audit::security_log::event::Event;
 use crate::email::mail_link_purpose::MailLinkPurpose;
 use crate::email::mail_links::OpenedLink;
+use crate::users::user_store::app_invitation::AppInvitation;
+use crate::users::user_store::changes::all_sessions_of;
 
 impl Providers {
     /// Accepts the invitation with this token. The link verifies the address, so the provider need not.
@@ -80,6 +83,38 @@ impl Providers {
             return Err(Error::Forbidden(text!("refusal-invited-needs-link")));
         }
         self.create_invited_user(answer, &link).await.map(Some)
+    }
+
+    /// An app's invitation for this email address, unless an admin has invited it too.
+    pub(super) async fn find_app_invitation(&self, email: &str) -> Result<Option<AppInvitation>> {
+        let config = self.config.snapshot();
+        let invitation = self.users.find_app_invitation(email, &config).await?;
+        if invitation.is_some() && self.invitations.open_invitation_for(email).await?.is_some() {
+            return Ok(None);
+        }
+        Ok(invitation)
+    }
+
+    /// Connects the account at a trusted provider with the invited one. Returns the user's id.
+    pub(super) async fn accept_app_invitation(
+        &self,
+        answer: &VerifiedAnswer<'_>,
+        invitation: &AppInvitation,
+    ) -> Result<String> {
+        let id = &invitation.user.id;
+        let config = self.config.snapshot();
+        let approves = config.users.auto_approve && config.users.signup == SignupPolicy::Open;
+        let change = invitation.accept(vec![link_change(answer, id, self.log.now())], approves);
+        let event = Event::ProviderLinked {
+            user: id,
+            provider: &answer.provider.config.name,
+            address: answer.browser.client.address,
+        };
+        let conditions = vec![invitation.still_open()];
+        self.mail_links
+            .spend_mail_link(conditions, change, all_sessions_of(id.clone()), event)
+            .await?;
+        Ok(id.clone())
     }
 
     async fn create_invited_user(

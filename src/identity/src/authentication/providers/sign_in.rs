@@ -33,7 +33,7 @@ use crate::authentication::checked_proof::CheckedProof;
 use crate::authorization::oauth::demanded_age_secs;
 use crate::local::sealed::{Purpose, Unsealed};
 use crate::permission::is_privileged;
-use crate::{Browser, SignInStep, User, Visitor};
+use crate::{Browser, Client, SignInStep, User, Visitor};
 
 /// How far the clocks of a provider and of this cluster may differ, in milliseconds.
 const CLOCK_SKEW_MS: i64 = 60_000;
@@ -113,6 +113,8 @@ struct PendingAnswer {
     user: String,
     /// When the browser left for the provider; 0 if unknown.
     left_at: Millis,
+    /// As in [`Client`].
+    remember: Option<bool>,
 }
 
 /// What the browser shall do at a provider.
@@ -125,6 +127,7 @@ struct Departure<'a> {
     user: String,
     /// The oldest sign-in there that counts, in seconds; `None` for any.
     max_age_secs: Option<u32>,
+    remember: Option<bool>,
 }
 
 /// The verified answer to a sign-in.
@@ -176,6 +179,7 @@ impl Providers {
             intent,
             user,
             max_age_secs: None,
+            remember: None,
         })
         .await
     }
@@ -190,6 +194,7 @@ impl Providers {
         &self,
         page: &str,
         name: &str,
+        remember: Option<bool>,
     ) -> Result<ProviderRedirect> {
         let departure = Departure {
             provider: name,
@@ -197,6 +202,7 @@ impl Providers {
             intent: Intent::SignIn,
             user: String::new(),
             max_age_secs: demanded_age_secs(page),
+            remember,
         };
         self.redirect_to_provider(departure).await
     }
@@ -233,6 +239,7 @@ impl Providers {
             intent: Intent::Proof,
             user: user.id.clone(),
             max_age_secs: Some(0),
+            remember: None,
         };
         self.redirect_to_provider(departure).await
     }
@@ -258,6 +265,7 @@ impl Providers {
             intent,
             user,
             max_age_secs,
+            remember,
         } = departure;
         let provider = &*self.find_provider(name)?;
         let metadata = provider
@@ -280,6 +288,7 @@ impl Providers {
             intent,
             user,
             left_at: self.log.now(),
+            remember: remember.filter(|_| self.log.format() >= format::CUSTOMERS),
         };
         let state_cookie = self.sealer.seal(
             Purpose::ProviderSignIn,
@@ -323,6 +332,11 @@ impl Providers {
             .consume_provider_attempt(browser.client)
             .await?;
         let unused = pending.unused(self.log.now());
+        let client = &Client {
+            remember: pending.content.remember,
+            ..browser.client.clone()
+        };
+        let browser = Browser { client, ..browser };
         let finish = async {
             let (mut profile, tokens) = self
                 .identify_user(provider, &pending.content.secrets, &callback)

@@ -228,7 +228,7 @@ impl SessionRenewal {
             // for leaders of an earlier version: others take the data from the old session when it
             // ends
             data: session.data(),
-            remember: meta.remember(),
+            remember: Some(meta.remember()),
             refund: RefundAttempts::default(),
             sid: Some(sid),
             continues: Some(Continuation {

@@ -25,14 +25,8 @@ impl SessionRenewal {
         if let Some((_, session)) = previous.filter(|(previous, _)| Some(&previous.id) == user) {
             let sid = random::token::<24>();
             let next = self.config.session_key(&sid);
-            let settings = &self.config.load().sessions;
-            let lifetime = if new_session.remember {
-                settings.remember
-            } else {
-                settings.lifetime
-            };
-            let lifetime_ms = i64::try_from(lifetime.as_millis()).unwrap_or(i64::MAX);
-            let ends_at = self.log.now().saturating_add(lifetime_ms);
+            let length = self.sessions.length_of(&new_session, browser.client);
+            let ends_at = self.log.now().saturating_add(length.lifetime_ms);
             if let Err(error) = self.oauth.continue_grants(session, &next, ends_at).await {
                 tracing::warn!(%error, "a user who signs in again may be signed out of apps");
             }

@@ -65,7 +65,6 @@ pub struct PasswordSignIn {
     /// The address, or the user name.
     pub email: String,
     pub password: String,
-    pub remember: bool,
 }
 
 /// The result of a correct password.
@@ -266,7 +265,7 @@ impl SignIn {
         // refuses the session
         if let Some(factors) = self.find_second_factors(&row.user.id).await? {
             Event::SecondFactorRequired(&row.user.id, address).log();
-            let remember = form.remember;
+            let remember = self.stays_signed_in(&row.user, browser.client);
             let is_known_browser = requester.is_known;
             let content = PendingContent {
                 user: row.user.id.clone(),
@@ -299,7 +298,6 @@ impl SignIn {
         });
         let new_session = NewSession {
             user,
-            remember: form.remember,
             refund,
             ..NewSession::default()
         };

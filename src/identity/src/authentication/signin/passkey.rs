@@ -30,7 +30,6 @@ impl SignIn {
         &self,
         state: &str,
         response: &Value,
-        remember: bool,
         browser: Browser<'_>,
     ) -> Result<(Arc<User>, SessionGrant)> {
         let client = browser.client;
@@ -66,7 +65,6 @@ impl SignIn {
                 auth_method: AuthMethod::Password,
                 proof,
             }),
-            remember,
             refund: consumed.refund_on_success(),
             ..NewSession::default()
         };

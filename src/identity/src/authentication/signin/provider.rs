@@ -76,7 +76,7 @@ impl SignIn {
             let content = PendingContent {
                 user: row.user.id.clone(),
                 epoch,
-                remember: false,
+                remember: self.stays_signed_in(&row.user, client),
                 is_known_browser,
                 refund,
                 is_by_provider: true,

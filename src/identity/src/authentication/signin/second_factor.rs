@@ -24,6 +24,7 @@ use crate::authentication::checked_proof::CheckedProof;
 use crate::authentication::factors::FactorProof;
 use crate::local::metrics::Refusal;
 use crate::local::sealed::{Purpose, Unsealed};
+use crate::sessions::length::SessionLength;
 use crate::sessions::{NewSession, ProvedUser};
 use crate::users::rate_limit::ConsumedAttempt;
 use crate::{AuthMethod, Browser, Client, SessionGrant, User};
@@ -64,6 +65,11 @@ pub(super) struct PendingContent {
 }
 
 impl SignIn {
+    /// Decides in the first step, whose form has the choice, whether the user stays signed in.
+    pub(super) fn stays_signed_in(&self, user: &User, client: &Client) -> bool {
+        SessionLength::decide(&self.config.load(), Some(user), client.remember).is_remembered
+    }
+
     /// Creates the token for the second step of a sign-in.
     pub(super) fn seal_pending_sign_in(
         &self,
@@ -156,7 +162,7 @@ impl SignIn {
                 auth_method: AuthMethod::Password,
                 proof,
             }),
-            remember: content.remember,
+            remember: Some(content.remember),
             refund,
             ..NewSession::default()
         };

@@ -113,7 +113,6 @@ impl Site {
         let form = PasswordSignIn {
             email: email.to_owned(),
             password: PASSWORD.to_owned(),
-            remember: false,
         };
         let step = self
             .identity

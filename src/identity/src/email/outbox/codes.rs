@@ -20,7 +20,7 @@ use sha2::Sha256;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::{hex, limits, random};
-use sojourn_store::decide::{AttemptBudget, Condition, RefundAttempts};
+use sojourn_store::decide::{AttemptBudget, Condition, Op, RefundAttempts};
 use sojourn_store::state::{Key, codec, format};
 use subtle::ConstantTimeEq as _;
 use unicode_normalization::UnicodeNormalization as _;
@@ -44,6 +44,10 @@ pub struct MailAsker<'a> {
     pub once: &'a str,
     /// Where the person continues after the link. The caller validates it again then.
     pub next: &'a str,
+    /// The app that a sign-up's email names; empty for none.
+    pub app_title: &'a str,
+    /// Whether the page is an app's own form, which takes no code.
+    pub is_own_form: bool,
 }
 
 /// What the browser keeps to enter the code of the mail that it asked for.
@@ -137,15 +141,15 @@ impl Outbox {
         requester: MailRequester<'_>,
         asker: Option<MailAsker<'_>>,
     ) -> Result<Option<MailTicket>> {
-        let Some(asker) = asker else {
+        if let Some(asker) = asker {
+            self.set_destination(&mut mail, asker.app_title, asker.next);
+        }
+        let Some(asker) = asker.filter(|asker| !asker.is_own_form) else {
             self.submit_mail(mail, budgets, requester).await?;
             return Ok(None);
         };
         if self.log.needs(format::MAIL_CODES).is_ok() {
             mail.form = Some(self.identify_form(&mail, asker));
-            if asker.next.len() <= limits::MAIL_NEXT_BYTES_MAX {
-                asker.next.clone_into(&mut mail.next);
-            }
         }
         self.submit_mail(mail.clone(), budgets, requester).await?;
         let content = TicketContent {
@@ -288,11 +292,19 @@ impl Outbox {
     }
 }
 
-/// The condition under which a form sends its mail.
-pub(super) fn first_sending(form: &[u8; 32]) -> Condition {
-    Condition::Unused {
-        key: Key::used(form),
+/// `op`, refused if this form has sent its mail before.
+pub(super) fn once_for(form: Option<[u8; 32]>, op: Op) -> Op {
+    let Some(form) = form else {
+        return op;
+    };
+    let unused = Condition::Unused {
+        key: Key::used(&form),
         ttl_ms: code_lifetime_ms(),
+    };
+    Op::When {
+        conditions: vec![unused],
+        op: Box::new(op),
+        change: None,
     }
 }
 

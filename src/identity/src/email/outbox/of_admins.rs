@@ -95,10 +95,7 @@ impl Outbox {
         if kind.is_invitation() {
             mail.inviter = Framed(inviter);
         }
-        let mut budgets = vec![budget];
-        // an app can delete the account and create it again, with a new id
-        budgets.extend(actor.backend().map(|_| mail_budget(kind, &user.email)));
-        self.submit_mail(mail, budgets, MailRequester::Admin(actor, event))
+        self.submit_mail(mail, vec![budget], MailRequester::Admin(actor, event))
             .await
     }
 

@@ -36,11 +36,7 @@ async fn admin(identity: &Identity) -> Visitor {
         .change_account(&email, AdminAction::MakeAdmin)
         .await
         .expect("make an admin");
-    let form = PasswordSignIn {
-        email,
-        password,
-        remember: false,
-    };
+    let form = PasswordSignIn { email, password };
     let step = identity
         .sign_in
         .with_password(form, &Visitor::default(), &client())
@@ -199,7 +195,7 @@ async fn strangers_do_not_delay_mails_about_accounts() {
 }
 
 #[tokio::test]
-async fn strangers_fill_half_of_the_outbox() {
+async fn anonymous_requests_leave_room_for_notices() {
     let identity = with_mail();
     let generation = identity.replica.state.generation();
     let now = identity.now();

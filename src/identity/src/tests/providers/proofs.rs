@@ -90,7 +90,7 @@ async fn provider_asks_again_if_an_app_wants_it() {
         let redirect = site
             .identity
             .providers
-            .begin_provider_sign_in_for(page, "corp")
+            .begin_provider_sign_in_for(page, "corp", None)
             .await
             .expect("begin a sign-in");
         let (_, query) = redirect.url.split_once('?').expect("find the query");

@@ -132,6 +132,19 @@ impl Admins {
         kind: ChangeKind,
     ) -> Result<()> {
         let op = self.guard_target(actor, user, op).await?;
+        self.submit_for_any_account(actor, op, user, change, kind)
+            .await
+    }
+
+    /// Like [`Self::submit_change`], for a change that the actor may also make beyond their [`Reach`].
+    pub(crate) async fn submit_for_any_account(
+        &self,
+        actor: Actor<'_>,
+        op: Op,
+        user: &str,
+        change: AccountChange,
+        kind: ChangeKind,
+    ) -> Result<()> {
         let op = self.users.with_change_recorded(op, user, actor, kind);
         let op = self.guard_op(actor, op).await?;
         let event = Event::AccountChanged(actor, user, change);

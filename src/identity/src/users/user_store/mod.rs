@@ -1,5 +1,6 @@
 //! User store: finds accounts in SQLite, and submits changes of them to the log.
 
+pub(crate) mod app_invitation;
 pub(crate) mod changes;
 mod history;
 mod language;

@@ -227,6 +227,7 @@ fn values_of(user: &User) -> Vec<(DetailKey, String)> {
         disabled_by_sync: _,
         disabled_by_app: _,
         created_by_app: _,
+        creator_app: _,
         id: _,
         groups: _,
         created_at: _,

@@ -67,7 +67,7 @@ impl Site {
         let (_, grant) = self
             .identity
             .sign_in
-            .with_passkey(&request.state, &answer, false, self.browser(&stranger))
+            .with_passkey(&request.state, &answer, self.browser(&stranger))
             .await?;
         Ok(self.visitor(&grant).await)
     }

@@ -1,0 +1,50 @@
+//! Emails of apps: sign-ups and invitations that name an app, and lead back to it.
+
+use sojourn_base::error::Result;
+use sojourn_base::limits;
+use sojourn_store::decide::AttemptBudget;
+use sojourn_store::state::format;
+
+use super::{MailKind, MailRequester, Outbox, OutgoingMail, mail_budget};
+use crate::User;
+use crate::actor::Actor;
+use crate::audit::security_log::event::Event;
+
+/// The app in which a sign-up or an invitation begins. The default names none.
+#[derive(Debug, Clone, Default)]
+pub struct AppReturn {
+    pub title: String,
+    /// The validated return URL; empty for the default page.
+    pub next: String,
+}
+
+impl Outbox {
+    /// Sets the app's title and the return URL, as far as all nodes can read them.
+    pub(super) fn set_destination(&self, mail: &mut OutgoingMail, app_title: &str, next: &str) {
+        if self.log.format() >= format::MAIL_CODES && next.len() <= limits::MAIL_NEXT_BYTES_MAX {
+            next.clone_into(&mut mail.next);
+        }
+        if self.log.format() >= format::CUSTOMERS {
+            app_title.clone_into(&mut mail.app_title);
+        }
+    }
+
+    pub(crate) async fn queue_app_invitation(
+        &self,
+        actor: Actor<'_>,
+        marker: Option<AttemptBudget>,
+        user: &User,
+        app: &AppReturn,
+    ) -> Result<()> {
+        let mut mail = OutgoingMail::new(MailKind::Welcome, &user.email, Some(&user.id));
+        self.set_destination(&mut mail, &app.title, &app.next);
+        let mut budgets = Vec::from_iter(marker);
+        if self.rate_limits.are_enabled {
+            // by address, because an app can delete the account and create it again
+            budgets.push(mail_budget(mail.kind, &user.email));
+        }
+        let event = Event::OwnerInvited(actor, &user.id);
+        self.submit_mail(mail, budgets, MailRequester::Admin(actor, Some(event)))
+            .await
+    }
+}
