@@ -8,7 +8,7 @@
 //!
 //! [`pages!`] writes the routes of pages, one a line, and [`handler!`] passes a single handler.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -401,7 +401,8 @@ impl RouteTable {
             .filter(|route| route.is_session_check)
             .filter_map(|route| route.path.split('{').next())
             .collect();
-        let mut by_path: HashMap<&'static str, Vec<Endpoint>> = HashMap::new();
+        // sorted, so that a literal segment is tried before a `{parameter}` in its place
+        let mut by_path: BTreeMap<&'static str, Vec<Endpoint>> = BTreeMap::new();
         for route in routes {
             let endpoints = by_path.entry(route.path).or_default();
             let is_duplicate = endpoints
