@@ -144,6 +144,7 @@ pub const ROUTES: &[(&str, &[&str], bool)] = &[
     ("/api/v1/users", &["GET", "POST"], false),
     ("/api/v1/users/x", &["GET", "PATCH", "DELETE"], false),
     ("/api/v1/users/x/x", &["POST"], false),
+    ("/api/v1/users/x/invite", &["POST"], false),
     ("/admin/activity", &["GET"], true),
     ("/admin/setup/hide", &["POST"], true),
     ("/api/v1/activity", &["GET"], false),

@@ -4,7 +4,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::{Caller, Credential, ROOT, SHOP, run};
-use crate::harness::{PASSWORD, TestMailbox, TestNode};
+use crate::harness::{PASSWORD, TestMailbox, TestNode, free_address};
 
 const ADA: &str = "ada@example.com";
 const BOB: &str = "bob@example.com";
@@ -189,5 +189,56 @@ async fn new_app_with_the_same_name_enables_nobody() {
     let successor = Caller::of_app(&node, "shop", SHOP).await;
     for action in ["disable", "enable"] {
         assert_eq!(successor.act(ADA, action).await, 403);
+    }
+}
+
+#[tokio::test]
+async fn other_groups_do_not_freeze_the_plan() {
+    let node = TestNode::start().await;
+    let shop = Caller::of_app(&node, "shop", SHOP).await;
+    shop.create(ADA).await;
+    run(&node, &format!("user groups {ADA} --add beta")).await;
+    for (body, status) in [
+        (json!({"remove_groups": ["pro"], "first_name": "Eve"}), 403),
+        (json!({"remove_groups": ["pro", "beta"]}), 403),
+        (json!({"remove_groups": ["pro"]}), 200),
+    ] {
+        assert_eq!(
+            shop.call(Method::PATCH, &format!("/{ADA}"), &body).await.0,
+            status,
+            "{body}"
+        );
+    }
+    assert_eq!(node.account(ADA).await["groups"], json!(["beta"]));
+    let (_, problem) = shop
+        .call(
+            Method::PATCH,
+            &format!("/{ADA}"),
+            &json!({"firstName": "Ada"}),
+        )
+        .await;
+    assert!(
+        problem.to_string().contains("`firstName` is unknown"),
+        "{problem}"
+    );
+}
+
+#[tokio::test]
+async fn webhook_at_the_proxy_names_the_upstream() {
+    // without proxy.networks and without users, the node calls neither URL
+    let node = TestNode::start().await;
+    let upstream = format!("http://{}", free_address());
+    Caller::of_app(&node, "shop", &format!("{SHOP} --upstream {upstream}")).await;
+    let direct = format!("{upstream}/hooks");
+    for (url, warns) in [("https://shop.example.com/hooks", true), (&direct, false)] {
+        let output = node
+            .run_with(&["app", "set", "shop", "--webhook", url], "")
+            .await;
+        assert_eq!(
+            output.err.contains(&format!("--webhook {direct}")),
+            warns,
+            "{}",
+            output.err
+        );
     }
 }

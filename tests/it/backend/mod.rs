@@ -1,9 +1,14 @@
 //! Backend: an app manages accounts with its own secret.
 //!
 //! `table` tries every route with each kind of secret, and `accounts` follows accounts from creation to
-//! deletion. `distance::lookups` asks a delayed node.
+//! deletion. `distance::lookups` asks a delayed node. `journeys`, `invitations` and `strangers` follow the
+//! customers of a `shop`.
 
 mod accounts;
+mod invitations;
+mod journeys;
+mod shop;
+mod strangers;
 mod table;
 
 use reqwest::{Method, RequestBuilder};

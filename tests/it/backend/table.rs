@@ -94,6 +94,7 @@ const ROUTES: &[(&str, Secret)] = &[
     ("DELETE /api/v1/users/{id}", Secret::Users),
     ("GET /api/v1/users/{id}", Secret::Users),
     ("PATCH /api/v1/users/{id}", Secret::Users),
+    ("POST /api/v1/users/{id}/invite", Secret::Users),
     ("POST /api/v1/users/{id}/{action}", Secret::Users),
     ("GET /api/verify", Secret::Ignored),
     ("GET /healthz", Secret::Ignored),
@@ -300,6 +301,22 @@ async fn check_call(app: &str, caller: &Caller, level: Level, call: &Call) {
     }
 }
 
+/// An app's own groups need no plain account.
+async fn check_own_groups(app: &str, caller: &Caller, level: Level, id: &str) {
+    for body in [
+        json!({"remove_groups": ["pro"]}),
+        json!({"add_groups": ["pro"]}),
+    ] {
+        let call = Call {
+            method: Method::PATCH,
+            rest: format!("/{id}"),
+            body,
+            needs: Level::Manage,
+        };
+        check_call(app, caller, level, &call).await;
+    }
+}
+
 async fn add_callers(node: &TestNode) -> Vec<(&'static str, Caller, Level)> {
     let mut callers = Vec::new();
     for (name, options, level) in [
@@ -421,10 +438,18 @@ async fn each_secret_does_only_what_it_may() {
             if *account == Account::DisabledByThisApp && *level == Level::Manage {
                 assert_eq!(caller.act(&id, "disable").await, 200);
             }
+
             let before = admin.get(&format!("/{id}")).await;
             assert_eq!(before.0, 200, "{id}");
             let is_protected = *level == Level::Manage && PROTECTED.contains(account);
             let level = if is_protected { Level::Read } else { *level };
+            // no app has created this account
+            let refusals: &[u16] = if level == Level::Manage {
+                &[409]
+            } else {
+                &[401, 403, 429]
+            };
+            assert!(refusals.contains(&caller.act(&id, "invite").await), "{id}");
             for call in list_calls(Some(&id), "") {
                 check_call(app, caller, level, &call).await;
             }
@@ -433,6 +458,13 @@ async fn each_secret_does_only_what_it_may() {
                 assert_eq!(after.0, 404, "{id}");
             } else {
                 assert_eq!(after, before);
+                check_own_groups(
+                    app,
+                    caller,
+                    if is_protected { Level::Manage } else { level },
+                    &id,
+                )
+                .await;
             }
         }
     }

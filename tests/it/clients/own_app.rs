@@ -66,3 +66,9 @@ fn fastapi_works_in_development_and_production() {
 fn nextjs_works_in_development_and_production() {
     run("example.cjs nextjs", &installed().with_file_name("nextjs"));
 }
+
+#[test]
+#[ignore = "needs real clients (.ci/run)"]
+fn generated_client_runs_the_backend_guide() {
+    run("generated_client.cjs", &installed());
+}

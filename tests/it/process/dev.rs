@@ -379,3 +379,36 @@ async fn temporary_server_stops_with_its_parent() {
     drop(dev);
     eventually("the data is deleted", async || !data.exists()).await;
 }
+
+#[tokio::test]
+async fn pages_and_secrets_follow_app_and_seed() {
+    let setup = NodeSetup::new();
+    let (app, _heads) = start_app().await;
+    let dev = Dev::start(&setup, &["--app", &app, "--seed=team"]);
+    let url = dev.text("url");
+    assert!(url.starts_with("http://127.0.0.1:"), "{url}");
+    let mut at_localhost = TestBrowser::at(&url.replace("127.0.0.1", "localhost")).speaking("en");
+    assert_eq!(
+        at_localhost.get("/login").await.headers()["location"],
+        format!("{url}/login")
+    );
+    for email in [ADA, "new@example.com"] {
+        let wanted = json!({"email": email, "first_name": "Grace"});
+        assert_eq!(
+            body(dev.visit("url", "/profile", wanted).await).await["first_name"],
+            "Grace"
+        );
+    }
+    let session = body(dev.session(json!({"email": ADA})).await).await;
+    assert_eq!(session["cookies"][0]["domain"], "127.0.0.1");
+    let secret = dev.text("client_secret").to_owned();
+    dev.stop();
+    assert_refused(&setup, &["dev", "--port=0", "--seed=other"], "another seed");
+
+    let dev = Dev::start(
+        &setup,
+        &["--temporary", "--seed=team", "--app=http://shop.localhost"],
+    );
+    assert_eq!(dev.text("client_secret"), secret);
+    assert!(dev.log().contains("do not send the session cookie"));
+}

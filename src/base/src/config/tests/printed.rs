@@ -117,6 +117,8 @@ fn every_setting_is_printed_with_meaning_and_default() {
     lifetime = "24h"
     # maximum lifetime of a session with "remember me", even if it is in use (default: "30d")
     remember = "30d"
+    # whether "Stay signed in" is selected unless the user turns it off (default: false)
+    remember_by_default = false
     # Redis key prefix of user sessions (default: "sess:")
     prefix = "sess:"
     # maximum number of active sessions per user; one more revokes the oldest (default: 100)
@@ -135,6 +137,8 @@ fn every_setting_is_printed_with_meaning_and_default() {
     mfa = "optional"
     # whether people choose a username when they sign up or accept an invitation; admins can always assign one (default: "off")
     signup_username = "off"
+    # maximum number of sign-up and recovery emails in an hour to addresses without an account; further ones are dropped (default: 1000)
+    stranger_emails_per_hour = 1000
 
     [mail]
     # SMTP server for outgoing email: smtps://USER:PASSWORD@HOST, or smtp://… with ?tls=required; empty: off (default: "")

@@ -50,7 +50,10 @@ const KEYS_BY_FORMAT: &[(u32, &str)] = &[
          apps.x.networks apps.x.public_networks apps.x.keys apps.x.passes apps.x.agents \
          apps.x.device_tokens apps.x.clients apps.x.sign apps.x.whole_host remnants.x",
     ),
-    (12, "apps.x.strip_path"),
+    (
+        12,
+        "apps.x.strip_path sessions.remember_by_default users.stranger_emails_per_hour",
+    ),
 ];
 
 const KEYS_IN_APP_RECORD: &str = "\
