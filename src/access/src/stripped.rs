@@ -7,7 +7,7 @@
 use sojourn_base::config::is_at_or_below;
 
 use super::path_variants::{find_php_script, framework_pages, lenient_path};
-use super::{AccessRules, AccessTarget};
+use super::{AccessRules, AccessTarget, OTHER_METHOD};
 
 /// The rest of a decoded path; `None` unless it is at or below the prefix.
 pub(crate) fn below<'p>(path: &'p str, prefix: &str) -> Option<&'p str> {
@@ -21,13 +21,28 @@ impl AccessRules {
         let Some(rest) = target.path().and_then(|path| below(path, prefix)) else {
             return false;
         };
-        let mut pages = list_other_pages(rest, prefix);
-        if let Some(lenient) = lenient_path(rest).flatten() {
-            pages.extend(list_other_pages(&lenient, prefix));
-        }
-        pages
-            .iter()
-            .all(|page| self.covers_page(target, prefix, page))
+        let lenient = lenient_path(rest).flatten();
+        std::iter::once(rest)
+            .chain(lenient.as_deref())
+            .all(|received| {
+                let pages = list_other_pages(received, prefix);
+                pages
+                    .iter()
+                    .all(|page| self.covers_page(target, prefix, page))
+                    && !self.widens_page(target, prefix, received)
+            })
+    }
+
+    /// Whether a target admits more than the page that a service serves if it removes the prefix again.
+    fn widens_page(&self, target: &AccessTarget<'_>, prefix: &str, received: &str) -> bool {
+        let Some(rest) = below(received, prefix) else {
+            return false;
+        };
+        let path = format!("{prefix}{rest}");
+        let method = target.method.as_deref().unwrap_or(OTHER_METHOD);
+        let page = AccessTarget::probe(target.host(), &path, method);
+        let admitted = self.rule_on(&page).audience();
+        self.rule_on(target).audience().exceeds(&admitted)
     }
 
     /// As on a whole host, only the rules for paths within the service restrict other spellings.

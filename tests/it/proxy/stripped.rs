@@ -170,3 +170,20 @@ async fn hints_lead_to_a_public_app() {
     run(&node, hinted.trim_start_matches("sojourn ")).await;
     assert_eq!(status(get(&node.visitor(), "/users/")).await, 200);
 }
+
+#[tokio::test]
+async fn rule_for_doubled_prefix_can_only_restrict() {
+    let service = EchoService::start().await;
+    let (node, ada) = users(&service.url).await;
+    run(&node, "app set users --allow staff --allow interns").await;
+    let allow = format!("settings allow {WIKI}/users/users");
+    run(&node, &format!("{allow} --groups staff")).await;
+    assert_eq!(status(get(&ada, "/users/users/7")).await, 200);
+    service.take_one();
+    run(&node, &format!("{allow} --public")).await;
+    assert_ne!(
+        status(get(&node.visitor(), "/users/users/secret")).await,
+        200
+    );
+    assert!(service.take().is_empty());
+}
