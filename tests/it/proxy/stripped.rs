@@ -187,3 +187,13 @@ async fn rule_for_doubled_prefix_can_only_restrict() {
     );
     assert!(service.take().is_empty());
 }
+
+#[tokio::test]
+async fn second_app_reports_pages_below_the_stripped_prefix() {
+    let service = EchoService::start().await;
+    let (node, _) = users(&service.url).await;
+    let flags = format!("--upstream {} --allow staff", service.url);
+    let command = format!("app add people --url http://people.example.com/users {flags}");
+    let said = run(&node, &command).await;
+    assert!(said.contains("/users/admin is now open"), "{said}");
+}

@@ -96,7 +96,7 @@ impl Bypass {
         let Self { page, through } = self;
         format!(
             "other users can still reach {} through the app {through}, which has the same upstream\n  hint: give \
-             that page of {through} the same rule",
+             that page of {through} the same rule, both with and without the stripped prefix",
             page.target
         )
     }
@@ -246,6 +246,9 @@ fn find_gains<'a>(
     (route, after): (&ProxyRoute, &'a Snapshot<'a>),
     beside: &ProxyRoute,
 ) -> Vec<Gain<'a>> {
+    // the server may remove the prefix of `beside` itself; `holds_without_prefix` guards the route's own
+    let other_prefix = Some(beside.stripped_path())
+        .filter(|prefix| !prefix.is_empty() && *prefix != route.stripped_path());
     let mut paths = BTreeSet::new();
     let mut methods = BTreeSet::from([OTHER_METHOD]);
     for compared in [route, beside].into_iter().chain(earlier) {
@@ -259,6 +262,14 @@ fn find_gains<'a>(
                     .apps_at(&host)
                     .iter()
                     .map(|app| app.url.path.as_str()),
+            );
+        }
+        if let Some(prefix) = other_prefix {
+            paths.extend(
+                named
+                    .iter()
+                    .copied()
+                    .filter(|path| is_at_or_below(path, prefix)),
             );
         }
         paths.extend(
@@ -287,6 +298,13 @@ fn find_gains<'a>(
                 });
             }
         }
+    }
+    if let Some(prefix) = other_prefix {
+        let stripped: Vec<_> = gains
+            .iter()
+            .filter_map(|gain| gain.without_prefix(prefix))
+            .collect();
+        gains.extend(stripped);
     }
     gains
 }
@@ -350,6 +368,16 @@ fn has_server(route: &ProxyRoute, server: &Origin) -> bool {
 }
 
 impl Gain<'_> {
+    /// The same gain at a server that removes this prefix from the paths that it receives.
+    fn without_prefix(&self, prefix: &str) -> Option<Self> {
+        Some(Self {
+            path: below(self.path, prefix)?,
+            method: self.method,
+            audience: self.audience.clone(),
+            is_new: self.is_new,
+        })
+    }
+
     /// As the key of a rule names it.
     fn place_at(&self, host: &str) -> String {
         let place = format!("{} {host}{}", self.method, self.path);
