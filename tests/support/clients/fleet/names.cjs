@@ -107,6 +107,21 @@ async function scale(zone, users, [a, b, c, d, e, sick, outside]) {
   assert.equal(outside.connections, 0);
 }
 
+async function reuseAddress(zone, user, replicas) {
+  console.log('the name is gone, and another service gets its address');
+  zone.addresses = [];
+  replicas.forEach((replica) => replica.stop());
+  for (const { name } of services) {
+    await until(async () => (await sojourn(`app show ${name} --json`)).includes('cannot resolve the host'));
+  }
+  // a few more rounds, for the other nodes
+  zone.queries = 0;
+  await until(() => zone.queries >= 60);
+  const stranger = await startReplica(replicas[0].address);
+  for (const { url } of services) assert.equal((await request(user, url)).status, 502);
+  assert.equal(stranger.connections, 0);
+}
+
 enterNamespaces();
 run(async () => {
   const zone = await startDns();
@@ -127,4 +142,5 @@ run(async () => {
   assert.deepEqual([...gets, ...posts].filter(({ status, body }) => status !== 200 || !body), []);
   assert.deepEqual(arrived.sort(), posts.map(({ theme }) => `theme=${theme}`).sort());
   console.log(`${gets.length} GETs and ${posts.length} POSTs; none failed, and each POST arrived once`);
+  await reuseAddress(zone, users[0], replicas.slice(3, 6));
 });

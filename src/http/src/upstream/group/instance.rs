@@ -15,6 +15,7 @@ use tokio::time::Instant;
 use super::GroupSettings;
 use super::choice::InstanceId;
 use super::health::Health;
+use super::names::Lookups;
 use crate::endless::Ending;
 use crate::upstream::site::wire::Call;
 use crate::upstream::site::{SharedLink, Site};
@@ -26,6 +27,7 @@ pub struct Instance {
     pub origin: String,
     pub(super) id: InstanceId,
     pub(super) upstream: Upstream,
+    pub(super) lookups: Mutex<Lookups>,
     removed_at: Mutex<Option<Instant>>,
     /// Follows `removed_at`, so that requests need no lock.
     is_removed: AtomicBool,
@@ -49,6 +51,7 @@ impl Instance {
             id: InstanceId::of(&origin).at(address),
             origin,
             upstream: Upstream::new(connector.clone(), address, site),
+            lookups: Mutex::new(Lookups::new(Instant::now())),
             removed_at: Mutex::new(None),
             is_removed: AtomicBool::new(false),
             health: Mutex::new(Health::Unprobed),

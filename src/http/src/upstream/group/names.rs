@@ -2,29 +2,83 @@
 //!
 //! Until a name has an allowed address, it has one instance without any. That one resolves the name for
 //! each connection, so its probes and requests report why that fails.
+//!
+//! While a lookup fails, an address stays only as long as it seems to be the same service: Docker gives
+//! the address of a stopped container to the next one.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
 
 use futures_util::future::join_all;
 use sojourn_base::limits::proxy::{ADDRESSES_PER_NAME_MAX, CONNECT_TIMEOUT, SITE_LINK_TIMEOUT};
 use sojourn_base::outbound::address::AddressError;
 use tokio::time::{Instant, timeout};
 
-use super::{Instance, UpstreamGroup, UpstreamGroups};
+use super::{Health, Instance, UpstreamGroup, UpstreamGroups};
 use crate::upstream::site::wire::{Purpose, read_addresses};
-use crate::upstream::{Connector, Upstream};
+use crate::upstream::{Connector, Upstream, UpstreamError};
+
+/// When the name of an instance has resolved to its address.
+#[derive(Clone, Copy)]
+pub(super) struct Lookups {
+    first_found: Instant,
+    last_found: Instant,
+    failing_since: Option<Instant>,
+}
+
+impl Lookups {
+    pub(super) fn new(now: Instant) -> Self {
+        Self {
+            first_found: now,
+            last_found: now,
+            failing_since: None,
+        }
+    }
+
+    fn record_found(&mut self, now: Instant) {
+        self.last_found = now;
+        self.failing_since = None;
+    }
+
+    /// Returns whether this is the first failure in a row.
+    fn record_failure(&mut self, now: Instant) -> bool {
+        let is_first = self.failing_since.is_none();
+        self.failing_since.get_or_insert(now);
+        is_first
+    }
+
+    /// Whether the other name got the address after this one last had it, and resolves while this one fails.
+    fn is_superseded_by(self, other: Self) -> bool {
+        other.first_found > self.last_found
+            && self
+                .failing_since
+                .is_some_and(|since| other.last_found > since)
+    }
+}
 
 impl UpstreamGroups {
-    /// Resolves the name of one upstream, and updates its instances. If DNS fails, they stay.
+    /// Resolves the name of one upstream, and updates its instances.
     pub async fn follow_name(&self, group: &UpstreamGroup, connector: &Connector) {
         let earlier = group.instances_of(connector);
         let Some(any) = earlier.first().filter(|_| connector.has_name()) else {
             return;
         };
         let Some(found) = look_up(&any.upstream).await else {
+            // a site drops stale addresses itself, and a dead link or an older site says nothing about them
+            if any.upstream.remote_site().is_none() && any.address().is_some() {
+                self.drop_stale_addresses(group, connector, &earlier).await;
+            }
             return;
         };
+        for known in &earlier {
+            if known
+                .address()
+                .is_some_and(|address| found.contains(&address))
+            {
+                known.lookups.lock().record_found(Instant::now());
+            }
+        }
         // sorted, so that all nodes keep the same ones
         let found = BTreeSet::from_iter(found).into_iter();
         let mut addresses: Vec<_> = found.take(ADDRESSES_PER_NAME_MAX).map(Some).collect();
@@ -41,6 +95,50 @@ impl UpstreamGroups {
         // the addresses that have left serve until the health of all new ones is known
         self.replace_instances(group, connector, &probed, |address| {
             addresses.contains(&address)
+        });
+    }
+
+    /// After a failed lookup, drains the addresses that may belong to another service by now.
+    async fn drop_stale_addresses(
+        &self,
+        group: &UpstreamGroup,
+        connector: &Connector,
+        earlier: &[Arc<Instance>],
+    ) {
+        let mut is_first_failure = false;
+        for instance in earlier {
+            is_first_failure |= instance.lookups.lock().record_failure(Instant::now());
+        }
+        if is_first_failure {
+            tracing::warn!(
+                            app = %group.settings.app,
+                            upstream = %connector.origin(),
+                            "cannot resolve the upstream's name; its last addresses stay while they accept connections"
+            );
+        }
+        let checks = earlier
+            .iter()
+            .map(|instance| self.drop_if_stale(group, instance));
+        join_all(checks).await;
+    }
+
+    async fn drop_if_stale(&self, group: &UpstreamGroup, instance: &Instance) {
+        let is_taken = self
+            .list_instances()
+            .iter()
+            .any(|other| has_lost_address_to(instance, other));
+        if !is_taken && !is_unreachable(instance).await {
+            return;
+        }
+        let connector = instance.upstream.connector();
+        let stale = instance.address();
+        let is_last = group
+            .instances_of(connector)
+            .iter()
+            .all(|known| known.address() == stale);
+        let fallback = is_last.then(|| self.new_instance(&group.settings, connector, None));
+        self.replace_instances(group, connector, fallback.as_slice(), |address| {
+            address != stale
         });
     }
 
@@ -64,6 +162,33 @@ impl UpstreamGroups {
     }
 }
 
+/// Whether a different name newly resolves to the address and port of an instance on this node.
+fn has_lost_address_to(instance: &Instance, other: &Instance) -> bool {
+    let origin = instance.upstream.connector().origin();
+    let other_origin = other.upstream.connector().origin();
+    let lookups = *instance.lookups.lock();
+    let other_lookups = *other.lookups.lock();
+    other.address() == instance.address()
+        && other_origin.port() == origin.port()
+        && other_origin.host() != origin.host()
+        && other.upstream.remote_site().is_none()
+        && lookups.is_superseded_by(other_lookups)
+}
+
+/// Also connects by itself, because an app's only instance is rarely probed.
+async fn is_unreachable(instance: &Instance) -> bool {
+    if let Health::Down {
+        cause: UpstreamError::Unreachable(_),
+        ..
+    } = instance.health()
+    {
+        return true;
+    }
+    let connector = instance.upstream.connector();
+    let connected = connector.connect(instance.address(), CONNECT_TIMEOUT).await;
+    matches!(connected, Err(UpstreamError::Unreachable(_)))
+}
+
 /// The allowed addresses; `None` if DNS or the site does not give a list.
 async fn look_up(upstream: &Upstream) -> Option<Vec<IpAddr>> {
     if let Some(site) = upstream.remote_site() {
@@ -84,5 +209,27 @@ async fn look_up(upstream: &Upstream) -> Option<Vec<IpAddr>> {
             | AddressError::ReservedAddress(_)
             | AddressError::OwnPort(_),
         ) => Some(Vec::new()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn only_a_new_name_takes_over_an_address() {
+        let start = Instant::now();
+        let at = |secs| start + Duration::from_secs(secs);
+        let mut failing = Lookups::new(at(0));
+        failing.record_found(at(2));
+        assert!(failing.record_failure(at(4)));
+        assert!(!failing.record_failure(at(6)));
+        for (first, last, takes_over) in [(1, 7, false), (3, 3, false), (3, 5, true)] {
+            let mut other = Lookups::new(at(first));
+            other.record_found(at(last));
+            assert_eq!(failing.is_superseded_by(other), takes_over);
+        }
     }
 }

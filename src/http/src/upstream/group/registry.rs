@@ -87,6 +87,15 @@ impl UpstreamGroups {
         self.0.lock().by_app.get(app).cloned()
     }
 
+    /// The instances of all apps, without those that drain.
+    pub(super) fn list_instances(&self) -> Vec<Arc<Instance>> {
+        let current = self.0.lock();
+        let groups = current.by_app.values();
+        groups
+            .flat_map(|group| group.instances().to_vec())
+            .collect()
+    }
+
     pub fn revision(&self) -> u64 {
         self.0.lock().revision
     }
