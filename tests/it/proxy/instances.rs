@@ -464,3 +464,12 @@ async fn json_stream_gets_time_and_then_drains() {
     assert_eq!(reader.rest().await, "");
     deploy(&node, &[&new.url], &["--wait"]).await;
 }
+
+#[tokio::test]
+async fn only_reachable_instance_needs_no_response() {
+    let (node, _, [slow, other]) = pair().await;
+    slow.is_hung.store(true, Ordering::SeqCst);
+    await_state(&node, &slow.url, UpstreamState::Down).await;
+    other.stop().await;
+    await_state(&node, &slow.url, UpstreamState::Up).await;
+}

@@ -66,7 +66,9 @@ impl UpstreamError {
             Self::Untrusted(_) => {
                 "if this is the fingerprint of the service's certificate, pin it with `sojourn app set NAME --upstream-cert FINGERPRINT`"
             }
-            Self::Unhealthy(_) => "read the upstream's log, and check the app's health path",
+            Self::Unhealthy(_) => {
+                "read the upstream's log, or choose the path to probe with `sojourn app set NAME --health PATH`"
+            }
             Self::NoSite(_) => "choose a node with `sojourn app set NAME --via NODE`",
             Self::NoLink(_) => "check that the node runs, and can connect to every voter",
             Self::AtSite { .. } => "`sojourn status` says what to do at the site",

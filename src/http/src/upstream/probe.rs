@@ -19,13 +19,20 @@ use super::upload::Upload;
 /// Lets a service leave probes out of its access log.
 const USER_AGENT: &str = "sojourn-probe";
 
+/// What a probe needs from an app without a health path.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Expected {
+    Connection,
+    /// Any response for the app's URL.
+    Response,
+}
+
 impl Upstream {
-    /// Expects 2xx or 3xx at the route's health path. Without one, a connection is enough, or with
-    /// `needs_response` any response for the app's URL. A site reports what its own probes have found.
+    /// Expects 2xx or 3xx at the route's health path, if it has one. A site reports what its own probes have found.
     pub(super) async fn probe(
         &self,
         route: &ProxyRoute,
-        needs_response: bool,
+        expected: Expected,
     ) -> Result<(), UpstreamError> {
         if let Some(site) = self.remote_site() {
             return site.call(Purpose::Health, self.address).await.map(drop);
@@ -36,8 +43,8 @@ impl Upstream {
             .await?;
         let path = match &route.health {
             Some(health) => health.to_string(),
-            None if needs_response => route.start_page(),
-            None => return Ok(()),
+            None if expected == Expected::Connection => return Ok(()),
+            None => route.start_page(),
         };
         let checked = timeout(CONNECT_TIMEOUT, check_health(stream, route, &path)).await;
         checked
@@ -48,7 +55,10 @@ impl Upstream {
                 ))
             })
             .map_err(|cause| {
-                UpstreamError::Unhealthy(format!("the health check {path} failed: {cause}"))
+                UpstreamError::Unhealthy(match route.health {
+                    Some(_) => format!("the health check {path} failed: {cause}"),
+                    None => format!("GET {path} failed: {cause} (--health sets another path)"),
+                })
             })
     }
 }

@@ -123,7 +123,7 @@ fn describe(failure: &UpstreamFailure, nodes: &str) -> Finding {
         ),
         FailureCause::Unhealthy(why) | FailureCause::AtSite(why) => Finding::new(
             format!("the upstream {upstream} of the app {app} is unhealthy on {nodes}: {why}"),
-            "read the service's log, and check the app's `health` path",
+            "read the service's log, or choose the path to probe with `sojourn app set NAME --health PATH`",
         ),
     };
     // the nodes that report it change with restarts

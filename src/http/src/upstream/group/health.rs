@@ -28,6 +28,14 @@ impl Health {
         matches!(self, Self::Up | Self::Suspect)
     }
 
+    /// Whether its last connection succeeded, or none was tried yet.
+    pub(super) fn may_accept_connections(&self) -> bool {
+        match self {
+            Self::Unprobed | Self::Up | Self::Suspect => true,
+            Self::Down { cause, .. } => matches!(cause, UpstreamError::Unhealthy(_)),
+        }
+    }
+
     /// Whether this node is not meant to reach the instance, so that being down is no failure.
     pub fn is_at_other_site(&self) -> bool {
         matches!(self, Self::Down { cause, .. } if *cause == UpstreamError::OtherSite)

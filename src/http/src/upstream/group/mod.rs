@@ -28,6 +28,7 @@ use sojourn_base::config::{Config, ProxyRoute};
 use sojourn_base::limits::proxy::RETRY_INTERVAL;
 use tokio::time::{Instant, sleep};
 
+use super::probe::Expected;
 use super::{Access, Connector, ForwardError, Outgoing, SendError, UpstreamError};
 use crate::ResponseBody;
 use attempts::{Attempts, NextStep};
@@ -102,13 +103,27 @@ impl UpstreamGroup {
         self.instances().iter().any(|instance| instance.is_up())
     }
 
+    /// A connection is enough unless another instance could take the requests.
+    fn expected_of(&self, instance: &Instance) -> Expected {
+        let has_substitute = self.instances().iter().any(|other| {
+            // an instance without an address connects to any address of its name
+            let has_other_address =
+                other.address().is_some() && other.address() != instance.address();
+            let is_other_server = other.origin != instance.origin || has_other_address;
+            is_other_server && other.health().may_accept_connections()
+        });
+        if has_substitute {
+            Expected::Response
+        } else {
+            Expected::Connection
+        }
+    }
+
     /// Probes one of the instances or asks its site, and updates its health.
     pub async fn probe(&self, instance: &Instance) {
-        // a single instance gets the requests anyway
-        let needs_response = self.instances().len() > 1;
         let result = instance
             .upstream
-            .probe(&self.settings.route, needs_response)
+            .probe(&self.settings.route, self.expected_of(instance))
             .await;
         instance.update_health(|health| {
             // the next group may have another `health`

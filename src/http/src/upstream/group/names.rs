@@ -85,12 +85,11 @@ impl UpstreamGroups {
         if addresses.is_empty() {
             addresses.push(None);
         }
-        let needs_response = addresses.len() > 1 || group.instances().len() > 1;
         let probes = addresses
             .iter()
             .filter(|address| earlier.iter().all(|known| known.address() != **address))
             .map(|address| self.new_instance(&group.settings, connector, *address))
-            .map(|candidate| self.add_if_healthy(group, candidate, needs_response));
+            .map(|candidate| self.add_if_healthy(group, candidate));
         let probed = join_all(probes).await;
         // the addresses that have left serve until the health of all new ones is known
         self.replace_instances(group, connector, &probed, |address| {
@@ -143,14 +142,10 @@ impl UpstreamGroups {
     }
 
     /// A healthy address serves at once, without waiting for the probe of a silent one.
-    async fn add_if_healthy(
-        &self,
-        group: &UpstreamGroup,
-        candidate: Instance,
-        needs_response: bool,
-    ) -> Instance {
+    async fn add_if_healthy(&self, group: &UpstreamGroup, candidate: Instance) -> Instance {
         let upstream = &candidate.upstream;
-        let result = upstream.probe(&group.settings.route, needs_response).await;
+        let expected = group.expected_of(&candidate);
+        let result = upstream.probe(&group.settings.route, expected).await;
         candidate.update_health(|health| health.record(result, Instant::now()));
         if candidate.is_up() {
             let added = std::slice::from_ref(&candidate);

@@ -6,9 +6,11 @@
 use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, join_all};
+use sojourn_base::config::Origin;
 use tokio::time::Instant;
 
 use super::{GroupSettings, Health, Instance, UpstreamGroup, UpstreamGroups};
+use crate::upstream::probe::Expected;
 
 impl UpstreamGroups {
     /// Returns a group with these settings, whose names are resolved and whose instances are probed.
@@ -31,17 +33,15 @@ impl UpstreamGroups {
             let detached = self.detached();
             let group = detached.update(&[&settings]).remove(0);
             detached.follow_names(&group).await;
-            // Docker accepts connections at a published port before the service in the container does
-            let has_other_urls = serving
-                .is_none_or(|serving| serving.settings.route.upstreams != settings.route.upstreams);
+            let old_urls = serving
+                .map(|serving| serving.settings.route.upstreams.clone())
+                .unwrap_or_default();
             let instances = group.instances();
-            let needs_response = has_other_urls || instances.len() > 1;
-            join_all(
-                instances
-                    .iter()
-                    .map(|instance| probe_strictly(instance, &settings, needs_response)),
-            )
-            .await;
+            let probes = instances.iter().map(|instance| {
+                let expected = expected_in_deploy(&group, instance, &old_urls);
+                probe_strictly(instance, &settings, expected)
+            });
+            join_all(probes).await;
             self.remember_preflight(group.clone());
             group
         })
@@ -53,15 +53,20 @@ impl UpstreamGroups {
     }
 }
 
+fn expected_in_deploy(group: &UpstreamGroup, instance: &Instance, old_urls: &[Origin]) -> Expected {
+    if group.settings.route.upstreams == old_urls {
+        return group.expected_of(instance);
+    }
+    // Docker accepts connections at a published port before the service in the container does
+    Expected::Response
+}
+
 /// Unlike the probes of an instance that serves, this forgives no bad answer.
-async fn probe_strictly(instance: &Instance, settings: &GroupSettings, needs_response: bool) {
+async fn probe_strictly(instance: &Instance, settings: &GroupSettings, expected: Expected) {
     if matches!(instance.health(), Health::Down { .. }) {
         return;
     }
-    let result = instance
-        .upstream
-        .probe(&settings.route, needs_response)
-        .await;
+    let result = instance.upstream.probe(&settings.route, expected).await;
     instance.update_health(|health| {
         *health = Health::Unprobed;
         health.record(result, Instant::now());
