@@ -197,3 +197,14 @@ async fn second_app_reports_pages_below_the_stripped_prefix() {
     let said = run(&node, &command).await;
     assert!(said.contains("/users/admin is now open"), "{said}");
 }
+
+#[tokio::test]
+async fn deploy_keeps_the_paths_of_an_old_upstream() {
+    let service = EchoService::start().await;
+    let (node, _) = users(&service.url).await;
+    let new = EchoService::start().await;
+    let both = format!("--upstream {} --upstream {}", service.url, new.url);
+    let command = format!("app set users {both} --strip-path=false --wait");
+    let refusal = node.refused(&Vec::from_iter(command.split(' '))).await;
+    assert!(refusal.contains("list only the new upstreams"), "{refusal}");
+}

@@ -32,6 +32,7 @@ const REPLY_BYTES_MAX: u64 = 1 << 20;
 ///
 /// # Errors
 /// `Conflict` on a learner that would replace all upstreams, but cannot have the new ones probed.
+/// Also if the deploy changes `strip_path` for both old and new upstreams.
 pub async fn run(
     log: &RaftLog,
     config: &Config,
@@ -45,6 +46,12 @@ pub async fn run(
     let Some(route) = plan.to_route() else {
         return Ok(report);
     };
+    let serving = config
+        .proxied_apps()
+        .find_map(|(app, route)| (app.name == plan.app).then_some(route));
+    if let Some(serving) = serving {
+        check_strip_path(serving, &route)?;
+    }
     let facts = ClusterFacts::collect(log, log.member_statuses()).await;
     let may_ask = log.may_open_streams() && log.format() >= format::FLEETS;
     let (asked, unasked): (Vec<_>, Vec<_>) = facts
@@ -85,12 +92,13 @@ pub async fn run(
     if has_probed || !report.missing.is_empty() {
         return Ok(report);
     }
+    let keeps_one = serving.is_some_and(|serving| keeps_an_upstream(serving, &route));
     if unasked.is_empty() {
         report.missing.push(match &route.via {
             Some(via) => format!("the node {} is not in the cluster", via.name),
             None => "the built-in proxy is off on all nodes".to_owned(),
         });
-    } else if !log.may_open_streams() && !keeps_an_upstream(config, &plan.app, &route) {
+    } else if !log.may_open_streams() && !keeps_one {
         let why = "this learner cannot probe the new upstreams\nhint: run the command on a voter";
         return Err(Error::Conflict(why.into()));
     }
@@ -105,15 +113,29 @@ fn must_probe(node: &ClusterNodeDetails, route: &ProxyRoute) -> bool {
     }
 }
 
-fn keeps_an_upstream(config: &Config, name: &str, planned: &ProxyRoute) -> bool {
-    config.proxied_apps().any(|(app, route)| {
-        app.name == name
-            && route.has_same_site(planned)
-            && route
-                .upstreams
-                .iter()
-                .any(|upstream| planned.upstreams.contains(upstream))
-    })
+fn keeps_an_upstream(serving: &ProxyRoute, planned: &ProxyRoute) -> bool {
+    serving.has_same_site(planned)
+        && serving
+            .upstreams
+            .iter()
+            .any(|upstream| planned.upstreams.contains(upstream))
+}
+
+/// Refuses a `strip_path` that is meant for a new upstream, but would also apply to an old one.
+fn check_strip_path(serving: &ProxyRoute, planned: &ProxyRoute) -> Result<()> {
+    let adds_an_upstream = planned
+        .upstreams
+        .iter()
+        .any(|upstream| !serving.upstreams.contains(upstream));
+    if serving.strips_path != planned.strips_path
+        && adds_an_upstream
+        && keeps_an_upstream(serving, planned)
+    {
+        let why = "--strip-path would also change the paths that the old upstreams receive\n\
+                   hint: list only the new upstreams, or change --strip-path in a command of its own";
+        return Err(Error::Conflict(why.into()));
+    }
+    Ok(())
 }
 
 /// The upstreams that are down on a node; `None` if it does not answer.
