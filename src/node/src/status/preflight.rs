@@ -31,7 +31,7 @@ const REPLY_BYTES_MAX: u64 = 1 << 20;
 /// Runs one round.
 ///
 /// # Errors
-/// `Conflict` on a learner that would replace all upstreams, but cannot have the new ones probed.
+/// `Conflict` if the deploy would replace all upstreams, but no node can probe the new ones.
 /// Also if the deploy changes `strip_path` for both old and new upstreams.
 pub async fn run(
     log: &RaftLog,
@@ -100,6 +100,11 @@ pub async fn run(
         });
     } else if !log.may_open_streams() && !keeps_one {
         let why = "this learner cannot probe the new upstreams\nhint: run the command on a voter";
+        return Err(Error::Conflict(why.into()));
+    } else if serving.is_some() && !keeps_one {
+        let why = "no node can probe the new upstreams until the rolling upgrade is complete\n\
+                   hint: deploy in two steps: list the old and the new upstreams, and then only the new ones; \
+                   to change --via, leave out --wait";
         return Err(Error::Conflict(why.into()));
     }
     Ok(report)
