@@ -122,3 +122,17 @@ async fn deploy_needs_the_probe_of_every_node() {
     };
     eventually("the other node answers", names_cause).await;
 }
+
+#[tokio::test]
+async fn server_error_stops_a_deploy_without_health_path() {
+    let (node, _) = site(&Service::start().await.url).await;
+    node.done(&["app", "add", "shop", "--url=http://shop.example.com/busy"])
+        .await;
+    let new = Service::start().await;
+    let command = format!(
+        "app set shop --upstream {} --wait --wait-timeout=0",
+        new.url
+    );
+    let refusal = node.refused(&Vec::from_iter(command.split(' '))).await;
+    assert!(refusal.contains("status 503 (--health"), "{refusal}");
+}

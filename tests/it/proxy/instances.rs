@@ -75,7 +75,7 @@ impl Service {
             "/ready" if !self.is_ready.load(Ordering::SeqCst) => {
                 "HTTP/1.1 503 Starting\r\n\r\n".to_owned()
             }
-            "/busy" => "HTTP/1.1 503 Busy\r\n\r\n".to_owned(),
+            "/busy" | "/busy/" => "HTTP/1.1 503 Busy\r\n\r\n".to_owned(),
             _ => format!("HTTP/1.1 200 OK\r\n\r\n{}{body}", self.url),
         };
         wire.0.write_all(response.as_bytes()).await.ok()

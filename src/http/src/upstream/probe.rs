@@ -25,6 +25,8 @@ pub(super) enum Expected {
     Connection,
     /// Any response for the app's URL.
     Response,
+    /// A response for the app's URL that is not 5xx.
+    NoServerError,
 }
 
 impl Upstream {
@@ -46,7 +48,11 @@ impl Upstream {
             None if expected == Expected::Connection => return Ok(()),
             None => route.start_page(),
         };
-        let checked = timeout(CONNECT_TIMEOUT, check_health(stream, route, &path)).await;
+        let checked = timeout(
+            CONNECT_TIMEOUT,
+            check_health(stream, route, &path, expected),
+        )
+        .await;
         checked
             .unwrap_or_else(|_| {
                 Err(format!(
@@ -67,12 +73,17 @@ async fn check_health(
     stream: Box<dyn Stream>,
     route: &ProxyRoute,
     path: &str,
+    expected: Expected,
 ) -> Result<(), String> {
     let request = build_request(route, path).map_err(|e| e.to_string())?;
     let mut connection = Connection::open(stream).await.map_err(|e| describe(&e))?;
     let response = connection.send(request).await;
     let status = response.map_err(|e| describe(&e.into_error()))?.status();
-    if route.health.is_none() || status.is_success() || status.is_redirection() {
+    let is_good = match route.health {
+        Some(_) => status.is_success() || status.is_redirection(),
+        None => expected != Expected::NoServerError || !status.is_server_error(),
+    };
+    if is_good {
         return Ok(());
     }
     Err(format!("status {}", status.as_u16()))

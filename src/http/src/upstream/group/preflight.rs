@@ -54,6 +54,9 @@ impl UpstreamGroups {
 }
 
 fn expected_in_deploy(group: &UpstreamGroup, instance: &Instance, old_urls: &[Origin]) -> Expected {
+    if !old_urls.contains(instance.upstream.connector().origin()) {
+        return Expected::NoServerError;
+    }
     if group.settings.route.upstreams == old_urls {
         return group.expected_of(instance);
     }
