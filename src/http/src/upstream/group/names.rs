@@ -110,9 +110,9 @@ impl UpstreamGroups {
         }
         if is_first_failure {
             tracing::warn!(
-                            app = %group.settings.app,
-                            upstream = %connector.origin(),
-                            "cannot resolve the upstream's name; its last addresses stay while they accept connections"
+                app = %group.settings.app,
+                upstream = %connector.origin(),
+                "cannot resolve the upstream's name; its last addresses stay while they accept connections"
             );
         }
         let checks = earlier
