@@ -72,6 +72,26 @@ async fn other_accounts_are_no_invitations() {
 }
 
 #[tokio::test]
+async fn account_with_a_token_is_no_invitation() {
+    let shop = Shop::open(&[("users.auto_approve", "true")]).await;
+    shop.backend.create(ZOE).await;
+    let mut browser = shop.node.visitor();
+    browser.form("/signup", &[("email", ZOE)]).await;
+    let mail = shop.receive(ZOE, "Create your account").await;
+    run(
+        &shop.node,
+        &format!("token add {ZOE} --name script --scope profile"),
+    )
+    .await;
+    assert_eq!(browser.form(mail.path(), &NEW_ACCOUNT).await.status(), 409);
+    assert_eq!(shop.backend.act(ZOE, "invite").await, 409);
+    run(&shop.node, "settings set providers.corp.trust_email=true").await;
+    let mut zoe = shop.node.visitor();
+    shop.provider.sign_in(&mut zoe).await;
+    assert!(!zoe.is_signed_in().await);
+}
+
+#[tokio::test]
 async fn only_trusted_providers_accept_without_the_link() {
     let shop = Shop::open(&[]).await;
     let (_, created) = shop.backend.create(ZOE).await;

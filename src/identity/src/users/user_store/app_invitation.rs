@@ -89,7 +89,10 @@ fn find_unused_account(users: &Users, id: &str) -> io::Result<Option<Arc<User>>>
     let Some(row) = users.by_id(id)? else {
         return Ok(None);
     };
-    let is_used = can_sign_in(users, &row)? || users.history_of(id)?.last_sign_in.is_some();
+    // an operator can issue a token to an account that never signs in
+    let is_used = can_sign_in(users, &row)?
+        || !users.tokens_of(id)?.is_empty()
+        || users.history_of(id)?.last_sign_in.is_some();
     Ok((!is_used).then(|| row.user.clone()))
 }
 
