@@ -70,7 +70,9 @@ async fn app_approves_no_more_than_sign_up() {
         node.done(&["user", "invite", BOB]).await;
         assert_eq!(shop.create(BOB).await.0, 409);
         if !is_approved {
-            node.done(&["user", "invite", ADA]).await;
+            let refusal = node.refused(&["user", "invite", ADA]).await;
+            assert!(refusal.contains("an app has created"), "{refusal}");
+            node.done(&["user", "invite", ADA, "--admin"]).await;
             assert_eq!(shop.act(ADA, "disable").await, 409);
             assert_eq!(shop.delete(ADA).await, 409);
         }

@@ -158,13 +158,16 @@ impl Invitations {
         } = terms;
         self.log.needs(format::ACCOUNTS)?;
         let email = normalize_email(email)?;
-        if self
-            .users
-            .find_by_email(email.clone())
-            .await?
-            .is_some_and(|row| !is_replaceable(&row.user))
-        {
-            return Err(address_taken_error());
+        if let Some(holder) = self.users.find_by_email(email.clone()).await? {
+            if !is_replaceable(&holder.user) {
+                return Err(address_taken_error());
+            }
+            // an app must not be able to keep a new admin out
+            if holder.user.created_by_app && !makes_admin {
+                let why = "an app has created an account for this email address, and an invitation would replace it\n\
+                           hint: approve it and send a link, with `sojourn user approve` and `sojourn user link`, or delete it first";
+                return Err(Error::Conflict(why.into()));
+            }
         }
         self.check_room_for_invitation()?;
         let inviter = self.inviter_role(actor);
