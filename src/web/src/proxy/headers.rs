@@ -27,12 +27,13 @@ const HOP_BY_HOP: [&str; 9] = [
 ];
 
 /// Further headers of a client that no upstream receives. hyper answers `Expect`, and CGI turns `Proxy`
-/// into the variable `HTTP_PROXY`.
-const WITHHELD: [&str; 6] = [
+/// into the variable `HTTP_PROXY`. gunicorn removes `SCRIPT_NAME` from the path that the rules have checked.
+const WITHHELD: [&str; 7] = [
     "expect",
     "forwarded",
     "http2-settings",
     "proxy",
+    "script-name",
     "sojourn-token",
     "x-real-ip",
 ];
