@@ -19,7 +19,9 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use tokio::time::timeout;
 
 use super::ClusterFacts;
-use super::upstream_note::{FailureCause, UpstreamFailure, list_failed_upstreams};
+use super::upstream_note::{
+    FailureCause, UpstreamFailure, list_failed_addresses, list_failed_upstreams,
+};
 
 /// Begins the call. The plan follows, and the reply is a line with the upstreams that are down; both are JSON.
 const CALL_PREFIX: &str = "preflight\n";
@@ -196,5 +198,13 @@ async fn probe(
 ) -> Option<Vec<UpstreamFailure>> {
     let settings = GroupSettings::new(config, &plan.app, &plan.to_route()?);
     let group = groups.preflight(settings).await;
-    Some(list_failed_upstreams(&group))
+    let mut failures = list_failed_upstreams(&group);
+    if group.settings.route.health.is_none() {
+        // after the switch, any status would mark such an address up
+        let addresses = list_failed_addresses(&group).into_iter();
+        failures.extend(
+            addresses.filter(|failure| matches!(failure.cause, FailureCause::Unhealthy(_))),
+        );
+    }
+    Some(failures)
 }

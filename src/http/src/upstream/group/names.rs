@@ -9,6 +9,7 @@
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::join_all;
 use sojourn_base::limits::proxy::{ADDRESSES_PER_NAME_MAX, CONNECT_TIMEOUT, SITE_LINK_TIMEOUT};
@@ -18,6 +19,9 @@ use tokio::time::{Instant, timeout};
 use super::{Health, Instance, UpstreamGroup, UpstreamGroups};
 use crate::upstream::site::wire::{Purpose, read_addresses};
 use crate::upstream::{Connector, Upstream, UpstreamError};
+
+/// How long the addresses that have left a name serve while its new ones are probed. Another service may have them.
+const HANDOVER_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// When the name of an instance has resolved to its address.
 #[derive(Clone, Copy)]
@@ -90,9 +94,14 @@ impl UpstreamGroups {
             .filter(|address| earlier.iter().all(|known| known.address() != **address))
             .map(|address| self.new_instance(&group.settings, connector, *address))
             .map(|candidate| self.add_if_healthy(group, candidate));
-        let probed = join_all(probes).await;
-        // the addresses that have left serve until the health of all new ones is known
-        self.replace_instances(group, connector, &probed, |address| {
+        let probed = timeout(HANDOVER_TIME_MAX, join_all(probes)).await;
+        // the regular probes take over from those that are too slow
+        let instances = probed.unwrap_or_else(|_| {
+            let unprobed =
+                |address: &Option<IpAddr>| self.new_instance(&group.settings, connector, *address);
+            addresses.iter().map(unprobed).collect()
+        });
+        self.replace_instances(group, connector, &instances, |address| {
             addresses.contains(&address)
         });
     }
@@ -209,8 +218,6 @@ async fn look_up(upstream: &Upstream) -> Option<Vec<IpAddr>> {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
 
     #[test]
