@@ -27,6 +27,8 @@ def is_gain(question: tuple[str, str], old: Answers, new: Answers) -> bool:
     if adds_no_page(question, old, new):
         return False
     target, who = question
+    if passes(old.get((target, "a visitor"), "")):
+        return False
     before, after = old.get(question, ""), new.get(question, "")
     if who.endswith("max_age"):
         insider = new.get((target, who.replace("max_age", INSIDER)), "")
