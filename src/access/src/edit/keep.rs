@@ -72,7 +72,12 @@ impl Edit<'_> {
     /// The apps inside a removed one keep their restrictions when it is forgotten.
     pub(super) fn keep_inner_apps(&mut self, removed: &AppAtHost) {
         let apps = self.old_table.apps_at(&removed.url.site).iter();
-        let inner = apps.filter(|app| !app.is_removed && removed.encloses(&app.url));
+        let inner = apps.filter(|app| {
+            let mut enclosing = self.old_table.enclosing_apps(&app.name);
+            let is_inside =
+                removed.encloses(&app.url) || enclosing.any(|outer| outer.url == removed.url);
+            is_inside && !app.is_removed
+        });
         self.keep_restrictions(&inner.map(|app| app.name.clone()).collect());
     }
 

@@ -214,6 +214,24 @@ impl Table {
         hosts
             .filter(|app| !app.access.is_client)
             .flat_map(|app| self.apps_around(&app.url).into_iter().skip(1))
+            .chain(self.apps_around_callbacks(name))
+    }
+
+    /// The apps around the callbacks of a client that lie below the path of another app.
+    fn apps_around_callbacks(&self, name: &str) -> Vec<&AppAtHost> {
+        let client = self
+            .app(name)
+            .filter(|_| self.format >= format::NESTED_ACCESS);
+        let callbacks = client.into_iter().flat_map(|app| &app.connection.callbacks);
+        callbacks
+            .filter_map(|url| sources::parse_page(url))
+            .filter(|page| {
+                self.owner(page).is_some_and(|owner| {
+                    owner.name != name && owner.is_at_path() && owner.url.includes(page)
+                })
+            })
+            .flat_map(|page| self.apps_around(&page))
+            .collect()
     }
 
     /// Whether an app around this one has groups.

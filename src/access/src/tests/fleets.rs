@@ -174,6 +174,26 @@ fn inner_app_outlives_the_removed_one_around_it() {
 }
 
 #[test]
+fn client_below_an_app_changes_with_it() {
+    let mut cluster = Cluster::new();
+    cluster.run(&json!({"apps.api": proxied("/api", json!({"groups": ["temps"]}))}));
+    cluster.run(&json!({"apps.crm": {"callbacks": ["https://a.x.org/api/crm/callback"]}}));
+    for command in [
+        json!({"apps.api": staff_with_mfa()}),
+        json!({"apps.api": null}),
+        json!({"access.a.x.org/api": null}),
+    ] {
+        cluster.run(&command);
+        let crm = cluster.table.app("crm").expect("find the client");
+        assert_eq!(
+            json!(cluster.table.access_of(crm).non_empty()),
+            staff_with_mfa(),
+            "{command}"
+        );
+    }
+}
+
+#[test]
 fn unfinished_upgrade_opens_no_ignored_page() {
     let values = parse_settings(&json!({
         "access.*.x.org/admin": {"groups": ["ops"]},
