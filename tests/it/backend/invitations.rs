@@ -72,6 +72,21 @@ async fn other_accounts_are_no_invitations() {
 }
 
 #[tokio::test]
+async fn sign_up_replaces_no_account_of_an_app() {
+    let shop = Shop::open(&[]).await;
+    let (_, created) = shop.backend.create(ZOE).await;
+    let mut zoe = shop.node.visitor();
+    zoe.form("/signup", &[("email", ZOE)]).await;
+    let mail = shop.receive(ZOE, "Create your account").await;
+    run(&shop.node, &format!("user groups {ZOE} --add staff")).await;
+    assert_eq!(zoe.form(mail.path(), &NEW_ACCOUNT).await.status(), 409);
+    shop.node.visitor().form("/signup", &[("email", ZOE)]).await;
+    shop.receive(ZOE, "You already have").await;
+    let (_, found) = shop.backend.get(&format!("/{ZOE}")).await;
+    assert_eq!(found["id"], created["id"]);
+}
+
+#[tokio::test]
 async fn account_with_a_token_is_no_invitation() {
     let shop = Shop::open(&[("users.auto_approve", "true")]).await;
     shop.backend.create(ZOE).await;

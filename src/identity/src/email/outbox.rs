@@ -990,10 +990,13 @@ fn resolve_kind(
     holder: Option<&User>,
 ) -> Option<MailKind> {
     let is_taken = holder.is_some_and(|holder| !is_replaceable(holder));
+    let is_of_app = holder.is_some_and(|holder| holder.created_by_app);
     let is_own = user.is_some_and(|user| user.email == mail.to);
     match mail.kind {
         MailKind::ChangeEmail if is_own => None,
-        MailKind::SignUp | MailKind::ChangeEmail if is_taken => Some(MailKind::AddressTaken),
+        MailKind::SignUp | MailKind::ChangeEmail if is_taken || is_of_app => {
+            Some(MailKind::AddressTaken)
+        }
         MailKind::Invite if is_taken => None,
         // the link can also prove who the user is, so a verified address needs it, too
         MailKind::VerifyEmail if !is_own => None,

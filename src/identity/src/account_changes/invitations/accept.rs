@@ -51,7 +51,12 @@ impl Invitations {
         if let Some(credential) = credential {
             add = UserChange::Together(vec![add, credential]);
         }
-        let (change, end) = match self.users.find_replaceable_holder(&email).await? {
+        let holder = if is_invited {
+            self.users.find_holder_for_invitation(&email).await?
+        } else {
+            self.users.find_replaceable_holder(&email).await?
+        };
+        let (change, end) = match holder {
             Some(old) => (replace_user(&old, add), all_sessions_of(old.id.clone())),
             None => (add, None),
         };

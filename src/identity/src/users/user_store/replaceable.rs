@@ -34,6 +34,21 @@ impl UserStore {
     /// # Errors
     /// `Conflict` if another account has the address.
     pub(crate) async fn find_replaceable_holder(&self, email: &str) -> Result<Option<Arc<User>>> {
+        match self.find_holder_for_invitation(email).await? {
+            // an app knows its account by the id; a recovery gives it to the owner
+            Some(user) if user.created_by_app => Err(address_taken_error()),
+            found => Ok(found),
+        }
+    }
+
+    /// Likewise for an admin's invitation, which also replaces an account that an app has created.
+    ///
+    /// # Errors
+    /// The same.
+    pub(crate) async fn find_holder_for_invitation(
+        &self,
+        email: &str,
+    ) -> Result<Option<Arc<User>>> {
         // an admin may have approved the account on another node just now
         self.log.refresh().await?;
         match self.find_by_email(email.to_owned()).await? {
