@@ -75,8 +75,7 @@ class ListedChanges:
         pages = [Page.parse(target) for target in targets if not target.startswith("app:")]
         on_host = [listed for listed in pages if self.covers_host(listed.host, page.host)]
         lacks_credential = question not in old or question not in new
-        is_always_refused = not passes(old.get(question, "")) and not passes(new.get(question, ""))
-        if lacks_credential and is_always_refused:
+        if lacks_credential and not passes(new.get(question, "")):
             # a change at any page can decide whether keys and tokens are issued for its host
             return bool(on_host)
         if page.path == AMBIGUOUS_PATH:
