@@ -15,7 +15,7 @@ use tokio::time::Instant;
 use super::GroupSettings;
 use super::choice::InstanceId;
 use super::health::Health;
-use super::names::Lookups;
+use super::lookups::Lookups;
 use crate::endless::Ending;
 use crate::upstream::site::wire::Call;
 use crate::upstream::site::{SharedLink, Site};

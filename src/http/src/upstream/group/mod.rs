@@ -11,6 +11,7 @@ mod calls;
 mod choice;
 mod health;
 mod instance;
+mod lookups;
 mod names;
 mod preflight;
 mod registry;
