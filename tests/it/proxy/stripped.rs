@@ -31,7 +31,7 @@ async fn users(upstream: &str) -> (TestNode, TestBrowser) {
 async fn prefix_moves_from_path_to_header() {
     let service = EchoService::start().await;
     let (node, ada) = users(&service.url).await;
-    let forged = "X-Forwarded-Prefix: /evil\r\nX_Forwarded_Prefix: /evil\r\nSCRIPT_NAME: /evil\r\n";
+    let forged = "X-Forwarded-Prefix: /evil\r\nX_Forwarded_Prefix: /evil\r\nSCRIPT_NAME: /evil\r\nX-Script-Name: /evil\r\n";
     for (request, more, expected) in [
         ("GET /users/", forged, "/"),
         (

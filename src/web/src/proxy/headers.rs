@@ -27,8 +27,8 @@ const HOP_BY_HOP: [&str; 9] = [
 ];
 
 /// Further headers of a client that no upstream receives. hyper answers `Expect`, and CGI turns `Proxy`
-/// into the variable `HTTP_PROXY`. gunicorn removes `SCRIPT_NAME` from the path that the rules have checked.
-const WITHHELD: [&str; 7] = [
+/// into the variable `HTTP_PROXY`. gunicorn and WSGI middleware cut a script name from the checked path.
+const WITHHELD: [&str; 8] = [
     "expect",
     "forwarded",
     "http2-settings",
@@ -36,6 +36,7 @@ const WITHHELD: [&str; 7] = [
     "script-name",
     "sojourn-token",
     "x-real-ip",
+    "x-script-name",
 ];
 
 /// Services believe these about the user or the original request. Those of attributes begin with `remote-`.
