@@ -19,7 +19,10 @@ pub(super) struct OwnConditions<'a> {
 impl OwnConditions<'_> {
     /// Replaces the rows of the `view` that admit somebody whom the app's options refuse.
     pub fn enforce(&self, view: &mut SettingValues) {
-        if !self.app.values.options().restricting().is_empty() {
+        // with groups, `enclosing` and `ceiling` have protected the conditions already
+        let has_bare_conditions = self.app.has_conditions() && !self.app.has_groups();
+        let closes_openings = !self.app.values.restricting().emptied().is_empty();
+        if has_bare_conditions || closes_openings {
             limit_pages(self.app.place, self.written, view, |page, row| {
                 self.limit(page, row)
             });
