@@ -209,6 +209,22 @@ async fn page_asks_before_it_drops_a_condition() {
     save(&mut admin, PAGE, &lax).await;
     let sentence = "instead of members of staff (with a second factor, authenticated within 1h)";
     assert_has(&read(&mut admin, "/admin/changes").await, &[sentence]);
+
+    // a public page that is protected again gets the conditions of its app
+    let status = "api.example.com/status";
+    run(
+        &node,
+        "app add api --url https://api.example.com --factor 2",
+    )
+    .await;
+    run(&node, &format!("settings allow {status} --public")).await;
+    save(
+        &mut admin,
+        PAGE,
+        &[("door", status), ("place", status), ("groups", "staff")],
+    )
+    .await;
+    assert_eq!(value(&node, &format!("access.{status}")).await["factor"], 2);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -265,9 +265,13 @@ impl RuleForm {
         }
         let entered = values.enter(ValueKey::Rule(target), self.to_table()?);
         entered.map_err(|it| invalid_setting("", it))?;
+        // the form of such a rule shows no conditions, so the admin has removed none
+        let earlier = find_rule(context, &self.door).await?;
+        let keeps_conditions =
+            earlier.is_none_or(|rule| rule.policy.is_public() || rule.policy.is_clients_only());
         let edit = SettingsEdit {
             revision,
-            keeps_conditions: self.door.is_empty(),
+            keeps_conditions,
             keeps_wildcards: true,
             ..values.into()
         };
