@@ -237,7 +237,7 @@ fn plan_removals(
     // an app loses its whole host beside an app of the file, so a rule keeps that host closed
     let joined: BTreeSet<Site> = named.to_apps().iter().flat_map(AppConfig::sites).collect();
     for app in kept_apps().flat_map(|app| table.hosts_of(&app.name)) {
-        if let Some(host) = app.place.as_ref().filter(|it| it.is_whole_site())
+        if let Some(host) = app.place.as_ref().filter(|place| place.is_whole_site())
             && joined.contains(&host.site)
             && cluster.policy_at(host).is_none()
             && !app.access.own.is_empty()

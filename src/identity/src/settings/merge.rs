@@ -50,8 +50,8 @@ impl Cluster<'_> {
         if let ValueKey::Rule(target) = key {
             let sources = self.table.source_apps(target).into_iter();
             let mut apps: Vec<_> = sources
-                .filter(|it| !it.is_removed)
-                .map(|it| &it.name)
+                .filter(|app| !app.is_removed)
+                .map(|app| &app.name)
                 .collect();
             if let Site::App(name) = &target.site
                 && self.table.rows.contains(key)
@@ -108,7 +108,7 @@ impl Cluster<'_> {
     /// Whether an app without groups would need no sign-in.
     fn has_public_host(self, app: &str) -> bool {
         let mut at_host = self.table.hosts_of(app).into_iter();
-        at_host.any(|it| policy_for(&it.url, self.values).is_public())
+        at_host.any(|app| policy_for(&app.url, self.values).is_public())
     }
 
     /// Whether it has this value, or has had it.

@@ -175,7 +175,7 @@ pub fn check_file_access(config: &Config) -> Result<Vec<SettingsProblem>> {
     }
     for (site, at_host) in &table.hosts {
         let host = table.rows.policy_at(&site.clone().into());
-        if at_host.iter().any(|it| it.covers_rest_of_host)
+        if at_host.iter().any(|app| app.covers_rest_of_host)
             && host.is_some_and(Policy::is_clients_only)
         {
             warnings.push(SettingsProblem::new(

@@ -60,9 +60,9 @@ fn describe(target: &Target, stored: &StoredSettings) -> Option<String> {
     let table = stored.table();
     let row = table.rows.policy_at(target)?;
     let at_host = table.apps_at(&target.site);
-    let app = at_host.iter().find(|it| {
-        !it.is_removed && (it.url == *target || target.is_whole_site() && at_host.len() == 1)
-    });
+    let has_host_alone = target.is_whole_site() && at_host.len() == 1;
+    let mut present = at_host.iter().filter(|app| !app.is_removed);
+    let app = present.find(|app| app.url == *target || has_host_alone);
     let is_place = app.is_some() || target.is_whole_site();
     let Rule {
         target: source,

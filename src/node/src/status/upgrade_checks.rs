@@ -37,7 +37,8 @@ impl UpgradeImpact {
 
 pub fn check_upgrade(facts: &ClusterFacts) -> Vec<Finding> {
     let upgrade = &facts.upgrade;
-    let (format, newest) = (upgrade.format, upgrade.newest);
+    let format = upgrade.format;
+    let newest = upgrade.newest;
     if format >= newest {
         return Vec::new();
     }

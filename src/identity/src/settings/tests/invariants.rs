@@ -289,7 +289,7 @@ async fn check_tightening(history: &[Json]) {
         let around = stored.table().apps_around(&app.url);
         let factor = std::iter::once(app)
             .chain(around)
-            .find_map(|it| it.access.own.get(Aspect::Factor));
+            .find_map(|app| app.access.own.get(Aspect::Factor));
         let is_exempt = factor == Some(&AccessValue::SecondFactor(false));
         assert_eq!(audience.options.second_factor, !is_exempt, "{name}");
         if is_exempt || audience.admits(&GROUPS.map(str::to_owned)) {
