@@ -92,10 +92,6 @@ pub fn injected_delay() -> std::time::Duration {
     std::time::Duration::from_millis(if is_long { 1_050 } else { 0 })
 }
 
-/// How long a slow disk delays a read under [`Fault::LateConfirmation`]: enough for a node that is
-/// back to catch up.
-pub const SLOW_READ: std::time::Duration = std::time::Duration::from_millis(100);
-
 /// No delay: this build has no faults.
 #[cfg(not(feature = "planted"))]
 pub const fn injected_delay() -> std::time::Duration {

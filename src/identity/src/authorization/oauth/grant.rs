@@ -361,8 +361,9 @@ impl OAuth {
         let Some(proof) = proof else {
             return Ok(None);
         };
-        if fault_injection::is_injected(Fault::LateConfirmation) {
-            tokio::time::sleep(fault_injection::SLOW_READ).await;
+        if fault_injection::is_injected(Fault::LateConfirmation) && !self.log.is_fresh() {
+            // imitates a disk so slow that this node catches up during the read
+            self.log.refresh().await?;
         }
         let Some(user) = grant.find_user(&self.users, &self.config, proof).await? else {
             return Ok(None);
