@@ -33,7 +33,7 @@ use tokio_rustls::rustls::pki_types::CertificateDer;
 
 use crate::harness::{Pebble, TestNode, eventually, free_address};
 use crate::proxy::wire::EchoService;
-use relay::Relay;
+use relay::{CHALLENGE, Held, Moment, Relay};
 
 /// The host of `public_url`.
 const ID: &str = "id.example.test";
@@ -193,6 +193,25 @@ async fn settled(data: &Path, host: &str) -> CertificateView {
     })
     .await;
     found.expect("find the host")
+}
+
+/// Renews a certificate, and holds the request that asks the CA to validate the host.
+///
+/// An order has no such request if the CA reuses its authorization. Then the renewal is repeated.
+async fn renew_until_challenged(relay: &Relay, data: &Path, host: &str) -> Held {
+    let held = relay.hold(Moment::Before, CHALLENGE);
+    let renewals = async {
+        loop {
+            let mut client = ControlClient::connect(data).expect("connect to the node");
+            let request = CertificateRequest::Renew { host: host.into() };
+            let () = client.call(request).expect("request a renewal");
+            assert_eq!(settled(data, host).await.last_error, None);
+        }
+    };
+    tokio::select! {
+        () = held.arrival() => held,
+        never = renewals => never,
+    }
 }
 
 /// The certificate that a node presents. A browser that trusts only this CA must accept it.

@@ -8,8 +8,8 @@ use std::process::Command;
 use sojourn_control::protocol::CertificateHealth;
 
 use super::cluster::{plain_setup, with_acme};
-use super::relay::{CHALLENGE, FINALIZE, Fault, Moment, NEW_ORDER, Relay};
-use super::{ID, Server, Site, WIKI, served, settled};
+use super::relay::{FINALIZE, Fault, NEW_ORDER, Relay};
+use super::{ID, Server, Site, WIKI, renew_until_challenged, served, settled};
 use crate::harness::{Pebble, eventually, free_address};
 use crate::process::cluster::{leads, together, until};
 use crate::stolen::REPORT_UNLISTED;
@@ -170,22 +170,22 @@ async fn nsupdate_renews_wildcard_across_killed_leader() {
     });
     let mut programs = together(&setups);
     assert_eq!(settled(&setups[0].data(), WILDCARD).await.last_error, None);
-    let first = served(&pebble, https[0], ID).await;
     assert_eq!(look_up(port, RECORD, "TXT"), "");
 
-    let held = relay.hold(Moment::Before, CHALLENGE);
-    let _request = Server::start(&mut setups[0].command(&["certificate", "renew", WILDCARD]));
-    held.arrival().await;
+    let held = renew_until_challenged(&relay, &setups[0].data(), WILDCARD).await;
+    let old = served(&pebble, https[0], ID).await;
+    let orders = relay.count(NEW_ORDER);
     assert_ne!(look_up(port, RECORD, "TXT"), "");
     let leader = setups.iter().position(leads).expect("find the leader");
     programs.remove(leader).kill();
     drop(held);
     for at in [(leader + 1) % 3, (leader + 2) % 3] {
         eventually("the node has the renewed wildcard", async || {
-            served(&pebble, https[at], WIKI).await != first
+            served(&pebble, https[at], WIKI).await != old
         })
         .await;
     }
     assert_eq!(look_up(port, RECORD, "TXT"), "");
-    assert_eq!([NEW_ORDER, FINALIZE].map(|it| relay.count(it)), [2, 2]);
+    assert_eq!(relay.count(NEW_ORDER), orders);
+    assert_eq!(relay.count(FINALIZE), orders);
 }

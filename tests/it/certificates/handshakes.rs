@@ -2,9 +2,9 @@
 
 use sojourn_control::protocol::CertificateHealth;
 
-use super::relay::{ANY, CHALLENGE, Moment};
+use super::relay::ANY;
 use super::tls_client::{certificate_of, contains, get, handshake, is_temporary, presented};
-use super::{ID, Site, WIKI, list, settled, unopened_node};
+use super::{ID, Site, WIKI, list, renew_until_challenged, settled, unopened_node};
 use crate::harness::free_address;
 
 const ACME_TLS: &str = "acme-tls/1";
@@ -61,10 +61,8 @@ async fn handshakes_cause_no_order_and_no_write() {
 #[ignore = "needs Pebble (.ci/run)"]
 async fn only_the_ca_protocol_gets_the_challenge() {
     let site = Site::start().await;
+    let held = renew_until_challenged(&site.relay, &site.node.data(), ID).await;
     let old = site.served(ID).await;
-    let held = site.relay.hold(Moment::Before, CHALLENGE);
-    site.node.pass(site.next_wait(ID).await + 1);
-    held.arrival().await;
 
     let challenge = handshake(site.https, ID, &[ACME_TLS]).await;
     let challenge = challenge.expect("get the challenge");

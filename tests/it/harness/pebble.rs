@@ -1,6 +1,9 @@
 //! Pebble: the test CA of Let's Encrypt, and a DNS server for it, both on loopback.
 //!
 //! Every host name resolves to 127.0.0.1, and Pebble validates at one port that the test chooses.
+//!
+//! A renewal may succeed without a validation. Like real CAs, Pebble reuses a valid authorization:
+//! for one order in a hundred, even with `PEBBLE_AUTHZREUSE=0`.
 
 use std::fs;
 use std::net::SocketAddr;

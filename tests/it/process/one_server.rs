@@ -275,10 +275,20 @@ async fn guide_for_one_server_works_as_written() {
 
     // a failed order names its cause, and the certificate stays
     pebble.set_address("wiki.example.com", "127.0.0.3").await;
-    let failed = server.try_run("sojourn certificate renew wiki.example.com");
-    let message = String::from_utf8_lossy(&failed.stderr);
-    assert_eq!(failed.status.code(), Some(1), "{message}");
-    assert!(message.contains("got no new certificate"), "{message}");
+    until("the CA validates the host again", || {
+        let before = serial();
+        let renewal = server.try_run("sojourn certificate renew wiki.example.com");
+        if renewal.status.success() {
+            // the CA has reused its authorization
+            assert_ne!(serial(), before);
+            return false;
+        }
+        let message = String::from_utf8_lossy(&renewal.stderr);
+        assert_eq!(renewal.status.code(), Some(1), "{message}");
+        assert!(message.contains("got no new certificate"), "{message}");
+        assert_eq!(serial(), before);
+        true
+    });
     let listed = server.run("sojourn certificate list --json");
     let listed: Value = serde_json::from_str(&listed).expect("parse the list");
     let wiki = &listed[1];
