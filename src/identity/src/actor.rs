@@ -7,7 +7,7 @@ use sojourn_base::backend_rights::BackendRights;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
 use sojourn_store::state::User;
-use sojourn_store::state::activity::Way;
+use sojourn_store::state::sqlite::activity::Way;
 
 use crate::permission::{Permission, not_admin_error};
 use crate::settings_store::consent::Consent;

@@ -7,7 +7,7 @@ use sojourn_base::config::{
     Config, Member, ProxyRoute, SettingValues, SettingsProblem, Value, is_local_url,
 };
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::deliveries::Backlog;
+use sojourn_store::state::sqlite::deliveries::Backlog;
 use utoipa::ToSchema;
 
 /// The state of an app's webhook.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value as Json;
 use sojourn_access::edit::EditKind;
 use sojourn_base::config::{Collection, Setting, SettingValues, Site, ValueKey};
-use sojourn_store::state::activity::{Action, ActivityEvent, Detail, DetailKey};
+use sojourn_store::state::sqlite::activity::{Action, ActivityEvent, Detail, DetailKey};
 
 use super::record::SettingsRevision;
 use super::{Draft, StoredSettings};

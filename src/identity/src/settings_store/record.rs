@@ -11,9 +11,9 @@ use sojourn_base::clock::Millis;
 use sojourn_base::config::{Value, ValueKey, ValueKind, ViaNodes};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
-use sojourn_store::state::activity::Way;
 use sojourn_store::state::codec::{self, Framed};
 use sojourn_store::state::format;
+use sojourn_store::state::sqlite::activity::Way;
 use utoipa::ToSchema;
 
 use crate::actor::{Actor, Author};

@@ -53,7 +53,7 @@ use sojourn_identity::OutboxSummary;
 use sojourn_identity::activity::DroppedEvents;
 use sojourn_raft::{LinkFailure, MemberStatus, RaftLog};
 use sojourn_store::replicated_log::ReplicatedLog as _;
-use sojourn_store::state::deliveries::Backlog;
+use sojourn_store::state::sqlite::deliveries::Backlog;
 
 use super::backups::duty;
 use certificate_checks::CertificatesNote;

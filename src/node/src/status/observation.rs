@@ -143,7 +143,7 @@ fn find_broken_links(facts: &ClusterFacts) -> Vec<Problem> {
 #[cfg(test)]
 mod tests {
     use sojourn_control::protocol::CertificateValidity;
-    use sojourn_store::state::deliveries::{Backlog, Receiver};
+    use sojourn_store::state::sqlite::deliveries::{Backlog, Receiver};
 
     use super::super::checks::find_problems;
     use super::super::checks::tests::{facts, node};

@@ -2,7 +2,7 @@
 
 use sojourn_base::limits::webhooks::{BATCH_MAX, KEEP_MS};
 use sojourn_store::state::State;
-use sojourn_store::state::deliveries::Backlog;
+use sojourn_store::state::sqlite::deliveries::Backlog;
 
 use super::ClusterFacts;
 use super::finding::{Finding, HOUR_MS, describe_time};

@@ -93,8 +93,8 @@ use self::sessions::{
     begin_session, edit_session, end_sessions, end_user_sessions, renew_proof, touch_sessions,
 };
 use self::uses::{consume_use, grant_uses, transfer_use};
-use crate::state::activity::ActivityEvent;
 use crate::state::codec::Framed;
+use crate::state::sqlite::activity::ActivityEvent;
 use crate::state::{Change, Effect, Entry, Key, NEVER, UserChange};
 
 /// Decides one `Op`, and adds its effects to the overlay. After a change to users, the caller adds

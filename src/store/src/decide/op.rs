@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 
 use super::redis::{Commands, Refusal, Reply};
-use crate::state::activity::ActivityEvent;
 use crate::state::codec::{self, Framed};
+use crate::state::sqlite::activity::ActivityEvent;
 use crate::state::{Entry, Key, Proof, SignedIn, UserChange, UserOutcome};
 
 /// A request to change the replicated state.

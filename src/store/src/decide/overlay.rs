@@ -16,8 +16,8 @@ use sojourn_base::limits::{
 
 use super::RunMode;
 use super::redis::ReceiverCounter;
+use crate::state::cache::memory_usage::MemoryOwner;
 use crate::state::format::NEWEST;
-use crate::state::memory_usage::MemoryOwner;
 use crate::state::{Effect, Entries, Entry, Key, KeyPrefixes, SessionMeta, read_epoch};
 
 /// A lookup itself takes a microsecond. One that takes longer than this has done other work.

@@ -13,7 +13,7 @@ use super::merge_patch::{apply_merge_patch, take_over_members};
 use super::overlay::MemoryClass;
 use super::tombstone::tombstone_deadline;
 use super::{BeginSession, EditSession, EndUserSessions, Outcome, Overlay};
-use crate::state::memory_usage::MemoryOwner;
+use crate::state::cache::memory_usage::MemoryOwner;
 use crate::state::{Effect, Entry, Key, NEVER, Proof, SessionMeta};
 
 /// The most bytes of keys that get tombstones when all sessions of a user end, counting app-created

@@ -16,8 +16,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use smallvec::SmallVec;
 use sojourn_base::clock::Millis;
 
+use super::cache::large_collection::LargeCollection;
 use super::key::Key;
-use super::large_collection::LargeCollection;
 use super::session_meta::{ClientHash, SessionMeta, SessionMetaRef};
 
 /// The deadline of entries that never expire.

@@ -48,55 +48,28 @@
 //!   new database file, which replace the old ones together. This needs memory for both until the
 //!   last reader of the old generation is done.
 
-pub mod activity;
 pub mod app;
-mod app_usage;
-mod client_usage;
+pub mod cache;
 pub mod codec;
-mod collection_edit;
-pub mod deliveries;
-pub mod entries;
 pub mod entry;
-mod epochs;
-mod expiry_queue;
 mod factor;
-mod factor_rows;
 pub mod files;
 pub mod format;
-mod frame_rows;
-mod history;
 pub mod key;
-mod key_hash;
-mod key_index;
 pub mod key_prefixes;
-mod large_collection;
-pub(crate) mod memory_usage;
 mod notification;
-mod previous_rows;
 mod profile;
 mod proof;
 mod provider_account;
-mod provider_rows;
-mod recent_writes;
 pub mod record;
-mod rope;
-mod row_crc;
 pub mod session_meta;
 mod sharded;
 pub mod snapshot;
+pub mod sqlite;
 #[cfg(test)]
 pub(crate) mod tests;
 pub mod token;
-mod token_rows;
 pub mod user;
-mod user_changes;
-mod user_meta;
-mod user_rows;
-mod user_sessions;
-mod user_summaries;
-mod user_tables;
-mod username_rows;
-pub mod users;
 pub(crate) mod varint;
 
 use std::io;
@@ -111,30 +84,30 @@ use sojourn_base::fault_injection::{self, Fault};
 use tokio::sync::Notify;
 
 pub use app::{AppRecord, OauthClient};
-pub use collection_edit::{CollectionEdit, EditBase};
-pub use entries::Entries;
+pub use cache::Entries;
+pub use cache::collection_edit::{CollectionEdit, EditBase};
+pub use cache::epochs::read_epoch;
+pub use cache::large_collection::{LargeCollection, Order, Splice};
+pub use cache::rope::Rope;
 pub use entry::{Entry, EntryKind, LATE_SAVE_MS, NEVER};
-pub use epochs::read_epoch;
 pub use factor::{Factor, FactorKind};
 pub use format::ClusterFormat;
-pub use history::{ChangeKind, History, RecordedChange};
 pub use key::Key;
 pub use key_prefixes::KeyPrefixes;
-pub use large_collection::{LargeCollection, Order, Splice};
 pub use notification::{Notification, SessionEvent};
 pub use profile::Profile;
 pub use proof::{AuthMethods, Proof};
 pub use provider_account::ProviderAccount;
 pub use record::{Change, Effect, LinkUse, NewUser, Record, UserChange, UserOutcome};
-pub use rope::Rope;
 pub use session_meta::{AuthMethod, SessionMeta, SessionMetaRef, SignedIn, UserId};
 pub use snapshot::Generation;
+pub use sqlite::Users;
+pub use sqlite::history::{ChangeKind, History, RecordedChange};
+pub use sqlite::user_summaries::UserSummary;
 pub use token::{GuestLink, PersonalAccessToken, Scopes, TokenKind};
 pub use user::{
     AccountStatus, Attributes, Expiry, LanguageEdit, Role, User, UserEdit, UserExtension, UserRow,
 };
-pub use user_summaries::UserSummary;
-pub use users::Users;
 
 use files::users_path;
 

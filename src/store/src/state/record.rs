@@ -14,12 +14,12 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 
-use super::activity::{ActivityEvent, ActivityKind};
+use super::cache::collection_edit::CollectionEdit;
 use super::codec::{self, Framed};
-use super::collection_edit::CollectionEdit;
-use super::deliveries::DeliveryReport;
-use super::history::RecordedChange;
 use super::profile::{Profile, stored_names};
+use super::sqlite::activity::{ActivityEvent, ActivityKind};
+use super::sqlite::deliveries::DeliveryReport;
+use super::sqlite::history::RecordedChange;
 use super::{
     AccountStatus, Entry, Factor, Key, Notification, PersonalAccessToken, ProviderAccount, Role,
     User, UserEdit, format,

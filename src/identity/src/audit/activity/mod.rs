@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::Op;
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::activity::ActivityFilter;
-pub use sojourn_store::state::activity::{Action, ActivityKind, Detail, DetailKey, Way};
+use sojourn_store::state::sqlite::activity::ActivityFilter;
+pub use sojourn_store::state::sqlite::activity::{Action, ActivityKind, Detail, DetailKey, Way};
 use sojourn_store::state::{UserChange, format};
 use utoipa::ToSchema;
 

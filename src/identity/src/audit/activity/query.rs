@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::config::AppConfig;
 use sojourn_base::error::{Error, Result};
-use sojourn_store::state::activity::{Action, ActivityFilter, Lifetime};
+use sojourn_store::state::sqlite::activity::{Action, ActivityFilter, Lifetime};
 use utoipa::IntoParams;
 
 use super::Activity;

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use sojourn_base::clock::Millis;
 use sojourn_store::state::Users;
-use sojourn_store::state::activity::{Action, ActivityFilter, ActivityKind, EventSummary};
+use sojourn_store::state::sqlite::activity::{Action, ActivityFilter, ActivityKind, EventSummary};
 
 /// In every time zone, hours begin at a multiple of this.
 const SLOT_MS: Millis = 15 * 60_000;

@@ -4,7 +4,7 @@ use std::io;
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::{Millis, format_rfc3339, rfc3339};
-use sojourn_store::state::activity::{Action, ActivityEvent, Detail, DetailKey, Way};
+use sojourn_store::state::sqlite::activity::{Action, ActivityEvent, Detail, DetailKey, Way};
 use sojourn_store::state::{Profile, Users};
 use utoipa::ToSchema;
 

@@ -8,8 +8,8 @@ use sojourn_base::clock::{Millis, format_rfc3339, rfc3339};
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::activity::ActivityKind;
 use sojourn_store::state::codec::{self, Framed};
+use sojourn_store::state::sqlite::activity::ActivityKind;
 use sojourn_store::state::{Key, State, format};
 use utoipa::ToSchema;
 

@@ -7,7 +7,7 @@
 //! The same rule applies within each group: among the members of a crowd, among the actions of a source,
 //! and among the subjects of an action. So nobody hides one deed behind many others.
 
-use sojourn_store::state::activity::Action;
+use sojourn_store::state::sqlite::activity::Action;
 
 use super::source::Source;
 

@@ -33,10 +33,10 @@ use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::Op;
 use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog};
-use sojourn_store::state::activity::{
+use sojourn_store::state::codec::Framed;
+use sojourn_store::state::sqlite::activity::{
     Action, ActivityEvent, ActivityFilter, Detail, DetailKey, Way,
 };
-use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{
     Entries, Notification, NotificationReceiver, Record, State, UserChange, format,
 };

@@ -10,7 +10,7 @@ use std::io;
 
 use sojourn_base::clock::Millis;
 use sojourn_base::limits::ACTIVITY_NEW_ACCOUNT_MS;
-use sojourn_store::state::activity::{
+use sojourn_store::state::sqlite::activity::{
     Action, ActivityEvent, ActivityKind, DetailKey, IDS_PER_READ,
 };
 use sojourn_store::state::{UserChange, Users};

@@ -11,8 +11,8 @@ use std::collections::{HashMap, VecDeque};
 
 use sojourn_base::clock::Millis;
 use sojourn_base::limits::ACTIVITY_QUEUE_MAX;
-use sojourn_store::state::activity::{ActivityEvent, ActivityKind};
 use sojourn_store::state::codec::Framed;
+use sojourn_store::state::sqlite::activity::{ActivityEvent, ActivityKind};
 
 use super::dropped::Losses;
 use super::source::Source;
@@ -134,7 +134,7 @@ fn groups_of(kind: ActivityKind, source: Source) -> impl Iterator<Item = Group> 
 
 #[cfg(test)]
 mod tests {
-    use sojourn_store::state::activity::{Action, Way};
+    use sojourn_store::state::sqlite::activity::{Action, Way};
 
     use super::*;
 

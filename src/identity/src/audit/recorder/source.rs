@@ -11,7 +11,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::limits::ACTIVITY_NEW_ACCOUNT_MS;
 use sojourn_base::listen::connection_limit::{client_network, site_network};
 use sojourn_store::state::User;
-use sojourn_store::state::activity::{ActivityEvent, ActivityKind, Way};
+use sojourn_store::state::sqlite::activity::{ActivityEvent, ActivityKind, Way};
 
 use crate::audit::security_log::stored::is_anonymous;
 use crate::permission::is_privileged;

@@ -5,7 +5,7 @@ use proptest::sample::Index;
 use sojourn_base::error::Error;
 use sojourn_base::limits::{ACTIVITY_NEW_ACCOUNT_MS, ACTIVITY_QUEUE_MAX};
 use sojourn_store::state::NewUser;
-use sojourn_store::state::activity::{ActivityKind, Detail, DetailKey};
+use sojourn_store::state::sqlite::activity::{ActivityKind, Detail, DetailKey};
 
 use super::*;
 use crate::audit::activity::{ActivityPage, ActivityQuery};

@@ -7,7 +7,7 @@ use std::net::IpAddr;
 
 use sojourn_access::{AccessDecision, AppAccess, MACHINE_PREFIX};
 use sojourn_base::clock::format_rfc3339;
-use sojourn_store::state::activity::{Action, ActivityEvent, Detail, DetailKey, Way};
+use sojourn_store::state::sqlite::activity::{Action, ActivityEvent, Detail, DetailKey, Way};
 use sojourn_store::state::{AuthMethods, Factor, PersonalAccessToken, TokenKind};
 
 use super::event::{AccountChange, AgentGrant, Event, MachineCall};

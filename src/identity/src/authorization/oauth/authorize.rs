@@ -15,7 +15,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::config::{Demand, SignupPolicy};
 use sojourn_base::error::Result;
 use sojourn_base::limits;
-use sojourn_store::state::activity::Way;
+use sojourn_store::state::sqlite::activity::Way;
 use sojourn_store::state::{SessionMetaRef, format};
 
 use super::agents::{AgentPrompt, AgentRefusal};

@@ -7,7 +7,7 @@
 use std::collections::HashSet;
 
 use sojourn_base::clock::Millis;
-use sojourn_store::state::activity::{Action, ActivityFilter, ActivityKind};
+use sojourn_store::state::sqlite::activity::{Action, ActivityFilter, ActivityKind};
 
 use super::OAuth;
 use crate::audit::recorder::dropped::DroppedEvents;

@@ -12,7 +12,7 @@ use sojourn_base::clock::{Millis, format_rfc3339};
 use sojourn_base::config::WebhookConfig;
 use sojourn_base::hex;
 use sojourn_base::outbound::http::HttpError;
-use sojourn_store::state::deliveries::Delivery;
+use sojourn_store::state::sqlite::deliveries::Delivery;
 
 /// Both times are dates, not cluster time.
 pub(super) fn build_request(
@@ -60,7 +60,7 @@ fn sign(key: &[u8], content: &str) -> String {
 #[cfg(test)]
 mod tests {
     use sojourn_base::config::Secret;
-    use sojourn_store::state::deliveries::UserEvent;
+    use sojourn_store::state::sqlite::deliveries::UserEvent;
 
     use super::*;
 

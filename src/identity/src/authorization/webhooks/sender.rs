@@ -19,7 +19,7 @@ use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::BoxFuture;
 use sojourn_store::state::UserChange;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::deliveries::{Delivery, DeliveryReport};
+use sojourn_store::state::sqlite::deliveries::{Delivery, DeliveryReport};
 
 use super::Webhooks;
 use super::message::build_request;

@@ -20,7 +20,7 @@ use super::work_limit::{self, WorkLimit};
 use crate::decide::RunMode;
 use crate::decide::notify::{self, KeyspaceEvent};
 use crate::decide::overlay::{MemoryClass, Overlay, Stopwatch};
-use crate::state::memory_usage::MemoryOwner;
+use crate::state::cache::memory_usage::MemoryOwner;
 use crate::state::{CollectionEdit, EditBase, Effect, Entry, EntryKind, Key, NEVER, Splice};
 
 #[derive(Debug, Clone)]

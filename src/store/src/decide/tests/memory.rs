@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use super::apps::scope;
 use super::ops::set_memory_max;
 use super::*;
-use crate::state::memory_usage::MemoryOwner;
+use crate::state::cache::memory_usage::MemoryOwner;
 
 /// Few sessions and clients, so that the steps of a history affect each other.
 const SESSIONS: u8 = 6;

@@ -14,8 +14,8 @@ use sojourn_base::limits::openid::{DEVICE_CODE_ATTEMPTS, DEVICE_CODE_LIFETIME};
 use sojourn_base::text::text;
 use sojourn_store::decide::{Op, RefundAttempts};
 use sojourn_store::state::Key;
-use sojourn_store::state::activity::Way;
 use sojourn_store::state::codec::Framed;
+use sojourn_store::state::sqlite::activity::Way;
 
 use super::DeviceFlow;
 use super::access::decide_host_access;

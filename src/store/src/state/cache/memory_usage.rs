@@ -1,0 +1,110 @@
+//! Memory usage: how many bytes the entries of each owner use.
+//!
+//! Sessions that Sojourn created, and their tombstones, count for a client: the account if it is
+//! approved, otherwise the address. All other keys that apps can name count for the apps. The
+//! counts change with each entry, so that the leader can check them at each write.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use super::app_usage::AppUsage;
+use super::client_usage::ClientUsage;
+use super::large_collection::LargeCollection;
+use crate::state::entry::Entry;
+use crate::state::key::{ENDED_IMPORT_PREFIX, GRANT_PREFIX, Key, split_database};
+use crate::state::session_meta::ClientHash;
+
+/// For whom the memory of an entry counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum MemoryOwner {
+    /// Internal keys: settings, epochs, attempt counters.
+    System,
+    /// What apps may do for users who signed in there. Counted apart, so that it cannot use up the
+    /// memory that is reserved for attempt counters.
+    Grants,
+    /// All apps together; [`AppUsage`] counts each of them.
+    Apps,
+    /// An approved account or an address.
+    Client(ClientHash),
+}
+
+impl Entry {
+    /// For whom the entry's memory counts if it is stored under `key`.
+    pub fn owner(&self, key: &[u8]) -> MemoryOwner {
+        match self.client() {
+            Some(client) => MemoryOwner::Client(client),
+            None if split_database(key).is_some()
+                || key.starts_with(ENDED_IMPORT_PREFIX.as_bytes()) =>
+            {
+                MemoryOwner::Apps
+            }
+            None if key.starts_with(GRANT_PREFIX.as_bytes()) => MemoryOwner::Grants,
+            None => MemoryOwner::System,
+        }
+    }
+}
+
+#[derive(Default)]
+pub struct MemoryUsage {
+    all: AtomicU64,
+    system: AtomicU64,
+    grants: AtomicU64,
+    apps: AtomicU64,
+    by_client: ClientUsage,
+    pub by_app: AppUsage,
+}
+
+impl MemoryUsage {
+    pub fn add(&self, entry: &Entry) {
+        self.change(entry, memory_cost(entry).cast_signed());
+    }
+
+    pub fn subtract(&self, entry: &Entry) {
+        self.change(entry, -memory_cost(entry).cast_signed());
+    }
+
+    fn change(&self, entry: &Entry, bytes: i64) {
+        let change = |count: &AtomicU64| {
+            count.fetch_add(bytes.cast_unsigned(), Ordering::Relaxed);
+        };
+        change(&self.all);
+        match entry.owner(entry.key()) {
+            MemoryOwner::System => change(&self.system),
+            MemoryOwner::Grants => change(&self.grants),
+            MemoryOwner::Apps => {
+                change(&self.apps);
+                self.by_app.add_bytes(entry.key(), bytes);
+            }
+            MemoryOwner::Client(client) => self.by_client.add_bytes(client, bytes),
+        }
+    }
+
+    pub fn all(&self) -> u64 {
+        self.all.load(Ordering::Relaxed)
+    }
+
+    pub fn bytes_of(&self, owner: MemoryOwner) -> u64 {
+        match owner {
+            MemoryOwner::System => self.system.load(Ordering::Relaxed),
+            MemoryOwner::Grants => self.grants.load(Ordering::Relaxed),
+            MemoryOwner::Apps => self.apps.load(Ordering::Relaxed),
+            MemoryOwner::Client(client) => self.by_client.bytes_of(client),
+        }
+    }
+}
+
+/// Memory that an entry needs beyond its key and its packed bytes: moka's nodes, reference counts,
+/// the index of user sessions and the allocator's rounding. A million sessions need about 470 bytes
+/// each (`benches/restart`); the rest is a margin.
+pub const ENTRY_OVERHEAD_BYTES: u64 = 520;
+
+pub(super) fn memory_cost(entry: &Entry) -> u64 {
+    let members = entry.large().map_or(0, LargeCollection::memory_bytes);
+    (entry.len() + members) as u64 + ENTRY_OVERHEAD_BYTES
+}
+
+impl Entry {
+    /// Bytes that the entry uses under `key`, as `memory_max` counts them.
+    pub(crate) fn memory_cost_under(&self, key: &Key) -> u64 {
+        memory_cost(self) - self.key().len() as u64 + key.as_bytes().len() as u64
+    }
+}

@@ -1,0 +1,749 @@
+//! Entries: all keys and their values, in memory, changed by the log alone.
+//!
+//! moka removes expired entries by its own clock, and at least a minute late; sessions stay longer,
+//! because late saves are recognized by them. What counts is the deadline in the entry: every
+//! reader compares it with cluster time. The cache has no capacity limit, because eviction would
+//! end live sessions. Large collections are removed by the stamps in the log instead: a node that was
+//! cut off for long still needs them, to apply the edits that it has missed.
+//!
+//! The cache finds an entry by a hash of 16 bytes. The key itself is inside the entry, so that each
+//! entry needs one allocation besides moka's own.
+
+mod app_usage;
+mod client_usage;
+pub(super) mod collection_edit;
+pub(super) mod epochs;
+mod expiry_queue;
+mod key_hash;
+mod key_index;
+pub(super) mod large_collection;
+pub(crate) mod memory_usage;
+mod recent_writes;
+pub(super) mod rope;
+mod user_sessions;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher as _, BuildHasherDefault};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+
+use foldhash::quality::RandomState;
+use moka::Expiry;
+use moka::notification::RemovalCause;
+use moka::sync::Cache;
+use parking_lot::{Mutex, MutexGuard, RwLock};
+use sojourn_base::clock::Millis;
+
+use super::KeyPrefixes;
+use super::format::ClusterFormat;
+use super::{AppRecord, CollectionEdit, Effect, Entry, Key, NEVER, codec, key};
+use epochs::Epochs;
+use expiry_queue::ExpiryQueue;
+use key_hash::{KeyHash, NoOpHasher};
+use key_index::KeyIndex;
+use memory_usage::{MemoryOwner, MemoryUsage, memory_cost};
+use recent_writes::RecentWrites;
+use user_sessions::UserSessionIndex;
+
+/// The shortest time between the moment until which an entry is kept and its removal by moka.
+const GRACE_MS: i64 = 60_000;
+/// Prefix of the keys of settings.
+const SETTING_PREFIX: &[u8] = b"\0setting:";
+/// How often moka removes expired entries.
+const SWEEP_INTERVAL: Duration = Duration::from_millis(50);
+
+type EntryCache = Cache<KeyHash, Entry, BuildHasherDefault<NoOpHasher>>;
+
+pub struct Entries {
+    cache: EntryCache,
+    hash_seeds: [RandomState; 2],
+    user_sessions: Arc<UserSessionIndex>,
+    epochs: Epochs,
+    usage: Arc<MemoryUsage>,
+    expiry_queue: ExpiryQueue,
+    recent_writes: Mutex<RecentWrites>,
+    log_time: Arc<AtomicI64>,
+    keeps_idle_sessions: Arc<AtomicBool>,
+    /// Number of apps' keys that have expired.
+    expired_total: Arc<AtomicU64>,
+    /// Copies of all settings, which have no deadline. The leader reads several of them for each
+    /// write, and a lookup in the cache takes longer, above all if the key does not exist.
+    settings: RwLock<BTreeMap<Key, Entry>>,
+    /// The keys of all apps' records.
+    apps: RwLock<BTreeSet<Key>>,
+    /// The keys of the mails that wait to be sent.
+    mails: Arc<KeyIndex>,
+    /// The keys of all grants.
+    grants: Arc<KeyIndex>,
+    /// The deadlines and key hashes of all large collections.
+    large: Arc<Mutex<BTreeSet<(Millis, KeyHash)>>>,
+    /// Number of applied writes. Each is counted once readers can see it.
+    pub(super) writes: AtomicU64,
+    /// The same for internal keys only.
+    pub(super) internal_writes: AtomicU64,
+    /// Number of random numbers drawn so far.
+    random_counter: AtomicU64,
+    /// Stops the sweeper thread when dropped.
+    _alive: Arc<()>,
+}
+
+impl Default for Entries {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl Entries {
+    /// Creates an empty store and starts its sweeper thread.
+    pub fn new() -> Self {
+        let user_sessions: Arc<UserSessionIndex> = Arc::default();
+        let log_time: Arc<AtomicI64> = Arc::default();
+        let keeps_idle_sessions: Arc<AtomicBool> = Arc::default();
+        let usage: Arc<MemoryUsage> = Arc::default();
+        let expired_total: Arc<AtomicU64> = Arc::default();
+        let [mails, grants] =
+            [key::MAIL_PREFIX, key::GRANT_PREFIX].map(|prefix| Arc::new(KeyIndex::new(prefix)));
+        let large: Arc<Mutex<BTreeSet<_>>> = Arc::default();
+        let large_index = large.clone();
+        let sessions = user_sessions.clone();
+        let memory = usage.clone();
+        let indexes = [mails.clone(), grants.clone()];
+        let expired = expired_total.clone();
+        let now = log_time.clone();
+        let cache = Cache::builder()
+            .expire_after(DelayedExpiry {
+                keeps_idle_sessions: keeps_idle_sessions.clone(),
+                log_time: log_time.clone(),
+            })
+            .eviction_listener(move |hash: Arc<KeyHash>, entry: Entry, cause| {
+                memory.subtract(&entry);
+                let has_expired =
+                    entry.deadline() <= now.load(Ordering::Relaxed) && !entry.is_tombstone();
+                if has_expired && key::split_database(entry.key()).is_some() {
+                    expired.fetch_add(1, Ordering::Relaxed);
+                }
+                if entry.large().is_some() {
+                    large_index.lock().remove(&(entry.deadline(), *hash));
+                }
+                if cause != RemovalCause::Replaced {
+                    sessions.remove(*hash, &entry);
+                    indexes.iter().for_each(|index| index.remove(entry.key()));
+                }
+            })
+            .build_with_hasher(BuildHasherDefault::default());
+        let alive = Arc::new(());
+        spawn_sweeper(cache.clone(), Arc::downgrade(&alive));
+        Self {
+            cache,
+            hash_seeds: [RandomState::default(), RandomState::default()],
+            user_sessions,
+            epochs: Epochs::default(),
+            usage,
+            expiry_queue: ExpiryQueue::default(),
+            recent_writes: Mutex::default(),
+            log_time,
+            keeps_idle_sessions,
+            expired_total,
+            settings: RwLock::default(),
+            apps: RwLock::default(),
+            mails,
+            grants,
+            large,
+            writes: AtomicU64::new(0),
+            internal_writes: AtomicU64::new(0),
+            random_counter: AtomicU64::new(0),
+            _alive: alive,
+        }
+    }
+
+    /// The entry of a key, even if it has expired or is a tombstone.
+    pub fn get(&self, key: &Key) -> Option<Entry> {
+        self.get_raw(key.as_bytes())
+    }
+
+    /// Like [`get`](Self::get), by the bytes of the key.
+    pub fn get_raw(&self, key: &[u8]) -> Option<Entry> {
+        if key.starts_with(SETTING_PREFIX) {
+            return self.settings.read().get(key).cloned();
+        }
+        self.cache
+            .get(&self.hash_key(key))
+            .filter(|entry| entry.key() == key)
+    }
+
+    /// The session epoch of a user. Each request of a signed-in user reads it.
+    pub fn epoch(&self, user: &str) -> u64 {
+        self.epochs.get(user)
+    }
+
+    fn hash_key(&self, key: &[u8]) -> KeyHash {
+        KeyHash([
+            self.hash_seeds[0].hash_one(key),
+            self.hash_seeds[1].hash_one(key),
+        ])
+    }
+
+    /// A random number, for commands that pick random members. The result is decided by the leader;
+    /// applying never uses this.
+    pub(crate) fn next_random(&self) -> u64 {
+        self.hash_seeds[0].hash_one(self.random_counter.fetch_add(1, Ordering::Relaxed))
+    }
+
+    pub(crate) fn recent_writes(&self) -> MutexGuard<'_, RecentWrites> {
+        self.recent_writes.lock()
+    }
+
+    /// Notes that the log is applied up to `index`, also if its last entries had no writes.
+    pub fn advance_recent_writes(&self, index: u64) {
+        self.recent_writes().advance_to(index);
+    }
+
+    /// A log index after which an app's key has not been written.
+    pub(crate) fn unchanged_since(&self, key: &Key) -> u64 {
+        let hash = self.hash_seeds[0].hash_one(key.as_bytes());
+        self.recent_writes().unchanged_since(hash)
+    }
+
+    /// Applies an effect of the record with this log index.
+    pub fn apply(&self, effect: &Effect, index: u64) {
+        if let Effect::Put(key, _) | Effect::Remove(key) | Effect::Edit(key, _) = effect
+            && !key.is_internal()
+        {
+            let hash = self.hash_seeds[0].hash_one(key.as_bytes());
+            self.recent_writes().add(hash, index);
+        }
+        match effect {
+            Effect::Put(key, entry) => self.put(key, entry, index),
+            Effect::Remove(key) => self.remove(key),
+            Effect::Notify(_) => {}
+            Effect::Edit(key, edit) => self.edit(key, edit, index),
+        }
+        if let Effect::Put(key, _) | Effect::Remove(key) | Effect::Edit(key, _) = effect {
+            self.writes.fetch_add(1, Ordering::Release);
+            if key.is_internal() {
+                self.internal_writes.fetch_add(1, Ordering::Release);
+            }
+        }
+    }
+
+    pub(super) fn edit(&self, key: &Key, edit: &CollectionEdit, index: u64) {
+        let Some(entry) = edit.result(key, |base| self.get(base)) else {
+            tracing::error!(
+                index,
+                "the log changes a large collection that this node lacks; hint: replace this node"
+            );
+            return self.remove(key);
+        };
+        self.put(key, &entry, index);
+    }
+
+    /// Stores an entry, and replaces any other. `index` is the log index of the write.
+    pub fn put(&self, key: &Key, entry: &Entry, index: u64) {
+        let entry = entry.with_key(key, index);
+        let hash = self.hash_key(key.as_bytes());
+        let was_listed = self.user_sessions.add(hash, &entry);
+        if !was_listed && let Some(old) = self.cache.get(&hash) {
+            self.user_sessions.remove_replaced(hash, &old, &entry);
+        }
+        self.insert(hash, entry);
+    }
+
+    /// Stores an entry that contains its key. Only for filling an empty store: it does not look for
+    /// a replaced session.
+    pub(crate) fn load(&self, entry: Entry) {
+        let hash = self.hash_key(entry.key());
+        self.user_sessions.add(hash, &entry);
+        self.insert(hash, entry);
+    }
+
+    fn insert(&self, hash: KeyHash, entry: Entry) {
+        self.log_time.fetch_max(entry.stamp(), Ordering::Relaxed);
+        let now = self.log_time.load(Ordering::Relaxed);
+        let deadline = entry.deadline();
+        let is_queued = deadline != NEVER && self.expiry_queue.is_enabled();
+        let replaced = is_queued.then(|| self.cache.get(&hash)).flatten();
+        let replaced_deadline = replaced.map(|old| old.deadline());
+        self.usage.add(&entry);
+        let app = entry
+            .key()
+            .starts_with(key::APP_PREFIX.as_bytes())
+            .then(|| Key::new(entry.key()));
+        let prefixes_of = |entry: &Entry| AppRecord::decode(entry.value()).map(|app| app.prefixes);
+        let keeps_prefixes = app.as_ref().is_some_and(|key| {
+            self.get(key).and_then(|old| prefixes_of(&old)) == prefixes_of(&entry)
+        });
+        let epoch_entry = entry
+            .key()
+            .starts_with(key::EPOCH_PREFIX.as_bytes())
+            .then(|| entry.clone());
+        [&self.mails, &self.grants]
+            .iter()
+            .for_each(|index| index.add(entry.key()));
+        if entry.key().starts_with(SETTING_PREFIX) {
+            self.settings
+                .write()
+                .insert(Key::new(entry.key()), entry.clone());
+        }
+        let is_large = entry.large().is_some();
+        self.cache.insert(hash, entry);
+        self.expiry_queue
+            .insert(hash, deadline, now, replaced_deadline);
+        // afterwards: the listener has removed the replaced version, which may have had the same deadline
+        if is_large {
+            self.large.lock().insert((deadline, hash));
+        }
+        if let Some(entry) = epoch_entry {
+            self.epochs.put(&entry);
+        }
+        if let Some(key) = app {
+            let is_new = self.apps.write().insert(key);
+            if is_new || !keeps_prefixes {
+                self.usage.by_app.invalidate()
+            } else {
+                self.usage.by_app.bump_version()
+            }
+        }
+    }
+
+    pub fn remove(&self, key: &Key) {
+        self.epochs.remove(key.as_bytes());
+        self.cache.invalidate(&self.hash_key(key.as_bytes()));
+        if key.as_bytes().starts_with(SETTING_PREFIX) {
+            self.settings.write().remove(key);
+        }
+        if key.as_bytes().starts_with(key::APP_PREFIX.as_bytes()) {
+            self.apps.write().remove(key);
+            self.usage.by_app.invalidate();
+        }
+    }
+
+    /// Returns the keys that have expired by `now`, at most `max` and each once, without
+    /// tombstones. The first call sorts the deadlines of all entries. The order is then kept up to
+    /// date until [`disable_expiry_queue`](Self::disable_expiry_queue).
+    pub fn take_due(&self, now: Millis, max: usize) -> Vec<Key> {
+        let all = || {
+            self.cache
+                .iter()
+                .map(|(hash, entry)| (*hash, entry.deadline()))
+                .collect()
+        };
+        // tombstones must not count: the caller takes fewer than `max` keys for the last ones
+        let entry_of = |hash: KeyHash| self.cache.get(&hash).filter(|entry| !entry.is_tombstone());
+        let due = self.expiry_queue.take_due(now, max, all, |hash| {
+            entry_of(hash).map(|entry| entry.deadline())
+        });
+        due.into_iter()
+            .filter_map(entry_of)
+            .map(|entry| Key::new(entry.key()))
+            .collect()
+    }
+
+    /// Frees the sorted deadlines. The next call of [`take_due`](Self::take_due) sorts them again.
+    pub fn disable_expiry_queue(&self) {
+        self.expiry_queue.disable();
+    }
+
+    /// Call at each poll while no client wants notifications. After a minute of such calls, the
+    /// sorted deadlines are freed.
+    pub fn disable_expiry_queue_if_unused(&self) {
+        self.expiry_queue.disable_if_unused();
+    }
+
+    /// Number of changes to apps so far. Callers that cache apps compare it.
+    pub fn apps_version(&self) -> u64 {
+        self.usage.by_app.version()
+    }
+
+    pub fn apps(&self) -> Vec<AppRecord> {
+        let apps = self.apps.read();
+        apps.iter()
+            .filter_map(|key| AppRecord::decode(self.get(key)?.value()))
+            .collect()
+    }
+
+    /// The mails that wait to be sent, with their ids, in the order of the ids. Expired ones may be
+    /// among them.
+    pub fn mails(&self) -> Vec<(String, Entry)> {
+        let keys = self.mails.list("");
+        keys.iter()
+            .filter_map(|key| Some((key.mail_id()?.to_owned(), self.get(key)?)))
+            .collect()
+    }
+
+    /// Number of mails that wait to be sent. Expired ones count until they are removed.
+    pub fn mail_count(&self) -> usize {
+        self.mails.len()
+    }
+
+    /// All grants with their ids, in the order of the ids. Expired ones may be among them.
+    pub fn grants(&self) -> Vec<(String, Entry)> {
+        self.grants_with_prefix("")
+    }
+
+    /// The grants whose ids begin with `id_start`. They are found without a look at the others.
+    pub fn grants_with_prefix(&self, id_start: &str) -> Vec<(String, Entry)> {
+        self.iter_grants_from(id_start, "").collect()
+    }
+
+    /// Like [`grants_with_prefix`](Self::grants_with_prefix), from the first id that does not sort
+    /// before `id_start` and `rest`. Looks only at the grants that the caller takes.
+    pub fn iter_grants_from(
+        &self,
+        id_start: &str,
+        rest: &str,
+    ) -> impl Iterator<Item = (String, Entry)> + '_ {
+        let keys = self.grants.iter_from(id_start, rest);
+        keys.filter_map(|key| Some((key.grant_id()?.to_owned(), self.get(&key)?)))
+    }
+
+    /// Number of grants. Expired ones count until they are removed.
+    pub fn grant_count(&self) -> usize {
+        self.grants.len()
+    }
+
+    /// Number of apps' keys that have expired. A key is counted when moka removes it: a minute
+    /// after its deadline, or after 1 % of its lifetime if that is longer. Sessions are counted
+    /// later ([`Entry::kept_until`]).
+    pub fn expired_count(&self) -> u64 {
+        self.expired_total.load(Ordering::Relaxed)
+    }
+
+    /// Whether any app may use the Redis port.
+    pub fn has_apps(&self) -> bool {
+        // a record that cannot be decoded counts: without apps, clients may need no password
+        let has_access = |entry: &Entry| {
+            AppRecord::decode(entry.value()).is_none_or(|app| app.has_redis_access())
+        };
+        self.apps
+            .read()
+            .iter()
+            .any(|key| self.get(key).as_ref().is_some_and(has_access))
+    }
+
+    /// Bytes that the app with these prefixes uses, as `memory_max` counts them, without the sessions
+    /// that Sojourn created; 0 if there is no such app.
+    pub fn bytes_used_by_app(&self, prefixes: &KeyPrefixes) -> u64 {
+        self.usage.by_app.bytes_of(prefixes, || {
+            let prefixes = self
+                .apps()
+                .iter()
+                .filter(|app| app.has_redis_access())
+                .flat_map(|app| app.prefixes.iter().map(<[u8]>::to_vec))
+                .collect();
+            let entries = self
+                .iter_entries()
+                .filter(|entry| entry.owner(entry.key()) == MemoryOwner::Apps);
+            (
+                prefixes,
+                entries.map(|entry| (entry.clone(), memory_cost(&entry))),
+            )
+        })
+    }
+
+    /// Removes the entries that nobody needs after `now`, and returns how many. Must not run while
+    /// entries are stored.
+    pub fn remove_expired(&self, now: Millis) -> u64 {
+        let expired = self
+            .cache
+            .iter()
+            .filter(|(_, entry)| entry.kept_until() <= now);
+        expired
+            .inspect(|(hash, _)| self.cache.invalidate(&**hash))
+            .count() as u64
+    }
+
+    pub fn keeps_idle_sessions(&self) -> bool {
+        self.keeps_idle_sessions.load(Ordering::Relaxed)
+    }
+
+    /// Stores each session with an idle timeout again, so that the cache computes its removal again.
+    pub(super) fn keep_idle_sessions(&self, keeps: bool, apply_lock: &RwLock<()>) {
+        self.keeps_idle_sessions.store(keeps, Ordering::Relaxed);
+        let all = self.cache.iter();
+        for (hash, _) in all.filter(|(_, entry)| entry.lifetime_end() > entry.deadline()) {
+            // a record may have replaced or revoked it meanwhile
+            let _guard = apply_lock.read();
+            if let Some(entry) = self
+                .cache
+                .get(&*hash)
+                .filter(|it| it.session_meta_ref().is_some())
+            {
+                self.usage.add(&entry);
+                self.cache.insert(*hash, entry);
+            }
+        }
+    }
+
+    /// Removes the large collections whose grace period is over at the stamp of an applied record.
+    pub(super) fn remove_expired_collections(&self, stamp: Millis) {
+        let due = ..(stamp.saturating_sub(GRACE_MS), KeyHash::MIN);
+        let expired: Vec<_> = self.large.lock().range(due).copied().collect();
+        for (_, hash) in expired {
+            self.cache.invalidate(&hash);
+        }
+    }
+
+    /// All large collections. Between two records, they are those of one log index.
+    pub fn large_collections(&self) -> Vec<Entry> {
+        let all: Vec<_> = self.large.lock().iter().copied().collect();
+        all.iter()
+            .filter_map(|(_, hash)| self.cache.get(hash))
+            .collect()
+    }
+
+    /// The sessions of a user that have not expired by `now`, in no particular order. They may
+    /// include sessions that ended with an older epoch.
+    pub fn sessions_of_user(&self, user: &str, now: Millis) -> Vec<(Key, Entry)> {
+        let live = |hash: KeyHash| {
+            let entry = self.cache.get(&hash)?;
+            (entry.is_live(now) && entry.is_of_user(user)).then(|| (Key::new(entry.key()), entry))
+        };
+        self.user_sessions
+            .key_hashes(user)
+            .into_iter()
+            .filter_map(live)
+            .collect()
+    }
+
+    /// All entries, in no particular order. An entry that is replaced meanwhile may be returned in
+    /// either version.
+    pub fn iter(&self) -> impl Iterator<Item = (Key, Entry)> + '_ {
+        self.iter_entries()
+            .map(|entry| (Key::new(entry.key()), entry))
+    }
+
+    /// Like [`iter`](Self::iter), without copying the keys: each entry contains its own.
+    pub fn iter_entries(&self) -> impl Iterator<Item = Entry> + '_ {
+        self.cache.iter().map(|(_, entry)| entry)
+    }
+
+    /// The memory limit of the cluster, in bytes: a setting that every node stores.
+    pub fn memory_max(&self) -> u64 {
+        let setting = self.get(&Key::setting("memory_max"));
+        setting
+            .and_then(|e| e.value().try_into().ok().map(u64::from_le_bytes))
+            .unwrap_or(u64::MAX)
+    }
+
+    /// Bytes in use, as `memory_max` counts them. Expired entries count until they are removed.
+    pub fn used_bytes(&self) -> u64 {
+        self.usage.all()
+    }
+
+    pub(crate) fn bytes_used_by(&self, owner: MemoryOwner) -> u64 {
+        self.usage.bytes_of(owner)
+    }
+
+    pub fn count(&self) -> u64 {
+        self.cache.entry_count()
+    }
+
+    /// Number of sessions in the index of users.
+    #[cfg(test)]
+    pub fn listed_sessions(&self) -> usize {
+        self.user_sessions.len()
+    }
+
+    /// Makes the counts include all writes so far.
+    #[cfg(test)]
+    pub fn run_pending_tasks(&self) {
+        self.cache.run_pending_tasks();
+    }
+
+    /// Sets cluster time to `now`, unless it is later already. The expiry of later writes is
+    /// computed from it.
+    pub fn advance_log_time(&self, now: Millis) {
+        self.log_time.fetch_max(now, Ordering::Relaxed);
+    }
+
+    /// The format that these entries name.
+    pub(super) fn format(&self) -> ClusterFormat {
+        // if the entry is damaged, the oldest format is safe: every node reads it
+        self.get(&Key::setting("format"))
+            .and_then(|entry| codec::decode(entry.value()).ok())
+            .unwrap_or_default()
+    }
+}
+
+/// Removes expired entries in a thread of its own. Otherwise, a single writer could have to remove
+/// half a million entries that expire together.
+fn spawn_sweeper(cache: EntryCache, alive: Weak<()>) {
+    let sweep = move || {
+        while alive.strong_count() > 0 {
+            cache.run_pending_tasks();
+            std::thread::sleep(SWEEP_INTERVAL);
+        }
+    };
+    std::thread::Builder::new()
+        .name("sweeper".into())
+        .spawn(sweep)
+        .expect("start the sweeper thread");
+}
+
+/// Tells moka when to remove an entry: when it need no longer be kept, as seen from the latest
+/// known cluster time, plus a grace period.
+struct DelayedExpiry {
+    keeps_idle_sessions: Arc<AtomicBool>,
+    log_time: Arc<AtomicI64>,
+}
+
+impl DelayedExpiry {
+    fn remaining(&self, entry: &Entry) -> Option<Duration> {
+        if entry.deadline() == NEVER || entry.large().is_some() {
+            return None;
+        }
+        let now = entry.stamp().max(self.log_time.load(Ordering::Relaxed));
+        let mut kept_until = entry.kept_until();
+        if self.keeps_idle_sessions.load(Ordering::Relaxed) {
+            kept_until = kept_until.max(entry.lifetime_end());
+        }
+        let remaining = kept_until.saturating_sub(now).max(0);
+        let with_grace = remaining.saturating_add(GRACE_MS.max(remaining / 100));
+        Some(Duration::from_millis(with_grace.unsigned_abs()))
+    }
+}
+
+impl Expiry<KeyHash, Entry> for DelayedExpiry {
+    fn expire_after_create(&self, _: &KeyHash, entry: &Entry, _: Instant) -> Option<Duration> {
+        self.remaining(entry)
+    }
+
+    fn expire_after_update(
+        &self,
+        _: &KeyHash,
+        entry: &Entry,
+        _: Instant,
+        _: Option<Duration>,
+    ) -> Option<Duration> {
+        self.remaining(entry)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::{LATE_SAVE_MS, SessionMeta};
+
+    #[test]
+    fn cache_keeps_sessions_until_late_saves_are_over() {
+        let expiry = DelayedExpiry {
+            log_time: Arc::default(),
+            keeps_idle_sessions: Arc::default(),
+        };
+        let meta = SessionMeta {
+            signed_in: None,
+            started_at: 0,
+            absolute_deadline: 2_000,
+            idle_timeout_ms: 1_000,
+            remember: false,
+            address: String::new(),
+            client_label: String::new(),
+            proof: None,
+        };
+        let kept_ms = |entry: &Entry| expiry.remaining(entry).map(|time| time.as_millis() as i64);
+        assert_eq!(
+            kept_ms(&Entry::session(&meta, b"{}", 1_000, 0)),
+            Some(1_000 + LATE_SAVE_MS + GRACE_MS)
+        );
+        assert_eq!(
+            kept_ms(&Entry::plain(b"1", 1_000, 0)),
+            Some(1_000 + GRACE_MS)
+        );
+        let of_app = SessionMeta {
+            idle_timeout_ms: 0,
+            ..meta
+        };
+        assert_eq!(
+            kept_ms(&Entry::session(&of_app, b"{}", 1_000, 0)),
+            Some(1_000 + GRACE_MS)
+        );
+    }
+
+    /// Entries with a session that has been idle for so long that only the grace period is left.
+    fn with_idle_session(key: &Key) -> Entries {
+        let meta = SessionMeta {
+            signed_in: None,
+            started_at: 0,
+            absolute_deadline: 86_400_000,
+            idle_timeout_ms: 1_000,
+            remember: false,
+            address: String::new(),
+            client_label: String::new(),
+            proof: None,
+        };
+        let entries = Entries::new();
+        entries.advance_log_time(1_000 + LATE_SAVE_MS);
+        entries.put(key, &Entry::session(&meta, b"{}", 1_000, 0), 1);
+        entries
+    }
+
+    /// The cache has its own clock, which no test can move.
+    #[test]
+    #[ignore = "takes a minute (tests/all)"]
+    fn kept_sessions_outlast_their_removal_by_the_cache() {
+        let key = Key::new("sess:a");
+        let lock = RwLock::default();
+        let kept = with_idle_session(&key);
+        let bytes = kept.used_bytes();
+        kept.keep_idle_sessions(true, &lock);
+        let released = with_idle_session(&key);
+        released.keep_idle_sessions(true, &lock);
+        released.keep_idle_sessions(false, &lock);
+        let is_removed = (0..180).any(|_| {
+            std::thread::sleep(Duration::from_secs(1));
+            released.used_bytes() == 0
+        });
+        assert!(is_removed);
+        assert!(kept.get(&key).is_some());
+        assert_eq!(kept.used_bytes(), bytes);
+    }
+
+    #[test]
+    fn copied_settings_follow_each_write() {
+        let entries = Entries::new();
+        let key = Key::setting("x");
+        let copied = || entries.settings.read().get(&key).map(Entry::index);
+        entries.put(&key, &Entry::plain(b"1", NEVER, 1), 7);
+        assert_eq!(
+            (copied(), entries.get(&key).map(|entry| entry.index())),
+            (Some(7), Some(7))
+        );
+        entries.remove(&key);
+        assert_eq!((copied(), entries.get(&key)), (None, None));
+    }
+
+    /// Cluster time may be a little behind the clock by which moka counts.
+    #[test]
+    fn cache_keeps_entries_beyond_their_deadline() {
+        let log_time = Arc::new(AtomicI64::new(1_000));
+        let expiry = DelayedExpiry {
+            log_time: log_time.clone(),
+            keeps_idle_sessions: Arc::default(),
+        };
+        let remaining_ms = |deadline: Millis| {
+            expiry
+                .remaining(&Entry::plain(b"", deadline, 1_000))
+                .map(|remaining| remaining.as_millis())
+        };
+        assert_eq!(
+            remaining_ms(1_000 + 600_000),
+            Some(660_000),
+            "a minute longer"
+        );
+        assert_eq!(
+            remaining_ms(1_000 + 100_000_000),
+            Some(101_000_000),
+            "1 % longer"
+        );
+        assert_eq!(remaining_ms(NEVER), None);
+        let large = Entry::plain(b"", 2_000, 1_000).with_members(Default::default());
+        assert_eq!(expiry.remaining(&large), None, "only the log removes it");
+        log_time.store(601_000, Ordering::Relaxed);
+        assert_eq!(
+            remaining_ms(1_000 + 600_000),
+            Some(60_000),
+            "its deadline counts from cluster time"
+        );
+    }
+}
