@@ -7,7 +7,7 @@ use metrics::{counter, describe_counter, describe_gauge, gauge};
 use openraft::LogIdOptionExt as _;
 use sojourn_store::state::Entries;
 
-use super::store::LogStore;
+use super::redb_log::LogStore;
 
 const LOG_COMMITS: &str = "sojourn_log_commits_total";
 const LOG_ENTRIES: &str = "sojourn_log_entries_total";

@@ -14,9 +14,9 @@ use openraft::{EntryPayload, LogIdOptionExt as _};
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_store::state::State;
 
+use super::redb_log::{DAMAGE_HINT, LogStore, log_path};
 use super::snapshot::paths::snapshots_dir;
 use super::state_machine::StateMachine;
-use super::store::{DAMAGE_HINT, LogStore, log_path};
 
 /// Opens the log in `dir` and the state machine that applies it to `state`. Blocks.
 ///
@@ -85,7 +85,7 @@ pub fn recover(dir: &Path, state: Arc<State>) -> io::Result<(LogStore, StateMach
 /// Neither does harm. What SQLite has applied was committed, so every later leader has the same
 /// entry at that index. The replay skips its user changes and does the rest. No majority relied on
 /// this node's copy, because the node had not acknowledged the entry. The loss of entries that it
-/// did acknowledge is detected by `store::write_mark`.
+/// did acknowledge is detected by `redb_log::write_mark`.
 fn commits_without_others(store: &LogStore, machine: &StateMachine) -> io::Result<bool> {
     let identity = store.identity();
     let mut membership = machine.membership().membership().clone();
@@ -118,10 +118,10 @@ mod tests {
     };
 
     use super::*;
+    use crate::redb_log::NodeIdentity;
     use crate::rpc::body::TempFile;
     use crate::stable::Stable;
     use crate::state_machine::SnapshotFile;
-    use crate::store::NodeIdentity;
     use crate::tests::user;
     use crate::types::{LogEntry, LogId, Member, Membership, SnapshotMeta, StoredMembership};
 

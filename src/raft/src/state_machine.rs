@@ -28,8 +28,8 @@ use super::snapshot::paths::{
 use super::stable::Stable;
 use crate::full_disk::FullDiskFlag;
 use crate::propose::open_attempts::OpenAttempts;
+use crate::redb_log::approx_entry_bytes;
 use crate::rpc::body::TempFile;
-use crate::store::approx_entry_bytes;
 use crate::types::{self, Applied, LogId, SnapshotMeta, StoredMembership, TypeConfig};
 
 /// A snapshot with its metadata, as openraft passes it on.

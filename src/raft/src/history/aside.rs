@@ -13,8 +13,8 @@ use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
 use sojourn_store::state::{codec, files};
 
+use crate::redb_log::{LogStore, NodeIdentity, log_path};
 use crate::run_blocking;
-use crate::store::{LogStore, NodeIdentity, log_path};
 
 const DIVERGED_FILE: &str = "diverged";
 const COPYING_FILE: &str = "copying";

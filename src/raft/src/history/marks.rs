@@ -13,8 +13,8 @@ use sojourn_store::state::{Key, codec};
 use super::summary::{Fingerprint, MARKS_MAX, Mark};
 use crate::context::RaftContext;
 use crate::propose::op_queues::OpQueues;
+use crate::redb_log::LogStore;
 use crate::run_blocking;
-use crate::store::LogStore;
 use crate::types::LogPosition;
 
 #[derive(Serialize, Deserialize)]

@@ -7,7 +7,7 @@ use openraft::EntryPayload;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 
-use crate::store::LogStore;
+use crate::redb_log::LogStore;
 use crate::types::LogPosition;
 
 /// How many terms have a mark. With more, the oldest are dropped.

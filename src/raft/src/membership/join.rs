@@ -23,8 +23,8 @@ use sojourn_base::error::{Error, Result};
 use sojourn_store::state::format::{ClusterFormat, NEWEST};
 use tokio::time::timeout;
 
+use crate::redb_log::{LogStore, NodeIdentity, log_path};
 use crate::rpc::routes;
-use crate::store::{LogStore, NodeIdentity, log_path};
 use crate::transport::connection::{CallError, PeerConnection};
 use crate::transport::connector::{Connector, LinkTimers, PeerEndpoint};
 use crate::transport::format_headers::FormatHeaders;

@@ -13,7 +13,7 @@ use parking_lot::{Mutex, MutexGuard};
 use sojourn_store::state::{codec, files};
 
 use super::rule::{ContactRecord, OutageRule};
-use crate::store::LogStore;
+use crate::redb_log::LogStore;
 use crate::types::{LogId, LogPosition};
 
 const FILE: &str = "last-contact";

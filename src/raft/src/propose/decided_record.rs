@@ -10,7 +10,7 @@ use super::attempt_batch::AttemptBatch;
 use super::open_attempts::Attempt;
 use super::pending_op::{IndexedOutcome, PendingOp};
 use crate::receipt::Receipt;
-use crate::store::approx_change_bytes;
+use crate::redb_log::approx_change_bytes;
 use crate::types::{Applied, Proposal};
 
 /// What became of a proposed record.

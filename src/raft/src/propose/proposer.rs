@@ -39,7 +39,7 @@ use super::pending_op::{LEADER_TIMEOUT, PendingOp, QUEUE_MAX, stopped_error};
 use super::stopwatch::start_stopwatch;
 use crate::context::RaftContext;
 use crate::hand_off::hand_off;
-use crate::store::approx_change_bytes;
+use crate::redb_log::approx_change_bytes;
 use crate::types::{Applied, Proposal, TypeConfig};
 
 /// About how many bytes one record contains, and how long deciding it takes. The Op that reaches

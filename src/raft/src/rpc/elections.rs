@@ -1,7 +1,7 @@
 //! Elections: answers requests for votes so that disks of any speed elect a leader.
 //!
 //! openraft waits for a vote for a fixed time, and its own task stands still while it writes one.
-//! So the term of the election is written before openraft gets the request; `store::terms` explains
+//! So the term of the election is written before openraft gets the request; `redb_log::terms` explains
 //! why the vote itself need not be.
 
 use openraft::raft::{
@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use crate::Raft;
 use crate::membership::requests::HANDOVER_TIMEOUT;
-use crate::store::LogStore;
+use crate::redb_log::LogStore;
 use crate::transport::refusal::RpcRefusal;
 use crate::types::{TypeConfig, Vote};
 

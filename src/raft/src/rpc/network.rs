@@ -31,9 +31,9 @@ use super::rivals::OwnCandidacy;
 use super::round_trip::RoundTrips;
 use super::routes;
 use crate::membership::members::ClusterMembers;
+use crate::redb_log::LogStore;
 use crate::stable::Stable;
 use crate::state_machine::{Snapshot, SnapshotFile};
-use crate::store::LogStore;
 use crate::transport::connector::RpcBody;
 use crate::transport::pool::{ConnectionPool, Priority};
 use crate::types::{Member, NodeId, TypeConfig};
@@ -150,7 +150,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         self.own_candidacy.note(&rpc);
         let candidacy = Candidacy::new(&rpc);
         let call = self.ask(routes::PRE_VOTE, &candidacy);
-        // this node votes for itself next, and openraft would wait for the disk; see `store::terms`
+        // this node votes for itself next, and openraft would wait for the disk; see `redb_log::terms`
         let (response, term_on_disk) =
             future::join(call, self.store.expect_term(rpc.vote.leader_id.term)).await;
         term_on_disk.map_err(|e| RPCError::Network(NetworkError::new(&e)))?;

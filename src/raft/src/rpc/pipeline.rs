@@ -18,7 +18,7 @@ use openraft::raft::AppendResult;
 
 use super::client::PeerClient;
 use super::raft_messages::AppendRequest;
-use crate::store::approx_entry_bytes;
+use crate::redb_log::approx_entry_bytes;
 use crate::transport::connection::SHORT_REQUEST_BYTES_MAX;
 use crate::transport::silence::WINDOW_BYTES;
 use crate::types::TypeConfig;

@@ -21,7 +21,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
 use super::paths;
-use crate::store::LogStore;
+use crate::redb_log::LogStore;
 use crate::{RaftLog, run_blocking};
 
 /// How long a caller waits for a snapshot.

@@ -14,9 +14,9 @@ use sojourn_store::state::{Key, Record, State, codec, files, snapshot};
 use super::paths;
 use crate::io_error;
 use crate::node_names::read_node_names;
+use crate::redb_log::{LogStore, log_path};
 use crate::secret::rotation;
 use crate::stable::Stable;
-use crate::store::{LogStore, log_path};
 use crate::types::{LogId, Member, Membership, StoredMembership, Vote};
 
 /// Creates the files of a new node in the empty directory `dir` from the backup `file`. Blocks.

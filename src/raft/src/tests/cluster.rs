@@ -17,12 +17,12 @@ use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::{Key, State, UserChange, UserOutcome};
 use tokio::net::TcpListener;
 
-use super::super::store::{LogStore, approx_entry_bytes};
 use super::super::types::{Member, TypeConfig, Vote};
 use super::super::{JoinToken, MembershipRequest, RaftLog, RaftSettings, prepare_join};
 use super::{NOW, RunningLog, begin, patient_writes, slow_timers, user};
 use crate::LogTuning;
 use crate::membership::join::{JoinRequest, request_membership};
+use crate::redb_log::{LogStore, approx_entry_bytes};
 use crate::rpc::messages::PeerStatus;
 use crate::rpc::raft_messages::Candidacy;
 use crate::rpc::routes;

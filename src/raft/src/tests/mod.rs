@@ -445,7 +445,7 @@ async fn records_of_many_ops_are_bounded_in_size() {
     let last = node.log.applied_index();
     let entries = node.log.store.iter_entries(last - 20..=last);
     let record_bytes =
-        entries.map(|entry| super::store::approx_entry_bytes(&entry.expect("read the entry")));
+        entries.map(|entry| super::redb_log::approx_entry_bytes(&entry.expect("read the entry")));
     let largest = record_bytes.max().unwrap_or_default();
     // on a busy machine, the time for one record ends before its bytes
     assert!(

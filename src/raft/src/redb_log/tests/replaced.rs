@@ -5,8 +5,8 @@ use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 
 use super::*;
-use crate::store::journal::{self, Journal, JournalTag};
-use crate::store::rows::LogRow;
+use crate::redb_log::journal::{self, Journal, JournalTag};
+use crate::redb_log::rows::LogRow;
 
 const TAG: JournalTag = [7; 16];
 const PAGE: usize = 4_096;

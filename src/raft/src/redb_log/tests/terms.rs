@@ -7,7 +7,7 @@ use futures_util::{FutureExt as _, poll};
 
 use super::fault::{FailingDisk, store_on};
 use super::*;
-use crate::store::terms::ELECTION_TIME_MAX;
+use crate::redb_log::terms::ELECTION_TIME_MAX;
 
 /// A vote for another node than this one.
 fn vote_for_other(term: u64) -> Vote {
