@@ -84,7 +84,7 @@ const OWNED: &[(&str, &[&str])] = &[
     ),
     ("rusqlite", &["store/src/state"]),
     // it only creates keys: its signatures take a time that depends on the key
-    ("rsa", &["identity/src/authorization/oauth/signing_keys"]),
+    ("rsa", &["identity/src/oidc/signing_keys"]),
     ("ldap3", &["identity/src/ldap/connection"]),
     ("bincode", &["store/src/state/codec"]),
     ("mlua", &["store/src/decide/redis/scripts"]),

@@ -33,10 +33,10 @@ const FOR_DEVELOPERS: &[&str] = &[
     "src/web/src/server/request.rs",
     "src/identity/src/sessions/edit.rs",
     "src/identity/src/sessions/events.rs",
-    "src/identity/src/authorization/apps/credentials.rs",
+    "src/identity/src/apps/credentials.rs",
     "src/identity/src/authentication/providers/kept_tokens.rs",
     // errors of OAuth, and of a proxy's configuration
-    "src/identity/src/authorization/oauth/",
+    "src/identity/src/oidc/",
     "src/web/src/oauth/well_known.rs",
     "src/web/src/authz/answer.rs",
     "src/web/src/authz/arrival.rs",

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use sojourn_passwords::{Argon2Cost, Argon2Memory, CompareHash};
 
 use crate::authentication::factors::recovery_codes;
-use crate::authorization::oauth::signing_keys::{KeyGenerator, generate_key};
+use crate::oidc::signing_keys::{KeyGenerator, generate_key};
 
 #[derive(Clone)]
 pub struct CryptoCosts {

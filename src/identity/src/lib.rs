@@ -17,14 +17,17 @@
 //! | `email` | [`MailLinks`], [`Outbox`] |
 //! | `settings_store` | [`SettingsStore`] |
 //! | `ldap` | [`ldap::Ldap`] |
-//! | `authorization` | [`Apps`], [`Webhooks`], [`AccessTokens`], [`keys::Keys`], [`SigningKeyStore`], [`SignedIdentities`], [`Machines`], [`OAuth`], [`DeviceFlow`] |
+//! | `apps` | [`Apps`] |
+//! | `webhooks` | [`Webhooks`] |
+//! | `tokens` | [`AccessTokens`], [`keys::Keys`], [`SignedIdentities`] |
+//! | `oidc` | [`SigningKeyStore`], [`Machines`], [`OAuth`], [`DeviceFlow`] |
 //! | `authentication` | [`ProviderTokens`], [`SessionRenewal`], [`Factors`], [`SignIn`], [`Providers`] |
 //! | `account_changes` | [`Invitations`], [`Accounts`], [`Administration`], [`AccountImport`] |
 //! | `settings` | [`Settings`] |
 //!
 //! [`Invitations`] comes before [`Providers`], because a first sign-in can accept an invitation.
 //! [`Activity`] is in `audit`, but comes after `users`, because it looks up the people in events.
-//! [`ldap::LdapSync`] comes after `account_changes`.
+//! [`SignedIdentities`] comes after [`SigningKeyStore`], and [`ldap::LdapSync`] after `account_changes`.
 //!
 //! Decisions are pure functions beside the services: [`sojourn_access`] for a request or a change of
 //! the settings, [`restore`] for a backup. Four types are shared by all: [`Actor`],
@@ -56,13 +59,14 @@
 
 mod account_changes;
 mod actor;
+pub mod apps;
 mod audit;
 mod authentication;
-mod authorization;
 mod crypto_costs;
 mod email;
 pub mod ldap;
 mod local;
+mod oidc;
 mod permission;
 mod sessions;
 pub mod settings;
@@ -73,8 +77,10 @@ mod test_costs;
 pub mod test_log;
 #[cfg(test)]
 mod test_server;
+mod tokens;
 mod users;
 mod visitor;
+mod webhooks;
 mod wiring;
 
 use std::net::IpAddr;
@@ -126,31 +132,13 @@ pub use authentication::session_renewal::SessionRenewal;
 pub use authentication::signin::second_factor::PendingSignIn;
 pub use authentication::signin::step_up::ReauthProof;
 pub use authentication::signin::{PasswordSignIn, SignIn, SignInStep};
-pub use authorization::access_tokens::{
+pub use tokens::access_tokens::{
     AccessTokenRequest, AccessTokens, GuestLinkDetails, IssuedToken, OwnedToken, TokenDetails,
     permitted_scopes,
 };
-pub use authorization::apps;
-pub use authorization::apps::token_format::{PREFIX as TOKEN_PREFIX, prefix_of as token_prefix_of};
-pub use authorization::apps::{AppDetails, AppRegistration, Apps};
-pub use authorization::keys;
-pub use authorization::oauth::introspection::{AppTokenInfo, IntrospectionResult, TokenHolder};
-pub use authorization::oauth::signing_keys::SigningKeyStore;
-pub use authorization::oauth::{
-    AGENT_TOKEN_PREFIX, AgentPrompt, AgentRefusal, AgentRegistration, AgentResource, Agents,
-    AllowedAgent, AuthorizationStep, ClientRequest, ConnectedApp, ConsentAnswer, ConsentPrompt,
-    DeniedAuthorization, Fields, FormAnswer, LogoutStep, OAuth, OauthError, TokenResponse,
-    ValidAgent, WayBack,
-};
-pub use authorization::oauth::{
-    DEVICE_GRANT_TYPE, DEVICE_PATH, DEVICE_TOKEN_PREFIX, DeviceAuthorization, DeviceFlow,
-    DevicePrompt, DeviceStep, ValidDevice,
-};
-pub use authorization::oauth::{
-    MACHINE_GRANT_TYPE, MachineClaims, MachineToken, MachineTokenResponse, Machines,
-};
-pub use authorization::signed_identity::SignedIdentities;
-pub use authorization::webhooks::Webhooks;
+
+pub use apps::token_format::{PREFIX as TOKEN_PREFIX, prefix_of as token_prefix_of};
+pub use apps::{AppDetails, AppRegistration, Apps};
 pub use crypto_costs::CryptoCosts;
 pub use email::mail_link_purpose::MailLinkPurpose;
 pub use email::mail_links::{MailLinks, OldMailLink};
@@ -165,6 +153,19 @@ pub use local::live_config::LiveConfig;
 pub use local::metrics::describe_sign_ins;
 pub use local::replica::Replica;
 pub use local::sealed::{Sealer, decrypt, encrypt};
+pub use oidc::introspection::{AppTokenInfo, IntrospectionResult, TokenHolder};
+pub use oidc::signing_keys::SigningKeyStore;
+pub use oidc::{
+    AGENT_TOKEN_PREFIX, AgentPrompt, AgentRefusal, AgentRegistration, AgentResource, Agents,
+    AllowedAgent, AuthorizationStep, ClientRequest, ConnectedApp, ConsentAnswer, ConsentPrompt,
+    DeniedAuthorization, Fields, FormAnswer, LogoutStep, OAuth, OauthError, TokenResponse,
+    ValidAgent, WayBack,
+};
+pub use oidc::{
+    DEVICE_GRANT_TYPE, DEVICE_PATH, DEVICE_TOKEN_PREFIX, DeviceAuthorization, DeviceFlow,
+    DevicePrompt, DeviceStep, ValidDevice,
+};
+pub use oidc::{MACHINE_GRANT_TYPE, MachineClaims, MachineToken, MachineTokenResponse, Machines};
 pub use permission::{Permission, is_privileged};
 pub use sessions::events::{
     Delivery, EventId, EventStream, SessionEventBuffer, StoredSessionEvent,
@@ -182,6 +183,8 @@ pub use sojourn_store::state::{
     Attributes, AuthMethod, ChangeKind, Expiry, LanguageEdit, Profile, Proof, Role, Scopes,
     SessionEvent, TokenKind, User, UserEdit, UserOutcome,
 };
+pub use tokens::keys;
+pub use tokens::signed_identity::SignedIdentities;
 pub use users::admins::Admins;
 pub use users::email_address::normalize_email;
 pub use users::full_name::split_full_name;
@@ -192,6 +195,7 @@ pub use users::person_name::is_in_family_first_script;
 pub use users::rate_limit::{DeviceCookie, RateLimits};
 pub use users::user_store::UserStore;
 pub use visitor::{Cookies, Session, Visitor};
+pub use webhooks::Webhooks;
 pub use wiring::{Identity, IdentitySettings};
 
 /// What a request tells about its sender: address, user agent, device cookie and language.

@@ -8,8 +8,8 @@ use parking_lot::Mutex;
 use sojourn_base::error::Result;
 use sojourn_passwords::{Argon2Cost, Argon2Memory, PasswordHash};
 
-use crate::authorization::oauth::signing_keys::generate_key;
 use crate::crypto_costs::CryptoCosts;
+use crate::oidc::signing_keys::generate_key;
 
 /// The signing keys that the tests of this process share.
 static KEY_POOL: Mutex<Vec<Vec<u8>>> = Mutex::new(Vec::new());

@@ -15,9 +15,9 @@ use sojourn_store::state::{Entry, Key, State, TokenKind};
 
 pub use crate::account_changes::invitations::open::RestoredInvitations;
 use crate::account_changes::invitations::open::restore_invitations;
-use crate::authorization::oauth::remove_device_requests;
 use crate::email::outbox::remove_waiting_invitations;
 use crate::local::sealed::replace_token_salt;
+use crate::oidc::remove_device_requests;
 use crate::sessions::own_sessions::is_own_session;
 use crate::settings_store::stored::list_stale_read_settings;
 

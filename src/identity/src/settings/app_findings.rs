@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use sojourn_access::Enforcer;
 use sojourn_base::config::{AppConfig, Config, ValueKey};
 
-use crate::authorization::apps::is_overlapping;
+use crate::apps::is_overlapping;
 use crate::settings_store::{Draft, Finding, FindingKind};
 
 /// The findings of a draft that changes these `keys`, and so turns the `earlier` settings into `config`.

@@ -23,7 +23,7 @@ use super::views::{RuleView, SettingsChange};
 use super::webhooks::WebhookView;
 use super::{Settings, check_is_unchanged};
 use crate::actor::Actor;
-use crate::authorization::apps::digest_password;
+use crate::apps::digest_password;
 use crate::settings_store::{Draft, StoredSettings};
 use crate::users::group_names::normalize_groups;
 

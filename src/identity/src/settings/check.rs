@@ -18,7 +18,7 @@ use super::ldap_filters::check_new_filters;
 use super::webhooks::{drop_needless_webhooks, warn_of_webhooks};
 use super::{Settings, app_findings, invalid_setting};
 use crate::actor::Actor;
-use crate::authorization::apps::check_app_connection;
+use crate::apps::check_app_connection;
 use crate::settings_store::{
     Draft, Finding, FindingKind, StoredSettings, is_in_app_record, since_format,
 };

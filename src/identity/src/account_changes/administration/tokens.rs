@@ -6,8 +6,8 @@ use sojourn_store::state::UserChange;
 
 use super::Administration;
 use crate::actor::Actor;
-use crate::authorization::access_tokens::TokenDetails;
 use crate::permission::Permission;
+use crate::tokens::access_tokens::TokenDetails;
 
 impl Administration {
     /// The valid tokens, keys and guest links of the account with this id, oldest first.

@@ -30,8 +30,8 @@ use super::token_answer::TokenAnswer;
 use super::{Providers, shorten_for_log};
 use crate::audit::security_log::event::Event;
 use crate::authentication::checked_proof::CheckedProof;
-use crate::authorization::oauth::demanded_age_secs;
 use crate::local::sealed::{Purpose, Unsealed};
+use crate::oidc::demanded_age_secs;
 use crate::permission::is_privileged;
 use crate::{Browser, Client, SignInStep, User, Visitor};
 

@@ -21,8 +21,8 @@ use sojourn_store::state::{AuthMethod, AuthMethods, Proof, State, format};
 
 use crate::authentication::checked_proof::{CheckedProof, gone_error, require_proof};
 use crate::authentication::providers::kept_tokens::ProviderTokens;
-use crate::authorization::oauth::OAuth;
 use crate::local::live_config::LiveConfig;
+use crate::oidc::OAuth;
 use crate::sessions::{Continuation, NewSession, ProvedUser, SessionGrant, Sessions};
 use crate::users::rate_limit::DeviceCookie;
 use crate::users::user_store::UserStore;

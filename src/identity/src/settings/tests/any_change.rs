@@ -17,7 +17,7 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 
 use super::{found_and_follow, with_cases};
 use crate::actor::Actor;
-use crate::authorization::apps::OauthChange;
+use crate::apps::OauthChange;
 use crate::settings::*;
 use crate::{Identity, IdentitySettings, User};
 

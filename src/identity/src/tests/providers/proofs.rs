@@ -5,7 +5,7 @@ use sojourn_base::error::Error;
 use sojourn_store::state::Proof;
 
 use super::*;
-use crate::authorization::apps::OauthDetails;
+use crate::apps::OauthDetails;
 
 const HOUR_MS: i64 = 3_600_000;
 const BOB: &str = "bob@example.com";
