@@ -10,8 +10,8 @@ use sojourn_control::protocol::{
 };
 use sojourn_control::{ActivityRequest, ControlClient, ControlError};
 
-use super::headings;
-use super::output::{Table, format_time, replace_control_chars};
+use super::terminal::headings;
+use super::terminal::output::{Table, format_time, replace_control_chars};
 use super::{CommonArgs, Failure};
 
 const COLUMNS: [&str; 8] = [

@@ -8,7 +8,7 @@ use sojourn_base::error::Hinted;
 use sojourn_control::CertificateRequest;
 use sojourn_control::protocol::{CertificateHealth, CertificateView};
 
-use super::output::{self, format_time, replace_control_chars};
+use super::terminal::output::{self, format_time, replace_control_chars};
 use super::{CommonArgs, Failure};
 
 /// How long `renew` waits. The leader orders one host at a time, each usually within seconds.

@@ -19,7 +19,8 @@ use sojourn_node::JoinToken;
 use sojourn_node::private_file::PrivateFile;
 
 use super::status::print_finding;
-use super::{CommonArgs, Failure, hints, output, stolen};
+use super::terminal::{hints, output};
+use super::{CommonArgs, Failure, stolen};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ClusterCommand {

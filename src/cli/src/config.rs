@@ -5,7 +5,8 @@ use std::io::{self, IsTerminal as _, Write};
 use clap::Subcommand;
 use sojourn_base::config::Settings;
 
-use super::{CommonArgs, Failure, output};
+use super::terminal::output;
+use super::{CommonArgs, Failure};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ConfigCommand {

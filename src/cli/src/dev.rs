@@ -20,8 +20,8 @@ use sojourn_node::dev::{Inbox, ReceivedEmail, read_seed};
 use sojourn_node::{JoinOptions, NodeProgress, RunningNode};
 use tokio::task::spawn_blocking;
 
-use super::output::print_pairs;
 use super::serve::{listen_for_signals, prepare_process};
+use super::terminal::output::print_pairs;
 use super::{CommonArgs, Failure};
 use users::TestUser;
 

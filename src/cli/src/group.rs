@@ -7,8 +7,8 @@ use serde::Serialize;
 use sojourn_control::protocol::{AccountView, GroupChange, GroupView, membership_edit};
 use sojourn_control::{GroupRequest, UserRequest};
 
-use super::change_output::print_change;
-use super::output::{self, replace_control_chars};
+use super::settings::change_output::print_change;
+use super::terminal::output::{self, replace_control_chars};
 use super::{CommonArgs, Failure};
 
 #[derive(Debug, Subcommand)]

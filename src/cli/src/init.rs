@@ -14,7 +14,8 @@ use rustix::fs::{CWD, RenameFlags, renameat_with};
 use serde_json::Value as Json;
 use sojourn_base::config::{Config, Setting, SettingsFile, SettingsSources};
 
-use super::{CommonArgs, Failure, hints, installed_node};
+use super::terminal::hints;
+use super::{CommonArgs, Failure, installed_node};
 
 const HTTPS_PORT: u16 = 443;
 /// Operators add secrets later, so only the owner and the node's group may read the file.

@@ -8,8 +8,8 @@ use sojourn_base::config::Setting;
 use sojourn_control::LdapRequest;
 use sojourn_control::protocol::LdapReport;
 
-use super::output::{self, Table};
 use super::settings::read_file;
+use super::terminal::output::{self, Table};
 use super::{CommonArgs, Failure};
 
 #[derive(Debug, Subcommand)]

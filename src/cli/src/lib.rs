@@ -35,58 +35,35 @@
 /// Replaces `eprintln!` in all commands, so that no hint on standard error can lack `--config`.
 macro_rules! eprintln {
     ($($argument:tt)*) => {
-        std::eprintln!("{}", $crate::hints::complete(&format!($($argument)*)))
+        std::eprintln!("{}", $crate::terminal::hints::complete(&format!($($argument)*)))
     };
 }
 
-mod access_check;
-mod account_edit;
-mod account_import;
-mod account_links;
-mod account_output;
 mod activity;
 mod app;
-mod app_backend;
-mod app_deploy;
-mod app_profile;
-mod app_set;
-mod app_webhook;
 mod backup;
 mod certificate;
-mod change_output;
 mod cluster;
 mod config;
-mod confirmation;
 mod dev;
 mod doctor;
-mod failure;
 mod group;
-mod headings;
-mod hints;
 mod init;
 mod installed_node;
 mod ldap;
-mod output;
 mod pass;
-mod password_input;
-mod redis_client;
 mod redis_import;
-mod redis_source;
-mod redis_url;
-mod rule_flags;
 mod serve;
 mod session;
-mod setting_input;
 mod settings;
 mod shell;
 mod status;
 mod stolen;
-mod synonyms;
+mod terminal;
 #[cfg(test)]
 mod tests;
 mod token;
 mod user;
-mod wrong_use;
 
 use std::ffi::OsString;
 use std::io::Write;
@@ -99,8 +76,8 @@ use sojourn_base::config::{Config, Setting, Settings, SettingsSources};
 use sojourn_control::protocol::{Health, NodeStatus};
 use sojourn_control::{ControlClient, ControlError, ControlRequest, ControlResponse, NodeRequest};
 
-pub use failure::Failure;
 use installed_node::InstalledNode;
+pub use terminal::failure::Failure;
 
 /// Single sign-on (SSO) and shared sessions for many services, in one binary.
 ///
@@ -355,15 +332,16 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> Result<(), Failure> {
     sojourn_languages::install();
     let args = Vec::from_iter(args);
     let matches = Cli::command().try_get_matches_from(&args);
-    let matches = matches
-        .unwrap_or_else(|error| synonyms::add_tip(wrong_use::hide_values(error), &args).exit());
+    let matches = matches.unwrap_or_else(|error| {
+        terminal::synonyms::add_tip(terminal::wrong_use::hide_values(error), &args).exit()
+    });
     let mut cli = Cli::from_arg_matches(&matches).unwrap_or_else(|e| e.exit());
     if matches!(cli.command, Some(Command::Dev(_))) {
         // `SOJOURN_CONFIG` may name the file of a production node
         let is_flag = matches.value_source("config") == Some(ValueSource::CommandLine);
         cli.common.config.take_if(|_| !is_flag);
     } else if let Some(file) = &cli.common.config {
-        hints::remember_config(file);
+        terminal::hints::remember_config(file);
     }
     // standard output is not locked, because threads of a node may print too
     cli.run(&mut std::io::stdout())
@@ -509,7 +487,7 @@ fn run_healthcheck(common: &CommonArgs, json: bool, out: &mut dyn Write) -> Resu
     let mut node = common.connect()?;
     if json {
         let status: NodeStatus = node.call(NodeRequest::Status)?;
-        output::print_json(out, &status)?;
+        terminal::output::print_json(out, &status)?;
     }
     let health: Health = node.call(NodeRequest::Health)?;
     if !health.ready {

@@ -9,7 +9,7 @@ use sojourn_base::config::parse_duration_flag;
 use sojourn_control::TokenRequest;
 use sojourn_control::protocol::{GuestLinkRequest, IssuedToken, TokenDetails, TokenKind};
 
-use super::output::{self, format_time, replace_control_chars};
+use super::terminal::output::{self, format_time, replace_control_chars};
 use super::token::{Listing, revoke};
 use super::{CommonArgs, Failure};
 

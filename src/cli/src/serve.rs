@@ -29,7 +29,7 @@ use sojourn_node::{JoinOptions, JoinToken, NodeProgress, RunningNode, first_admi
 use tokio::sync::{mpsc, watch};
 use tracing::{info, warn};
 
-use super::output::format_time;
+use super::terminal::output::format_time;
 use super::{CommonArgs, Failure};
 use join_plan::JoinPlan;
 pub(super) use signals::listen_for_signals;

@@ -9,8 +9,8 @@ use clap::{Args, Subcommand};
 use sojourn_control::SessionRequest;
 use sojourn_control::protocol::LiveSession;
 
-use super::account_output::{load_with_open_apps, warn_of_open_apps, warn_of_stale_nodes};
-use super::output::{self, format_time};
+use super::terminal::output::{self, format_time};
+use super::user::account_output::{load_with_open_apps, warn_of_open_apps, warn_of_stale_nodes};
 use super::{CommonArgs, Failure};
 
 #[derive(Debug, Subcommand)]

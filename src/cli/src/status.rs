@@ -10,7 +10,8 @@ use sojourn_base::error::Hinted;
 use sojourn_control::ClusterRequest;
 use sojourn_control::protocol::{ClusterFinding, ClusterReport, FinishedBackup, Role};
 
-use super::{CommonArgs, Failure, hints, output};
+use super::terminal::{hints, output};
+use super::{CommonArgs, Failure};
 
 #[derive(Debug, Args)]
 pub(super) struct StatusArgs {

@@ -5,7 +5,8 @@ use std::io::Write;
 use sojourn_control::ClusterRequest;
 use sojourn_control::protocol::StolenReport;
 
-use super::{CommonArgs, Failure, hints, output};
+use super::terminal::{hints, output};
+use super::{CommonArgs, Failure};
 
 const WITHDRAWN: [&str; 4] = [
     "all sessions, their cookies and the generated cookie secret",

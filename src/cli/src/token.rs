@@ -11,7 +11,7 @@ use sojourn_control::protocol::{
     IssuedToken, KeyRequest, OwnedToken, TokenAddRequest, TokenDetails, TokenKind,
 };
 
-use super::output::{self, format_time, replace_control_chars};
+use super::terminal::output::{self, format_time, replace_control_chars};
 use super::{CommonArgs, Failure};
 
 const TOKENS: Listing = Listing {

@@ -28,7 +28,8 @@ use sojourn_control::{
 use sojourn_node::private_file::{self, PrivateFile};
 use sojourn_node::{BackupStream, RestoreOptions, RestoreReport};
 
-use super::{CommonArgs, Failure, hints, output};
+use super::terminal::{hints, output};
+use super::{CommonArgs, Failure};
 
 /// The name of standard output and standard input on the command line.
 const STANDARD_STREAM: &str = "-";

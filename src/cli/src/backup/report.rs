@@ -7,7 +7,7 @@ use std::io::{self, Write};
 
 use sojourn_node::{RestoreOptions, RestoreReport};
 
-use crate::output::{format_time, print_pairs, replace_control_chars};
+use crate::terminal::output::{format_time, print_pairs, replace_control_chars};
 
 /// Most prefixes in one section. Keys with other prefixes share a row.
 const PREFIXES_MAX: usize = 30;

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::probes::ProbeKind;
 use crate::Failure;
-use crate::output::{self, Table};
+use crate::terminal::output::{self, Table};
 
 /// What happened to one probe, with details.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

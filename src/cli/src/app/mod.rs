@@ -1,0 +1,852 @@
+//! `sojourn app`: services behind a proxy, and those that share sessions through the Redis port or sign
+//! people in through OpenID Connect.
+
+mod backend;
+mod deploy;
+pub(crate) mod profile;
+mod set;
+mod webhook;
+
+use std::collections::BTreeMap;
+use std::io::{self, IsTerminal as _, Write};
+
+use clap::builder::{
+    NonEmptyStringValueParser, PossibleValue, PossibleValuesParser, TypedValueParser,
+};
+use clap::{ArgGroup, Args, Subcommand};
+use serde::Serialize;
+use sojourn_base::backend_rights::{BackendRights, UsersRight};
+use sojourn_base::config::Member;
+use sojourn_control::protocol::{
+    AppChange, AppDetails, AppRegistration, AppView, AppWithSecret, ChangedApp, FindingKind,
+    OauthDetails, Password, SecretRotation, SettingsChange, UnauthenticatedRedisClient,
+};
+use sojourn_control::recipes::{ClientLibrary, ClientSettings, SECRET_PLACEHOLDER};
+use sojourn_control::{AppRequest, ControlError};
+
+use profile::{AppProfileArgs, describe_entry, list_views};
+use set::{AppSetArgs, GroupsDelivery, PreferredUsername};
+
+use super::settings::change_output::{
+    is_requested, print_dns_hint, print_undo_hint, print_warnings, warn_of_session_access,
+    warn_of_used_secret,
+};
+use super::terminal::confirmation::confirm;
+use super::terminal::headings;
+use super::terminal::output::{self, Table, format_time, replace_control_chars};
+use super::user::password_input::read_secret;
+use super::{CommonArgs, Failure};
+
+#[derive(Debug, Subcommand)]
+pub(super) enum AppCommand {
+    /// Add an app and print its password or client secret; it is shown only once
+    #[command(after_help = "\
+Examples:
+  sojourn app add docs --url https://docs.example.com --upstream http://127.0.0.1:8080 --allow staff
+  sojourn app add till --url https://till.example.com --upstream http://127.0.0.1:8080 --via shop --allow staff
+  sojourn app add intranet --url https://intranet.example.com --title Intranet --allow staff
+  sojourn app add shop --prefix shop:
+  sojourn app add cart --prefix cart: --prefix rl: --share 10 --json
+  sojourn app add wiki --callback https://wiki.example.com/callback
+  sojourn app add grafana --callback https://grafana.example.com/login/generic_oauth
+  sojourn app add store --url https://store.example.com --users manage --user-groups pro
+  sojourn app add billing --machine
+  sojourn app add deploy --native --device --allow staff
+
+With --upstream, Sojourn is the reverse proxy: point the DNS name of --url at it. The upstream must be within \
+proxy.networks in the configuration file of each node, or only of the node that --via names.
+
+With only --url, the app is behind your own reverse proxy (forward auth) and has no secret. --allow writes the access rule \
+for its host. An OIDC client that shares its host, or has a callback on the user's device, gets a rule of its own \
+instead.
+
+With --prefix, the app authenticates at the Redis port with AUTH shop PASSWORD, or with the password alone. It can use \
+only the keys that begin with one of its prefixes. Apps may share a prefix, but prefixes must not partly overlap.
+
+An app with the prefix of user sessions (sess:) can read and change the data of every session. With --may-sign-in, \
+the app can also sign a user in by writing them into a session. Such a sign-in is valid for /profile and forward \
+auth, but never for admins or the account pages.
+
+If redis.password is empty, clients on this machine need no credentials until the first app is added. Then they are \
+rejected. The command lists these clients and asks before it adds the app.
+
+With --callback, the app signs people in through OpenID Connect (OIDC). The command prints the issuer, the client id and \
+the secret, or with --for the settings of a library. Browsers return only to the callbacks that you name, so write them exactly as the app does.
+
+With --users, the app's backend calls /api/v1/users with the app's name and secret (HTTP Basic).
+
+With --machine, the app calls other services as itself (client credentials). It passes only where an access rule names \
+it: see --clients of `sojourn app set`.
+
+With --device, people sign in to a program without a browser by typing a code at /device (device flow).")]
+    Add(AppAddArgs),
+    /// List apps with prefixes, memory use, callbacks and permissions
+    #[command(after_help = "Example:\n  sojourn app list --json")]
+    List {
+        /// Print JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Show an app and who can access it
+    #[command(
+        after_help = "Examples:\n  sojourn app show wiki\n  sojourn app show wiki --for authlib"
+    )]
+    Show {
+        /// Name of the app
+        name: String,
+        /// Print the settings for this library or program instead, with THE_SECRET in place of the client secret
+        #[arg(long = "for", value_name = "LIBRARY", value_parser = library_parser(), conflicts_with = "json")]
+        library: Option<ClientLibrary>,
+        /// Print JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Change an app or who can access it, keeping its password or secret
+    #[command(after_help = "\
+Examples:
+  sojourn app set wiki --title Wiki --logo wiki.svg --allow staff,guests
+  sojourn app set wiki --factor 2
+  sojourn app set shop --users read --webhook https://shop.example.com/hooks/sojourn
+  sojourn app set photos --networks 10.0.0.0/8 --keys
+  sojourn app set wiki --upstream http://10.0.0.5:8080 --wait
+  sojourn app set shop --prefix sess: --prefix rl:
+  sojourn app set wiki --callback https://wiki.example.org/callback
+  sojourn app set wiki --logout-url https://wiki.example.org/backchannel-logout
+  sojourn app set wiki --groups always --preferred-username username
+
+Each option replaces all previous values of that option. The command prints what it has replaced. Changing the \
+prefixes closes the app's Redis connections, so it has to reconnect. Keys with a former prefix stay until they expire.
+
+--factor, --networks, --keys and the other options of an access rule change the rule that decides about this app. \
+Rules for longer paths of the app get new conditions too, and keep them if you remove them here.
+
+If the app identifies users by preferred_username instead of sub, rename them there at the same time.")]
+    Set(AppSetArgs),
+    /// Remove an app and its password; its keys stay until they expire
+    #[command(after_help = "Example:\n  sojourn app remove shop")]
+    Remove {
+        /// Name of the app
+        #[arg(value_parser = NonEmptyStringValueParser::new())]
+        name: String,
+    },
+    /// Replace the password or client secret of an app and print the new one; it is shown only once
+    #[command(after_help = "\
+Examples:
+  sojourn app rotate shop
+  sojourn app rotate wiki && sojourn app rotate wiki --finish
+  sojourn app rotate shop --webhook && sojourn app rotate shop --webhook --finish
+
+A new password replaces the previous one immediately. A client secret is replaced in two \
+steps, so that sign-in keeps working: the previous secret stays valid until you run the command with \
+--finish.")]
+    Rotate {
+        /// Name of the app
+        #[arg(value_parser = NonEmptyStringValueParser::new())]
+        name: String,
+        /// Replace the secret that signs its webhooks instead; both secrets sign until --finish or --undo
+        #[arg(long, conflicts_with = "secret_stdin")]
+        webhook: bool,
+        /// Complete the rotation of a client secret: only the new one stays valid
+        #[arg(long, conflicts_with_all = ["undo", "json"])]
+        finish: bool,
+        /// Cancel the rotation of a client secret: only the previous one stays valid
+        #[arg(long, conflicts_with = "json")]
+        undo: bool,
+        /// Read the new client secret from standard input, instead of creating one
+        #[arg(long, conflicts_with_all = ["finish", "undo"])]
+        secret_stdin: bool,
+        /// Print JSON
+        #[arg(long)]
+        json: bool,
+    },
+}
+
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("sign_in").args(["callback", "device"]).multiple(true))]
+#[command(group = ArgGroup::new("oauth").args(["callback", "device", "machine", "users", "own_form"]).multiple(true))]
+pub(super) struct AppAddArgs {
+    /// Name of the app: letters, digits, dots, - and _; for OAuth, it is the client id
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    name: String,
+    /// Prefix of the keys that the app may use at the Redis port; can be repeated
+    #[arg(long, value_parser = NonEmptyStringValueParser::new(), required_unless_present_any = ["callback", "url", "machine", "device", "users", "own_form"], help_heading = headings::REDIS)]
+    prefix: Vec<String>,
+    /// Let the app sign users in by writing them into a session
+    #[arg(long, requires = "prefix", help_heading = headings::REDIS)]
+    may_sign_in: bool,
+    /// Share of sessions.memory_max that its keys may use, in percent
+    #[arg(long, value_name = "N", default_value_t = 50, value_parser = clap::value_parser!(u8).range(1..=100), help_heading = headings::REDIS)]
+    share: u8,
+    /// Do not ask for confirmation before clients without credentials are rejected
+    #[arg(long, help_heading = headings::REDIS)]
+    yes: bool,
+    /// OIDC redirect URI, where the browser returns after sign-in; can be repeated
+    #[arg(long, value_name = "URL", conflicts_with = "prefix", help_heading = headings::OIDC)]
+    callback: Vec<String>,
+    /// Let the app get tokens for itself, to call other services (client credentials)
+    #[arg(long, conflicts_with_all = ["prefix", "public", "native"], help_heading = headings::OIDC)]
+    machine: bool,
+    /// Let people sign in to the app by typing a code in another browser (device flow)
+    #[arg(long, conflicts_with = "prefix", help_heading = headings::OIDC)]
+    device: bool,
+    /// Read the client secret from standard input, instead of creating one
+    #[arg(long, requires = "oauth", conflicts_with_all = ["public", "native"], help_heading = headings::OIDC)]
+    secret_stdin: bool,
+    /// Public OIDC client without a secret, such as a single-page app
+    #[arg(long, help_heading = headings::OIDC)]
+    public: bool,
+    /// Native OIDC client without a secret, such as a desktop or mobile app; its callback can use
+    /// any localhost port or a custom URL scheme
+    #[arg(long, requires = "sign_in", help_heading = headings::OIDC)]
+    native: bool,
+    /// OIDC back-channel logout URL, which Sojourn calls when a session is over
+    #[arg(long, value_name = "URL", requires = "callback", help_heading = headings::OIDC)]
+    logout_url: Option<String>,
+    /// OIDC post-logout redirect URI, where the browser returns after sign-out; can be repeated
+    /// [default: the start page of the app]
+    #[arg(long, value_name = "URL", requires = "callback", help_heading = headings::OIDC)]
+    post_logout_url: Vec<String>,
+    /// Let the app read the access token that the user's identity provider issued (keep_tokens)
+    #[arg(long, conflicts_with_all = ["public", "native"], help_heading = headings::OIDC)]
+    may_read_tokens: bool,
+    /// What the app receives as preferred_username [default: username]
+    #[arg(long, value_enum, value_name = "WHAT", requires = "sign_in", help_heading = headings::OIDC)]
+    preferred_username: Option<PreferredUsername>,
+    /// When the app receives the user's groups [default: asked]
+    #[arg(long, value_enum, value_name = "WHEN", requires = "sign_in", help_heading = headings::OIDC)]
+    groups: Option<GroupsDelivery>,
+    /// Print only the settings for this library or program
+    #[arg(
+        long = "for",
+        value_name = "LIBRARY",
+        value_parser = library_parser(),
+        requires = "callback",
+        conflicts_with = "json",
+        help_heading = headings::OIDC
+    )]
+    library: Option<ClientLibrary>,
+    #[command(flatten)]
+    profile: AppProfileArgs,
+    /// Print JSON
+    #[arg(long)]
+    json: bool,
+}
+
+fn library_parser() -> impl TypedValueParser<Value = ClientLibrary> {
+    let values = ClientLibrary::ALL.map(|it| PossibleValue::new(it.name()).help(it.description()));
+    PossibleValuesParser::new(values).try_map(|name| {
+        let mut all = ClientLibrary::ALL.into_iter();
+        all.find(|it| it.name() == name).ok_or("unknown library")
+    })
+}
+
+/// An app and its password or client secret as JSON.
+#[derive(Serialize)]
+struct ListedApp<'a> {
+    #[serde(flatten)]
+    app: &'a AppDetails,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    password: Option<&'a str>,
+    #[serde(flatten)]
+    client: Option<ClientSettings<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    webhook_secret: Option<&'a str>,
+}
+
+impl AppCommand {
+    pub(super) fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
+        match self {
+            Self::Add(add) => add.run(common, out),
+            Self::List { json } => print_apps(common, json, out),
+            Self::Show {
+                name,
+                library: Some(library),
+                ..
+            } => print_recipe(common, &name, library, out),
+            Self::Show { name, json, .. } => profile::print_app(common, &name, json, out),
+            Self::Set(set) => set.run(common, out),
+            Self::Remove { name } => remove_app(common, &name, out),
+            Self::Rotate {
+                name,
+                webhook: true,
+                finish,
+                undo,
+                json,
+                ..
+            } => {
+                let step = match (finish, undo) {
+                    (true, _) => SecretRotation::Finish,
+                    (false, true) => SecretRotation::Undo,
+                    (false, false) => SecretRotation::Begin,
+                };
+                webhook::rotate_secret(common, name, step, json, out)
+            }
+            Self::Rotate {
+                name, finish, undo, ..
+            } if finish || undo => {
+                let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
+                common.call_node::<()>(AppRequest::RotateEnd {
+                    name: name.clone(),
+                    undo,
+                })?;
+                if let Some(app) = apps.iter().find(|app| app.name == name) {
+                    warn_of_used_secret(app, undo);
+                }
+                let valid = if undo { "previous" } else { "new" };
+                Ok(writeln!(
+                    out,
+                    "only the {valid} secret of {} is valid now",
+                    replace_control_chars(&name)
+                )?)
+            }
+            Self::Rotate {
+                name,
+                secret_stdin,
+                json,
+                ..
+            } => {
+                let request = if secret_stdin {
+                    let secret = read_secret()?;
+                    AppRequest::RotateTo { name, secret }
+                } else {
+                    AppRequest::Rotate { name }
+                };
+                let added: AppWithSecret = common.call_node(request)?;
+                if json {
+                    print_with_secret(&added, None, out)?
+                } else {
+                    writeln!(out, "{}", added.password.0)?
+                }
+                print_rotation_hint(&added);
+                Ok(())
+            }
+        }
+    }
+}
+
+impl AppAddArgs {
+    fn run(mut self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
+        if self.public && self.callback.is_empty() && !self.device {
+            let reason = "--public makes an OIDC client without a secret, which needs --callback or --device\n  \
+                hint: for a site without a sign-in, add the app without --public, and then run \
+                `sojourn settings allow HOST --public` with the host and any path of its URL";
+            return Err(Failure::Usage(reason.to_owned()));
+        }
+        let profile = std::mem::take(&mut self.profile);
+        let changes_settings = profile.is_given() || self.machine || self.device;
+        let yes = self.yes;
+        let library = self.library;
+        let json = self.json;
+        let secret = self.secret_stdin.then(read_secret).transpose()?;
+        let new = self.into_request();
+        if let Some((library, oauth)) = library.zip(new.oauth.as_ref())
+            && library.find_callback(oauth).is_none()
+        {
+            let reason = format!(
+                "no callback works with this library\n  hint: {}",
+                library.callback_hint()
+            );
+            return Err(Failure::Usage(reason));
+        }
+        if !yes && !new.prefix.is_empty() {
+            confirm_lockout(common)?;
+        }
+        let mut webhook_secret = None;
+        let mut has_warned = false;
+        let added: AppWithSecret = match secret {
+            _ if changes_settings => {
+                let change = to_app_change(&profile, new, secret.as_ref())?;
+                let names_groups = change.groups.is_some();
+                let mut changed: ChangedApp = common.call_node(AppRequest::from(change))?;
+                if names_groups {
+                    changed
+                        .change
+                        .access
+                        .retain(|access| !is_requested(access, &changed.app));
+                }
+                has_warned = changed.change.has_finding(FindingKind::SessionAccess);
+                let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
+                let Some(app) = apps.into_iter().find(|app| app.name == changed.app.name) else {
+                    return print_app_behind_proxy(&changed, json, out);
+                };
+                print_warnings(&changed.change);
+                print_dns_hint(&changed);
+                webhook_secret = changed.webhook_secret;
+                let password = changed.secret.map(Password).or(secret);
+                AppWithSecret {
+                    app,
+                    password: password.unwrap_or(Password(String::new())),
+                    issuer: changed.issuer,
+                }
+            }
+            Some(secret) => common.call_node(AppRequest::AddWithSecret { app: new, secret })?,
+            None => common.call_node(AppRequest::Add(new))?,
+        };
+        match (client_settings(&added), library) {
+            _ if json => print_with_secret(&added, webhook_secret.as_deref(), out)?,
+            (Some(settings), Some(library)) => write!(out, "{}", settings.recipe(library))?,
+            (Some(settings), None) => print_settings(&settings, out)?,
+            (None, _) => writeln!(out, "{}", added.password.0)?,
+        }
+        match webhook_secret.filter(|_| !json) {
+            // standard output is a file for that library
+            Some(secret) if library.is_some() => eprintln!("webhook secret: {secret}"),
+            Some(secret) => writeln!(out, "webhook secret: {secret}")?,
+            None => {}
+        }
+        if added.app.sees_sessions && !has_warned {
+            warn_of_session_access(&added.app);
+        }
+        print_secret_hint(&added);
+        print_logout_hint(&added.app);
+        Ok(())
+    }
+
+    fn into_request(self) -> AppRegistration {
+        let mut oauth = OauthDetails {
+            gets_usernames: (!self.callback.is_empty() || self.device)
+                && self.preferred_username != Some(PreferredUsername::Email),
+            callbacks: self.callback,
+            logout_url: self.logout_url.unwrap_or_default(),
+            post_logout_urls: self.post_logout_url,
+            public: self.public || self.native,
+            native: self.native,
+            may_read_tokens: self.may_read_tokens,
+            always_gets_groups: self.groups == Some(GroupsDelivery::Always),
+            machine: self.machine,
+            device: self.device,
+            backend: BackendRights::default(),
+        };
+        if oauth.post_logout_urls.is_empty() {
+            oauth.post_logout_urls = oauth.start_pages();
+        }
+        AppRegistration {
+            name: self.name,
+            prefix: self.prefix.join("\n"),
+            may_sign_in: self.may_sign_in,
+            share: self.share,
+            oauth: (oauth != OauthDetails::default()).then_some(oauth),
+        }
+    }
+}
+
+/// The new app as one change of the settings, so that it never exists without its access rule.
+fn to_app_change(
+    profile: &AppProfileArgs,
+    new: AppRegistration,
+    secret: Option<&Password>,
+) -> Result<AppChange, Failure> {
+    let oauth = new.oauth.unwrap_or_default();
+    let has_own_pages = oauth.post_logout_urls != oauth.start_pages();
+    let gets_address = oauth.signs_people_in() && !oauth.gets_usernames;
+    let members = [
+        (Member::AppPrefixes, Some(new.prefix.lines().collect())),
+        (Member::AppMaySignIn, Some(new.may_sign_in.into())),
+        (Member::AppShare, Some(new.share.into())),
+        (
+            Member::AppCallbacks,
+            (!oauth.callbacks.is_empty()).then(|| oauth.callbacks.into()),
+        ),
+        (Member::AppLogoutUrl, Some(oauth.logout_url.into())),
+        (
+            Member::AppPostLogoutUrls,
+            has_own_pages.then(|| oauth.post_logout_urls.into()),
+        ),
+        (
+            Member::AppPublic,
+            Some((oauth.public && !oauth.native).into()),
+        ),
+        (Member::AppNative, Some(oauth.native.into())),
+        // an older node does not know these two
+        (Member::AppMachine, oauth.machine.then(|| true.into())),
+        (Member::AppDevice, oauth.device.then(|| true.into())),
+        (Member::AppMayReadTokens, Some(oauth.may_read_tokens.into())),
+        (
+            Member::AppPreferredUsername,
+            gets_address.then(|| "email".into()),
+        ),
+        (
+            Member::AppGroupsClaim,
+            oauth.always_gets_groups.then(|| "always".into()),
+        ),
+        (
+            Member::AppSecret,
+            secret.map(|secret| secret.0.as_str().into()),
+        ),
+    ];
+    Ok(AppChange {
+        is_new: Some(true),
+        ..profile.to_change(&new.name, members)?
+    })
+}
+
+fn print_app_behind_proxy(
+    added: &ChangedApp,
+    json: bool,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    print_warnings(&added.change);
+    if json {
+        return Ok(output::print_json(out, &added.app)?);
+    }
+    let url = added.app.text(Member::AppUrl);
+    let summary = format!(
+        "added {} at {url}; may enter: {}",
+        added.app.name,
+        describe_entry(&added.app)
+    );
+    writeln!(out, "{}", replace_control_chars(&summary))?;
+    print_undo_hint(&added.change);
+    if added.app.route().is_some() {
+        print_dns_hint(added);
+        return Ok(());
+    }
+    eprintln!(
+        "  hint: the app is protected once its proxy asks Sojourn; `sojourn doctor {}` tests that",
+        replace_control_chars(url)
+    );
+    Ok(())
+}
+
+/// `None` if the app has a password for the Redis port.
+fn client_settings(added: &AppWithSecret) -> Option<ClientSettings<'_>> {
+    let oauth = added.app.oauth.as_ref();
+    let oauth = oauth.filter(|oauth| oauth.gets_tokens() || added.app.prefix.is_empty())?;
+    Some(ClientSettings {
+        issuer: &added.issuer,
+        client_id: &added.app.name,
+        client_secret: &added.password.0,
+        oauth,
+    })
+}
+
+fn print_with_secret(
+    added: &AppWithSecret,
+    webhook_secret: Option<&str>,
+    out: &mut dyn Write,
+) -> io::Result<()> {
+    let client = client_settings(added);
+    let password = client.is_none().then_some(added.password.0.as_str());
+    output::print_json(
+        out,
+        &ListedApp {
+            app: &added.app,
+            password,
+            client,
+            webhook_secret,
+        },
+    )
+}
+
+fn print_secret_hint(added: &AppWithSecret) {
+    let name = replace_control_chars(&added.app.name);
+    let secret = if client_settings(added).is_some() {
+        "client secret"
+    } else {
+        "password"
+    };
+    if !added.password.0.is_empty() {
+        eprintln!(
+            "  hint: this {secret} is shown only once; `sojourn app rotate {name}` creates a new one"
+        );
+    }
+}
+
+fn print_logout_hint(app: &AppDetails) {
+    let oauth = app.oauth.as_ref();
+    if oauth.is_some_and(|it| !it.callbacks.is_empty() && it.logout_url.is_empty()) {
+        let name = replace_control_chars(&app.name);
+        eprintln!(
+            "  hint: disabled users may stay signed in to this app; if it supports back-channel logout, run `sojourn app set {name} --logout-url URL`"
+        );
+    }
+}
+
+fn print_rotation_hint(added: &AppWithSecret) {
+    if !added.app.rotating {
+        return print_secret_hint(added);
+    }
+    let name = replace_control_chars(&added.app.name);
+    eprintln!("  hint: the previous secret stays valid until `sojourn app rotate {name} --finish`");
+}
+
+/// Prints the credentials, and what to paste into the app if only one library or program suits it.
+fn print_settings(settings: &ClientSettings<'_>, out: &mut dyn Write) -> io::Result<()> {
+    let mut credentials = vec![
+        ("issuer", settings.issuer.to_owned()),
+        ("client id", settings.client_id.to_owned()),
+    ];
+    if !settings.client_secret.is_empty() {
+        credentials.push(("client secret", settings.client_secret.to_owned()));
+    }
+    output::print_pairs(out, &credentials)?;
+    let libraries = ClientLibrary::suitable(settings.oauth);
+    if let [library] = libraries[..] {
+        let name = library.name();
+        write!(out, "\n--- {name} ---\n{}", settings.recipe(library))?;
+    }
+    if let Some(recipe) = settings.device_recipe() {
+        write!(out, "\n--- device flow ---\n{recipe}")?;
+    }
+    if let Some(recipe) = settings.machine_recipe() {
+        write!(
+            out,
+            "\n--- a token, once an access rule for HOST names it in clients ---\n{recipe}"
+        )?;
+    }
+    if libraries.len() > 1 {
+        let names: Vec<&str> = libraries.into_iter().map(ClientLibrary::name).collect();
+        eprintln!(
+            "  hint: `sojourn app show {} --for LIBRARY` prints settings to paste for {}",
+            replace_control_chars(settings.client_id),
+            names.join(", ")
+        );
+    }
+    Ok(())
+}
+
+/// Prints the settings of an existing app for a library. The cluster no longer knows its secret.
+fn print_recipe(
+    common: &CommonArgs,
+    name: &str,
+    library: ClientLibrary,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
+    let app = apps.into_iter().find(|app| app.name == name);
+    let oauth = app.and_then(|app| app.oauth).unwrap_or_default();
+    if oauth.callbacks.is_empty() {
+        return Err(Failure::Other(
+            "no app with this name has a callback\n  hint: `sojourn app list` shows all apps"
+                .into(),
+        ));
+    }
+    if library.find_callback(&oauth).is_none() {
+        return Err(Failure::Other(format!(
+            "no callback works with this library\n  hint: when you add the app, {}",
+            library.callback_hint()
+        )));
+    }
+    let issuer: String = common.call_node(AppRequest::Issuer)?;
+    let settings = ClientSettings {
+        issuer: &issuer,
+        client_id: name,
+        client_secret: SECRET_PLACEHOLDER,
+        oauth: &oauth,
+    };
+    write!(out, "{}", settings.recipe(library))?;
+    if !oauth.public {
+        eprintln!(
+            "  hint: replace {SECRET_PLACEHOLDER} by the client secret; if it is lost, `sojourn app rotate {}` creates a new one",
+            replace_control_chars(name)
+        );
+    }
+    Ok(())
+}
+
+/// Asks the operator before the first app locks out connected clients that have no credentials.
+fn confirm_lockout(common: &CommonArgs) -> Result<(), Failure> {
+    let clients: Vec<UnauthenticatedRedisClient> = common.call_node(AppRequest::OpenClients)?;
+    if clients.is_empty() {
+        return Ok(());
+    }
+    eprintln!(
+        "These clients of the Redis port have no credentials. They are rejected once there is an app:"
+    );
+    let row = |client: UnauthenticatedRedisClient| {
+        vec![
+            client.node.to_string(),
+            client.id.to_string(),
+            client.address,
+            client.name,
+            client.command,
+        ]
+    };
+    let mut table = Table::new(&["NODE", "ID", "ADDRESS", "NAME", "LAST COMMAND"]);
+    table.print_rows(&mut io::stderr(), clients.into_iter().map(row).collect())?;
+    if !io::stdin().is_terminal() {
+        let hint = "give these clients the name and password of an app, or use --yes";
+        return Err(Failure::because(
+            "no app was added",
+            "clients without credentials are connected",
+            hint,
+        ));
+    }
+    if confirm("Add the app?")? {
+        Ok(())
+    } else {
+        Err(Failure::Other(
+            "no app was added\n  hint: nothing was changed".into(),
+        ))
+    }
+}
+
+fn remove_app(common: &CommonArgs, name: &str, out: &mut dyn Write) -> Result<(), Failure> {
+    let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
+    let app = apps.into_iter().find(|app| app.name == name);
+    let consequence = match app.map(|app| app.oauth.unwrap_or_default()) {
+        None => "the access rules for its host stay",
+        Some(oauth) if oauth.signs_people_in() => "people can no longer sign in to it",
+        Some(oauth) if oauth.machine => "it gets no more tokens",
+        Some(oauth) if !oauth.backend.is_empty() => "its secret no longer works",
+        Some(_) => "its keys stay until they expire",
+    };
+    let view = list_views(common)?.into_iter().find(|app| app.name == name);
+    let has_webhook = view.as_ref().is_some_and(|app| app.webhook.is_some());
+    let place = view.and_then(|app| app.route()?.place());
+    if place.is_some() && profile::are_in_cluster(common) {
+        remove_and_warn(common, name)?;
+    } else {
+        common.call_node::<()>(AppRequest::Remove { name: name.into() })?;
+    }
+    writeln!(
+        out,
+        "removed {}; {consequence}",
+        replace_control_chars(name)
+    )?;
+    if has_webhook {
+        writeln!(out, "any webhooks that waited for it are dropped")?;
+    }
+    if let Some(place) = place.filter(|it| !it.is_whole_site()) {
+        writeln!(
+            out,
+            "{place} now answers 404; `sojourn settings unset access.{place}` gives it to the enclosing app"
+        )?;
+    }
+    Ok(())
+}
+
+/// A node of an earlier version removes the app without warnings.
+fn remove_and_warn(common: &CommonArgs, name: &str) -> Result<(), Failure> {
+    let request = AppRequest::RemoveWithFindings { name: name.into() };
+    let change: Result<SettingsChange, _> = common.connect()?.call(request);
+    if matches!(change, Err(ControlError::UnknownRequest)) {
+        return common.call_node(AppRequest::Remove { name: name.into() });
+    }
+    print_warnings(&change?);
+    Ok(())
+}
+
+/// An app in a list. One behind a proxy has no details.
+#[derive(Serialize)]
+struct AppInList {
+    #[serde(flatten)]
+    details: Option<AppDetails>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<String>,
+    title: String,
+    url: String,
+    /// Text for one, and a list for several.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    upstream: Option<serde_json::Value>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    via: String,
+    #[serde(skip)]
+    upstream_text: String,
+    #[serde(skip)]
+    entry: String,
+}
+
+impl AppInList {
+    fn new(details: Option<AppDetails>, view: Option<&AppView>) -> Self {
+        let text = |member| view.map_or("", |view| view.text(member)).to_owned();
+        let upstream = view.and_then(|view| view.settings.get(Member::AppUpstream.name()));
+        Self {
+            name: view.filter(|_| details.is_none()).map(|it| it.name.clone()),
+            details,
+            title: text(Member::AppTitle),
+            url: text(Member::AppUrl),
+            upstream: upstream.filter(|it| **it != "").cloned(),
+            via: text(Member::AppVia),
+            upstream_text: view.map(AppView::describe_upstreams).unwrap_or_default(),
+            entry: view.map(describe_entry).unwrap_or_default(),
+        }
+    }
+
+    fn into_row(self) -> Vec<String> {
+        let mut row = self.details.map_or_else(
+            || {
+                let mut row = vec![self.name.unwrap_or_default()];
+                row.resize(6, String::new());
+                row.push("behind a proxy".to_owned());
+                row
+            },
+            app_row,
+        );
+        if let Some(remarks) = row.last_mut().filter(|_| !self.upstream_text.is_empty()) {
+            if !remarks.is_empty() {
+                remarks.push_str(", ");
+            }
+            *remarks += &format!("upstream {}", self.upstream_text);
+        }
+        row.splice(6..6, [self.url, self.entry]);
+        row
+    }
+}
+
+fn print_apps(common: &CommonArgs, json: bool, out: &mut dyn Write) -> Result<(), Failure> {
+    let connected: Vec<AppDetails> = common.call_node(AppRequest::List)?;
+    let views = list_views(common)?.into_iter();
+    let mut views: BTreeMap<String, AppView> = views.map(|app| (app.name.clone(), app)).collect();
+    let mut apps: Vec<AppInList> = Vec::new();
+    for details in connected {
+        let view = views.remove(&details.name);
+        apps.push(AppInList::new(Some(details), view.as_ref()));
+    }
+    apps.extend(views.values().map(|view| AppInList::new(None, Some(view))));
+    let header = [
+        "NAME",
+        "PREFIX",
+        "USES",
+        "OF",
+        "CREATED",
+        "CALLBACKS",
+        "URL",
+        "MAY ENTER",
+        "",
+    ];
+    output::print_list(out, json, [Ok(apps)], &header, AppInList::into_row)
+}
+
+fn app_row(app: AppDetails) -> Vec<String> {
+    let prefixes = app.prefix_list();
+    let oauth = app.oauth.unwrap_or_default();
+    let rights = [
+        (app.may_sign_in, "may sign in"),
+        (app.sees_sessions, "sees sessions"),
+        (oauth.signs_people_in(), "uses OpenID Connect"),
+        (oauth.device, "uses the device flow"),
+        (oauth.machine, "machine"),
+        (oauth.backend.users == UsersRight::Read, "reads users"),
+        (oauth.backend.users == UsersRight::Manage, "manages users"),
+        (oauth.backend.own_form, "has its own sign-in form"),
+        (!oauth.logout_url.is_empty(), "has a logout URL"),
+        (oauth.gets_usernames, "gets user names"),
+        (oauth.always_gets_groups, "always gets groups"),
+        (oauth.public, "public"),
+        (oauth.may_read_tokens, "reads tokens of providers"),
+        (app.rotating, "has two client secrets"),
+    ];
+    let rights: Vec<&str> = rights
+        .iter()
+        .filter(|(has_right, _)| *has_right)
+        .map(|(_, name)| *name)
+        .collect();
+    let (used, share) = if app.prefix.is_empty() {
+        (String::new(), String::new())
+    } else {
+        (
+            indicatif::BinaryBytes(app.used_bytes).to_string(),
+            format!("{} %", app.share),
+        )
+    };
+    vec![
+        app.name,
+        prefixes,
+        used,
+        share,
+        format_time(app.created_at),
+        oauth.callbacks.join(" "),
+        rights.join(", "),
+    ]
+}

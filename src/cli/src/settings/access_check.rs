@@ -1,0 +1,83 @@
+//! `sojourn settings check`: whether a person or a machine may open a URL or enter an app, and by which rule.
+
+use std::io::Write;
+use std::net::IpAddr;
+
+use clap::Args;
+use sojourn_control::SettingsRequest;
+use sojourn_control::protocol::{
+    AccessCheck, AccessQuestion, AskedCredential, Enforcer, describe_sources,
+};
+
+use crate::app::profile::describe_rule;
+use crate::terminal::output::{self, replace_control_chars};
+use crate::{CommonArgs, Failure};
+
+#[derive(Debug, Args)]
+pub(crate) struct CheckArgs {
+    /// A URL, or the name of an app
+    url: String,
+    /// Email address or username [default: an anonymous visitor]
+    #[arg(long, value_name = "EMAIL")]
+    user: Option<String>,
+    /// HTTP method of the request
+    #[arg(long, default_value = "GET")]
+    method: String,
+    /// IP address of the client, for rules with networks
+    #[arg(long, value_name = "ADDRESS")]
+    from: Option<IpAddr>,
+    /// What the user sends instead of a session's cookie: token, key, guest-link, agent or device
+    #[arg(long, value_name = "CREDENTIAL", requires = "user")]
+    with: Option<AskedCredential>,
+    /// Name of a machine, in place of a user
+    #[arg(long, value_name = "APP", conflicts_with = "user")]
+    client: Option<String>,
+    /// Print JSON
+    #[arg(long)]
+    json: bool,
+}
+
+impl CheckArgs {
+    pub(crate) fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
+        let Self {
+            url,
+            user,
+            method,
+            from,
+            with,
+            client,
+            json,
+        } = self;
+        let check: AccessCheck = common.call_node(SettingsRequest::Check(AccessQuestion {
+            url,
+            method,
+            user,
+            from,
+            with,
+            client,
+        }))?;
+        if json {
+            output::print_json(out, &check)?;
+        } else {
+            let verdict = if check.allowed { "allowed" } else { "denied" };
+            writeln!(out, "{verdict}: {}", replace_control_chars(&check.message))?;
+            for rule in &check.rules {
+                writeln!(out, "rule: {}", replace_control_chars(&describe_rule(rule)))?;
+                for source in describe_sources(&rule.from) {
+                    writeln!(out, "  {}", replace_control_chars(&source))?;
+                }
+            }
+            if check.enforced_by == Some(Enforcer::Proxy)
+                && let Some(caveat) = Enforcer::Proxy.caveat()
+            {
+                eprintln!("  hint: {caveat}; `sojourn doctor URL` tests that");
+            }
+            for name in &check.clients {
+                eprintln!(
+                    "  hint: this is the answer to a proxy; `sojourn settings check app:{name}` is about the sign-in to {name}"
+                );
+            }
+        }
+        check.allowed.then_some(()).ok_or(Failure::Reported)
+    }
+}

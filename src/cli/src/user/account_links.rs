@@ -1,0 +1,129 @@
+//! Account links: invitations, and links that are mailed to users, for `sojourn user`.
+//!
+//! The node only queues an invitation, so the command does not claim that it was sent.
+//! `user link --mail` waits for the mail server's reply, so it also tests the settings.
+
+use std::io::Write;
+
+use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
+use sojourn_base::locale::Locale;
+use sojourn_control::UserRequest;
+use sojourn_control::protocol::{Expiry, Invitation, MailDelivery};
+
+use super::account_edit::{parse_language, parse_until};
+use super::account_import::split_all_groups;
+use super::account_output::{name_groups, print_link, warn_of_similar_groups};
+use crate::terminal::output::replace_control_chars;
+use crate::{CommonArgs, Failure};
+
+#[derive(Debug, Args)]
+pub(crate) struct UserInviteArgs {
+    /// Email address of the person; with --withdraw, also the id of the invitation
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    email: String,
+    /// Make the account an admin
+    #[arg(long)]
+    admin: bool,
+    /// Put the account into these groups, separated by commas; can be repeated
+    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
+    group: Vec<String>,
+    /// Disable the account at the end of this day (UTC), or at an RFC 3339 time
+    #[arg(long, value_name = "DATE", value_parser = parse_until, conflicts_with = "admin")]
+    until: Option<Expiry>,
+    /// Language of the invitation and of the account's emails, such as de or pt-BR
+    #[arg(long, value_name = "TAG", value_parser = parse_language)]
+    language: Option<Locale>,
+    /// Print the link even if it is sent by email
+    #[arg(long)]
+    link: bool,
+    /// Withdraw all invitations for the email address
+    #[arg(long, conflicts_with_all = ["admin", "group", "until", "language", "link"])]
+    withdraw: bool,
+}
+
+impl UserInviteArgs {
+    pub(crate) fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
+        let Self {
+            email,
+            admin,
+            group,
+            until,
+            language,
+            link: is_link_wanted,
+            withdraw,
+        } = self;
+        let shown = replace_control_chars(&email);
+        if withdraw {
+            common.call_node::<()>(UserRequest::WithdrawInvitation { email })?;
+            let is_address = shown.contains('@');
+            let ended = if is_address {
+                "invitations for {} are"
+            } else {
+                "the invitation {} is"
+            };
+            return Ok(writeln!(
+                out,
+                "{} no longer valid",
+                ended.replace("{}", &shown)
+            )?);
+        }
+        let groups = split_all_groups(&group);
+        let request = match (language, until) {
+            _ if !groups.is_empty() => UserRequest::InviteWithGroups {
+                email,
+                admin,
+                expiry: until.unwrap_or(Expiry::Never),
+                language: language.map_or("", Locale::tag).to_owned(),
+                groups: groups.clone(),
+            },
+            (Some(language), _) => UserRequest::InviteInLanguage {
+                email,
+                admin,
+                expiry: until.unwrap_or(Expiry::Never),
+                language: language.tag().to_owned(),
+            },
+            (None, Some(expiry)) => UserRequest::InviteUntil { email, expiry },
+            (None, None) => UserRequest::Invite { email, admin },
+        };
+        let Invitation { link, mailed, .. } = common.call_node(request)?;
+        let role = if admin { " as an admin" } else { "" };
+        let way = if mailed { "; the mail is queued" } else { "" };
+        writeln!(out, "invited {shown}{role}{}{way}", name_groups(&groups))?;
+        warn_of_similar_groups(common, &groups, out)?;
+        if mailed && !is_link_wanted {
+            Ok(())
+        } else {
+            print_link(&link, out)
+        }
+    }
+}
+
+/// Mails a link that sets a new password, and reports what the mail server answered.
+pub(super) fn mail_link(
+    common: &CommonArgs,
+    email: &str,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    let shown = replace_control_chars(email);
+    match common.call_node(UserRequest::MailLink {
+        email: email.to_owned(),
+    })? {
+        MailDelivery::Accepted => Ok(writeln!(out, "mailed a link to {shown}")?),
+        MailDelivery::Failed(reason) => {
+            let hint = "the node tries again for a day, so the email may still arrive; check mail.smtp and mail.from, \
+                        or print a link without --mail";
+            let what = format!("the mail to {shown} was not sent yet");
+            Err(Failure::because(what, replace_control_chars(&reason), hint))
+        }
+        MailDelivery::Refused(reason) => {
+            let hint = "it is not sent again; check mail.from and the email address, or print a link without --mail";
+            let what = format!("the mail server refused the mail to {shown}");
+            Err(Failure::because(what, replace_control_chars(&reason), hint))
+        }
+        MailDelivery::Waiting => Ok(writeln!(
+            out,
+            "a link for {shown} is queued; the mail server has not answered yet"
+        )?),
+    }
+}
