@@ -88,7 +88,7 @@ const OWNED: &[(&str, &[&str])] = &[
     ("ldap3", &["identity/src/ldap/connection"]),
     ("bincode", &["store/src/state/codec"]),
     ("mlua", &["store/src/decide/redis/scripts"]),
-    ("toml", &["base/src/config/settings_file"]),
+    ("toml", &["base/src/config/load/settings_file"]),
 ];
 
 #[derive(Clone)]

@@ -9,21 +9,21 @@ use jiff::Timestamp;
 use public_suffix::EffectiveTLDProvider as _;
 
 use super::access::AccessRule;
-use super::branding::BrandingConfig;
-use super::certificate::check_chain;
 use super::check_hosts::{check_acme, check_https_listeners, check_proxied_hosts, warn_of_hosts};
-use super::color::{Color, Theme};
 use super::coverage::warn_of_uncovered_hosts;
 use super::development::check_development;
-use super::mail::MailConfig;
-use super::network::Network;
-use super::pem::read_certificates;
+use super::parse::certificate::check_chain;
+use super::parse::color::{Color, Theme};
+use super::parse::network::Network;
+use super::parse::pem::read_certificates;
+use super::parse::secret::find_weakness;
+use super::parse::text_file::BYTE_ORDER_MARK;
+use super::parse::units::format_duration;
 use super::problem::SettingsProblem;
-use super::providers::ProviderKind;
-use super::secret::find_weakness;
-use super::text_file::BYTE_ORDER_MARK;
+use super::sections::branding::BrandingConfig;
+use super::sections::mail::MailConfig;
+use super::sections::providers::ProviderKind;
 use super::typed::{Config, TlsFiles};
-use super::units::format_duration;
 
 /// Finds contradictions in which a shared setting takes part.
 pub(super) fn check_shared_settings(config: &Config) -> Vec<SettingsProblem> {

@@ -5,11 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::apps::AppConfig;
-use super::origin::Origin;
+use super::parse::origin::Origin;
 use super::problem::SettingsProblem;
-use super::proxy::ProxyRoute;
 use super::schema::Member;
+use super::sections::apps::AppConfig;
+use super::sections::proxy::ProxyRoute;
 use super::typed::Config;
 use crate::limits::certificates::HOSTS_MAX;
 

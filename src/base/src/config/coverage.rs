@@ -6,8 +6,8 @@ use tokio_rustls::rustls::client::verify_server_name;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::rustls::server::ParsedCertificate;
 
-use super::origin::Origin;
-use super::pem::read_certificates;
+use super::parse::origin::Origin;
+use super::parse::pem::read_certificates;
 use super::problem::SettingsProblem;
 use super::typed::Config;
 

@@ -7,7 +7,7 @@ use base64::engine::general_purpose::STANDARD;
 use hyper::Uri;
 use sha2::{Digest as _, Sha256};
 
-use super::secret::Secret;
+use super::parse::secret::Secret;
 use crate::hex;
 
 /// The name and client id of the app that `sojourn dev` adds.

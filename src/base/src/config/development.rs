@@ -11,15 +11,15 @@ use serde_json::{Value as Json, json};
 
 use super::dev_options::{DEV_APP, DevOptions};
 use super::kind::Collection;
-use super::origin::is_local_host;
+use super::load::settings_file::{SettingsFile, read_file};
+use super::load::written::WrittenSettings;
+use super::parse::origin::is_local_host;
 use super::problem::{SettingsProblem, SettingsProblems};
 use super::schema::{Member, Setting};
-use super::settings_file::{SettingsFile, read_file};
 use super::typed::Config;
 use super::value::Value;
 use super::value_key::ValueKey;
 use super::values::SettingValues;
-use super::written::WrittenSettings;
 
 impl Config {
     /// The settings of a development server. Reads neither `sojourn.toml` nor the environment.

@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 use sha2::{Digest as _, Sha256};
 
 use super::access::AccessRule;
-use super::backup::BackupConfig;
-use super::branding::BrandingConfig;
-use super::mail::MailConfig;
-use super::providers::ProviderConfig;
+use super::access::target::Target;
+use super::parse::secret::Secret;
 use super::schema::{Member, Setting};
-use super::secret::Secret;
-use super::target::Target;
+use super::sections::backup::BackupConfig;
+use super::sections::branding::BrandingConfig;
+use super::sections::mail::MailConfig;
+use super::sections::providers::ProviderConfig;
 use super::typed::{AccountConfig, ClusterConfig, Config, RedisConfig, SessionConfig, WebConfig};
 use super::values::SettingValues;
 

@@ -9,13 +9,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value as Json;
 
 use super::access::options_in;
+use super::access::target::Site;
 use super::kind::Collection;
-use super::ldap::LdapKind;
-use super::mail::SmtpOptions;
 use super::problem::SettingsProblem;
-use super::proxy::ProxyRoute;
 use super::schema::{Member, Setting};
-use super::target::Site;
+use super::sections::ldap::LdapKind;
+use super::sections::mail::SmtpOptions;
+use super::sections::proxy::ProxyRoute;
 use super::typed::Config;
 use super::value_key::ValueKey;
 use super::values::SettingValues;

@@ -1,6 +1,6 @@
 //! Kind: the values that a setting allows, and how error messages describe them.
 
-use super::units;
+use super::parse::units;
 use crate::limits;
 
 pub(super) fn is_app_name(name: &str) -> bool {

@@ -33,126 +33,82 @@
 //!   warning, because a private network may protect them.
 
 mod access;
-mod access_value;
-mod acme;
-mod activity;
-mod advertised_host;
-mod agents;
-mod alerts;
-mod apps;
-mod aspect;
-mod assemble;
-mod attributes;
-mod backup;
-mod branding;
-mod certificate;
 mod check;
 mod check_hosts;
-mod client_urls;
-mod color;
 mod coverage;
 mod dev_options;
 mod development;
 mod digests;
 mod downgrade;
-mod environment;
-mod fingerprint;
-mod groups;
 mod kind;
-mod languages;
-mod ldap;
-mod listen_address;
 mod load;
-mod mail;
-mod nesting;
-mod network;
-mod node_name;
-mod origin;
-mod outbound_proxy;
-mod own_access;
-mod own_values;
-mod pem;
-mod policy;
+mod parse;
 mod print;
 mod problem;
-mod providers;
-mod proxy;
-mod read;
-mod rule_options;
 mod schema;
-mod secret;
-mod settings_file;
-mod sources;
-mod spelling;
-mod table_reader;
-mod target;
+mod sections;
 #[cfg(test)]
 mod tests;
-mod text_file;
 mod typed;
-mod units;
 mod value;
 mod value_key;
 mod values;
-mod via;
-mod webhook;
-mod written;
 
-pub use access::{AccessRule, find_contradictions};
-pub use access_value::AccessValue;
-pub use acme::{AcmeConfig, DnsCommand};
-pub use activity::ActivityConfig;
-pub use agents::{
-    AgentCallbacks, AgentsConfig, check_agent_callback, is_own_callback, split_loopback,
-};
-pub use alerts::AlertsConfig;
-pub use apps::{AppConfig, AppConnection, WholeHost, start_pages};
-pub use aspect::Aspect;
-pub use attributes::{AttributeConfig, ClaimType};
-pub use backup::{BackupConfig, BackupRecipient, BackupSchedule};
-pub use branding::{BrandingConfig, Logo, LogoSource};
-pub use certificate::{read_authority_and_serial, read_validity};
-pub use client_urls::{check_redirect_uri, has_own_scheme};
-pub use color::{AccentShades, Color, Theme};
-pub use dev_options::{DEV_APP, DevOptions};
-pub use digests::SettingDigest;
-pub use fingerprint::Fingerprint;
-pub use kind::{Collection, ValueKind};
-pub use languages::{LanguageConfig, ReplacedText};
-pub use ldap::{LdapConfig, LdapKind};
-pub use listen_address::ListenAddress;
-pub use load::Settings;
-pub use mail::{MailConfig, SmtpOauth, SmtpOptions, StartTls};
-pub use network::Network;
-pub use origin::{Origin, is_local_url, parse_server_url, web_origin};
-pub use outbound_proxy::OutboundProxy;
-pub use own_access::OwnAccess;
-pub use own_values::OwnValues;
-pub use pem::{read_certificates, read_private_key};
-pub use policy::{
+pub use access::access_value::AccessValue;
+pub use access::aspect::Aspect;
+pub use access::own_access::OwnAccess;
+pub use access::policy::{
     Condition, PUNYCODE_PREFIX, Permit, Policy, Who, encode_group_name, group_name_error,
     split_groups,
 };
+pub use access::rule_options::{Demand, RuleOptions};
+pub use access::target::{Site, Target, is_at_or_below};
+pub use access::{AccessRule, find_contradictions};
+pub use dev_options::{DEV_APP, DevOptions};
+pub use digests::SettingDigest;
+pub use kind::{Collection, ValueKind};
+pub use load::Settings;
+pub use load::own_values::OwnValues;
+pub use load::settings_file::SettingsFile;
+pub use load::sources::SettingsSources;
+pub use parse::certificate::{read_authority_and_serial, read_validity};
+pub use parse::client_urls::{check_redirect_uri, has_own_scheme};
+pub use parse::color::{AccentShades, Color, Theme};
+pub use parse::fingerprint::Fingerprint;
+pub use parse::listen_address::ListenAddress;
+pub use parse::network::Network;
+pub use parse::origin::{Origin, is_local_url, parse_server_url, web_origin};
+pub use parse::outbound_proxy::OutboundProxy;
+pub use parse::pem::{read_certificates, read_private_key};
+pub use parse::secret::{Secret, hide_secrets, is_valid_app_secret};
+pub use parse::text_file::{decode_text, read_secret_file};
+pub use parse::units::parse_duration_flag;
+pub use parse::via::{Via, ViaNodes};
 pub use print::PrintedSetting;
 pub use problem::{
     HIDDEN_VALUE, SettingsProblem, SettingsProblems, hide_url_credentials, is_plausible_name,
 };
-pub use providers::{ProviderConfig, ProviderKind};
-pub use proxy::{ProxyConfig, ProxyRoute};
-pub use rule_options::{Demand, RuleOptions};
 pub use schema::{AppRole, Member, RULE_OPTIONS, Setting};
-pub use secret::{Secret, hide_secrets, is_valid_app_secret};
-pub use settings_file::SettingsFile;
-pub use sources::SettingsSources;
-pub use target::{Site, Target, is_at_or_below};
-pub use text_file::{decode_text, read_secret_file};
+pub use sections::acme::{AcmeConfig, DnsCommand};
+pub use sections::activity::ActivityConfig;
+pub use sections::agents::{
+    AgentCallbacks, AgentsConfig, check_agent_callback, is_own_callback, split_loopback,
+};
+pub use sections::alerts::AlertsConfig;
+pub use sections::apps::{AppConfig, AppConnection, WholeHost, start_pages};
+pub use sections::attributes::{AttributeConfig, ClaimType};
+pub use sections::backup::{BackupConfig, BackupRecipient, BackupSchedule};
+pub use sections::branding::{BrandingConfig, Logo, LogoSource};
+pub use sections::languages::{LanguageConfig, ReplacedText};
+pub use sections::ldap::{LdapConfig, LdapKind};
+pub use sections::mail::{MailConfig, SmtpOauth, SmtpOptions, StartTls};
+pub use sections::providers::{ProviderConfig, ProviderKind};
+pub use sections::proxy::{ProxyConfig, ProxyRoute};
+pub use sections::webhook::WebhookConfig;
 pub use typed::{
     AccountConfig, ClusterConfig, Config, DemoPolicy, MetricsConfig, MfaPolicy, RedisConfig,
     RedisReadMode, RemoteUser, SessionConfig, SignupPolicy, TlsFiles, UsernamePolicy, WebConfig,
 };
-pub use units::parse_duration_flag;
 pub use value::Value;
 pub use value_key::ValueKey;
 pub use values::SettingValues;
-pub use via::{Via, ViaNodes};
-pub use webhook::WebhookConfig;

@@ -9,11 +9,11 @@ use serde::Serialize;
 use serde_json::{Map, Value as Json};
 
 use super::kind::ValueKind;
+use super::load::written::DEFAULTS;
 use super::schema::Setting;
 use super::typed::Config;
 use super::value::to_toml;
 use super::value_key::ValueKey;
-use super::written::DEFAULTS;
 
 #[derive(Debug, Serialize)]
 pub struct PrintedSetting {

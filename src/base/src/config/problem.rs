@@ -8,9 +8,9 @@
 use std::fmt;
 
 use super::kind::ValueKind;
+use super::load::spelling::{closest_match, replace_synonym};
+use super::parse::text_file::is_key_material;
 use super::schema::Setting;
-use super::spelling::{closest_match, replace_synonym};
-use super::text_file::is_key_material;
 
 /// The longest name in a message; no setting has such a long one.
 const NAME_CHARS_MAX: usize = 40;

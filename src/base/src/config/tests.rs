@@ -595,13 +595,13 @@ fn secrets_are_never_printed() {
 #[test]
 fn every_setting_of_the_schema_is_read() {
     let source = concat!(
-        include_str!("assemble.rs"),
-        include_str!("acme.rs"),
-        include_str!("activity.rs"),
-        include_str!("alerts.rs"),
-        include_str!("outbound_proxy.rs"),
-        include_str!("proxy.rs"),
-        include_str!("languages.rs")
+        include_str!("load/assemble.rs"),
+        include_str!("sections/acme.rs"),
+        include_str!("sections/activity.rs"),
+        include_str!("sections/alerts.rs"),
+        include_str!("parse/outbound_proxy.rs"),
+        include_str!("sections/proxy.rs"),
+        include_str!("sections/languages.rs")
     );
     for setting in Setting::all().filter(|it| !it.kind().is_collection()) {
         assert!(

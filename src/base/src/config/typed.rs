@@ -8,25 +8,25 @@ use std::time::Duration;
 use ipnet::IpNet;
 
 use super::access::AccessRule;
-use super::acme::AcmeConfig;
-use super::activity::ActivityConfig;
-use super::agents::AgentsConfig;
-use super::alerts::AlertsConfig;
-use super::apps::AppConfig;
-use super::attributes::AttributeConfig;
-use super::backup::BackupConfig;
-use super::branding::BrandingConfig;
 use super::dev_options::DevOptions;
-use super::languages::LanguageConfig;
-use super::ldap::LdapConfig;
-use super::listen_address::ListenAddress;
-use super::mail::MailConfig;
-use super::origin::Origin;
-use super::outbound_proxy::OutboundProxy;
-use super::providers::ProviderConfig;
-use super::proxy::ProxyConfig;
-use super::secret::Secret;
-use super::written::WrittenSettings;
+use super::load::written::WrittenSettings;
+use super::parse::listen_address::ListenAddress;
+use super::parse::origin::Origin;
+use super::parse::outbound_proxy::OutboundProxy;
+use super::parse::secret::Secret;
+use super::sections::acme::AcmeConfig;
+use super::sections::activity::ActivityConfig;
+use super::sections::agents::AgentsConfig;
+use super::sections::alerts::AlertsConfig;
+use super::sections::apps::AppConfig;
+use super::sections::attributes::AttributeConfig;
+use super::sections::backup::BackupConfig;
+use super::sections::branding::BrandingConfig;
+use super::sections::languages::LanguageConfig;
+use super::sections::ldap::LdapConfig;
+use super::sections::mail::MailConfig;
+use super::sections::providers::ProviderConfig;
+use super::sections::proxy::ProxyConfig;
 
 /// All settings of a node, typed and checked.
 #[derive(Debug, Clone)]

@@ -7,8 +7,8 @@ use std::borrow::Cow;
 
 use serde_json::Value as Json;
 
+use super::access::policy::Policy;
 use super::kind::ValueKind;
-use super::policy::Policy;
 
 /// The value of one key.
 #[derive(Debug, Clone, PartialEq, Eq)]

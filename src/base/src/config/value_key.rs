@@ -12,11 +12,11 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value as Json;
 
+use super::access::target::{Site, Target};
 use super::kind::{Collection, ValueKind};
+use super::load::spelling::suggest;
 use super::problem::{HIDDEN_VALUE, SettingsProblem, hide_unusual_names};
 use super::schema::{AppRole, Member, MemberPlace, Setting};
-use super::spelling::suggest;
-use super::target::{Site, Target};
 use super::value::{Value, parse_text_value};
 
 /// Begins the stored key of a removed app.

@@ -10,15 +10,15 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
+use super::access::policy::Policy;
+use super::access::target::{Site, Target, is_at_or_below};
 use super::access::{AccessRule, parse_policy};
-use super::branding::Logo;
-use super::fingerprint::Fingerprint;
 use super::kind::ValueKind;
-use super::policy::Policy;
+use super::parse::fingerprint::Fingerprint;
+use super::parse::secret::{digest_secret, is_valid_app_secret};
 use super::problem::{HIDDEN_VALUE, SettingsProblem};
 use super::schema::{Member, Setting};
-use super::secret::{digest_secret, is_valid_app_secret};
-use super::target::{Site, Target, is_at_or_below};
+use super::sections::branding::Logo;
 use super::value::{Value, as_items, as_texts};
 use super::value_key::ValueKey;
 

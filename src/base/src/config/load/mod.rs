@@ -1,0 +1,96 @@
+//! Load: the steps from the sources of settings to a `Config`, for nodes and for commands.
+
+mod assemble;
+mod environment;
+mod nesting;
+pub(super) mod own_values;
+pub(super) mod read;
+pub(super) mod settings_file;
+pub(super) mod sources;
+pub(super) mod spelling;
+pub(super) mod table_reader;
+pub(super) mod written;
+
+use std::sync::Arc;
+
+use super::print::{self, PrintedSetting};
+use super::problem::SettingsProblems;
+use super::schema::Setting;
+use super::typed::Config;
+use super::value_key::ValueKey;
+use own_values::OwnValues;
+use sources::SettingsSources;
+use written::WrittenSettings;
+
+impl Config {
+    /// Reads and checks all settings.
+    ///
+    /// # Errors
+    /// All problems of the settings.
+    pub fn load(sources: &SettingsSources) -> Result<Self, SettingsProblems> {
+        Settings::merge(sources)?.validate()
+    }
+}
+
+/// Merged values of all sources, before they are checked.
+pub struct Settings(Arc<WrittenSettings>);
+
+impl Settings {
+    /// Merges all sources.
+    ///
+    /// # Errors
+    /// All unreadable files, unknown keys and unknown variables.
+    pub fn merge(sources: &SettingsSources) -> Result<Self, SettingsProblems> {
+        sources.read().map(|written| Self(Arc::new(written)))
+    }
+
+    /// Converts the settings to their types and checks them.
+    ///
+    /// # Errors
+    /// All invalid values.
+    pub fn validate(&self) -> Result<Config, SettingsProblems> {
+        let (config, problems) = Config::of_node(&self.0);
+        SettingsProblems(problems).or(config)
+    }
+
+    /// All settings as TOML with comments, without secrets.
+    ///
+    /// # Errors
+    /// All invalid values.
+    pub fn to_toml(&self) -> Result<String, SettingsProblems> {
+        Ok(print::settings_to_toml(&self.validate()?))
+    }
+
+    /// A settings file to start from: every setting with its default, as a comment.
+    pub fn defaults_to_toml() -> String {
+        print::defaults_to_toml()
+    }
+
+    /// All settings as rows for JSON, without secrets.
+    ///
+    /// # Errors
+    /// All invalid values.
+    pub fn to_rows(&self) -> Result<Vec<PrintedSetting>, SettingsProblems> {
+        Ok(print::settings_to_rows(&self.validate()?))
+    }
+
+    /// The shared values, without the check as a whole: the cluster may have what they lack.
+    ///
+    /// # Errors
+    /// Rules, tables and logos that cannot be read.
+    pub fn to_own_values(&self) -> Result<OwnValues, SettingsProblems> {
+        let (own, mut problems) = OwnValues::collect(&self.0);
+        problems.extend(own.unreadable.iter().map(|(_, problem)| problem.clone()));
+        SettingsProblems(problems).or(own)
+    }
+
+    /// The settings of one machine that the file names.
+    pub fn machine_settings_in_file(&self) -> Vec<&'static str> {
+        let is_in_file = |setting: &Setting| {
+            let key = ValueKey::Setting(*setting);
+            self.0.values.contains(&key) && !self.0.outside_file.contains_key(&key)
+        };
+        let of_machine = Setting::all().filter(|setting| !setting.is_shared());
+        of_machine.filter(is_in_file).map(Setting::name).collect()
+    }
+}
