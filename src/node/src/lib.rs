@@ -63,6 +63,7 @@ mod starting;
 mod status;
 mod stolen;
 mod tuning;
+mod upstreams;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};

@@ -12,7 +12,7 @@ use sojourn_identity::{Identity, UpstreamSender};
 use sojourn_raft::RaftLog;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 
-use crate::status::preflight;
+use crate::upstreams::preflight;
 
 /// Lets the proxy of this node call sites, and answer as one.
 pub fn attach(identity: &Identity, log: &Arc<RaftLog>, upstreams: Arc<UpstreamGroups>) {

@@ -11,7 +11,8 @@ use sojourn_raft::RaftLog;
 
 use super::cluster;
 use super::settings::try_servers;
-use crate::status::{preflight, report_upstreams};
+use crate::status::report_upstreams;
+use crate::upstreams::preflight;
 
 /// Executes a request.
 ///

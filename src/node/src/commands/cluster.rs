@@ -20,6 +20,7 @@ use super::stolen;
 use crate::backups::duty;
 use crate::drain::Drain;
 use crate::status::{self, StatusNote};
+use crate::upstreams::promotion::check_promotion;
 
 /// Most clients of one node in the warning of the first `app add`.
 const UNAUTHENTICATED_CLIENTS_MAX: usize = 100;
@@ -82,7 +83,7 @@ pub async fn execute(
             )))
         }
         ClusterRequest::Promote { id } => {
-            status::check_promotion(log, id).await?;
+            check_promotion(log, id).await?;
             log.change_membership(MembershipRequest::Promote { id })
                 .await?;
             Ok(ControlResponse::Done)

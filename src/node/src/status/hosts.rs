@@ -10,11 +10,11 @@ use sojourn_http::upstream::UpstreamGroups;
 use sojourn_identity::Identity;
 use sojourn_raft::RaftLog;
 
-use super::certificate_checks::CertificatesNote;
-use super::https_checks::CoverageNote;
+use super::checks::certificate_checks::CertificatesNote;
+use super::checks::https_checks::CoverageNote;
 use super::notes::StatusNote;
 use super::upstream_note::UpstreamsNote;
-use super::upstream_probes::UpstreamProber;
+use crate::upstreams::probes::UpstreamProber;
 
 /// Adds the note about the certificate in `web.tls_cert` to the status of this node.
 pub fn watch_coverage(identity: &Identity, log: &Arc<RaftLog>, certificate: Arc<PortCertificate>) {

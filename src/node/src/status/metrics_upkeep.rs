@@ -10,7 +10,7 @@ use sojourn_raft::RaftLog;
 use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::BoxFuture;
 
-use super::job_checks::measure_jobs;
+use super::checks::job_checks::measure_jobs;
 use super::labelled_gauge::LabelledGauge;
 use super::metrics::measure_readiness;
 

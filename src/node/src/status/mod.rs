@@ -8,41 +8,24 @@
 //! `watch` runs in the background: it publishes the name of this node, sets the `metrics`, and logs
 //! what nothing else logs, such as settings that differ for longer than a restart of all nodes
 //! takes (`settings`). `settings_checks` compares the files with the cluster's settings.
-//! `hosts` starts the `upstream_probes` and the notes for `upstream_checks` and `certificate_checks`.
+//! `hosts` starts `upstreams::probes`, and the notes for `upstream_checks` and `certificate_checks`.
 //! Each run of `watch` also hands an `observation` of every `problem` to the alerts.
 
-mod certificate_checks;
 mod checks;
 mod finding;
 mod hosts;
-mod https_checks;
-mod job_checks;
-mod labelled_gauge;
-mod ldap_checks;
-mod link_checks;
+pub(crate) mod labelled_gauge;
 mod metrics;
 mod metrics_upkeep;
 mod notes;
 mod observation;
 mod own_findings;
-pub mod preflight;
 mod problem;
-mod promotion;
-mod request_checks;
-mod resource_checks;
-mod script_checks;
 mod self_report;
 mod settings;
-mod settings_checks;
-mod site_checks;
-mod surroundings_checks;
-mod upgrade_checks;
-mod upstream_checks;
-mod upstream_note;
-mod upstream_probes;
+pub(crate) mod upstream_note;
 mod upstream_report;
 mod watch;
-mod webhook_checks;
 
 use sojourn_base::clock::Millis;
 use sojourn_control::protocol::{
@@ -56,12 +39,18 @@ use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::sqlite::deliveries::Backlog;
 
 use super::backups::duty;
-use certificate_checks::CertificatesNote;
+use checks::certificate_checks::CertificatesNote;
+use checks::https_checks::CoverageNote;
+use checks::job_checks::JobsNote;
+use checks::ldap_checks::LdapFacts;
+use checks::link_checks::LinksNote;
+use checks::request_checks::RequestsNote;
+pub use checks::script_checks::ScriptsNote;
+pub use checks::settings_checks::SettingsNote;
+use checks::site_checks::LostWritesNote;
+pub use checks::surroundings_checks::JOIN_HINT;
+use checks::surroundings_checks::SurroundingsNote;
 pub use hosts::{watch_coverage, watch_hosts};
-use https_checks::CoverageNote;
-use job_checks::JobsNote;
-use ldap_checks::LdapFacts;
-use link_checks::LinksNote;
 pub use metrics::CountWorker;
 pub use metrics_upkeep::MetricsUpkeep;
 pub use notes::StatusNote;
@@ -69,15 +58,8 @@ use observation::SilenceNote;
 pub use observation::{Observation, Observations};
 pub use own_findings::{HeartbeatFailure, StartFacts, watch_requests, watch_surroundings};
 pub use problem::{Problem, ProblemId, Subject};
-pub use promotion::check_promotion;
-use request_checks::RequestsNote;
-pub use script_checks::ScriptsNote;
 use self_report::SelfReport;
 use settings::DifferingSetting;
-pub use settings_checks::SettingsNote;
-use site_checks::LostWritesNote;
-pub use surroundings_checks::JOIN_HINT;
-use surroundings_checks::SurroundingsNote;
 use upstream_note::UpstreamsNote;
 pub use upstream_report::report_upstreams;
 pub use watch::start;
@@ -87,8 +69,8 @@ const DROPPED_EVENTS_NOTE_MS: Millis = 7 * 86_400_000;
 
 /// What this node knows about its cluster.
 #[derive(Debug, Clone)]
-struct ClusterFacts {
-    nodes: Vec<ClusterNodeDetails>,
+pub(crate) struct ClusterFacts {
+    pub nodes: Vec<ClusterNodeDetails>,
     /// Also includes the other learners, which a learner leaves out of `nodes` in the background.
     node_count: usize,
     /// The nodes that answer, and wait to become voters.
@@ -100,7 +82,7 @@ struct ClusterFacts {
     differing_files: Vec<DifferingSetting>,
     settings_notes: Vec<(u64, SettingsNote)>,
     coverage_notes: Vec<(u64, CoverageNote)>,
-    upstream_notes: Vec<(u64, UpstreamsNote)>,
+    pub upstream_notes: Vec<(u64, UpstreamsNote)>,
     link_notes: Vec<(u64, LinksNote)>,
     /// Why this node cannot work with another.
     link_failures: Vec<(u64, LinkFailure)>,
@@ -126,7 +108,7 @@ struct ClusterFacts {
 }
 
 impl ClusterFacts {
-    async fn collect(log: &RaftLog, members: impl Future<Output = Vec<MemberStatus>>) -> Self {
+    pub async fn collect(log: &RaftLog, members: impl Future<Output = Vec<MemberStatus>>) -> Self {
         let (members, behind, upgrade, refreshed) = tokio::join!(
             members,
             log.nodes_behind_rotation(),
@@ -184,7 +166,7 @@ impl ClusterFacts {
             upgrade,
             mails: OutboxSummary::of_state(log.state(), log.now()),
             ldap: LdapFacts::collect(log.state()).await,
-            webhooks: webhook_checks::collect_backlogs(log.state()).await,
+            webhooks: checks::webhook_checks::collect_backlogs(log.state()).await,
             backup: duty::read(log.state()),
             dropped_events,
             now: log.now(),
@@ -193,7 +175,7 @@ impl ClusterFacts {
     }
 
     /// How messages call a node: by its name, and by its id if several nodes have that name.
-    fn call(&self, id: u64) -> String {
+    pub fn call(&self, id: u64) -> String {
         let Some(node) = self.nodes.iter().find(|node| node.id == id) else {
             return format!("node {id}");
         };

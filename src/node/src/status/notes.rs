@@ -9,17 +9,17 @@ use serde::{Deserialize, Serialize};
 use sojourn_control::protocol::UnauthenticatedRedisClient;
 use sojourn_raft::RaftLog;
 
-use super::certificate_checks::CertificatesNote;
-use super::https_checks::CoverageNote;
-use super::job_checks::JobsNote;
-use super::link_checks::LinksNote;
+use super::checks::certificate_checks::CertificatesNote;
+use super::checks::https_checks::CoverageNote;
+use super::checks::job_checks::JobsNote;
+use super::checks::link_checks::LinksNote;
+use super::checks::request_checks::RequestsNote;
+use super::checks::script_checks::ScriptsNote;
+use super::checks::settings_checks::SettingsNote;
+use super::checks::site_checks::LostWritesNote;
+use super::checks::surroundings_checks::SurroundingsNote;
 use super::observation::SilenceNote;
-use super::request_checks::RequestsNote;
-use super::script_checks::ScriptsNote;
 use super::self_report::SelfReport;
-use super::settings_checks::SettingsNote;
-use super::site_checks::LostWritesNote;
-use super::surroundings_checks::SurroundingsNote;
 use super::upstream_note::UpstreamsNote;
 use crate::redis_endpoints::RedisEndpoints;
 

@@ -10,9 +10,9 @@ use sojourn_control::protocol::{MAJORITY_LOST, Role};
 use sojourn_store::jobs::Job;
 
 use super::ClusterFacts;
+use super::checks::job_checks::JOB_STUCK;
 use super::checks::{NO_LEADER, NODE_SILENT};
 use super::finding::{Finding, Kind};
-use super::job_checks::JOB_STUCK;
 use super::problem::{Problem, Subject};
 
 /// Older observations mean that the job `status` hangs or keeps panicking.

@@ -14,9 +14,9 @@ use sojourn_raft::RaftLog;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_web::WebServer;
 
+use super::checks::request_checks::{ProviderResult, RecentRequests, RequestsNote};
+use super::checks::surroundings_checks::{Surroundings, SurroundingsNote, TemporaryData};
 use super::notes::StatusNote;
-use super::request_checks::{ProviderResult, RecentRequests, RequestsNote};
-use super::surroundings_checks::{Surroundings, SurroundingsNote, TemporaryData};
 use crate::data_dir::find_temporary_file_system;
 
 /// A node that has run for this long no longer keeps crashing.

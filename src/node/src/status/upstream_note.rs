@@ -196,7 +196,7 @@ pub fn list_failed_upstreams(group: &UpstreamGroup) -> Vec<UpstreamFailure> {
 
 /// The addresses that are down beside one of the same name and IP version that is up. Many services listen
 /// only on IPv4, although their name has both.
-pub(super) fn list_failed_addresses(group: &UpstreamGroup) -> Vec<UpstreamFailure> {
+pub fn list_failed_addresses(group: &UpstreamGroup) -> Vec<UpstreamFailure> {
     let is_ipv6 = |instance: &Instance| instance.address().is_some_and(|ip| ip.is_ipv6());
     let instances = group.instances();
     let mut failures = Vec::new();

@@ -13,7 +13,7 @@ use sojourn_raft::RaftLog;
 use tokio::time::{Instant, sleep};
 
 use super::ClusterFacts;
-use super::upstream_checks::{check_app, is_proxy_off_everywhere};
+use super::checks::upstream_checks::{check_app, is_proxy_off_everywhere};
 use super::upstream_note::{FailureCause, UpstreamsNote, digest_routes};
 
 /// Time for the other nodes to apply a change, besides the time for their probes.

@@ -14,15 +14,16 @@ use sojourn_store::jobs::Job;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use tokio::sync::watch::{Receiver, Sender, channel};
 
-use super::job_checks::JobsNote;
-use super::link_checks::LinksNote;
+use super::ClusterFacts;
+use super::checks::job_checks::JobsNote;
+use super::checks::link_checks::LinksNote;
+use super::checks::resource_checks::RESOURCE_CHECKS;
+use super::checks::upstream_checks::{UPSTREAM_UNREACHABLE, list_outages};
+use super::checks::{self, job_checks};
 use super::notes::StatusNote;
 use super::observation::Observations;
-use super::resource_checks::RESOURCE_CHECKS;
 use super::self_report::{FileDigests, SelfReport};
 use super::settings::{DifferenceAlarm, DifferenceChange, DifferingSetting};
-use super::upstream_checks::{UPSTREAM_UNREACHABLE, list_outages};
-use super::{ClusterFacts, checks, job_checks};
 use crate::backups::duty::DutyRoster;
 use crate::resources::ResourceMonitor;
 

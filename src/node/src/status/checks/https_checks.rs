@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::config::Config;
 use sojourn_base::listen::PortCertificate;
 
-use super::ClusterFacts;
-use super::finding::Finding;
-use super::problem::Subject;
+use crate::status::ClusterFacts;
+use crate::status::finding::Finding;
+use crate::status::problem::Subject;
 
 /// Hosts that a node reports. Every answer about its status carries them.
 const REPORTED_MAX: usize = 20;
@@ -84,8 +84,8 @@ pub fn check_https_off(facts: &ClusterFacts) -> Vec<Finding> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::checks::tests::facts;
     use super::*;
+    use crate::status::checks::tests::facts;
 
     #[test]
     fn only_plain_nodes_beside_acme_are_named() {

@@ -5,15 +5,12 @@
 
 use sojourn_control::protocol::{CertificateValidity, ClusterNodeDetails};
 
-use super::ClusterFacts;
 use super::certificate_checks::{
     check_missing_certificates, check_revocations, check_unrenewed_certificates,
 };
-use super::finding::{Check, DAY_MS, Finding, HOUR_MS, describe_time};
 use super::https_checks::check_uncovered_hosts;
 use super::job_checks::{JOB_STUCK, check_failing_jobs, check_stuck_jobs};
 use super::ldap_checks::{check_failed_sync, check_held_sync, check_unlinked_leavers};
-use super::problem::Subject;
 use super::request_checks::{PROVIDER_FAILS, check_failing_providers};
 use super::script_checks::check_stopped_scripts;
 use super::surroundings_checks::{
@@ -22,6 +19,9 @@ use super::surroundings_checks::{
 use super::upstream_checks::{UPSTREAM_UNREACHABLE, check_upstreams};
 use super::webhook_checks::check_failing_webhooks;
 use crate::backups::{duty, unrestored};
+use crate::status::ClusterFacts;
+use crate::status::finding::{Check, DAY_MS, Finding, HOUR_MS, describe_time};
+use crate::status::problem::Subject;
 
 const MIB: u64 = 1 << 20;
 
@@ -297,9 +297,9 @@ fn check_mails(facts: &ClusterFacts) -> Vec<Finding> {
 mod tests {
     use sojourn_control::protocol::{BackupFailure, BackupStatus, NodeResources};
 
-    use super::super::checks::run_all;
-    use super::super::checks::tests::facts;
     use super::*;
+    use crate::status::checks::run_all;
+    use crate::status::checks::tests::facts;
 
     /// The kinds and messages of all problems after a change of the facts.
     fn problems_after(change: impl FnOnce(&mut ClusterFacts)) -> Vec<(String, String)> {

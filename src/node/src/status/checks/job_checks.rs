@@ -9,9 +9,9 @@ use metrics::{counter, describe_counter, describe_gauge, gauge};
 use serde::{Deserialize, Serialize};
 use sojourn_store::jobs::{JobTrouble, Jobs};
 
-use super::ClusterFacts;
-use super::finding::{Finding, describe_time};
-use super::problem::Subject;
+use crate::status::ClusterFacts;
+use crate::status::finding::{Finding, describe_time};
+use crate::status::problem::Subject;
 
 pub const JOB_STUCK: &str = "job_stuck";
 
@@ -110,8 +110,9 @@ pub fn measure_jobs(jobs: &Jobs) {
 
 #[cfg(test)]
 mod tests {
-    use super::super::checks::{run_all, tests::facts};
     use super::*;
+    use crate::status::checks::run_all;
+    use crate::status::checks::tests::facts;
 
     #[test]
     fn lost_leader_hides_all_but_panics() {

@@ -9,9 +9,9 @@ use sojourn_base::clock::Millis;
 use sojourn_control::protocol::Role;
 use sojourn_raft::{RaftLog, RaftTimers};
 
-use super::ClusterFacts;
-use super::finding::{Finding, describe_time_left};
-use super::problem::Subject;
+use crate::status::ClusterFacts;
+use crate::status::finding::{Finding, describe_time_left};
+use crate::status::problem::Subject;
 
 /// Shorter round trips are those of a LAN, and are not listed.
 const LISTED_FROM_MS: u64 = 10;
@@ -268,9 +268,9 @@ pub fn check_fault_tolerance(facts: &ClusterFacts) -> Vec<Finding> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::checks::run_all;
-    use super::super::checks::tests::{facts, node};
     use super::*;
+    use crate::status::checks::run_all;
+    use crate::status::checks::tests::{facts, node};
 
     fn note(round_trips: &[(u64, u64)]) -> LinksNote {
         let too_far = round_trips.iter().filter(|(_, ms)| *ms > 120);

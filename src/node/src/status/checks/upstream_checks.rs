@@ -1,13 +1,13 @@
-//! Upstream checks: which nodes cannot pass requests on to an app, by their `upstream_probes`.
+//! Upstream checks: which nodes cannot pass requests on to an app, by their `upstreams::probes`.
 
 use std::collections::BTreeMap;
 
 use sojourn_control::protocol::ClusterFinding;
 
-use super::ClusterFacts;
-use super::finding::Finding;
-use super::problem::Subject;
-use super::upstream_note::{FailureCause, UpstreamFailure};
+use crate::status::ClusterFacts;
+use crate::status::finding::Finding;
+use crate::status::problem::Subject;
+use crate::status::upstream_note::{FailureCause, UpstreamFailure};
 
 pub const UPSTREAM_UNREACHABLE: &str = "upstream_unreachable";
 pub const UPSTREAM_DOWN: &str = "upstream_down";
@@ -139,9 +139,10 @@ fn describe(failure: &UpstreamFailure, nodes: &str) -> Finding {
 
 #[cfg(test)]
 mod tests {
-    use super::super::checks::{run_all, tests::facts};
-    use super::super::upstream_note::UpstreamsNote;
     use super::*;
+    use crate::status::checks::run_all;
+    use crate::status::checks::tests::facts;
+    use crate::status::upstream_note::UpstreamsNote;
 
     /// The problems and the notes if the three nodes report this about one app.
     fn report(causes: [Option<FailureCause>; 3]) -> (Vec<String>, Vec<String>) {

@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::clock::format_rfc3339;
 use sojourn_raft::{LinkFailure, LostWrites};
 
-use super::ClusterFacts;
-use super::finding::{Finding, describe_time_left};
-use super::problem::Subject;
+use crate::status::ClusterFacts;
+use crate::status::finding::{Finding, describe_time_left};
+use crate::status::problem::Subject;
 
 const NETWORK_HINT: &str = "check this node's network; `sojourn status` on a voter shows whether the cluster itself works; if \
                             all voters have moved, set cluster.peers here";

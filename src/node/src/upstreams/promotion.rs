@@ -3,7 +3,7 @@
 use sojourn_base::error::{Error, Result};
 use sojourn_raft::RaftLog;
 
-use super::ClusterFacts;
+use crate::status::ClusterFacts;
 
 /// Checks that a node can become a voter without opening one app's service under the name of another.
 ///

@@ -1,4 +1,4 @@
-//! Upstream probes: each node resolves and tests every upstream, which gives the proxy its instances and their health.
+//! Probes: each node resolves and tests every upstream, which gives the proxy its instances and their health.
 //!
 //! A round begins after each change of the upstreams, and then at an interval. It does not wait for its
 //! probes, so a silent upstream or name server delays no other.
@@ -14,7 +14,7 @@ use sojourn_store::replicated_log::BoxFuture;
 use tokio::sync::Semaphore;
 use tokio::task::{AbortHandle, JoinSet};
 
-use super::labelled_gauge::LabelledGauge;
+use crate::status::labelled_gauge::LabelledGauge;
 
 /// Probes at once. Each may wait for the whole connect timeout.
 const PROBES_MAX: usize = 64;

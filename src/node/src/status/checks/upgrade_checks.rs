@@ -6,8 +6,8 @@
 use serde::{Deserialize, Serialize};
 use sojourn_identity::settings::AccessChange;
 
-use super::ClusterFacts;
-use super::finding::Finding;
+use crate::status::ClusterFacts;
+use crate::status::finding::Finding;
 
 const COMPLETE_HINT: &str =
     "`sojourn cluster upgrade` completes the upgrade now; after that, no node can be downgraded";

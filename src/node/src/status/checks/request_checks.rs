@@ -9,9 +9,9 @@ use sojourn_base::clock::Millis;
 use sojourn_base::error::Hinted;
 use sojourn_identity::ProviderHealth;
 
-use super::ClusterFacts;
-use super::finding::Finding;
-use super::problem::Subject;
+use crate::status::ClusterFacts;
+use crate::status::finding::Finding;
+use crate::status::problem::Subject;
 
 pub const PROVIDER_FAILS: &str = "provider_fails";
 

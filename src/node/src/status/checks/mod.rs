@@ -4,39 +4,54 @@
 //! a note does neither. The kind of each check is also a label of the metric `sojourn_problem`, for
 //! which `cluster/monitoring` has an alert.
 
+pub(super) mod certificate_checks;
+pub(super) mod https_checks;
+pub(super) mod job_checks;
+pub(super) mod ldap_checks;
+pub(super) mod link_checks;
+pub(super) mod request_checks;
+pub(super) mod resource_checks;
+pub(super) mod script_checks;
+pub(super) mod settings_checks;
+pub(super) mod site_checks;
+pub(super) mod surroundings_checks;
+mod upgrade_checks;
+pub(super) mod upstream_checks;
+pub(super) mod webhook_checks;
+
 use std::collections::BTreeMap;
 
 use sojourn_control::protocol::{ClusterFinding, ClusterNodeDetails, MAJORITY_LOST, Role};
 
 use super::ClusterFacts;
-use super::certificate_checks::{check_failing_renewals, check_pending_certificates};
 use super::finding::{Check, Finding, Kind};
-use super::https_checks::{check_https_off, check_partial_certificates};
-use super::job_checks::check_restarted_jobs;
-use super::ldap_checks::{check_conflicts, check_local_admin, check_unlinked_accounts};
-use super::link_checks::{
+use super::problem::Subject;
+use super::settings::DifferingSetting;
+use certificate_checks::{check_failing_renewals, check_pending_certificates};
+use https_checks::{check_https_off, check_partial_certificates};
+use job_checks::check_restarted_jobs;
+use ldap_checks::{check_conflicts, check_local_admin, check_unlinked_accounts};
+use link_checks::{
     check_distant_voters, check_fault_tolerance, check_nodes_serve, check_round_trip_settings,
     check_round_trips, check_slow_confirmations, describe_stale_node,
 };
-use super::problem::Subject;
-use super::request_checks::{
+use request_checks::{
     PROVIDER_FAILS, check_delayed_mails, check_directory_contact, check_public_url,
     check_suspected_providers, check_untrusted_proxies,
 };
-use super::resource_checks::{
+use resource_checks::{
     RESOURCE_CHECKS, check_backup_commands, check_backups_are_configured, check_dropped_mails,
 };
-use super::settings::DifferingSetting;
-use super::settings_checks::{
+use settings_checks::{
     check_disagreements, check_drift, check_files_count, check_nested_rules, check_old_copies,
 };
-use super::site_checks::{check_lost_writes, describe_cut_off};
-use super::surroundings_checks::{
+use site_checks::{check_lost_writes, describe_cut_off};
+use surroundings_checks::{
     DATA_TEMPORARY, check_heartbeat, check_lone_founders, check_small_machines, check_trial_volumes,
 };
-use super::upgrade_checks::check_upgrade;
-use super::upstream_checks::{UPSTREAM_DOWN, check_proxy_off, check_substituted_upstreams};
-use super::webhook_checks::{check_dropped_webhooks, check_webhook_backlogs};
+use upgrade_checks::check_upgrade;
+use upstream_checks::{UPSTREAM_DOWN, check_proxy_off, check_substituted_upstreams};
+use webhook_checks::{check_dropped_webhooks, check_webhook_backlogs};
 
 pub const NO_LEADER: &str = "no_leader";
 pub const NODE_SILENT: &str = "node_silent";

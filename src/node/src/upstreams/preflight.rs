@@ -18,8 +18,8 @@ use sojourn_store::state::format;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::time::timeout;
 
-use super::ClusterFacts;
-use super::upstream_note::{
+use crate::status::ClusterFacts;
+use crate::status::upstream_note::{
     FailureCause, UpstreamFailure, list_failed_addresses, list_failed_upstreams,
 };
 

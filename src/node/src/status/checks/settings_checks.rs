@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 use sojourn_identity::settings::{AccessChange, Conflict, Disagreements};
 use sojourn_store::state::format;
 
-use super::ClusterFacts;
-use super::finding::Finding;
 use super::upgrade_checks::UpgradeImpact;
+use crate::status::ClusterFacts;
+use crate::status::finding::Finding;
 
 /// Values that a finding names. A file may differ in thousands of rules.
 const NAMED_MAX: usize = 10;

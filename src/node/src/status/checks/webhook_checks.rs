@@ -4,9 +4,9 @@ use sojourn_base::limits::webhooks::{BATCH_MAX, KEEP_MS};
 use sojourn_store::state::State;
 use sojourn_store::state::sqlite::deliveries::Backlog;
 
-use super::ClusterFacts;
-use super::finding::{Finding, HOUR_MS, describe_time};
-use super::problem::Subject;
+use crate::status::ClusterFacts;
+use crate::status::finding::{Finding, HOUR_MS, describe_time};
+use crate::status::problem::Subject;
 
 pub async fn collect_backlogs(state: &State) -> Vec<Backlog> {
     let generation = state.generation();

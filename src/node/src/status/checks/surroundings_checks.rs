@@ -3,11 +3,11 @@
 use serde::{Deserialize, Serialize};
 use sojourn_control::protocol::ClusterNodeDetails;
 
-use super::ClusterFacts;
-use super::finding::Finding;
-use super::problem::Subject;
 use crate::memory_limit;
 use crate::run_history::REPEATED_CRASHES;
+use crate::status::ClusterFacts;
+use crate::status::finding::Finding;
+use crate::status::problem::Subject;
 
 pub const DATA_TEMPORARY: &str = "data_temporary";
 pub const JOIN_HINT: &str = "to join another cluster, empty the data directory, and start with the output of \

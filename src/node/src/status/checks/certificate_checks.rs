@@ -5,9 +5,9 @@ use sojourn_base::error::Hinted;
 use sojourn_base::limits::certificates::WITHDRAWAL_FAILURES_REPORTED;
 use sojourn_certificates::{CertificateHealth, CertificateView, Certificates, StolenKeyView};
 
-use super::ClusterFacts;
-use super::finding::{Finding, describe_time};
-use super::problem::Subject;
+use crate::status::ClusterFacts;
+use crate::status::finding::{Finding, describe_time};
+use crate::status::problem::Subject;
 
 /// Hosts that a node reports. Every answer about its status carries them.
 const REPORTED_MAX: usize = 20;
@@ -143,8 +143,9 @@ fn describe(certificate: &CertificateView, facts: &ClusterFacts) -> Option<Findi
 
 #[cfg(test)]
 mod tests {
-    use super::super::checks::{run_all, tests::facts};
     use super::*;
+    use crate::status::checks::run_all;
+    use crate::status::checks::tests::facts;
 
     fn view(host: &str, health: CertificateHealth) -> CertificateView {
         CertificateView {

@@ -3,9 +3,9 @@
 use sojourn_identity::ldap::{LdapProblemKind, LdapStatus, UnlinkedNames};
 use sojourn_store::state::State;
 
-use super::ClusterFacts;
-use super::finding::{Finding, describe_time};
-use super::problem::Subject;
+use crate::status::ClusterFacts;
+use crate::status::finding::{Finding, describe_time};
+use crate::status::problem::Subject;
 
 #[derive(Debug, Clone)]
 pub struct LdapFacts {

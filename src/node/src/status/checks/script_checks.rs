@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use sojourn_redis::resp::RedisContext;
 
-use super::ClusterFacts;
-use super::finding::Finding;
-use super::problem::Subject;
+use crate::status::ClusterFacts;
+use crate::status::finding::Finding;
+use crate::status::problem::Subject;
 
 /// What a node reports about the scripts of its Redis clients.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
