@@ -2,7 +2,7 @@
 //!
 //! They cover Redis commands, patterns and scripts, the session cookie, the headers of proxies, the
 //! access rules, new passkeys and LDAP responses. `cargo fuzz` runs them for as long as you like
-//! (`fuzz_targets`), and `tests/it/fuzz.rs` for some seconds.
+//! (`fuzz_targets`), and `tests/it/bad_input/fuzz.rs` for some seconds.
 
 #[path = "scripts.rs"]
 mod scripts;

@@ -1,6 +1,8 @@
 //! Administration: the pages for admins with both cookies, the API for their tokens, and the same
 //! by commands.
 
+mod alert_emails;
+mod breakages;
 mod invitation_terms;
 mod invitations;
 mod people;

@@ -3,6 +3,8 @@
 //! After each test, [`assert_node_is_intact`] checks that sessions and accounts still work. `raw`
 //! sends broken HTTP and odd headers, `random` sends generated bodies.
 
+mod bad_servers;
+mod fuzz;
 mod random;
 mod raw;
 

@@ -35,7 +35,7 @@ use sojourn_identity::CryptoCosts;
 use sojourn_node::RestoreOptions;
 
 use crate::harness::{TestBrowser, TestNode, body};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 use format_8::{Format8Data, SharedSettings};
 use format_9::Format9Data;
 use format_10::{Format10Data, Format10Site};

@@ -1,7 +1,7 @@
 //! Forward-auth: proxies ask a node whether a request may reach a service, each in its own dialect.
 //!
 //! `bypass` tries to get past the access rules with requests that a service could read differently.
-//! `way_back` follows people to the sign-in page and back, and `other_domains` to hosts without the
+//! `return_url` follows people to the sign-in page and back, and `other_domains` to hosts without the
 //! session cookie. `table` pins all answers, and `agreement` compares them with `settings check`.
 
 mod agreement;
@@ -10,10 +10,10 @@ mod conditions;
 mod envoy;
 mod journeys;
 mod other_domains;
+mod return_url;
 mod signed_identity;
 mod surfer;
 mod table;
-mod way_back;
 
 use reqwest::header::{ACCEPT, HOST, LOCATION, SET_COOKIE, STRICT_TRANSPORT_SECURITY};
 use reqwest::{Method, Response, StatusCode};

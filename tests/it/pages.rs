@@ -3,7 +3,10 @@
 //! This file tests what all pages share; `signing` and `account` test the forms.
 
 mod account;
+mod headers;
+mod origin;
 mod signing;
+mod start;
 
 use reqwest::header::{
     ACCEPT, ALLOW, CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE, ETAG, IF_NONE_MATCH, LOCATION,

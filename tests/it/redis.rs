@@ -5,6 +5,7 @@ mod apps;
 mod blocking;
 mod bounds;
 mod channels;
+mod compatibility;
 mod dialogue;
 mod handshake;
 mod keys;
@@ -21,9 +22,10 @@ mod tls;
 mod tracking;
 mod transaction_limits;
 mod transactions;
+pub mod wire;
 
 use crate::harness::{TestCluster, TestNode};
-use crate::wire::RespClient;
+use wire::RespClient;
 
 /// A node that accepts Redis clients of this machine without a password.
 pub async fn start_open_node() -> TestNode {

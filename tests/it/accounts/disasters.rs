@@ -8,10 +8,10 @@ use sojourn_control::ClusterRequest;
 
 use super::devices::{AuthenticatorApp, Passkey, STEP_MS};
 use super::{ADA, PUBLIC_URL, three_nodes, verify_code, verify_password};
-use crate::clocks::compare_clocks;
 use crate::harness::{TestMailbox, eventually};
 use crate::process::cluster::signed_up;
 use crate::program::NodeSetup;
+use crate::sessions::clocks::compare_clocks;
 
 const HOUR_MS: i64 = 3_600_000;
 

@@ -1,5 +1,7 @@
 //! Accounts: people look after their own accounts, and others try to take them over.
 //!
+//! - `signup`, `signin`, `own_account`, `one_time_links` and `tokens` test the endpoints. `throttle`,
+//!   `device_cookies` and `enumeration` have their defences, and `mail_*` the mail server.
 //! - `people` follows a person through a real browser, a real mail server and three nodes, one of
 //!   which dies.
 //! - `second_factors` and `mailed_links` contain what an attacker could try who knows a password,
@@ -7,7 +9,7 @@
 //!   secrets.
 //! - `policy` follows people of whom `users.mfa` demands a second factor, and people who wait for
 //!   approval.
-//! - `mailed_codes` has the rules for codes beside links. `way_back` follows people from a service
+//! - `mailed_codes` has the rules for codes beside links. `return_url` follows people from a service
 //!   through mails and back, and `cookies` those whose browser keeps none.
 //! - `own_form` relays sign-ins as the backend of an app does.
 //! - `pages` checks how each page looks in each theme and width.
@@ -15,16 +17,26 @@
 //! `devices` replaces a person's phone where no browser is needed.
 
 mod cookies;
+mod device_cookies;
 pub mod devices;
 mod disasters;
+mod enumeration;
+pub mod mail_failures;
+mod mail_tls;
 mod mailed_codes;
 pub mod mailed_links;
+mod one_time_links;
+mod own_account;
 mod own_form;
 pub mod pages;
 mod people;
 mod policy;
+mod return_url;
 mod second_factors;
-mod way_back;
+mod signin;
+mod signup;
+mod throttle;
+mod tokens;
 
 use reqwest::StatusCode;
 use serde_json::json;

@@ -11,7 +11,7 @@ use super::devices::AuthenticatorApp;
 use super::{ADA, PUBLIC_URL};
 use crate::harness::{PASSWORD, TestBrowser, TestMailbox, TestNode, body, eventually};
 use crate::openid::client::TestApp;
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 /// A node whose apps and proxies are on the same machine.
 async fn node(more: &[(&'static str, &str)]) -> TestNode {

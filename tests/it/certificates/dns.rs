@@ -10,9 +10,9 @@ use sojourn_control::protocol::CertificateHealth;
 use super::cluster::{plain_setup, with_acme};
 use super::relay::{FINALIZE, Fault, NEW_ORDER, Relay};
 use super::{ID, Server, Site, WIKI, renew_until_challenged, served, settled};
+use crate::cluster::stolen::REPORT_UNLISTED;
 use crate::harness::{Pebble, eventually, free_address};
 use crate::process::cluster::{leads, together, until};
-use crate::stolen::REPORT_UNLISTED;
 
 const MANUAL: &str = include_str!("../../../docs/operate/private-networks.md");
 const WILDCARD: &str = "*.example.test";

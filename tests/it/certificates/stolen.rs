@@ -2,8 +2,8 @@
 
 use super::relay::{ACCOUNT, Fault, KEY_CHANGE, NEW_ACCOUNT, NEW_ORDER, REVOKE};
 use super::{HOUR, ID, Site, WIKI};
+use crate::cluster::stolen::REPORT_UNLISTED;
 use crate::harness::eventually;
-use crate::stolen::REPORT_UNLISTED;
 
 impl Site {
     async fn wait_for_withdrawal(&self) {

@@ -18,8 +18,8 @@ use super::{
     check_replies, refresh, run_json,
 };
 use crate::harness::{TestBrowser, TestMailbox, TestNode, body, eventually};
+use crate::redis::wire::RespClient;
 use crate::settings::value;
-use crate::wire::RespClient;
 
 /// The shared settings after all three parts were written.
 #[derive(Deserialize)]

@@ -18,7 +18,7 @@ use super::format_8::{forward_auth_request, signed_in};
 use super::{Cookies, GoldenData, GoldenPart, browser_with, check_output, run_json};
 use crate::harness::{PASSWORD, TestBrowser, TestMailbox, TestNode, body};
 use crate::history::apps::claim;
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 const DAY_SECS: i64 = 86_400;
 /// An IP address that no rule names.

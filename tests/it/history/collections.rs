@@ -15,7 +15,7 @@ use tokio::time::{sleep, timeout};
 
 use super::cluster::FaultyCluster;
 use crate::process::SeededRng;
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 const MEMBERS: u64 = 200;
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);

@@ -9,7 +9,7 @@ use tokio::time::timeout;
 use super::apps::{CALLBACK, HistoryApps, claim};
 use super::client::{TIMEOUT, common_result, send};
 use super::record::ActionResult;
-use crate::wire::{RespClient, encode_command};
+use crate::redis::wire::{RespClient, encode_command};
 
 /// What is asked with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::process::SeededRng;
-use crate::wire::{RespClient, encode_command};
+use crate::redis::wire::{RespClient, encode_command};
 
 /// The running attacks, by the number of their attacker.
 pub type RunningAttacks = Arc<Mutex<BTreeMap<usize, &'static str>>>;

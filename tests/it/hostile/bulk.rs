@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 /// Members of each collection. A debug build is ten times slower.
 const MEMBERS: usize = if cfg!(debug_assertions) {

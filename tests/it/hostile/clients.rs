@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::attacks::RunningAttacks;
 use crate::harness::{PASSWORD, TestBrowser};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 /// The pause between two requests of a client.
 const PAUSE: Duration = Duration::from_millis(5);

@@ -13,7 +13,7 @@ use serde_json::Value;
 use crate::accounts::devices::AuthenticatorApp;
 use crate::activity::wait_for_events;
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 const ADA: &str = "ada@example.com";
 const PHOTOS: &str = "photos.example.com";

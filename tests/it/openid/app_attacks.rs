@@ -9,10 +9,10 @@ use sojourn_control::protocol::OauthDetails;
 
 use super::client::{CALLBACK, CHALLENGE, TestApp, VERIFIER};
 use super::{ADA, PUBLIC_URL, node};
-use crate::clocks::compare_clocks;
 use crate::harness::{TestBrowser, TestCluster, TestNode, body, eventually};
 use crate::process::cluster::signed_up;
 use crate::program::NodeSetup;
+use crate::sessions::clocks::compare_clocks;
 
 const BOB: &str = "bob@example.com";
 const HOUR_MS: i64 = 3_600_000;

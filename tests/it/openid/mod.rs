@@ -17,6 +17,7 @@ mod app_settings;
 mod basic_plan;
 pub mod client;
 mod conditions;
+mod introspection;
 mod invitations;
 mod known_apps;
 mod logout;

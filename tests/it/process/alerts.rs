@@ -19,9 +19,9 @@ use tempfile::TempDir;
 use super::cluster::{free_address, leads, place, signed_up, together, until};
 use super::partitions::NamespaceNetwork;
 use super::status::metrics;
+use crate::accounts::mail_failures::{fail_to_mail, node_with_mail};
 use crate::harness::{TestBrowser, TestCluster, TestNode, eventually};
 use crate::ldap;
-use crate::mail_failures::{fail_to_mail, node_with_mail};
 use crate::program::{NodeProcess, NodeSetup, PATIENCE};
 
 /// The metrics that the alerts read, beside `up`.
@@ -452,7 +452,7 @@ async fn failing_webhook_alerts() {
 #[ignore = "needs Prometheus (tests/all)"]
 async fn panicking_job_alerts() {
     let node = TestNode::start().await;
-    let _bug = crate::jobs::Bug::plant(&node, Job::Counts);
+    let _bug = crate::cluster::jobs::Bug::plant(&node, Job::Counts);
     wait_for_alerts(&["JobFails"], async || {
         metrics_with_problem(&node, "job_failing").await
     })

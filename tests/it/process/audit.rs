@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::cluster::{free_address, until};
 use crate::harness::PASSWORD;
 use crate::program::{NodeProcess, NodeSetup};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 const ADA: &str = "ada@example.com";
 

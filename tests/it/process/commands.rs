@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::cluster::free_address;
 use crate::harness::PASSWORD;
 use crate::program::{NodeProcess, NodeSetup};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 /// Hash of `password` by bcrypt, in PHP's format.
 const BCRYPT: &str = "$2y$12$7Mj1fG3bdlpmRcXtZpwimOI4pItCQcj5x2.ZqydPbR5wWlKGVaQVe";

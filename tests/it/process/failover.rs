@@ -10,7 +10,7 @@ use rustix::process::Signal;
 
 use super::cluster::{free_address, leading, place, signed_up, together};
 use crate::harness::{PASSWORD, eventually};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 /// Writes through both followers without a pause, while the leader gets this signal.
 async fn write_through_failover(signal: Signal) {

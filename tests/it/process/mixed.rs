@@ -30,7 +30,7 @@ use super::cluster::{free_address, make_leader, nodes, place, ready, together, u
 use super::rolling::{ClientImpact, Nginx, use_cluster};
 use crate::harness::{PASSWORD, TestBrowser, body, eventually};
 use crate::program::{NodeProcess, NodeSetup};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 use operators::{check_all_commands_are_listed, run_all_commands};
 
 /// Number of people who stay signed in.

@@ -25,6 +25,7 @@ mod damage;
 mod dev;
 pub mod disk;
 mod doctor;
+mod downgrade;
 mod failover;
 mod files;
 mod first_admin;
@@ -55,6 +56,5 @@ pub mod site;
 mod slow_disks;
 mod status;
 mod stop;
-mod way_back;
 
 pub use seeded_rng::SeededRng;

@@ -288,7 +288,7 @@ async fn waiting_guest_cookie_does_not_outlast_its_key() {
     let guest = admit_guest(&core).await;
     assert_eq!(status(get(&guest.moved_to(&shop), "/album")).await, 200);
     shop.stop().await;
-    core.done(&crate::stolen::REPORT_UNLISTED).await;
+    core.done(&crate::cluster::stolen::REPORT_UNLISTED).await;
     core.stop().await;
     shop.tuning.log.write_timeout_factor = 10;
     shop.restart().await;

@@ -7,7 +7,7 @@ use tokio::net::UnixStream;
 
 use super::connect;
 use crate::harness::{TestNode, free_address};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 #[tokio::test]
 async fn localhost_means_ipv4_and_ipv6() {

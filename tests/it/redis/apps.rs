@@ -9,7 +9,7 @@ use super::{
     start_three_nodes,
 };
 use crate::harness::{TestCluster, TestNode};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 const NOAUTH: &str = "-NOAUTH Authentication required.";
 
@@ -278,7 +278,7 @@ async fn first_app_disconnects_unauthenticated_clients() {
     let password = cluster.nodes[0].app("blog", "blog:").await;
     for (node, (client, listener)) in cluster.nodes.iter().zip(&mut clients) {
         client
-            .send_bytes(&crate::wire::encode_command(&[b"GET", b"shop:1"]))
+            .send_bytes(&crate::redis::wire::encode_command(&[b"GET", b"shop:1"]))
             .await;
         let reply = client.try_read_reply().await;
         assert!(

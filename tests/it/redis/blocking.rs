@@ -4,7 +4,7 @@ use super::{
     connect, connect_new_app, start_node_with_password, start_open_node, start_three_nodes,
 };
 use crate::harness::{TestNode, eventually};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 /// Waits until this many clients of the node wait.
 async fn until_blocked(observer: &mut RespClient, count: usize) {

@@ -10,7 +10,7 @@ use sojourn_base::limits::{
 
 use super::{PASSWORD, connect, connect_new_app, start_node_with_password, start_open_node};
 use crate::harness::eventually;
-use crate::wire::{RespClient, encode_command};
+use crate::redis::wire::{RespClient, encode_command};
 
 #[tokio::test]
 async fn http_clients_are_disconnected() {
@@ -132,7 +132,7 @@ async fn long_command_in_many_packets_is_answered() {
     let words: Vec<&[u8]> = std::iter::once(&b"DEL"[..])
         .chain(names.iter().map(|name| name.as_bytes()))
         .collect();
-    for chunk in crate::wire::encode_command(&words).chunks(200) {
+    for chunk in crate::redis::wire::encode_command(&words).chunks(200) {
         client.send_bytes(chunk).await;
     }
     assert_eq!(client.read_reply().await, ":0");

@@ -4,8 +4,8 @@
 use std::net::SocketAddr;
 
 use crate::harness::TestCluster;
-use crate::redis_compatibility::ReferenceRedis;
-use crate::wire::RespClient;
+use crate::redis::compatibility::ReferenceRedis;
+use crate::redis::wire::RespClient;
 
 /// The number of a client, its command, and the reply. Without a command, the client reads the next
 /// message. `ID2` stands for the id of client 2.

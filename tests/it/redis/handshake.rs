@@ -109,9 +109,9 @@ async fn pipelined_handshake_is_answered_in_order() {
     let mut client = connect(&node).await;
     let auth = ["AUTH", PASSWORD].map(str::as_bytes);
     let large = "x".repeat(20_000);
-    let mut packet = crate::wire::encode_command(&auth);
+    let mut packet = crate::redis::wire::encode_command(&auth);
     // larger than unauthenticated clients may send
-    packet.extend(crate::wire::encode_command(&[
+    packet.extend(crate::redis::wire::encode_command(&[
         b"SET",
         b"k",
         large.as_bytes(),

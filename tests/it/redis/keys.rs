@@ -70,7 +70,10 @@ async fn values_are_binary_and_bounded() {
         "+OK"
     );
     client
-        .send_bytes(&crate::wire::encode_command(&[b"GET", b"\x00\xff\r\n"]))
+        .send_bytes(&crate::redis::wire::encode_command(&[
+            b"GET",
+            b"\x00\xff\r\n",
+        ]))
         .await;
     let raw = client.try_read_raw_reply().await.expect("read the reply");
     assert_eq!(

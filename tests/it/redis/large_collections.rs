@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{connect, start_open_node, start_three_nodes};
 use crate::process::SeededRng;
-use crate::redis_compatibility::ReferenceRedis;
-use crate::wire::RespClient;
+use crate::redis::compatibility::ReferenceRedis;
+use crate::redis::wire::RespClient;
 
 const COMMANDS_PER_RUN: usize = 2_000;
 const COMMANDS_PER_RESTART: usize = 500;

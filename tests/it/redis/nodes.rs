@@ -2,7 +2,7 @@
 
 use super::{connect, start_three_nodes};
 use crate::harness::{TestCluster, eventually, tuning};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 #[tokio::test]
 async fn writes_are_visible_immediately_on_every_node() {

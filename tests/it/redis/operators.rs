@@ -3,8 +3,8 @@
 use super::{connect, start_open_node};
 use crate::harness::{TestNode, eventually, free_address};
 use crate::program::NodeSetup;
-use crate::redis_compatibility::ReferenceRedis;
-use crate::wire::RespClient;
+use crate::redis::compatibility::ReferenceRedis;
+use crate::redis::wire::RespClient;
 
 /// Reads a number from a section of `INFO`.
 async fn info_number(client: &mut RespClient, section: &str, name: &str) -> u64 {

@@ -4,7 +4,7 @@ use tokio::net::TcpStream;
 
 use super::{connect, start_open_node};
 use crate::harness::{TestNode, eventually};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 async fn connect_as_ioredis(node: &TestNode) -> RespClient {
     let mut client = connect(node).await;

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::{PASSWORD, connect, start_node_with_password};
 use crate::harness::TestNode;
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 /// Adds the app `shop` with the prefixes `shop:` and `rl:`. Returns its password.
 async fn add_shop(node: &TestNode) -> String {

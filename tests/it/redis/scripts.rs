@@ -81,7 +81,7 @@ async fn script_replies_keep_their_bytes() {
         ),
     ] {
         client
-            .send_bytes(&crate::wire::encode_command(&[
+            .send_bytes(&crate::redis::wire::encode_command(&[
                 b"EVAL",
                 script.as_bytes(),
                 b"0",
@@ -96,7 +96,7 @@ async fn script_replies_keep_their_bytes() {
     }
     let script = r"error({err = 'a\255b'})";
     client
-        .send_bytes(&crate::wire::encode_command(&[
+        .send_bytes(&crate::redis::wire::encode_command(&[
             b"EVAL",
             script.as_bytes(),
             b"0",
@@ -121,21 +121,21 @@ async fn scripts_keep_pipeline_order() {
     let node = start_open_node().await;
     let mut client = connect(&node).await;
     let increment = b"return redis.call('incr', KEYS[1])";
-    let mut packet = crate::wire::encode_command(&[b"SET", b"n", b"1"]);
-    packet.extend(crate::wire::encode_command(&[
+    let mut packet = crate::redis::wire::encode_command(&[b"SET", b"n", b"1"]);
+    packet.extend(crate::redis::wire::encode_command(&[
         b"EVAL", increment, b"1", b"n",
     ]));
-    packet.extend(crate::wire::encode_command(&[b"GET", b"n"]));
-    packet.extend(crate::wire::encode_command(&[
+    packet.extend(crate::redis::wire::encode_command(&[b"GET", b"n"]));
+    packet.extend(crate::redis::wire::encode_command(&[
         b"EVAL_RO",
         b"return redis.call('get', KEYS[1])",
         b"1",
         b"n",
     ]));
-    packet.extend(crate::wire::encode_command(&[
+    packet.extend(crate::redis::wire::encode_command(&[
         b"EVAL_RO", increment, b"1", b"n",
     ]));
-    packet.extend(crate::wire::encode_command(&[b"GET", b"n"]));
+    packet.extend(crate::redis::wire::encode_command(&[b"GET", b"n"]));
     client.send_bytes(&packet).await;
     let mut replies = Vec::new();
     for _ in 0..6 {

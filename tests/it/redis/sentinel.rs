@@ -7,7 +7,7 @@ use tokio::net::TcpStream;
 
 use super::connect;
 use crate::harness::{TestCluster, TestNode, eventually, free_address, tuning};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 const PORTS: [(&str, &str); 2] = [
     ("redis.listen", "127.0.0.1:0"),

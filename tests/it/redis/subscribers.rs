@@ -3,7 +3,7 @@
 use super::dialogue::{Step, play_on_cluster, play_on_redis};
 use super::{connect, start_open_node, start_three_nodes};
 use crate::harness::{TestNode, eventually};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 async fn connect_app(node: &TestNode, name: &str, password: &str) -> RespClient {
     let mut client = connect(node).await;

@@ -15,7 +15,7 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use crate::harness::{TestNode, eventually, free_address};
 use crate::program::NodeSetup;
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 fn create_certificate() -> CertifiedKey<KeyPair> {
     rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("create the certificate")

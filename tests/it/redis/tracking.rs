@@ -6,7 +6,7 @@
 use super::dialogue::{Step, play_on_cluster, play_on_redis};
 use super::{connect, connect_new_app, start_open_node, start_three_nodes};
 use crate::harness::TestNode;
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 const READS: &[Step] = &[
     (0, "HELLO 3", "{…"),

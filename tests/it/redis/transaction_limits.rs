@@ -5,8 +5,8 @@ use super::connect;
 use super::large_collections::{KEYS, random_command, run_on_both};
 use crate::harness::{TestCluster, tuning};
 use crate::process::SeededRng;
-use crate::redis_compatibility::ReferenceRedis;
-use crate::wire::RespClient;
+use crate::redis::compatibility::ReferenceRedis;
+use crate::redis::wire::RespClient;
 
 const COMMANDS_PER_TRANSACTION: usize = 3;
 const MEGABYTE: usize = 1_000_000;

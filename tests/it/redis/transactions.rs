@@ -324,7 +324,7 @@ async fn concurrent_transactions_lose_no_update() {
         .map(crate::harness::TestNode::redis)
         .collect();
     let tasks = addresses.into_iter().map(|address| async move {
-        let mut client = crate::wire::RespClient::connect(address).await;
+        let mut client = crate::redis::wire::RespClient::connect(address).await;
         let mut done = 0;
         for _ in 0..20 {
             client.run_line("WATCH n").await;

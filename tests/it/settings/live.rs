@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::*;
 use crate::harness::{PASSWORD, TestMailbox};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 async fn set_secret(node: &TestNode, key: &str, secret: &str, others: &[&str]) {
     let args = [&["settings", "set", "--stdin", key], others].concat();

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::*;
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn commands_warn_of_what_they_open() {

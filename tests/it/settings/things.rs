@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::*;
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 const SECRET: &str = "Vq3kT9xLm2Rw7ZpB5nYc";
 

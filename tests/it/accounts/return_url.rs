@@ -1,4 +1,4 @@
-//! Way back: people return to the service that sent them, after mails, approvals and expired links.
+//! Return URL: people return to the service that sent them, after mails, approvals and expired links.
 
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::StatusCode;

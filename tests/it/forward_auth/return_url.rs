@@ -1,4 +1,4 @@
-//! The way back: how people get from a service to the sign-in page, and to which page they return.
+//! Return URL: how people get from a service to the sign-in page, and to which page they return.
 
 use percent_encoding::percent_decode_str;
 

@@ -1,4 +1,4 @@
-//! Claims: an app with the right to sign users in stores a user's id in its session data.
+//! Sign-in by apps: an app with the right to sign users in stores a user's id in its session data.
 //!
 //! The session then counts as signed in for the profile and for proxies, but never for an admin.
 
@@ -12,7 +12,7 @@ use sojourn_control::{AppRequest, ControlResponse, NodeRequest, UserRequest};
 use sojourn_identity::cookie::Signer;
 
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 const SECRET: &str = "a secret that apps and nodes share";
 const ADA: &str = "ada@example.com";

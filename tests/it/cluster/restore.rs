@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::accounts::devices::AuthenticatorApp;
 use crate::harness::{PASSWORD, TestBrowser, TestMailbox, TestNode};
 use crate::openid::client::TestApp;
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 const ADA: &str = "ada@example.com";
 const ONE_TIME_LINKS: &str = "links that set a password or make the first admin";

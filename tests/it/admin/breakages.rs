@@ -6,9 +6,9 @@ use sojourn_control::protocol::ClusterReport;
 use sojourn_store::jobs::Job;
 use tokio::net::TcpListener;
 
+use crate::accounts::mail_failures::{fail_to_mail, node_with_mail};
 use crate::harness::{TestNode, eventually, free_address};
 use crate::ldap::{self, server::password_of};
-use crate::mail_failures::{fail_to_mail, node_with_mail};
 use crate::openid::provider::TestProvider;
 use crate::process::disk::SmallFilesystem;
 use crate::webhooks::{self, LOOPBACK, receiver::TestReceiver};

@@ -1,4 +1,4 @@
-//! Craft Beer panel: a counter in the session. Pouring creates a session, viewing the panel does
+//! Demo: a counter in the session. Pouring creates a session, viewing the panel does
 //! not.
 
 use reqwest::StatusCode;

@@ -1,4 +1,4 @@
-//! The way back: until the cluster is upgraded, the previous program opens what this one wrote.
+//! Downgrade: until the cluster is upgraded, the previous program opens what this one wrote.
 //!
 //! The tests start both programs, which `tests/mixed` builds. `state::format` pins what the first
 //! format may contain, and `tests/data/formats` has data of each older program, so that the usual

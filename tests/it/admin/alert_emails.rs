@@ -7,8 +7,8 @@ use sojourn_store::jobs::Job;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use tokio::net::TcpListener;
 
+use crate::cluster::jobs::Bug;
 use crate::harness::{TestCluster, TestMailbox, TestNode, eventually, free_address, tuning};
-use crate::jobs::Bug;
 use crate::ldap::{self, server::TestDirectory};
 use crate::openid::server::start_server;
 use crate::process::disk::SmallFilesystem;

@@ -1,4 +1,4 @@
-//! Links: one-time links that set a password or create the first admin. They expire after one hour.
+//! One-time links: they set a password or create the first admin. They expire after one hour.
 
 use reqwest::StatusCode;
 use reqwest::header::{LOCATION, REFERRER_POLICY};

@@ -14,12 +14,12 @@ use sojourn_store::jobs::Job;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::Key;
 
+use crate::cluster::restore::link_path;
 use crate::harness::{
     PASSWORD, TestBrowser, TestCluster, TestNode, body, eventually, free_address, tuning,
 };
 use crate::openid::client::TestApp;
-use crate::restore::link_path;
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 const ADA: &str = "ada@example.com";
 const PUBLIC_URL: (&str, &str) = ("public_url", "http://localhost:3000");

@@ -13,7 +13,7 @@ use tempfile::TempDir;
 use crate::harness::TestNode;
 use crate::process::seeded_rng::SeededRng;
 use crate::redis::start_open_node;
-use crate::wire::{RespClient, encode_command};
+use crate::redis::wire::{RespClient, encode_command};
 
 /// Commands that each comparison sends.
 const COMMANDS_PER_RUN: usize = 4_000;

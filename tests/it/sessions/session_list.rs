@@ -7,7 +7,7 @@ use sojourn_control::protocol::{LiveSession, Password};
 use sojourn_control::{ControlClient, ControlResponse, SessionRequest, UserRequest};
 
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
-use crate::wire::RespClient;
+use crate::redis::wire::RespClient;
 
 const ADA: &str = "ada@example.com";
 const OTHER: &str = "another horse battery";

@@ -1,7 +1,14 @@
 //! Clusters: every node serves what another acknowledged, and the cluster survives the loss of any
 //! one of three nodes.
 //!
-//! Each node has its own clock. To make a node stale, a test advances that clock.
+//! Each node has its own clock. To make a node stale, a test advances that clock. The files beside this
+//! one test how a cluster is operated: backups, restores, jobs, health checks and stolen nodes.
+
+mod backup_duty;
+mod health;
+pub mod jobs;
+mod restore;
+pub mod stolen;
 
 use reqwest::StatusCode;
 use serde_json::json;

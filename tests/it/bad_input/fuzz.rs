@@ -5,7 +5,7 @@
 //! runs the same targets for longer, guided by coverage. If an input fails, the test prints it; add
 //! it to the corpus.
 
-#[path = "../fuzz/targets.rs"]
+#[path = "../../fuzz/targets.rs"]
 mod targets;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -3,9 +3,9 @@
 //! The tests for ACME, upstreams, logout URLs and metadata documents are beside the others of
 //! these subjects.
 
+use crate::accounts::mail_failures::fail_to_mail;
 use crate::harness::TestNode;
 use crate::harness::flood::{Flood, FloodServer, HTTP_OK, json_nested_in_strings};
-use crate::mail_failures::fail_to_mail;
 
 const ADA: &str = "ada@example.com";
 

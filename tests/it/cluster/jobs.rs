@@ -50,7 +50,7 @@ async fn node_runs_every_job() {
 
 #[test]
 fn manual_lists_every_job() {
-    let page = include_str!("../../docs/reference/background-jobs.md");
+    let page = include_str!("../../../docs/reference/background-jobs.md");
     let rows = page.lines().filter_map(|line| line.strip_prefix("| `"));
     let listed: Vec<&str> = rows.filter_map(|row| row.split('`').next()).collect();
     let names: Vec<&str> = Job::ALL.iter().map(|job| job.name()).collect();

@@ -1,5 +1,15 @@
 //! Sessions: the format of the cookie and of the stored value, and when a session is replaced or
-//! ends.
+//! ends. Each file beside this one tests one further promise about sessions.
+
+pub mod clocks;
+mod concurrency;
+mod demo;
+mod events;
+mod lifetimes;
+mod memory;
+mod session_data;
+mod session_list;
+mod sign_in_by_apps;
 
 use std::sync::Arc;
 

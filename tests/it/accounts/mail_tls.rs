@@ -9,9 +9,9 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 
+use crate::accounts::mail_failures::fail_to_mail;
 use crate::harness::flood::LoopbackTls;
 use crate::harness::{TestMailbox, TestNode};
-use crate::mail_failures::fail_to_mail;
 
 const ADA: &str = "ada@example.com";
 
