@@ -156,7 +156,7 @@ fn put_session(number: usize, now: Millis) -> Effect {
         remember: session.remember,
         address: session.address,
         client_label: session.client_label,
-        proof: None,
+        authentication: None,
     };
     Effect::Put(
         session.key,

@@ -508,13 +508,13 @@ async fn changes_need_recent_proof() {
     }
     assert!(eve.is_signed_in().await);
     let fields = format!("id={id}");
-    let proof = [
+    let authentication = [
         ("action", "/admin/users/disable"),
         ("fields", fields.as_str()),
         ("password", PASSWORD),
     ];
     assert_eq!(
-        redirect_target(&root.form("/account/confirm", &proof).await),
+        redirect_target(&root.form("/account/confirm", &authentication).await),
         "/admin/people?did=disable"
     );
     assert!(!eve.is_signed_in().await);

@@ -31,7 +31,7 @@ pub enum AppAccess {
     /// Only after an admin approved the account.
     Waiting,
     /// Only after the user has authenticated like this.
-    ProofRequired(Demand),
+    StepUpRequired(Demand),
     /// Not from the client's IP address.
     OutsideNetworks,
     Forbidden,

@@ -110,7 +110,7 @@ pub enum AccessDecision {
     /// Only after signing in.
     SignInRequired,
     /// Only after the user has used a second factor, or has authenticated again.
-    ProofRequired,
+    StepUpRequired,
     /// Only after an admin approved the account.
     Waits,
     /// Not from the client's IP address.

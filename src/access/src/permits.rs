@@ -92,7 +92,7 @@ fn decide_conditions(permit: &Permit, subject: &Subject<'_>) -> AccessDecision {
         return AccessDecision::Pass;
     }
     match subject.credential {
-        Credential::Session => AccessDecision::ProofRequired,
+        Credential::Session => AccessDecision::StepUpRequired,
         // the person has never authenticated here
         Credential::None | Credential::AppSession => AccessDecision::SignInRequired,
         // nobody is there who could be asked

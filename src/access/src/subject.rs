@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{Demand, Network};
-use sojourn_store::state::{Proof, User};
+use sojourn_store::state::{Authentication, User};
 
 #[derive(Debug, Clone, Copy)]
 pub struct Subject<'a> {
@@ -12,7 +12,7 @@ pub struct Subject<'a> {
     pub user: Option<&'a User>,
     pub credential: Credential<'a>,
     /// How and when the user authenticated; `None` if the credential does not say.
-    pub authentication: Option<Proof>,
+    pub authentication: Option<Authentication>,
     /// The client's IP address, never that of a proxy. `None` is in no network.
     pub address: Option<IpAddr>,
     /// The time of the request, in cluster time.
@@ -114,11 +114,11 @@ impl<'a> Subject<'a> {
         let Some(secs) = demand.max_age_secs else {
             return true;
         };
-        self.authentication.is_some_and(|proof| {
+        self.authentication.is_some_and(|authentication| {
             // time 0 means that an identity provider did not say when
-            let is_young =
-                proof.at != 0 && self.now.saturating_sub(proof.at) < i64::from(secs) * 1_000;
-            is_young && !(demand.second_factor && proof.is_second_factor_older())
+            let is_young = authentication.at != 0
+                && self.now.saturating_sub(authentication.at) < i64::from(secs) * 1_000;
+            is_young && !(demand.second_factor && authentication.is_second_factor_older())
         })
     }
 

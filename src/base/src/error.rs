@@ -45,7 +45,7 @@ pub enum Error {
     Forbidden(Text),
     /// The user must first prove again who they are: the last proof is too old. HTTP 403.
     #[error("a recent proof of who you are is required")]
-    ProofRequired,
+    StepUpRequired,
     /// The object does not exist, or belongs to another user. HTTP 404.
     #[error("{0} not found")]
     NotFound(ObjectKind),

@@ -189,7 +189,7 @@ pub const DEVICE_ACCOUNTS_MAX: usize = 4;
 pub const DEVICE_LIFETIME: Duration = Duration::from_secs(365 * 86_400);
 /// Age of a proof of who the user is, up to which changes to credentials and accounts need no new
 /// one.
-pub const PROOF_LIFETIME: Duration = Duration::from_secs(600);
+pub const STEP_UP_AFTER: Duration = Duration::from_secs(600);
 /// Age of an account from which its owner gets a mail about each new device. Its first devices are
 /// expected.
 pub const NEW_DEVICE_MAIL_ACCOUNT_AGE: Duration = Duration::from_secs(86_400);

@@ -8,7 +8,7 @@ use regex_lite::Regex;
 use sojourn_web::authz::denied_page;
 use sojourn_web::layout::assets;
 use sojourn_web::test_browser::{context, language, text};
-use sojourn_web::test_pages::{DEMO_STYLESHEET, continues_after_proof};
+use sojourn_web::test_pages::{DEMO_STYLESHEET, continues_after_step_up};
 use sojourn_web::{ProblemDetails, WebSettings};
 
 use album::{pages, with_console};
@@ -307,10 +307,10 @@ fn account_without_any_proof_gets_a_link() {
         .iter()
         .filter(|(name, _)| name.starts_with("confirm"))
     {
-        let is_without_proof = name == "confirm-nothing";
+        let is_without_authentication = name == "confirm-nothing";
         assert_eq!(
             html.contains("for a link to set one"),
-            is_without_proof,
+            is_without_authentication,
             "{name}"
         );
     }
@@ -491,7 +491,7 @@ fn write_pages_for_review() {
 #[tokio::test]
 async fn only_account_and_admin_forms_continue() {
     let context = with_console(context());
-    let continues = |path| continues_after_proof(&context, path);
+    let continues = |path| continues_after_step_up(&context, path);
     for path in [
         "/account/email",
         "/account/tokens/x/end",

@@ -77,7 +77,7 @@ impl From<&Error> for ControlFailure {
             | Error::InvalidCredentials
             | Error::InvalidToken
             | Error::TokenNeedsFactor => (FailureKind::Credentials, None),
-            Error::Forbidden(_) | Error::ProofRequired => (FailureKind::Forbidden, None),
+            Error::Forbidden(_) | Error::StepUpRequired => (FailureKind::Forbidden, None),
             Error::NotFound(object) => (FailureKind::NotFound, Some(*object)),
             Error::Conflict(why) => (FailureKind::Conflict, subject_of_conflict(why)),
             Error::Invalid { .. } => (FailureKind::Unacceptable, None),
@@ -175,7 +175,7 @@ mod tests {
         for (error, kind) in [
             (Error::BadRequest("no".into()), "malformed"),
             (Error::InvalidToken, "credentials"),
-            (Error::ProofRequired, "forbidden"),
+            (Error::StepUpRequired, "forbidden"),
             (Error::NotFound(ObjectKind::User), "not_found"),
             (Error::Conflict("no".into()), "conflict"),
             (invalid, "unacceptable"),

@@ -144,14 +144,14 @@ impl<'a> Actor<'a> {
     ///
     /// # Errors
     /// `Forbidden`. For a visitor also as for [`Visitor::require_account_cookie`] and
-    /// [`Visitor::require_recent_proof`].
+    /// [`Visitor::require_recent_authentication`].
     pub fn require(self, permission: Permission, now: Millis) -> Result<()> {
         match self {
             Self::User(_) => Err(not_admin_error()),
             Self::Admin(visitor, _) => {
                 permission.check(visitor.require_account_cookie()?.0)?;
                 if permission.needs_recent_authentication() {
-                    visitor.require_recent_proof(now)?;
+                    visitor.require_recent_authentication(now)?;
                 }
                 Ok(())
             }

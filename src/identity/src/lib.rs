@@ -120,8 +120,8 @@ pub use audit::security_log::SecurityLog;
 pub use audit::security_log::event::{AccountChange, AgentGrant, Event, MachineCall};
 pub use authentication::factors;
 pub use authentication::factors::{
-    AddedFactor, ConfirmationWays, FactorProof, FactorType, FactorView, Factors, PasskeyChallenge,
-    PasskeyOccasion, SecondStep, TotpSetup,
+    AddedFactor, ConfirmationWays, FactorAuthentication, FactorType, FactorView, Factors,
+    PasskeyChallenge, PasskeyOccasion, SecondStep, TotpSetup,
 };
 pub use authentication::providers::kept_tokens::ProviderTokens;
 pub use authentication::providers::{
@@ -130,7 +130,7 @@ pub use authentication::providers::{
 };
 pub use authentication::session_renewal::SessionRenewal;
 pub use authentication::signin::second_factor::PendingSignIn;
-pub use authentication::signin::step_up::ReauthProof;
+pub use authentication::signin::step_up::Reauthentication;
 pub use authentication::signin::{PasswordSignIn, SignIn, SignInStep};
 pub use tokens::access_tokens::{
     AccessTokenRequest, AccessTokens, GuestLinkDetails, IssuedToken, OwnedToken, TokenDetails,
@@ -180,8 +180,8 @@ use sojourn_base::locale::Locale;
 pub use sojourn_store::jobs::Worker;
 pub use sojourn_store::replicated_log::{BoxFuture, Consistency};
 pub use sojourn_store::state::{
-    Attributes, AuthMethod, ChangeKind, Expiry, LanguageEdit, Profile, Proof, Role, Scopes,
-    SessionEvent, TokenKind, User, UserEdit, UserOutcome,
+    Attributes, AuthMethod, Authentication, ChangeKind, Expiry, LanguageEdit, Profile, Role,
+    Scopes, SessionEvent, TokenKind, User, UserEdit, UserOutcome,
 };
 pub use tokens::keys;
 pub use tokens::signed_identity::SignedIdentities;

@@ -111,16 +111,16 @@ impl Visitor {
     /// cookies, are not enough to take over an account. Neither is an unconfirmed passkey.
     ///
     /// # Errors
-    /// As for [`Visitor::require_account_cookie`]; `ProofRequired`.
-    pub fn require_recent_proof(&self, now: Millis) -> Result<(&Arc<User>, &Session)> {
+    /// As for [`Visitor::require_account_cookie`]; `StepUpRequired`.
+    pub fn require_recent_authentication(&self, now: Millis) -> Result<(&Arc<User>, &Session)> {
         let (user, session) = self.require_account_cookie()?;
-        let lifetime_ms = i64::try_from(limits::PROOF_LIFETIME.as_millis()).unwrap_or(i64::MAX);
-        let proof = session.meta().proof();
-        let is_recent = now.saturating_sub(proof.at) < lifetime_ms;
-        if is_recent && proof.methods != AuthMethods::UNCONFIRMED_PASSKEY {
+        let lifetime_ms = i64::try_from(limits::STEP_UP_AFTER.as_millis()).unwrap_or(i64::MAX);
+        let authentication = session.meta().authentication();
+        let is_recent = now.saturating_sub(authentication.at) < lifetime_ms;
+        if is_recent && authentication.methods != AuthMethods::UNCONFIRMED_PASSKEY {
             Ok((user, session))
         } else {
-            Err(Error::ProofRequired)
+            Err(Error::StepUpRequired)
         }
     }
 

@@ -15,7 +15,7 @@ pub fn departure_page(url: &str) -> impl Page {
 }
 
 /// Whether the form with this path is sent again after a re-authentication.
-pub fn continues_after_proof(context: &WebContext, path: &str) -> bool {
+pub fn continues_after_step_up(context: &WebContext, path: &str) -> bool {
     let forms = resumable_forms(context);
     matches!(forms.find(&Method::POST, path), RouteMatch::Endpoint(..))
 }

@@ -31,10 +31,10 @@ async fn add_factor<T>(
         .await;
     assert_eq!(begun.status(), StatusCode::OK);
     let setup = body(begun).await;
-    let (device, mut proof) = prove(&setup);
-    proof["kind"] = json!(kind);
-    proof["state"] = setup["state"].clone();
-    let added = browser.post("/api/v1/factors", &proof).await;
+    let (device, mut authentication) = prove(&setup);
+    authentication["kind"] = json!(kind);
+    authentication["state"] = setup["state"].clone();
+    let added = browser.post("/api/v1/factors", &authentication).await;
     assert_eq!(added.status(), StatusCode::CREATED);
     (device, body(added).await)
 }

@@ -159,7 +159,7 @@ async fn new_factor_ends_concurrent_sign_ins() {
 }
 
 /// Signs in with the passkey. Only a confirmed one may then change the account.
-async fn gives_recent_proof(passkey: &Passkey, node: &TestNode) -> bool {
+async fn gives_recent_authentication(passkey: &Passkey, node: &TestNode) -> bool {
     let mut browser = node.visitor();
     assert_eq!(passkey.sign_in(&mut browser).await, StatusCode::SEE_OTHER);
     let begin = json!({"kind": "totp"});
@@ -189,7 +189,7 @@ async fn thief_with_password_adds_no_factor() {
     let mut thief = node.person_again(ADA).await;
     let (passkey, added) = Passkey::add(&mut thief).await;
     assert_eq!(added["needs_confirmation"], true);
-    assert!(!gives_recent_proof(&passkey, &node).await);
+    assert!(!gives_recent_authentication(&passkey, &node).await);
     let code = json!({"code": recovery_code(&added, 0)});
     assert_eq!(
         thief.post("/api/v1/confirm", &code).await.status(),
@@ -282,7 +282,7 @@ async fn mailed_link_confirms_no_replaced_factor() {
         let refused = ada.form(mail.path(), &[("code", code)]).await;
         assert_eq!(refused.status(), StatusCode::UNPROCESSABLE_ENTITY, "{code}");
     }
-    assert!(!gives_recent_proof(&passkey, &node).await);
+    assert!(!gives_recent_authentication(&passkey, &node).await);
 }
 
 /// A thief who knows the password leaves a passkey that waits for the mailed link.

@@ -95,19 +95,19 @@ async fn new_password_proof_renews_no_second_factor() {
     ada.form("/account/security/second-step", &[]).await;
     node.pass(120);
     let request = app.request_path(&[("acr_values", "2"), ("max_age", "60")]);
-    let proof = [("password", PASSWORD), ("next", request.as_str())];
-    ada.form("/account/confirm", &proof).await;
+    let authentication = [("password", PASSWORD), ("next", request.as_str())];
+    ada.form("/account/confirm", &authentication).await;
     let enter = location(&ada.get(&request).await);
     assert!(enter.starts_with("/enter?"), "{enter}");
     let confirm = location(&ada.get(&enter).await);
     assert!(confirm.starts_with("/account/confirm?") && confirm.ends_with("&factor=2"));
     let [state, answer] = passkey.answer_sign_in_page(&mut node.visitor()).await;
-    let proof = [
+    let authentication = [
         (state.0, &*state.1),
         (answer.0, &*answer.1),
         ("next", &request),
     ];
-    let response = ada.form("/account/confirm", &proof).await;
+    let response = ada.form("/account/confirm", &authentication).await;
     let arrival = follow(&mut ada, response).await;
     assert_eq!(redeem_for_acr(&app, arrival.code()).await, "2");
 }

@@ -2,7 +2,7 @@
 
 use proptest::sample::subsequence;
 use sojourn_base::config::{Demand, Network, RuleOptions};
-use sojourn_store::state::{AuthMethods, Proof};
+use sojourn_store::state::{AuthMethods, Authentication};
 
 use super::*;
 
@@ -167,11 +167,13 @@ fn list_answers(ruling: &Ruling<'_>) -> Vec<bool> {
     }
     let older = AuthMethods::PASSKEY.renewed_by(AuthMethods::PASSWORD);
     for methods in [AuthMethods::PASSWORD, AuthMethods::PASSKEY, older] {
-        let proofs = [0, 600_000, 1_000_000].map(|age| Proof {
+        let authentications = [0, 600_000, 1_000_000].map(|age| Authentication {
             methods,
             at: NOW - age,
         });
-        credentials.extend(proofs.map(|proof| (Credential::Session, Some(proof))));
+        credentials.extend(
+            authentications.map(|authentication| (Credential::Session, Some(authentication))),
+        );
     }
     let mut answers = Vec::new();
     for user in &users {

@@ -114,7 +114,7 @@ pub async fn show_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRes
     let tab = AppTab::of(query.text("tab")?);
     let mut page = AppPage::load(context, admin, query.text("name")?, tab, None).await?;
     if tab == AppTab::Profile {
-        page.frame.require_proof_to_edit(context, admin);
+        page.frame.require_step_up_to_edit(context, admin);
     }
     admin.show(&page)
 }

@@ -27,7 +27,7 @@ const ROWS_MAX: usize = 100;
 /// `GET /admin/directory`
 pub async fn show(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let mut page = DirectoryPage::load(context, admin).await?;
-    page.frame.require_proof_to_edit(context, admin);
+    page.frame.require_step_up_to_edit(context, admin);
     admin.show(&page)
 }
 
@@ -206,7 +206,7 @@ impl DirectoryPage {
     }
 
     async fn refuse(self, admin: &Admin<'_>, error: Error) -> Result<HttpResponse> {
-        if matches!(error, Error::ProofRequired) {
+        if matches!(error, Error::StepUpRequired) {
             return prove_and_repeat(DIRECTORY_PATH);
         }
         let fields = [self.fields.names(), vec!["new_name"]].concat();

@@ -43,7 +43,7 @@ pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
     let mut page = ImportPage::load(context, form).await?;
     match page.run(context, admin).await {
         Ok(()) => admin.show(&page),
-        Err(Error::ProofRequired) => {
+        Err(Error::StepUpRequired) => {
             response::redirect(&format!("{CONFIRM_PATH}{}", next_query(IMPORT_PATH)))
         }
         Err(error) => {

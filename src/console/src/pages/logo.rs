@@ -195,7 +195,7 @@ impl Upload {
             .change_settings(actor(admin), edit)
             .await
         {
-            Err(Error::ProofRequired) => prove_and_repeat(page),
+            Err(Error::StepUpRequired) => prove_and_repeat(page),
             change => redirect_after(&change?, page),
         }
     }

@@ -26,7 +26,7 @@ const FIELDS: [&str; 6] = ["host", "port", "user", "password", "mail.from", "mai
 /// `GET /admin/settings/mail`
 pub(super) async fn show(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let (mut page, _) = MailPage::load(context, admin).await?;
-    page.frame.require_proof_to_edit(context, admin);
+    page.frame.require_step_up_to_edit(context, admin);
     admin.show(&page)
 }
 
@@ -44,7 +44,7 @@ pub(super) async fn submit(
         .iter()
         .any(|it| !form.raw(it).is_empty());
     let error = match page.run(context, admin, asking, form, &stored).await {
-        Err(Error::ProofRequired) => return prove_and_repeat(&Section::Email.href()),
+        Err(Error::StepUpRequired) => return prove_and_repeat(&Section::Email.href()),
         Err(error) => error,
         done => return done,
     };

@@ -57,7 +57,7 @@ pub async fn show_section(context: &WebContext, admin: &Admin<'_>) -> Result<Htt
         page.provider = Some(provider);
     }
     if page.fields.asks_for_secret() || !page.logos.is_empty() {
-        page.frame.require_proof_to_edit(context, admin);
+        page.frame.require_step_up_to_edit(context, admin);
     }
     admin.show(&page)
 }
@@ -83,7 +83,7 @@ pub async fn save_section(context: &WebContext, admin: &Admin<'_>) -> Result<Htt
         form_href = with_query(&form_href, "new_name", form.text("new_name")?);
     }
     match saved {
-        Err(Error::ProofRequired) if page.fields.asks_for_secret() => prove_and_repeat(&form_href),
+        Err(Error::StepUpRequired) if page.fields.asks_for_secret() => prove_and_repeat(&form_href),
         Err(error) => {
             let fields = [page.fields.names(), vec!["new_name"]].concat();
             page.fields.refill(&form)?;

@@ -88,8 +88,12 @@ impl SettingsFrame {
 
     /// Shows values instead of forms until the admin has re-authenticated. A form with a secret or a
     /// file needs this, because a prompt after it was sent would lose them.
-    pub fn require_proof_to_edit(&mut self, context: &WebContext, admin: &Admin<'_>) {
-        if self.can_edit && admin.require_recent_proof(context.identity.now()).is_err() {
+    pub fn require_step_up_to_edit(&mut self, context: &WebContext, admin: &Admin<'_>) {
+        if self.can_edit
+            && admin
+                .require_recent_authentication(context.identity.now())
+                .is_err()
+        {
             let page = format!("{}?{}", admin.request.path, admin.request.query);
             let next = next_query(page.trim_end_matches('?'));
             self.edit_href = Some(format!("{CONFIRM_PATH}{next}"));

@@ -2,7 +2,7 @@
 //!
 //! Each of them begins or renews a session.
 
-pub(crate) mod checked_proof;
+pub(crate) mod checked_authentication;
 pub mod factors;
 pub(crate) mod providers;
 pub(crate) mod session_renewal;

@@ -69,7 +69,7 @@ impl OAuth {
         )
     }
 
-    /// With `ProofRequired`, it also returns what the rules demand.
+    /// With `StepUpRequired`, it also returns what the rules demand.
     fn decide_sign_in(
         &self,
         subject: Subject<'_>,
@@ -85,7 +85,7 @@ impl OAuth {
         };
         let ruling = settings.access_rules.rule_on_sign_in(client, redirect_uri);
         let decision = ruling.decide(&subject);
-        if decision != AccessDecision::ProofRequired {
+        if decision != AccessDecision::StepUpRequired {
             return (decision, Demand::default());
         }
         (decision, ruling.demand())
@@ -96,7 +96,7 @@ pub(super) fn to_app_access(decided: (AccessDecision, Demand)) -> AppAccess {
     match decided {
         (AccessDecision::Pass, _) => AppAccess::Allowed,
         (AccessDecision::Waits, _) => AppAccess::Waiting,
-        (AccessDecision::ProofRequired, demand) => AppAccess::ProofRequired(demand),
+        (AccessDecision::StepUpRequired, demand) => AppAccess::StepUpRequired(demand),
         (AccessDecision::OutsideNetworks, _) => AppAccess::OutsideNetworks,
         (
             AccessDecision::PassAnonymous

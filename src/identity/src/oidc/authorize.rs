@@ -203,7 +203,7 @@ impl OAuth {
         };
         self.check_id_token_hint(&request.id_token_hint, user)
             .await?;
-        if authorization.needs_new_proof(&session.meta(), self.log.now()) {
+        if authorization.needs_reauthentication(&session.meta(), self.log.now()) {
             if request.prompt.is_silent {
                 return Err(refuse(
                     "login_required",
@@ -217,7 +217,10 @@ impl OAuth {
         if let Some(denied) = self.deny_access(&authorization, user, session, visitor)? {
             return Ok(denied);
         }
-        if let Some(demand) = request.proof.find_missing_factor(session.meta().proof()) {
+        if let Some(demand) = request
+            .authentication
+            .find_missing_factor(session.meta().authentication())
+        {
             if request.prompt.is_silent {
                 return Err(refuse(
                     "login_required",
@@ -314,18 +317,18 @@ impl OAuth {
         let subject = Subject {
             user: Some(user),
             credential: Credential::Session,
-            authentication: Some(session.meta().proof()),
+            authentication: Some(session.meta().authentication()),
             address: visitor.address_for_rules,
             now: self.log.now(),
         };
         let access = self.decide_app_access(subject, &target.app, &target.uri);
         let description = match access {
             AppAccess::Allowed => return Ok(None),
-            AppAccess::ProofRequired(_) if authorization.request.prompt.is_silent => {
+            AppAccess::StepUpRequired(_) if authorization.request.prompt.is_silent => {
                 let description = "The user must use a second factor, or authenticate again.";
                 return Err(refuse("login_required", description));
             }
-            AppAccess::ProofRequired(demand) => {
+            AppAccess::StepUpRequired(demand) => {
                 let next = self.next_page(authorization)?;
                 return Ok(Some(AuthorizationStep::MeetRule { next, demand }));
             }
@@ -415,10 +418,10 @@ impl OAuth {
 
 impl Authorization<'_> {
     /// Whether the user must authenticate again for this request.
-    pub fn needs_new_proof(&self, session: &SessionMetaRef<'_>, now: Millis) -> bool {
+    pub fn needs_reauthentication(&self, session: &SessionMetaRef<'_>, now: Millis) -> bool {
         self.request
-            .proof
-            .needs_new_proof(session, self.started_at, now)
+            .authentication
+            .needs_reauthentication(session, self.started_at, now)
     }
 
     /// Whether the user must agree. For apps that can prove who they are, the operator has agreed.

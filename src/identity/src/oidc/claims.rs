@@ -6,7 +6,7 @@
 
 use serde_json::{Map, Value, json};
 use sojourn_base::config::{AttributeConfig, is_local_url, web_origin};
-use sojourn_store::state::{AuthMethods, OauthClient, Proof, format};
+use sojourn_store::state::{AuthMethods, Authentication, OauthClient, format};
 
 use super::grant::LiveGrant;
 use super::token_format::{AccessToken, AccessTokenKind};
@@ -63,14 +63,18 @@ fn user_claims(
 }
 
 /// How strong the proof is: `2` with two factors, otherwise `1`.
-pub(super) fn acr(proof: &Proof) -> &'static str {
-    if proof.has_two_factors() { "2" } else { "1" }
+pub(super) fn acr(authentication: &Authentication) -> &'static str {
+    if authentication.has_two_factors() {
+        "2"
+    } else {
+        "1"
+    }
 }
 
 /// The methods of a proof by their names in RFC 8176. There are none for links and external
 /// providers.
-pub(super) fn amr(proof: &Proof) -> Vec<&'static str> {
-    let has = |method| proof.methods.contains(method);
+pub(super) fn amr(authentication: &Authentication) -> Vec<&'static str> {
+    let has = |method| authentication.methods.contains(method);
     let names = [
         (has(AuthMethods::PASSWORD), "pwd"),
         (
@@ -78,7 +82,7 @@ pub(super) fn amr(proof: &Proof) -> Vec<&'static str> {
             "otp",
         ),
         (has(AuthMethods::PASSKEY), "pop"),
-        (proof.has_two_factors(), "mfa"),
+        (authentication.has_two_factors(), "mfa"),
     ];
     names
         .into_iter()
@@ -213,7 +217,7 @@ mod tests {
 
     #[test]
     fn proof_is_named_by_its_methods() {
-        let names = |methods| amr(&Proof { methods, at: 1 });
+        let names = |methods| amr(&Authentication { methods, at: 1 });
         assert_eq!(names(AuthMethods::PASSWORD), ["pwd"]);
         assert_eq!(
             names(AuthMethods::PASSWORD.with(AuthMethods::TOTP)),
@@ -226,7 +230,7 @@ mod tests {
         assert_eq!(names(AuthMethods::PASSKEY), ["pop", "mfa"]);
         assert!(names(AuthMethods::PROVIDER).is_empty());
         assert_eq!(
-            acr(&Proof {
+            acr(&Authentication {
                 methods: AuthMethods::PASSKEY,
                 at: 1
             }),

@@ -26,7 +26,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::{limits, random};
 use sojourn_store::decide::{Condition, Op, Outcome};
-use sojourn_store::state::{Entries, Entry, Key, Proof, State, codec};
+use sojourn_store::state::{Authentication, Entries, Entry, Key, State, codec};
 
 use super::client::OauthApp;
 use super::{OAuth, OauthScopes};
@@ -63,7 +63,7 @@ pub(super) struct Grant {
     /// Where the app received the code. Access rules name its host.
     pub redirect_uri: String,
     /// How the user had proved who they are.
-    pub proof: Proof,
+    pub authentication: Authentication,
     pub created_at: Millis,
     /// Identifies the code, whose second use ends the grant.
     pub code_digest: [u8; 32],
@@ -138,7 +138,7 @@ impl Grant {
             epoch: meta.epoch().unwrap_or_default(),
             scopes: OauthScopes::default(),
             redirect_uri: String::new(),
-            proof: meta.proof(),
+            authentication: meta.authentication(),
             created_at: now,
             code_digest: [0; 32],
             refresh_digest: Sha256::digest(secret).into(),
@@ -195,12 +195,12 @@ impl Grant {
         is_offline && self.end == GrantEnd::No && entries.epoch(&self.user) == self.epoch
     }
 
-    /// Its user; `None` if the account is gone, or needs a second factor that `proof` lacks.
+    /// Its user; `None` if the account is gone, or needs a second factor that `authentication` lacks.
     pub async fn find_user(
         &self,
         users: &UserStore,
         config: &LiveConfig,
-        proof: Proof,
+        authentication: Authentication,
     ) -> Result<Option<Arc<User>>> {
         let cached = users.state.current().users.cached_user(&self.user);
         let row = match cached {
@@ -209,7 +209,8 @@ impl Grant {
         };
         let row = row.filter(|row| !users.has_expired_in_outage(&row.user));
         let user = row.map(|row| row.user.clone());
-        Ok(user.filter(|user| proof.has_two_factors() || !config.demands_second_factor(user)))
+        Ok(user
+            .filter(|user| authentication.has_two_factors() || !config.demands_second_factor(user)))
     }
 
     /// How long the entry is kept, unless it is written again.
@@ -350,22 +351,26 @@ impl OAuth {
     /// The caller checks that this node was fresh.
     pub(super) async fn check_grant(&self, stored: StoredGrant) -> Result<Option<LiveGrant>> {
         let grant = &stored.grant;
-        let mut proof = self.find_valid_proof(grant, self.sessions.session_time());
+        let mut authentication =
+            self.find_valid_authentication(grant, self.sessions.session_time());
         for session in grant.sessions() {
-            if proof.is_some() {
+            if authentication.is_some() {
                 break;
             }
             let time = Box::pin(self.sessions.time_after_renewal(session)).await?;
-            proof = self.find_valid_proof(grant, time);
+            authentication = self.find_valid_authentication(grant, time);
         }
-        let Some(proof) = proof else {
+        let Some(authentication) = authentication else {
             return Ok(None);
         };
         if fault_injection::is_injected(Fault::LateConfirmation) && !self.log.is_fresh() {
             // imitates a disk so slow that this node catches up during the read
             self.log.refresh().await?;
         }
-        let Some(user) = grant.find_user(&self.users, &self.config, proof).await? else {
+        let Some(user) = grant
+            .find_user(&self.users, &self.config, authentication)
+            .await?
+        else {
             return Ok(None);
         };
         if grant.is_of_agent() {
@@ -389,7 +394,7 @@ impl OAuth {
         let subject = Subject {
             user: Some(&user),
             credential: Credential::Grant,
-            authentication: Some(proof),
+            authentication: Some(authentication),
             address: None,
             now: self.log.now(),
         };
@@ -400,16 +405,20 @@ impl OAuth {
     }
 
     /// How the user of a valid grant has proved who they are.
-    fn find_valid_proof(&self, grant: &Grant, time: SessionTime) -> Option<Proof> {
+    fn find_valid_authentication(
+        &self,
+        grant: &Grant,
+        time: SessionTime,
+    ) -> Option<Authentication> {
         let generation = self.state.current();
         if grant.end != GrantEnd::No {
             return None;
         }
         match grant.find_session_at(&generation.entries, time) {
-            Some(session) => Some(session.session_meta_or_empty().proof()),
+            Some(session) => Some(session.session_meta_or_empty().authentication()),
             None => grant
                 .is_valid_offline(&generation.entries)
-                .then_some(grant.proof),
+                .then_some(grant.authentication),
         }
     }
 

@@ -56,18 +56,18 @@ impl OAuth {
             ("aud", json!(grant.app)),
             ("iat", json!(issued_at)),
             ("exp", json!(issued_at + lifetime_secs)),
-            ("acr", json!(acr(&grant.proof))),
-            ("amr", json!(amr(&grant.proof))),
+            ("acr", json!(acr(&grant.authentication))),
+            ("amr", json!(amr(&grant.authentication))),
             ("sid", json!(session_handle(&grant.session))),
             ("at_hash", json!(half_digest(access_token))),
         ] {
             claims.insert(name.to_owned(), value);
         }
         // not every provider tells when its users signed in
-        if grant.proof.at > 0 {
+        if grant.authentication.at > 0 {
             claims.insert(
                 "auth_time".to_owned(),
-                json!(self.wall_secs(grant.proof.at)),
+                json!(self.wall_secs(grant.authentication.at)),
             );
         }
         if !content.nonce.is_empty() {

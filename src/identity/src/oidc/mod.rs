@@ -70,7 +70,7 @@ mod tests;
 mod token;
 mod token_format;
 mod token_host;
-mod wanted_proof;
+mod wanted_authentication;
 
 use std::sync::Arc;
 

@@ -14,7 +14,7 @@ use sojourn_base::limits;
 
 use super::client::OauthApp;
 use super::redirect_uri::{UriMatch, find_match};
-use super::wanted_proof::WantedProof;
+use super::wanted_authentication::WantedAuthentication;
 use super::{Fields, OAuth, OauthError, OauthScopes, find_field, refuse};
 use crate::local::http_client::encode_text;
 
@@ -71,7 +71,7 @@ pub(super) struct AuthorizationRequest {
     /// The SHA-256 of the secret that the app must present with the code (PKCE).
     pub challenge: Option<[u8; 32]>,
     pub prompt: Prompt,
-    pub proof: WantedProof,
+    pub authentication: WantedAuthentication,
     pub login_hint: String,
     pub id_token_hint: String,
 }
@@ -274,7 +274,7 @@ impl AuthorizationRequest {
             nonce: sent("nonce").to_owned(),
             challenge: None,
             prompt: Prompt::parse(sent("prompt"))?,
-            proof: WantedProof {
+            authentication: WantedAuthentication {
                 is_new: sent("prompt").split(' ').any(|word| word == "login"),
                 max_age_ms,
                 needs_two_factors: accepts_acr("2") && !accepts_acr("1"),

@@ -15,7 +15,7 @@ use crate::apps::OauthDetails;
 use crate::test_log::{InMemoryLog, client};
 use crate::{
     AdminAction, AppRegistration, Cookies, Identity, OperatorSignUp, PasswordSignIn, Profile,
-    ReauthProof, SignInStep, SignUp, Visitor,
+    Reauthentication, SignInStep, SignUp, Visitor,
 };
 
 const ADA: &str = "ada@example.com";
@@ -297,11 +297,11 @@ async fn new_proof_answers_the_request_that_wants_it() {
             "nothing was proved: {early:?}"
         );
         site.log.advance(5_000);
-        let proof = ReauthProof::Password(PASSWORD);
+        let authentication = Reauthentication::Password(PASSWORD);
         let renewed = site
             .identity
             .sign_in
-            .prove_again(&ada, proof, &client())
+            .prove_again(&ada, authentication, &client())
             .await
             .expect("prove it again");
         let ada = Visitor {

@@ -5,7 +5,7 @@ use sojourn_base::text::text;
 use sojourn_store::state::AuthMethods;
 
 use super::{NewSession, ProvedUser, SessionGrant, Sessions};
-use crate::authentication::checked_proof::CheckedProof;
+use crate::authentication::checked_authentication::CheckedAuthentication;
 use crate::{AuthMethod, Browser, Client, User, Visitor};
 
 impl Sessions {
@@ -37,7 +37,7 @@ impl Sessions {
                 user: &user,
                 epoch,
                 auth_method: AuthMethod::Password,
-                proof: CheckedProof {
+                authentication: CheckedAuthentication {
                     methods,
                     conditions: Vec::new(),
                     change: None,

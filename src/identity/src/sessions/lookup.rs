@@ -186,7 +186,7 @@ impl Sessions {
         let has_account_cookie =
             user.is_some() && has_matching_cookie(meta.account_cookie_digest(), &cookies.account);
         let lacks_factor = |user: &Arc<User>| {
-            self.config.demands_second_factor(user) && !meta.proof().has_two_factors()
+            self.config.demands_second_factor(user) && !meta.authentication().has_two_factors()
         };
         let (limited_user, user) = match user {
             Some(user) if lacks_factor(&user) => (Some(user), None),

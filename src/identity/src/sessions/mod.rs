@@ -38,11 +38,13 @@ use sojourn_base::random;
 use sojourn_store::decide::{BeginSession, Op, Outcome, ProvedSession, RefundAttempts};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{AuthMethods, Key, Proof, SignedIn, State, format};
+use sojourn_store::state::{AuthMethods, Authentication, Key, SignedIn, State, format};
 
 use crate::audit::recorder::Recorder;
 use crate::audit::security_log::event::Event;
-use crate::authentication::checked_proof::{CheckedProof, gone_error, require_proof};
+use crate::authentication::checked_authentication::{
+    CheckedAuthentication, gone_error, require_step_up,
+};
 use crate::local::live_config::LiveConfig;
 use crate::sessions::events::SessionEventBuffer;
 use crate::sessions::length::SessionLength;
@@ -91,7 +93,7 @@ impl SessionGrant {
     pub fn has_used_recovery_code(&self) -> bool {
         self.session
             .meta()
-            .proof()
+            .authentication()
             .methods
             .contains(AuthMethods::RECOVERY_CODE)
     }
@@ -143,7 +145,7 @@ pub(crate) struct ProvedUser<'a> {
     /// The user's epoch, read before the proof was verified.
     pub epoch: u64,
     pub auth_method: AuthMethod,
-    pub proof: CheckedProof,
+    pub authentication: CheckedAuthentication,
 }
 
 /// Begins, finds, changes and revokes sessions.
@@ -187,12 +189,12 @@ impl Sessions {
             let begin = self.begin_session_op(&new_session, &sid, &account_cookie, browser);
             let key = begin.key.clone();
             let max_age_secs = begin.remember.then_some(begin.lifetime_ms / 1_000);
-            let mut op = self.with_proof(begin, &new_session);
+            let mut op = self.with_authentication(begin, &new_session);
             if let (Some(proved), None) = (&new_session.user, &new_session.continues) {
                 op = self.users.with_sign_in_recorded(op, proved.user).await?;
                 let event = Event::SessionBegun {
                     user: &proved.user.id,
-                    methods: proved.proof.methods,
+                    methods: proved.authentication.methods,
                     device: &user_agent::label(&browser.client.user_agent),
                     address: browser.client.address,
                 };
@@ -227,7 +229,10 @@ impl Sessions {
                 Outcome::StaleEpoch | Outcome::User(_) => return Err(Error::InvalidCredentials),
                 Outcome::Gone => {
                     return Err(gone_error(
-                        new_session.user.as_ref().map(|proved| &proved.proof),
+                        new_session
+                            .user
+                            .as_ref()
+                            .map(|proved| &proved.authentication),
                     ));
                 }
                 Outcome::Full => return Err(Error::Full),
@@ -295,11 +300,11 @@ impl Sessions {
             is_https,
         );
         let named_user = new_session.user.as_ref().filter(|proved| {
-            let proof = Proof {
-                methods: proved.proof.methods,
+            let authentication = Authentication {
+                methods: proved.authentication.methods,
                 at: 0,
             };
-            self.is_shown_to_apps(proved.user, proof)
+            self.is_shown_to_apps(proved.user, authentication)
         });
         let value = encode_session(
             named_user.map(|proved| proved.user.id.as_str()),
@@ -334,24 +339,27 @@ impl Sessions {
 
     /// The `Op` that begins the session. It contains the proof, and is refused if the proof was
     /// used meanwhile.
-    fn with_proof(&self, begin: BeginSession, new_session: &NewSession<'_>) -> Op {
+    fn with_authentication(&self, begin: BeginSession, new_session: &NewSession<'_>) -> Op {
         let continued = begin
             .replaces
             .clone()
             .filter(|_| new_session.continues.is_some());
         let op = match &new_session.user {
             // older nodes know no proofs; nor can an account have second factors before
-            Some(ProvedUser { proof, .. }) if self.log.format() >= format::ACCOUNTS => {
+            Some(ProvedUser { authentication, .. }) if self.log.format() >= format::ACCOUNTS => {
                 let proved_at = new_session.proved_at.unwrap_or_else(|| self.log.now());
-                let recorded = Proof {
-                    methods: proof.methods,
+                let recorded = Authentication {
+                    methods: authentication.methods,
                     at: proved_at,
                 };
                 let session = ProvedSession {
                     begin,
-                    proof: recorded,
+                    authentication: recorded,
                 };
-                require_proof(Op::BeginProvedSession(Box::new(Framed(session))), proof)
+                require_step_up(
+                    Op::BeginProvedSession(Box::new(Framed(session))),
+                    authentication,
+                )
             }
             _ => Op::BeginSession(Box::new(begin)),
         };
@@ -400,7 +408,7 @@ fn is_known_by_session(new_session: &NewSession<'_>) -> bool {
         && new_session
             .user
             .as_ref()
-            .is_none_or(|proved| proved.proof.change.is_none())
+            .is_none_or(|proved| proved.authentication.change.is_none())
 }
 
 #[derive(Serialize)]

@@ -21,7 +21,7 @@ use sojourn_store::decide::foreign_session::claimed_user;
 use sojourn_store::decide::{EditSession, Op, Outcome};
 use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::BoxFuture;
-use sojourn_store::state::{Entry, Key, Proof, StateVersion};
+use sojourn_store::state::{Authentication, Entry, Key, StateVersion};
 
 use super::Sessions;
 use crate::{AuthMethod, User};
@@ -62,11 +62,12 @@ impl Worker for PassportWorker {
 impl Sessions {
     /// Whether apps see the user of a session with this proof. If accounts need no approval, older
     /// ones that wait for it count as approved, too.
-    pub(super) fn is_shown_to_apps(&self, user: &User, proof: Proof) -> bool {
+    pub(super) fn is_shown_to_apps(&self, user: &User, authentication: Authentication) -> bool {
         // an app can also create accounts while sign-up is closed
         let is_approved =
             user.approved || self.config.load().users.auto_approve && !user.created_by_app;
-        is_approved && (proof.has_two_factors() || !self.config.demands_second_factor(user))
+        is_approved
+            && (authentication.has_two_factors() || !self.config.demands_second_factor(user))
     }
 
     /// Makes the user's live sessions name them, or not, after their rights have changed. Failures
@@ -182,7 +183,8 @@ impl Sessions {
             return false;
         };
         let is_approved = meta.auth_method() != AuthMethod::Unapproved;
-        let has_factors = self.config.demands_no_factors() || meta.proof().has_two_factors();
+        let has_factors =
+            self.config.demands_no_factors() || meta.authentication().has_two_factors();
         !(is_approved && has_factors && names_user(entry))
     }
 
@@ -193,7 +195,7 @@ impl Sessions {
         if meta.is_created_by_app() || meta.auth_method().is_claimed_by_app() {
             return None;
         }
-        let is_shown = self.is_shown_to_apps(user, meta.proof());
+        let is_shown = self.is_shown_to_apps(user, meta.authentication());
         (is_shown != names_user(entry)).then_some(is_shown)
     }
 

@@ -12,7 +12,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::config::{AppConfig, SettingValues, Site, Target};
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
-use sojourn_store::state::{AuthMethods, Proof};
+use sojourn_store::state::{AuthMethods, Authentication};
 
 use super::Settings;
 use super::access_check::{AccessCheck, AccessReason, describe, describe_match};
@@ -175,7 +175,7 @@ pub(super) fn best_session(user: Option<&User>, known: Circumstances, now: Milli
     Subject {
         user,
         credential: Credential::Session,
-        authentication: Some(Proof { methods, at: now }),
+        authentication: Some(Authentication { methods, at: now }),
         address: known.from,
         now,
     }
@@ -295,7 +295,7 @@ pub(super) fn find_reason(
         (AccessDecision::Forbidden | AccessDecision::NotCovered, _) => AccessReason::NotMember,
         (AccessDecision::OutsideNetworks, _) if from.is_some() => AccessReason::OutsideNetworks,
         (AccessDecision::OutsideNetworks, _) => AccessReason::AddressUnknown,
-        (AccessDecision::ProofRequired, _) => AccessReason::RuleNeedsSecondFactor,
+        (AccessDecision::StepUpRequired, _) => AccessReason::RuleNeedsSecondFactor,
         (AccessDecision::Waits, _) => AccessReason::NotApproved,
         (AccessDecision::SignInRequired, None) => AccessReason::SignInRequired,
         (AccessDecision::SignInRequired, Some(user)) if user.disabled => AccessReason::Disabled,

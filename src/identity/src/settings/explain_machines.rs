@@ -98,7 +98,7 @@ fn find_reason(
         AccessDecision::Forbidden if ruling.lacks_rule_for_path() => AccessReason::NoRuleForPath,
         AccessDecision::Forbidden
         | AccessDecision::SignInRequired
-        | AccessDecision::ProofRequired
+        | AccessDecision::StepUpRequired
         | AccessDecision::Waits
         | AccessDecision::NotCovered => AccessReason::MachineNotNamed,
     }

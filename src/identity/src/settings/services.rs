@@ -75,7 +75,7 @@ impl Settings {
         let session = best_session(signed_in, known, self.log.now());
         let decide = |ruling: &Ruling<'_>| match ruling.decide(&Subject::assumed(signed_in)) {
             AccessDecision::Pass if !session.meets(ruling.demand()) => {
-                AccessDecision::ProofRequired
+                AccessDecision::StepUpRequired
             }
             decision => decision,
         };

@@ -2,10 +2,10 @@
 
 mod addresses;
 mod answers;
+mod authentications;
 mod groups;
 mod intruders;
 mod kept_tokens;
-mod proofs;
 
 use serde_json::{Value, json};
 use sojourn_base::config::{ProviderConfig, ProviderKind, SignupPolicy};
@@ -145,7 +145,10 @@ async fn first_sign_in_creates_the_account() {
         "providers cannot approve accounts"
     );
     let session = first.session.as_ref().expect("get the session");
-    assert_eq!(session.meta().proof().methods, AuthMethods::PROVIDER);
+    assert_eq!(
+        session.meta().authentication().methods,
+        AuthMethods::PROVIDER
+    );
     // the address may change
     claims["email"] = json!("bobby@example.com");
     claims["groups"] = json!(["staff"]);
@@ -375,7 +378,7 @@ async fn provider_does_not_replace_second_factor() {
     let challenge = site.identity.factors.passkey_request();
     let origin = site.identity.config.load().public_url.to_string();
     let response = device.answer(&challenge.options, &origin);
-    let proof = FactorProof::Passkey {
+    let authentication = FactorAuthentication::Passkey {
         state: &challenge.state,
         response: &response,
     };
@@ -386,10 +389,10 @@ async fn provider_does_not_replace_second_factor() {
     let (_, grant) = site
         .identity
         .sign_in
-        .finish(&pending.token, proof, browser)
+        .finish(&pending.token, authentication, browser)
         .await
         .expect("finish the sign-in");
-    let methods = grant.session.meta().proof().methods;
+    let methods = grant.session.meta().authentication().methods;
     assert_eq!(methods, AuthMethods::PROVIDER.with(AuthMethods::PASSKEY));
 }
 
@@ -544,7 +547,7 @@ async fn only_the_own_account_is_connected_or_proves() {
     let prove = async |claims: Value| {
         let redirect = identity
             .providers
-            .begin_provider_proof("corp", "/next", &bob)
+            .begin_provider_step_up("corp", "/next", &bob)
             .await
             .expect("begin a proof");
         assert!(redirect.url.contains("prompt=login"), "{}", redirect.url);

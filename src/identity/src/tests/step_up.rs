@@ -13,23 +13,23 @@ async fn changes_need_proof_of_last_ten_minutes() {
     let visitor = ada(&identity).await;
     let now = identity.now();
     visitor
-        .require_recent_proof(now + TEN_MINUTES_MS - 1)
+        .require_recent_authentication(now + TEN_MINUTES_MS - 1)
         .expect("accept the sign-in as proof");
     assert!(matches!(
-        visitor.require_recent_proof(now + TEN_MINUTES_MS),
-        Err(Error::ProofRequired)
+        visitor.require_recent_authentication(now + TEN_MINUTES_MS),
+        Err(Error::StepUpRequired)
     ));
     let app = Visitor {
         has_account_cookie: false,
         ..visitor
     };
     assert!(matches!(
-        app.require_recent_proof(now),
+        app.require_recent_authentication(now),
         Err(Error::Forbidden(_))
     ));
     let refused = identity
         .sign_in
-        .prove_again(&app, ReauthProof::Password(PASSWORD), &client())
+        .prove_again(&app, Reauthentication::Password(PASSWORD), &client())
         .await;
     assert!(matches!(refused, Err(Error::Forbidden(_))), "{refused:?}");
 }
@@ -42,7 +42,7 @@ async fn new_proof_invalidates_copies_of_account_cookie() {
     for (password, is_empty) in [("wrong horse battery", false), ("", true)] {
         let refused = identity
             .sign_in
-            .prove_again(&visitor, ReauthProof::Password(password), &client())
+            .prove_again(&visitor, Reauthentication::Password(password), &client())
             .await;
         let is_expected = match refused {
             Err(Error::BadRequest(_)) => is_empty,
@@ -53,7 +53,7 @@ async fn new_proof_invalidates_copies_of_account_cookie() {
     }
     let renewed = identity
         .sign_in
-        .prove_again(&visitor, ReauthProof::Password(PASSWORD), &client())
+        .prove_again(&visitor, Reauthentication::Password(PASSWORD), &client())
         .await;
     let renewed = renewed.expect("prove it again");
     assert!(renewed.session_cookie.is_empty(), "apps notice nothing");
@@ -77,7 +77,7 @@ async fn ended_session_gains_no_proof() {
         .expect("sign out");
     let refused = identity
         .sign_in
-        .prove_again(&visitor, ReauthProof::Password(PASSWORD), &client())
+        .prove_again(&visitor, Reauthentication::Password(PASSWORD), &client())
         .await;
     assert!(matches!(refused, Err(Error::NotSignedIn)), "{refused:?}");
 }
@@ -94,7 +94,7 @@ async fn session_gets_new_id_with_second_factor() {
         .expect("store something in the session");
     let (_, added) = add_passkey(&identity, &visitor).await;
     let renewed = added.grant;
-    assert!(renewed.session.meta().proof().has_two_factors());
+    assert!(renewed.session.meta().authentication().has_two_factors());
     assert_eq!(renewed.session.data()["beers"], 1);
     let thief = identify(&identity, &old.session_cookie, &old.account_cookie).await;
     assert!(

@@ -5,7 +5,7 @@ use sojourn_base::error::Error;
 use sojourn_store::state::AuthMethods;
 
 use super::*;
-use crate::authentication::factors::FactorProof;
+use crate::authentication::factors::FactorAuthentication;
 
 /// A user with a passkey and recovery codes.
 struct Ada {
@@ -60,7 +60,7 @@ impl Ada {
         let finished = self
             .identity
             .sign_in
-            .finish(&pending.token, FactorProof::Code(code), browser)
+            .finish(&pending.token, FactorAuthentication::Code(code), browser)
             .await;
         finished.map(|(_, grant)| grant)
     }
@@ -108,7 +108,7 @@ async fn password_alone_begins_no_session() {
         .finish(&pending, &ada.codes[0], &client())
         .await
         .expect("finish the sign-in");
-    assert!(grant.session.meta().proof().has_two_factors());
+    assert!(grant.session.meta().authentication().has_two_factors());
     assert!(
         identify(&ada.identity, &grant.session_cookie, &grant.account_cookie)
             .await
@@ -126,18 +126,18 @@ async fn password_alone_is_no_new_proof() {
         .expect("finish the sign-in");
     let visitor = identify(&ada.identity, &grant.session_cookie, &grant.account_cookie).await;
     visitor
-        .require_recent_proof(ada.identity.now())
+        .require_recent_authentication(ada.identity.now())
         .expect("accept the sign-in as proof");
     let refused = ada
         .identity
         .sign_in
-        .prove_again(&visitor, ReauthProof::Password(PASSWORD), &client())
+        .prove_again(&visitor, Reauthentication::Password(PASSWORD), &client())
         .await;
     assert!(
         matches!(refused, Err(Error::Invalid { field: "code", .. })),
         "{refused:?}"
     );
-    let code = ReauthProof::Factor(FactorProof::Code(&ada.codes[1]));
+    let code = Reauthentication::Factor(FactorAuthentication::Code(&ada.codes[1]));
     ada.identity
         .sign_in
         .prove_again(&visitor, code, &client())
@@ -304,7 +304,10 @@ async fn passkey_signs_in_without_password() {
         .sign_in_with_passkey(&challenge.state, &response)
         .await
         .expect("sign in");
-    assert_eq!(grant.session.meta().proof().methods, AuthMethods::PASSKEY);
+    assert_eq!(
+        grant.session.meta().authentication().methods,
+        AuthMethods::PASSKEY
+    );
     let repeated = ada.sign_in_with_passkey(&challenge.state, &response).await;
     assert!(
         matches!(repeated, Err(Error::InvalidCredentials)),

@@ -127,7 +127,7 @@ impl AccessTokens {
     /// Creates a token for the visitor.
     ///
     /// # Errors
-    /// As for [`Visitor::require_recent_proof`]; `Invalid`; `Conflict` if the account has the
+    /// As for [`Visitor::require_recent_authentication`]; `Invalid`; `Conflict` if the account has the
     /// maximum number of tokens; `RateLimited`.
     pub async fn add_token(
         &self,
@@ -135,7 +135,7 @@ impl AccessTokens {
         request: AccessTokenRequest,
         client: &Client,
     ) -> Result<IssuedToken> {
-        let (user, _) = visitor.require_recent_proof(self.log.now())?;
+        let (user, _) = visitor.require_recent_authentication(self.log.now())?;
         self.rate_limits.try_add_token(&user.id, client).await?;
         self.issue_token(Actor::User(user), user, Some(visitor), request)
             .await
@@ -315,9 +315,9 @@ impl AccessTokens {
     /// Ends one of the visitor's tokens.
     ///
     /// # Errors
-    /// As for [`Visitor::require_recent_proof`]; `NotFound` if the token is not theirs.
+    /// As for [`Visitor::require_recent_authentication`]; `NotFound` if the token is not theirs.
     pub async fn end_own_token(&self, visitor: &Visitor, id: &str) -> Result<()> {
-        let (user, _) = visitor.require_recent_proof(self.log.now())?;
+        let (user, _) = visitor.require_recent_authentication(self.log.now())?;
         self.delete_token(id, Actor::User(user)).await
     }
 

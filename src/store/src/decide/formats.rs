@@ -94,7 +94,7 @@ pub fn for_first_version(op: &Op) -> Option<Cow<'_, Op>> {
         Op::TransferUse { .. }
         | Op::When { .. }
         | Op::BeginProvedSession(_)
-        | Op::RenewProof { .. }
+        | Op::RenewAuthentication { .. }
         | Op::QueueMail(_)
         | Op::UpdateMail { .. }
         | Op::PutGrant { .. }

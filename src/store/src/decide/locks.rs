@@ -101,7 +101,7 @@ pub fn required_locks(op: &Op, entries: &Entries, now: Millis) -> Locks {
         Op::When { conditions, op, .. } => {
             return required_locks(op, entries, now).with(conditions.iter().map(Condition::key));
         }
-        Op::RenewProof { session, .. } => vec![session.clone()],
+        Op::RenewAuthentication { session, .. } => vec![session.clone()],
         Op::QueueMail(queued) => std::iter::once(Key::mail(&queued.id))
             .chain(queued.budgets.iter().map(|b| b.key.clone()))
             .collect(),

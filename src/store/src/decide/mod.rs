@@ -90,7 +90,8 @@ use self::grants::put_grant;
 use self::mails::{queue_mail, update_mail};
 use self::redis::run_commands;
 use self::sessions::{
-    begin_session, edit_session, end_sessions, end_user_sessions, renew_proof, touch_sessions,
+    begin_session, edit_session, end_sessions, end_user_sessions, renew_authentication,
+    touch_sessions,
 };
 use self::uses::{consume_use, grant_uses, transfer_use};
 use crate::state::codec::Framed;
@@ -114,9 +115,12 @@ fn decide_readable(view: &mut Overlay<'_>, op: &Op) -> (Change, Outcome) {
     let mut change = Change::default();
     let outcome = match op {
         Op::BeginSession(begin) => begin_session(view, begin, None, &mut change.effects),
-        Op::BeginProvedSession(new) => {
-            begin_session(view, &new.begin, Some(new.proof), &mut change.effects)
-        }
+        Op::BeginProvedSession(new) => begin_session(
+            view,
+            &new.begin,
+            Some(new.authentication),
+            &mut change.effects,
+        ),
         Op::EditSession(edit) => edit_session(view, edit, &mut change.effects),
         Op::TouchSessions(keys) => touch_sessions(view, keys, &mut change.effects),
         Op::EndSessions(keys) | Op::RevokeSessions(keys) => {
@@ -173,14 +177,14 @@ fn decide_readable(view: &mut Overlay<'_>, op: &Op) -> (Change, Outcome) {
             change: users,
         } => return decide_when(view, conditions, op, users.as_ref()),
         Op::Recorded { event, op } => return decide_recorded(view, event, op),
-        Op::RenewProof {
+        Op::RenewAuthentication {
             session,
-            proof,
+            authentication,
             account_cookie_digest,
-        } => renew_proof(
+        } => renew_authentication(
             view,
             session,
-            *proof,
+            *authentication,
             *account_cookie_digest,
             &mut change.effects,
         ),

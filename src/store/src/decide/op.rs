@@ -12,7 +12,7 @@ use sojourn_base::clock::Millis;
 use super::redis::{Commands, Refusal, Reply};
 use crate::state::codec::{self, Framed};
 use crate::state::sqlite::activity::ActivityEvent;
-use crate::state::{Entry, Key, Proof, SignedIn, UserChange, UserOutcome};
+use crate::state::{Authentication, Entry, Key, SignedIn, UserChange, UserOutcome};
 
 /// A request to change the replicated state.
 ///
@@ -80,9 +80,9 @@ pub enum Op {
     BeginProvedSession(Box<Framed<ProvedSession>>),
     /// Records a new proof in a live session, and replaces its account cookie. The session's key
     /// and value stay. `Gone` if an app signed the user in.
-    RenewProof {
+    RenewAuthentication {
         session: Key,
-        proof: Proof,
+        authentication: Authentication,
         account_cookie_digest: [u8; 16],
     },
     /// Adds a mail to those that wait to be sent; `Full` if too many wait.
@@ -188,7 +188,7 @@ pub struct BeginSession {
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub struct ProvedSession {
     pub begin: BeginSession,
-    pub proof: Proof,
+    pub authentication: Authentication,
 }
 
 /// What must hold when the leader decides an [`Op::When`].
@@ -331,7 +331,7 @@ impl fmt::Debug for Op {
             Self::IfSessionLive { .. } => "IfSessionLive",
             Self::When { .. } => "When",
             Self::BeginProvedSession(_) => "BeginProvedSession",
-            Self::RenewProof { .. } => "RenewProof",
+            Self::RenewAuthentication { .. } => "RenewProof",
             Self::QueueMail(_) => "QueueMail",
             Self::UpdateMail { .. } => "UpdateMail",
             Self::PutGrant { .. } => "PutGrant",

@@ -21,8 +21,12 @@ pub(super) fn postpone_sessions(
         meta.started_at = meta.started_at.saturating_add(postponed.by_ms);
         meta.absolute_deadline = meta.absolute_deadline.saturating_add(postponed.by_ms);
         // 0 stands for an unknown time
-        if let Some(proof) = meta.proof.as_mut().filter(|proof| proof.at != 0) {
-            proof.at = proof.at.saturating_add(postponed.by_ms);
+        if let Some(authentication) = meta
+            .authentication
+            .as_mut()
+            .filter(|authentication| authentication.at != 0)
+        {
+            authentication.at = authentication.at.saturating_add(postponed.by_ms);
         }
         let deadline = entry.deadline().saturating_add(postponed.by_ms);
         effects.push(Effect::Put(
@@ -36,7 +40,7 @@ pub(super) fn postpone_sessions(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state::{AuthMethods, Entries, Key, Proof, SessionMeta};
+    use crate::state::{AuthMethods, Authentication, Entries, Key, SessionMeta};
 
     const HOUR_MS: i64 = 3_600_000;
 
@@ -44,7 +48,7 @@ mod tests {
     fn repeated_postponement_changes_nothing() {
         let entries = Entries::new();
         let key = Key::session("sess:", "a");
-        let unknown = Proof {
+        let unknown = Authentication {
             methods: AuthMethods::PROVIDER,
             at: 0,
         };
@@ -56,7 +60,7 @@ mod tests {
             remember: false,
             address: String::new(),
             client_label: String::new(),
-            proof: Some(unknown),
+            authentication: Some(unknown),
         };
         entries.put(
             &key,
@@ -85,6 +89,6 @@ mod tests {
             (meta.started_at, entry.deadline()),
             (5_000 + 8 * HOUR_MS, 5_000 + 9 * HOUR_MS)
         );
-        assert_eq!(meta.proof, Some(unknown));
+        assert_eq!(meta.authentication, Some(unknown));
     }
 }

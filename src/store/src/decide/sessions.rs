@@ -14,7 +14,7 @@ use super::overlay::MemoryClass;
 use super::tombstone::tombstone_deadline;
 use super::{BeginSession, EditSession, EndUserSessions, Outcome, Overlay};
 use crate::state::cache::memory_usage::MemoryOwner;
-use crate::state::{Effect, Entry, Key, NEVER, Proof, SessionMeta};
+use crate::state::{Authentication, Effect, Entry, Key, NEVER, SessionMeta};
 
 /// The most bytes of keys that get tombstones when all sessions of a user end, counting app-created
 /// sessions only. Apps choose these keys. Without the limit, the record could become too large, and
@@ -24,7 +24,7 @@ const TOMBSTONE_BYTES_MAX: usize = 4 << 20;
 pub(super) fn begin_session(
     view: &Overlay<'_>,
     begin: &BeginSession,
-    proof: Option<Proof>,
+    authentication: Option<Authentication>,
     effects: &mut Vec<Effect>,
 ) -> Outcome {
     let continued = continued_session(begin, view);
@@ -41,7 +41,12 @@ pub(super) fn begin_session(
     };
     let kept_value = source.and_then(|old| take_over_members(old.value(), &begin.value));
     let value = kept_value.as_ref().map_or(&*begin.value, String::as_bytes);
-    let meta = new_session_meta(begin, proof, continued.as_ref().map(|(_, old)| old), view);
+    let meta = new_session_meta(
+        begin,
+        authentication,
+        continued.as_ref().map(|(_, old)| old),
+        view,
+    );
     let entry = Entry::session(&meta, value, meta.extended_deadline(view.now), view.now);
     // a continued session takes the place of the old one, but each leaves a tombstone that counts
     // for its owner
@@ -117,7 +122,7 @@ fn sessions_to_evict(
 
 fn new_session_meta(
     begin: &BeginSession,
-    proof: Option<Proof>,
+    authentication: Option<Authentication>,
     continued: Option<&SessionMeta>,
     view: &Overlay<'_>,
 ) -> SessionMeta {
@@ -134,7 +139,7 @@ fn new_session_meta(
         remember: begin.remember,
         address: begin.address.clone(),
         client_label: begin.client_label.clone(),
-        proof,
+        authentication,
     }
 }
 
@@ -324,10 +329,10 @@ fn with_epoch(view: &Overlay<'_>, key: &Key, epoch: u64) -> Option<Entry> {
     ))
 }
 
-pub(super) fn renew_proof(
+pub(super) fn renew_authentication(
     view: &Overlay<'_>,
     session: &Key,
-    proof: Proof,
+    authentication: Authentication,
     cookie_digest: [u8; 16],
     effects: &mut Vec<Effect>,
 ) -> Outcome {
@@ -340,7 +345,7 @@ pub(super) fn renew_proof(
         }
         _ => return Outcome::Gone,
     }
-    meta.proof = Some(proof);
+    meta.authentication = Some(authentication);
     let renewed = Entry::session(&meta, entry.value(), entry.deadline(), view.now);
     effects.push(Effect::Put(session.clone(), renewed.clone()));
     Outcome::Session(renewed)

@@ -49,6 +49,7 @@
 //!   last reader of the old generation is done.
 
 pub mod app;
+mod authentication;
 pub mod cache;
 pub mod codec;
 pub mod entry;
@@ -59,7 +60,6 @@ pub mod key;
 pub mod key_prefixes;
 mod notification;
 mod profile;
-mod proof;
 mod provider_account;
 pub mod record;
 pub mod session_meta;
@@ -84,6 +84,7 @@ use sojourn_base::fault_injection::{self, Fault};
 use tokio::sync::Notify;
 
 pub use app::{AppRecord, OauthClient};
+pub use authentication::{AuthMethods, Authentication};
 pub use cache::Entries;
 pub use cache::collection_edit::{CollectionEdit, EditBase};
 pub use cache::epochs::read_epoch;
@@ -96,7 +97,6 @@ pub use key::Key;
 pub use key_prefixes::KeyPrefixes;
 pub use notification::{Notification, SessionEvent};
 pub use profile::Profile;
-pub use proof::{AuthMethods, Proof};
 pub use provider_account::ProviderAccount;
 pub use record::{Change, Effect, LinkUse, NewUser, Record, UserChange, UserOutcome};
 pub use session_meta::{AuthMethod, SessionMeta, SessionMetaRef, SignedIn, UserId};

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use uuid::Uuid;
 
-use super::proof::{AuthMethods, Proof};
+use super::authentication::{AuthMethods, Authentication};
 use super::varint::{
     read_bytes, read_number, read_string, unzigzag, write_number, write_string, zigzag,
 };
@@ -86,8 +86,8 @@ pub struct SessionMeta {
     /// A short name of the browser or client.
     pub client_label: String,
     /// How the user last proved who they are, if that was recorded. Readers use
-    /// [`SessionMetaRef::proof`].
-    pub proof: Option<Proof>,
+    /// [`SessionMetaRef::authentication`].
+    pub authentication: Option<Authentication>,
 }
 
 impl SessionMeta {
@@ -143,9 +143,9 @@ impl SessionMeta {
             None => write_string(out, self.address.as_bytes()),
         }
         write_string(out, self.client_label.as_bytes());
-        if let Some(proof) = self.proof {
-            out.push(proof.methods.bits());
-            write_number(out, zigzag(proof.at.wrapping_sub(self.started_at)));
+        if let Some(authentication) = self.authentication {
+            out.push(authentication.methods.bits());
+            write_number(out, zigzag(authentication.at.wrapping_sub(self.started_at)));
         }
         // new metadata goes here, where older versions ignore it; it needs a new cluster format,
         // because an older leader drops it when it rewrites a session. Before it, a proof without
@@ -191,7 +191,7 @@ struct LastParts<'a> {
     /// 4 or 16 bytes, or text without the flags `V4` and `V6`.
     address: &'a [u8],
     client_label: &'a [u8],
-    proof: Option<Proof>,
+    authentication: Option<Authentication>,
 }
 
 impl<'a> SessionMetaRef<'a> {
@@ -315,13 +315,13 @@ impl<'a> SessionMetaRef<'a> {
             _ => read_string(&mut rest)?,
         };
         let client_label = read_string(&mut rest)?;
-        let proof = match rest.split_first() {
+        let authentication = match rest.split_first() {
             None | Some((0, _)) => None,
             Some((&methods, mut rest)) => {
                 let at = self
                     .started_at
                     .wrapping_add(unzigzag(read_number(&mut rest)?));
-                Some(Proof {
+                Some(Authentication {
                     methods: AuthMethods::from_bits(methods),
                     at,
                 })
@@ -330,24 +330,24 @@ impl<'a> SessionMetaRef<'a> {
         Some(LastParts {
             address,
             client_label,
-            proof,
+            authentication,
         })
     }
 
     /// How the user last proved who they are. If that was not recorded, it is derived from the
     /// sign-in. Empty in anonymous sessions, and if an app signed the user in.
-    pub fn proof(&self) -> Proof {
+    pub fn authentication(&self) -> Authentication {
         let auth_method = self.auth_method();
         if self.flags & SIGNED_IN == 0 || auth_method.is_claimed_by_app() {
-            return Proof::default();
+            return Authentication::default();
         }
         let methods = if auth_method == AuthMethod::Link {
             AuthMethods::LINK
         } else {
             AuthMethods::PASSWORD
         };
-        let recorded = self.last_parts().and_then(|parts| parts.proof);
-        recorded.unwrap_or(Proof {
+        let recorded = self.last_parts().and_then(|parts| parts.authentication);
+        recorded.unwrap_or(Authentication {
             methods,
             at: self.started_at,
         })
@@ -402,7 +402,7 @@ impl<'a> SessionMetaRef<'a> {
         let LastParts {
             address,
             client_label,
-            proof,
+            authentication,
         } = self.last_parts()?;
         let address = match self.flags & (V4 | V6) {
             V4 => Ipv4Addr::from(<[u8; 4]>::try_from(address).ok()?).to_string(),
@@ -426,7 +426,7 @@ impl<'a> SessionMetaRef<'a> {
             remember: self.remember(),
             address,
             client_label: owned(client_label)?,
-            proof,
+            authentication,
         })
     }
 }

@@ -62,7 +62,7 @@ fn meta() -> SessionMeta {
         remember: true,
         address: "2001:db8::1".into(),
         client_label: "Firefox".into(),
-        proof: None,
+        authentication: None,
     }
 }
 
@@ -131,7 +131,7 @@ fn session_metadata_format_is_stable() {
     );
     let methods = AuthMethods::PASSWORD.with(AuthMethods::TOTP);
     let proved = SessionMeta {
-        proof: Some(Proof {
+        authentication: Some(Authentication {
             methods,
             at: NOW + 5_000,
         }),

@@ -1,13 +1,13 @@
 //! Confirm: people prove again who they are, before a change that could lock them out of their
 //! account (step-up).
 //!
-//! If a handler returns `ProofRequired`, the server shows this form instead. It carries the path
+//! If a handler returns `StepUpRequired`, the server shows this form instead. It carries the path
 //! and the fields of the original form in hidden fields, but no passwords, and nothing is stored.
 //! After the proof, the original handler runs at once.
 //!
 //! Attackers must not choose what runs then. The path and the fields come only from a form of our
 //! own pages, never from a link. The path must be that of a form of `account` or of the admin
-//! console. It is looked up in a table, and nothing is requested or redirected. `proof_purpose`
+//! console. It is looked up in a table, and nothing is requested or redirected. `step_up_purpose`
 //! names the step.
 //!
 //! People who sign in only through a provider prove it there, if it tells when they signed in, or
@@ -23,14 +23,14 @@ use serde::Serialize;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::{Text, text};
 use sojourn_identity::{
-    FactorProof, FactorType, PasskeyChallenge, ProviderButton, ReauthProof, SecondStep,
-    SessionGrant, Visitor, is_privileged,
+    FactorAuthentication, FactorType, PasskeyChallenge, ProviderButton, Reauthentication,
+    SecondStep, SessionGrant, Visitor, is_privileged,
 };
 
 use super::next_step::NextStep;
 use super::paths::{CONFIRM_PATH, SECURITY_PATH};
-use super::proof_purpose;
-use super::providers::list_proofs;
+use super::providers::list_step_up_methods;
+use super::step_up_purpose;
 use crate::language::switch::STEP_FIELD;
 use crate::layout::{FormError, Reader, RejectedForm, ReturnTo};
 use crate::server::form::Form;
@@ -58,9 +58,12 @@ pub(crate) fn resumable_forms(context: &WebContext) -> RouteTable {
     RouteTable::new(forms.collect())
 }
 
-/// Asks for a proof after a handler returned `ProofRequired`. A form continues afterwards, a page
+/// Asks for a proof after a handler returned `StepUpRequired`. A form continues afterwards, a page
 /// is opened again.
-pub(crate) async fn ask_for_proof(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+pub(crate) async fn ask_for_step_up(
+    context: &WebContext,
+    request: &Request,
+) -> Result<HttpResponse> {
     if !is_unsafe(&request.method) {
         return response::redirect(&format!(
             "{CONFIRM_PATH}{}",
@@ -90,7 +93,7 @@ pub async fn show_form(context: &WebContext, request: &Request) -> Result<HttpRe
 
 /// `POST /account/confirm`: a password, a code, the answer of a passkey, or the wish for a mailed
 /// link. The form of the language switch shows the page again.
-pub async fn submit_proof(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
+pub async fn submit_step_up(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let form = owner.request.parse_form()?;
     if form.has_field(STEP_FIELD) {
         let fields = Form::parse(form.raw(STEP_FIELD).as_bytes())?;
@@ -102,10 +105,10 @@ pub async fn submit_proof(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
         return send_mail(context, owner, step).await;
     }
     let answer = parse_passkey_answer(&form);
-    let (field, proof) = if form.has_field("response") {
+    let (field, authentication) = if form.has_field("response") {
         (
             "",
-            ReauthProof::Factor(FactorProof::Passkey {
+            Reauthentication::Factor(FactorAuthentication::Passkey {
                 state: form.raw("state"),
                 response: &answer,
             }),
@@ -113,15 +116,15 @@ pub async fn submit_proof(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
     } else if form.has_field("code") {
         (
             "code",
-            ReauthProof::Factor(FactorProof::Code(form.raw("code"))),
+            Reauthentication::Factor(FactorAuthentication::Code(form.raw("code"))),
         )
     } else {
-        ("password", ReauthProof::Password(form.raw("password")))
+        ("password", Reauthentication::Password(form.raw("password")))
     };
     match context
         .identity
         .sign_in
-        .prove_again(owner, proof, &owner.client)
+        .prove_again(owner, authentication, &owner.client)
         .await
     {
         Ok(grant) => step.take(context, owner, &grant).await,
@@ -131,7 +134,7 @@ pub async fn submit_proof(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
             if is_wrong {
                 refusal.error = FormError {
                     field,
-                    message: wrong_proof_message(field),
+                    message: wrong_authentication_message(field),
                 };
             }
             owner
@@ -157,7 +160,7 @@ async fn send_mail(
     match context
         .identity
         .accounts
-        .request_mailed_proof(viewer, Some(form.asker()))
+        .request_step_up_email(viewer, Some(form.asker()))
         .await
     {
         Ok(ticket) => {
@@ -184,7 +187,7 @@ async fn send_mail(
     }
 }
 
-fn wrong_proof_message(field: &str) -> Text {
+fn wrong_authentication_message(field: &str) -> Text {
     match field {
         "password" => text!("confirm-wrong-password"),
         "code" => text!("confirm-wrong-code"),
@@ -322,26 +325,26 @@ impl ConfirmPage {
         let second_step = context.identity.factors.find_second_step(visitor).await?;
         let needs_factor = second_step.is_demanded()
             || second_step == SecondStep::Optional
-                && proof_purpose::needs_factor(context, visitor, &step)?;
+                && step_up_purpose::needs_factor(context, visitor, &step)?;
         let has_password = !needs_factor && context.identity.accounts.has_password(visitor).await?;
         let has_codes = !has_password && has(&[FactorType::Totp, FactorType::RecoveryCodes]);
         let has_passkey = has(&[FactorType::Passkey]);
-        let has_own_proof = has_password || needs_factor;
-        let mut providers = if has_own_proof {
+        let has_own_authentication = has_password || needs_factor;
+        let mut providers = if has_own_authentication {
             Vec::new()
         } else {
-            list_proofs(context, visitor).await?
+            list_step_up_methods(context, visitor).await?
         };
         let proving = context.identity.providers.proving_providers();
         providers.retain(|provider| proving.contains(provider));
         Ok(Self {
-            purpose: proof_purpose::describe(context, visitor, &step).await?,
+            purpose: step_up_purpose::describe(context, visitor, &step).await?,
             return_page: step.return_page(),
             step,
             has_password,
             has_codes,
             providers,
-            offers_mail: !has_own_proof && context.identity.outbox.is_enabled(),
+            offers_mail: !has_own_authentication && context.identity.outbox.is_enabled(),
             is_mailed: false,
             takes_mailed_code: false,
             passkey: has_passkey.then(|| context.identity.factors.passkey_request()),

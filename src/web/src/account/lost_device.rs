@@ -120,8 +120,10 @@ impl LostDevicePage {
             .partition(|factor| factor.kind == FactorType::RecoveryCodes);
         let (_, session) = owner.require_account_cookie()?;
         let challenge = match identity.factors.begin_passkey(owner).await {
-            Err(Error::ProofRequired) => None,
-            challenge => Some(challenge?).filter(|_| session.meta().proof().exceeds_password()),
+            Err(Error::StepUpRequired) => None,
+            challenge => {
+                Some(challenge?).filter(|_| session.meta().authentication().exceeds_password())
+            }
         };
         // people who go back to this page must not find the replacement ticked
         let signed_in_at = session.meta().started_at;

@@ -17,12 +17,12 @@ pub(crate) mod next_step;
 pub(crate) mod passkey_offer;
 pub(crate) mod paths;
 pub(crate) mod profile;
-mod proof_purpose;
 pub(crate) mod provider_row;
 pub(crate) mod providers;
 pub(crate) mod security;
 pub(crate) mod security_page;
 pub(crate) mod sessions;
+mod step_up_purpose;
 pub(crate) mod tokens;
 
 use serde::Serialize;
@@ -82,8 +82,8 @@ pub(super) fn routes() -> Vec<Route> {
         POST GUEST_LINK_PATH => keys::create_guest_link(owner) keeping ["name"] from GUEST_LINK_PATH;
         POST "/account/tokens/{id}/end" => tokens::end_token(owner) from TOKENS_PATH;
         GET CONFIRM_PATH => confirm::show_form();
-        POST CONFIRM_PATH => confirm::submit_proof(owner) keeping ["next"] from SECURITY_PATH;
-        POST "/account/confirm/{name}" => providers::begin_proof(owner) keeping ["next"] from SECURITY_PATH;
+        POST CONFIRM_PATH => confirm::submit_step_up(owner) keeping ["next"] from SECURITY_PATH;
+        POST "/account/confirm/{name}" => providers::begin_step_up(owner) keeping ["next"] from SECURITY_PATH;
     }
 }
 

@@ -59,9 +59,11 @@ pub(crate) fn mark_offered(response: HttpResponse, settings: &WebSettings) -> Re
 /// `GET /account/security/offer`. Query: `next`.
 pub async fn show_offer(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let next = requested_redirect(&context.settings, &owner.request.parse_query()?)?;
-    let has_recent_proof = owner.require_recent_proof(context.identity.now()).is_ok();
+    let has_recent_authentication = owner
+        .require_recent_authentication(context.identity.now())
+        .is_ok();
     // people come back here by the button of their browser
-    if !has_recent_proof
+    if !has_recent_authentication
         || !context
             .identity
             .factors

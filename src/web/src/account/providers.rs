@@ -32,13 +32,13 @@ pub async fn begin_link(context: &WebContext, owner: &Owner<'_>) -> Result<HttpR
 
 /// `POST /account/confirm/{name}`: people without a password prove with a connected account who
 /// they are. `next` is the page to continue at.
-pub async fn begin_proof(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
+pub async fn begin_step_up(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let next = validate_redirect(owner.request.parse_form()?.text("next")?, &context.settings)
         .unwrap_or_default();
     let provider = context
         .identity
         .providers
-        .begin_provider_proof(owner.request.param("name"), "", owner)
+        .begin_provider_step_up(owner.request.param("name"), "", owner)
         .await?;
     let response = redirect_to_origin(owner, &provider.url)?;
     begin_trip(response, &context.settings, owner.request, &provider, &next)
@@ -75,7 +75,7 @@ pub async fn confirm_link(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
         }
         Err(Error::NotFound(_)) => continue_without_link(&next)?,
         // the form continues after the proof, and needs the cookies
-        Err(error @ (Error::ProofRequired | Error::NotSignedIn)) => return Err(error),
+        Err(error @ (Error::StepUpRequired | Error::NotSignedIn)) => return Err(error),
         Err(error) => show_refusal(context, owner, RejectedForm::from_refusal(error)?).await?,
     };
     StepCookies::of_link(&context.settings).clear(response)
@@ -110,7 +110,7 @@ pub async fn remove(context: &WebContext, owner: &Owner<'_>) -> Result<HttpRespo
 }
 
 /// The providers with whose accounts the visitor can prove who they are.
-pub(super) async fn list_proofs(
+pub(super) async fn list_step_up_methods(
     context: &WebContext,
     visitor: &Visitor,
 ) -> Result<Vec<ProviderButton>> {

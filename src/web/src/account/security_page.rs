@@ -53,7 +53,7 @@ pub struct SecurityPage {
     pub password_error: Option<FormError>,
     /// Where the person must first prove who they are, to change the password; `None` if that was
     /// done just now, or is not necessary.
-    pub password_proof_path: Option<String>,
+    pub password_step_up_path: Option<String>,
     /// Whether the person came here to change the password.
     pub is_at_password: bool,
     /// How many tokens can end with the password.
@@ -93,14 +93,14 @@ impl SecurityPage {
             ..Self::default()
         };
         let mut page = page.with_factors(context.identity.factors.list_factors(visitor).await?);
-        let needs_proof = page.second_step.is_demanded() || !page.has_password;
-        if needs_proof
+        let needs_step_up = page.second_step.is_demanded() || !page.has_password;
+        if needs_step_up
             && visitor
-                .require_recent_proof(context.identity.now())
+                .require_recent_authentication(context.identity.now())
                 .is_err()
         {
             let next = security_path(PROVED, next);
-            page.password_proof_path = Some(format!("{CONFIRM_PATH}{}", next_query(&next)));
+            page.password_step_up_path = Some(format!("{CONFIRM_PATH}{}", next_query(&next)));
         }
         Ok(page)
     }

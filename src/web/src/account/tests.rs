@@ -2,7 +2,7 @@
 
 use hyper::{Method, StatusCode};
 
-use super::confirm::ask_for_proof;
+use super::confirm::ask_for_step_up;
 use crate::WebContext;
 use crate::test_browser::{ADA, PASSWORD, TestBrowser, context, location, read_after, text};
 
@@ -128,7 +128,7 @@ async fn confirmation_names_only_what_is_ours() {
         ("/admin/users/disable", ""),
     ] {
         let request = ada.request(Method::POST, path, &[("name", "evil"), ("id", "evil")]);
-        let response = ask_for_proof(&context, &request).await.expect(path);
+        let response = ask_for_step_up(&context, &request).await.expect(path);
         assert_eq!(
             heading(response),
             format!("Confirm that it is you{purpose}")

@@ -7,10 +7,10 @@
 use hyper::StatusCode;
 use serde::Deserialize;
 use sojourn_base::error::Result;
-use sojourn_identity::{EmailChange, FactorProof, ReauthProof};
+use sojourn_identity::{EmailChange, FactorAuthentication, Reauthentication};
 use utoipa::ToSchema;
 
-use super::PROOF_NEEDED;
+use super::STEP_UP_NEEDED;
 use super::signin::MailedBody;
 use crate::server::response;
 use crate::{HttpResponse, Request, WebContext};
@@ -30,7 +30,7 @@ pub async fn export(context: &WebContext, request: &Request) -> Result<HttpRespo
 /// Deletes the user's account with all of its sessions and tokens.
 #[utoipa::path(delete, path = "/api/v1/account", tag = "account", operation_id = "deleteAccount", security(("session" = [], "own" = [])), responses(
     (status = 204, description = "deleted"),
-    (status = 403, description = PROOF_NEEDED),
+    (status = 403, description = STEP_UP_NEEDED),
     (status = 409, description = "the user is the only admin"),
 ))]
 pub async fn delete(context: &WebContext, request: &Request) -> Result<HttpResponse> {
@@ -50,7 +50,7 @@ pub async fn delete(context: &WebContext, request: &Request) -> Result<HttpRespo
     responses(
         (status = 202, description = "a link is sent to the email address", body = MailedBody),
         (status = 204, description = "changed; `Set-Cookie` replaces the cookies of the session"),
-        (status = 403, description = PROOF_NEEDED),
+        (status = 403, description = STEP_UP_NEEDED),
         (status = 409, description = "the email address already has an account, or the user has authenticated only with a password"),
         (status = 422, description = "the email address is invalid, or is the current one"),
         (status = 429, description = "too many emails to this address"),
@@ -92,15 +92,15 @@ pub async fn change_email(context: &WebContext, request: &Request) -> Result<Htt
 pub async fn confirm(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let visitor = context.identify_visitor(request).await?;
     let ProofBody { password, code } = request.parse_body()?;
-    let proof = if code.is_empty() {
-        ReauthProof::Password(&password)
+    let authentication = if code.is_empty() {
+        Reauthentication::Password(&password)
     } else {
-        ReauthProof::Factor(FactorProof::Code(&code))
+        Reauthentication::Factor(FactorAuthentication::Code(&code))
     };
     let grant = context
         .identity
         .sign_in
-        .prove_again(&visitor, proof, &request.client(&context.settings))
+        .prove_again(&visitor, authentication, &request.client(&context.settings))
         .await?;
     response::set_session_cookies(response::no_content(), &context.settings, &grant)
 }

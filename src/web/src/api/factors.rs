@@ -12,7 +12,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_identity::{Browser, FactorType, FactorView};
 use utoipa::ToSchema;
 
-use super::PROOF_NEEDED;
+use super::STEP_UP_NEEDED;
 use crate::server::response;
 use crate::{HttpResponse, Request, WebContext};
 
@@ -34,7 +34,7 @@ pub async fn list(context: &WebContext, request: &Request) -> Result<HttpRespons
     request_body = FactorKindBody,
     responses(
         (status = 200, description = "what the app or the browser needs", body = FactorSetupBody),
-        (status = 403, description = PROOF_NEEDED),
+        (status = 403, description = STEP_UP_NEEDED),
         (status = 422, description = "the kind is unknown"),
     ))]
 pub async fn begin(context: &WebContext, request: &Request) -> Result<HttpResponse> {
@@ -70,7 +70,7 @@ pub async fn begin(context: &WebContext, request: &Request) -> Result<HttpRespon
     request_body = NewFactorBody,
     responses(
         (status = 201, description = "added; `Set-Cookie` replaces the cookies of the session", body = AddedFactorBody),
-        (status = 403, description = PROOF_NEEDED),
+        (status = 403, description = STEP_UP_NEEDED),
         (status = 404, description = "`state` is invalid or has expired"),
         (status = 409, description = "the account has too many factors, or has changed meanwhile"),
         (status = 422, description = "the code does not match, or the passkey cannot be used"),
@@ -130,7 +130,7 @@ fn unknown_kind() -> Error {
     params(("id" = String, Path, description = "the id from the list")),
     responses(
         (status = 204, description = "removed; `Set-Cookie` replaces the cookies of the session"),
-        (status = 403, description = PROOF_NEEDED),
+        (status = 403, description = STEP_UP_NEEDED),
         (status = 404, description = "the user has no such factor"),
         (status = 409, description = "it is the only way to sign in, or the last second factor although one is required"),
     ))]
@@ -149,7 +149,7 @@ pub async fn remove(context: &WebContext, request: &Request) -> Result<HttpRespo
 /// have authenticated with more than the password.
 #[utoipa::path(post, path = "/api/v1/recovery-codes", tag = "account", operation_id = "createRecoveryCodes", security(("session" = [], "own" = [])), responses(
     (status = 201, description = "the new codes; `Set-Cookie` replaces the cookies of the session", body = RecoveryCodesBody),
-    (status = 403, description = PROOF_NEEDED),
+    (status = 403, description = STEP_UP_NEEDED),
     (status = 409, description = "the account has no other valid factor"),
     (status = 429, description = "too many new sets"),
 ))]
@@ -188,7 +188,7 @@ pub async fn show_second_step(context: &WebContext, request: &Request) -> Result
     request_body = SecondStepBody,
     responses(
         (status = 200, description = "chosen; `Set-Cookie` replaces the cookies of the session", body = SecondStepBody),
-        (status = 403, description = PROOF_NEEDED),
+        (status = 403, description = STEP_UP_NEEDED),
         (status = 409, description = "the account has no confirmed factor, or MFA is required because of a TOTP app or the operator's policy"),
         (status = 429, description = "too many new recovery codes"),
     ))]

@@ -25,7 +25,7 @@ use super::server::route::{AuthSource, handler};
 use super::{BodyType, Route};
 
 /// What 403 means where a change requires the account cookie and a recent proof.
-const PROOF_NEEDED: &str =
+const STEP_UP_NEEDED: &str =
     "the account cookie is missing, or re-authentication is needed (code `proof_required`)";
 
 /// The routes of the API.

@@ -98,7 +98,7 @@ fn code_of(error: &Error) -> &'static str {
             "invalid_credentials"
         }
         Error::NotSignedIn => "sign_in_expired",
-        Error::Forbidden(_) | Error::ProofRequired => "forbidden",
+        Error::Forbidden(_) | Error::StepUpRequired => "forbidden",
         Error::Conflict(_) => "account_exists",
         Error::Invalid { .. } => "invalid_field",
         Error::RateLimited { .. } | Error::ClientQuotaExceeded => "rate_limited",

@@ -10,8 +10,8 @@ use sojourn_base::clock::format_rfc3339;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::{Text, text};
 use sojourn_identity::{
-    Browser, Client, FactorProof, MailAsker, PasswordSignIn, PendingSignIn, Profile, SessionGrant,
-    SignInStep, SignUp, User,
+    Browser, Client, FactorAuthentication, MailAsker, PasswordSignIn, PendingSignIn, Profile,
+    SessionGrant, SignInStep, SignUp, User,
 };
 use utoipa::ToSchema;
 
@@ -252,7 +252,7 @@ async fn finish_sign_in(context: &WebContext, request: &Request) -> Result<HttpR
     let (user, granted) = context
         .identity
         .sign_in
-        .finish(pending, FactorProof::Code(&code), browser)
+        .finish(pending, FactorAuthentication::Code(&code), browser)
         .await?;
     signed_in_response(context, request, &user, &granted)
 }

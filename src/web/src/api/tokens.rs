@@ -15,7 +15,7 @@ use sojourn_identity::{
 };
 use utoipa::ToSchema;
 
-use super::PROOF_NEEDED;
+use super::STEP_UP_NEEDED;
 use super::profile::AccountStatusBody;
 use crate::server::{authenticate, response};
 use crate::{HttpResponse, Request, WebContext};
@@ -38,7 +38,7 @@ pub async fn list(context: &WebContext, request: &Request) -> Result<HttpRespons
     request_body = NewTokenBody,
     responses(
         (status = 201, description = "created", body = IssuedTokenBody),
-        (status = 403, description = PROOF_NEEDED),
+        (status = 403, description = STEP_UP_NEEDED),
         (status = 409, description = "the account has the maximum number of tokens"),
         (status = 422, description = "the name, a scope or the lifetime is invalid"),
         (status = 429, description = "the account created too many tokens"),
@@ -71,7 +71,7 @@ pub async fn add(context: &WebContext, request: &Request) -> Result<HttpResponse
     params(("id" = String, Path, description = "the id from the list; not the token itself")),
     responses(
         (status = 204, description = "revoked"),
-        (status = 403, description = PROOF_NEEDED),
+        (status = 403, description = STEP_UP_NEEDED),
         (status = 404, description = "the user has no such token"),
     ))]
 pub async fn end(context: &WebContext, request: &Request) -> Result<HttpResponse> {

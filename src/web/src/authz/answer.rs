@@ -68,8 +68,8 @@ pub(super) async fn write(check: &Check<'_>, verdict: &Verdict) -> Result<HttpRe
             "The access rules refuse this machine for this path and method.",
         ),
         (AccessDecision::SignInRequired, _) => referral::refer(check, Missing::SignIn),
-        (AccessDecision::ProofRequired, _) => {
-            other_domains::catch_up_with_proof(context, request, check.host()).await;
+        (AccessDecision::StepUpRequired, _) => {
+            other_domains::catch_up_with_step_up(context, request, check.host()).await;
             let demand = context.identity.access.demand(&check.original.asked);
             referral::refer(check, Missing::Authentication(demand))
         }

@@ -20,7 +20,7 @@ pub(super) fn answer_verdict(check: &Check<'_>, verdict: &Verdict) -> Option<Res
     }
     let outcome = match verdict.decision {
         // the try continues after the missing step, or after the browser has fetched its ticket
-        AccessDecision::ProofRequired => return None,
+        AccessDecision::StepUpRequired => return None,
         AccessDecision::SignInRequired if needs_ticket(check.context, &check.return_url()) => {
             return None;
         }

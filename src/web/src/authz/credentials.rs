@@ -9,8 +9,8 @@ use sojourn_access::{Credential, Fit, ServiceRequest};
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::keys::ValidKey;
 use sojourn_identity::{
-    AGENT_TOKEN_PREFIX, DEVICE_TOKEN_PREFIX, MachineClaims, MachineToken, Proof, Scopes, User,
-    ValidAgent, ValidDevice,
+    AGENT_TOKEN_PREFIX, Authentication, DEVICE_TOKEN_PREFIX, MachineClaims, MachineToken, Scopes,
+    User, ValidAgent, ValidDevice,
 };
 
 use super::check::{Check, Occasion};
@@ -37,7 +37,7 @@ pub(super) enum Sender {
 pub(super) struct Person {
     pub user: Option<Arc<User>>,
     credential: Credential<'static>,
-    authentication: Option<Proof>,
+    authentication: Option<Authentication>,
 }
 
 impl Sender {
@@ -82,7 +82,7 @@ impl Sender {
         }
     }
 
-    pub fn authentication(&self) -> Option<Proof> {
+    pub fn authentication(&self) -> Option<Authentication> {
         match self {
             Self::Person(person) => person.authentication,
             Self::Key(_) | Self::Guest(_) | Self::Agent(_) | Self::Device(_) | Self::Machine(_) => {
@@ -221,7 +221,7 @@ pub(super) async fn identify_person(
             (None, None) => (None, Credential::None, None),
         }
     };
-    let authentication = session.map(|session| session.meta().proof());
+    let authentication = session.map(|session| session.meta().authentication());
     Ok(Person {
         user,
         credential,

@@ -97,7 +97,7 @@ pub fn outside_networks(refused: Refused<'_>) -> AccessDeniedPage {
 }
 
 /// Like [`form_not_sent`], for people who are signed in but must confirm that it is them.
-pub fn form_needs_proof(enter_path: String) -> AccessDeniedPage {
+pub fn form_needs_step_up(enter_path: String) -> AccessDeniedPage {
     AccessDeniedPage {
         title: text!("confirm-title"),
         email: None,

@@ -117,7 +117,7 @@ pub(super) fn has_host_cookie(request: &Request, settings: &WebSettings, host: &
 
 /// Applies a re-authentication that this node may have missed, so that the browser is not sent back
 /// and forth until it arrives. Other domains do not receive the cookie that marks a recent write.
-pub(super) async fn catch_up_with_proof(context: &WebContext, request: &Request, host: &str) {
+pub(super) async fn catch_up_with_step_up(context: &WebContext, request: &Request, host: &str) {
     if has_host_cookie(request, &context.settings, host) {
         // without a leader, nobody can have authenticated just now
         let _ = Box::pin(context.identity.replica.catch_up()).await;

@@ -111,7 +111,7 @@ impl Missing {
     fn form_page(self, path: String) -> denied_page::AccessDeniedPage {
         match self {
             Self::SignIn => denied_page::form_not_sent(path),
-            Self::Authentication(_) => denied_page::form_needs_proof(path),
+            Self::Authentication(_) => denied_page::form_needs_step_up(path),
         }
     }
 }

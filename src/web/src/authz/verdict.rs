@@ -87,7 +87,7 @@ impl Verdict {
             (
                 AccessDecision::PassAnonymous
                 | AccessDecision::SignInRequired
-                | AccessDecision::ProofRequired,
+                | AccessDecision::StepUpRequired,
                 _,
             )
             | (

@@ -53,7 +53,7 @@ use sojourn_languages::Language;
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
-use super::account::confirm::ask_for_proof;
+use super::account::confirm::ask_for_step_up;
 use super::layout::Reader;
 use super::{HttpResponse, ProblemDetails, Request, WebContext, WebSettings};
 
@@ -480,8 +480,8 @@ impl ConnectionContext {
         tracing::debug!(route = route.path, method = %request.method, %error, "request refused");
         let error = match error {
             // a form continues after the person has confirmed who they are
-            Error::ProofRequired if route.kind == RouteKind::Page => {
-                match Box::pin(ask_for_proof(&context, request)).await {
+            Error::StepUpRequired if route.kind == RouteKind::Page => {
+                match Box::pin(ask_for_step_up(&context, request)).await {
                     Ok(response) => return response,
                     Err(error) => error,
                 }

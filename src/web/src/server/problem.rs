@@ -20,7 +20,7 @@ pub const SECOND_FACTOR_REQUIRED: &str = "second_factor_required";
 /// The code of a sign-in that an app's own form cannot complete.
 pub const USE_SIGN_IN_PAGE: &str = "use_sign_in_page";
 /// The code of a request that needs a recent proof of who the user is.
-pub const PROOF_REQUIRED: &str = "proof_required";
+pub const STEP_UP_REQUIRED: &str = "proof_required";
 
 /// What went wrong, for the client.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -29,7 +29,7 @@ pub struct ProblemDetails {
     /// A sentence for people.
     pub detail: Text,
     /// What the client must do first, for programs: see [`SECOND_FACTOR_REQUIRED`] and
-    /// [`PROOF_REQUIRED`].
+    /// [`STEP_UP_REQUIRED`].
     pub code: Option<&'static str>,
     /// The field to change, on 422.
     pub field: Option<&'static str>,
@@ -97,8 +97,8 @@ impl ProblemDetails {
                 ..Self::from_error(Error::InvalidToken, route)
             },
             Error::Forbidden(detail) => Self::new(StatusCode::FORBIDDEN, detail.into_sentence()),
-            Error::ProofRequired => Self {
-                code: Some(PROOF_REQUIRED),
+            Error::StepUpRequired => Self {
+                code: Some(STEP_UP_REQUIRED),
                 ..Self::new(StatusCode::FORBIDDEN, text!("error-proof-required"))
             },
             Error::NotFound(what) => Self::new(
@@ -303,8 +303,11 @@ mod tests {
 
     #[test]
     fn missing_proof_has_a_code() {
-        let (status, body, _) = json(Error::ProofRequired);
-        assert_eq!((status, body["code"].as_str()), (403, Some(PROOF_REQUIRED)));
+        let (status, body, _) = json(Error::StepUpRequired);
+        assert_eq!(
+            (status, body["code"].as_str()),
+            (403, Some(STEP_UP_REQUIRED))
+        );
         let (_, body, _) = json(Error::Forbidden("sign-up is closed".into()));
         assert!(body.get("code").is_none());
     }

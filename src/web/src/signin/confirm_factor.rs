@@ -5,7 +5,7 @@
 
 use serde::Serialize;
 use sojourn_base::error::Result;
-use sojourn_identity::{FactorProof, PasskeyChallenge};
+use sojourn_identity::{FactorAuthentication, PasskeyChallenge};
 
 use super::link_paths::form_path;
 use super::passkey_answer::parse_passkey_answer;
@@ -32,21 +32,25 @@ pub(super) async fn submit_form(
 ) -> Result<HttpResponse> {
     let form = viewer.request.parse_form()?;
     let answer = parse_passkey_answer(&form);
-    let (proof, fields): (_, &[&str]) = if form.has_field("response") {
-        let passkey = FactorProof::Passkey {
+    let (authentication, fields): (_, &[&str]) = if form.has_field("response") {
+        let passkey = FactorAuthentication::Passkey {
             state: form.raw("state"),
             response: &answer,
         };
         (passkey, &[])
     } else if form.has_field("code") {
-        (FactorProof::Code(form.text("code")?), &["code"])
+        (FactorAuthentication::Code(form.text("code")?), &["code"])
     } else {
-        (FactorProof::Code(""), &[])
+        (FactorAuthentication::Code(""), &[])
     };
     match context
         .identity
         .accounts
-        .confirm_mail_link(viewer.request.param("token"), proof, viewer.browser())
+        .confirm_mail_link(
+            viewer.request.param("token"),
+            authentication,
+            viewer.browser(),
+        )
         .await
     {
         Ok(grant) => {

@@ -52,7 +52,7 @@ pub(crate) fn find_unmet_demand(
     let subject = Subject {
         user: Some(user),
         credential: Credential::Session,
-        authentication: Some(session.meta().proof()),
+        authentication: Some(session.meta().authentication()),
         address: viewer.address_for_rules,
         now: context.identity.now(),
     };

@@ -5,7 +5,9 @@
 use serde::Serialize;
 use sojourn_base::error::Result;
 use sojourn_base::text::Text;
-use sojourn_identity::{FactorProof, MailLink, MailLinkPurpose, PasskeyChallenge, ProviderButton};
+use sojourn_identity::{
+    FactorAuthentication, MailLink, MailLinkPurpose, PasskeyChallenge, ProviderButton,
+};
 
 use super::link_paths::{find_next, form_path, offered_providers};
 use super::passkey_answer::parse_passkey_answer;
@@ -41,11 +43,11 @@ pub(super) async fn submit_form(
     let uses_passkey = form.has_field("response");
     let answer = parse_passkey_answer(&form);
     let second = match form.text("code")? {
-        _ if uses_passkey => Some(FactorProof::Passkey {
+        _ if uses_passkey => Some(FactorAuthentication::Passkey {
             state: form.raw("state"),
             response: &answer,
         }),
-        code => Some(FactorProof::Code(code)).filter(|_| !code.trim().is_empty()),
+        code => Some(FactorAuthentication::Code(code)).filter(|_| !code.trim().is_empty()),
     };
     let token = viewer.request.param("token");
     let password = form.raw("password");

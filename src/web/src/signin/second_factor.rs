@@ -7,7 +7,7 @@
 use serde::Serialize;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
-use sojourn_identity::{FactorProof, PasskeyChallenge, PendingSignIn};
+use sojourn_identity::{FactorAuthentication, PasskeyChallenge, PendingSignIn};
 
 use super::destination::find_service;
 use super::passkey_answer::parse_passkey_answer;
@@ -66,25 +66,31 @@ pub async fn submit_second_factor(
     let code = form.text("code")?;
     let answer = parse_passkey_answer(&form);
     let uses_recovery_code = form.text("use")? == RECOVERY;
-    let (presented, proof) = if form.has_field("response") {
+    let (presented, authentication) = if form.has_field("response") {
         (
             PresentedFactor::Passkey,
-            FactorProof::Passkey {
+            FactorAuthentication::Passkey {
                 state: form.raw("state"),
                 response: &answer,
             },
         )
     } else if uses_recovery_code {
-        (PresentedFactor::RecoveryCode, FactorProof::Code(code))
+        (
+            PresentedFactor::RecoveryCode,
+            FactorAuthentication::Code(code),
+        )
     } else {
-        (PresentedFactor::of_code(code), FactorProof::Code(code))
+        (
+            PresentedFactor::of_code(code),
+            FactorAuthentication::Code(code),
+        )
     };
     let error = match context
         .identity
         .sign_in
         .finish(
             pending_token(context, viewer.request),
-            proof,
+            authentication,
             viewer.browser(),
         )
         .await

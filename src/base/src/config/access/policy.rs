@@ -72,7 +72,8 @@ pub enum Condition {
     /// A passkey, or a code besides the first factor.
     SecondFactor,
     /// An authentication less than this many seconds ago.
-    ProofWithin(u32),
+    #[serde(rename = "ProofWithin")]
+    AuthenticatedWithin(u32),
     /// A client address in one of these.
     Network(Vec<Network>),
 }
@@ -82,7 +83,9 @@ impl Condition {
     fn implies(&self, wider: &Self) -> bool {
         match wider {
             Self::SecondFactor => *self == Self::SecondFactor,
-            Self::ProofWithin(longer) => matches!(self, Self::ProofWithin(secs) if secs <= longer),
+            Self::AuthenticatedWithin(longer) => {
+                matches!(self, Self::AuthenticatedWithin(secs) if secs <= longer)
+            }
             Self::Network(larger) => {
                 matches!(self, Self::Network(own) if own.iter().all(|it| it.is_within(larger)))
             }
@@ -120,7 +123,7 @@ impl Permit {
         for condition in &self.conditions {
             match condition {
                 Condition::SecondFactor => demand.second_factor = true,
-                Condition::ProofWithin(secs) => demand.max_age_secs = Some(*secs),
+                Condition::AuthenticatedWithin(secs) => demand.max_age_secs = Some(*secs),
                 Condition::Network(_) => {}
             }
         }
@@ -133,7 +136,7 @@ impl Permit {
             .iter()
             .find_map(|condition| match condition {
                 Condition::Network(networks) => Some(networks.as_slice()),
-                Condition::SecondFactor | Condition::ProofWithin(_) => None,
+                Condition::SecondFactor | Condition::AuthenticatedWithin(_) => None,
             })
     }
 
@@ -241,7 +244,10 @@ impl Policy {
                 .demand
                 .second_factor
                 .then_some(Condition::SecondFactor),
-            options.demand.max_age_secs.map(Condition::ProofWithin),
+            options
+                .demand
+                .max_age_secs
+                .map(Condition::AuthenticatedWithin),
             within(&options.networks),
         ];
         let people = self.permits.iter().filter(|it| it.is_for_people());

@@ -6,10 +6,10 @@ pub(crate) mod history;
 mod language;
 pub(crate) mod language_tag;
 pub(crate) mod links;
-mod mailed_proof;
 pub(crate) mod own_account;
 pub(crate) mod own_password;
 mod recovery;
+mod step_up_email;
 pub(crate) mod verification;
 
 use std::sync::Arc;

@@ -67,7 +67,7 @@ impl Accounts {
     /// someone else, who gets the mail. The link for the current address verifies it.
     ///
     /// # Errors
-    /// As for [`Visitor::require_recent_proof`]; `Invalid`; without mail `Conflict` if the address
+    /// As for [`Visitor::require_recent_authentication`]; `Invalid`; without mail `Conflict` if the address
     /// is taken; with mail `Conflict` if the user has proved nothing but the password;
     /// `RateLimited`.
     pub async fn change_email(
@@ -77,7 +77,7 @@ impl Accounts {
         client: &Client,
         asker: Option<MailAsker<'_>>,
     ) -> Result<EmailChange> {
-        let (user, session) = visitor.require_recent_proof(self.log.now())?;
+        let (user, session) = visitor.require_recent_authentication(self.log.now())?;
         let email = normalize_email(email)?;
         if email == user.email {
             if user.verified || !self.outbox.is_enabled() {
@@ -140,11 +140,11 @@ impl Accounts {
     /// verified. A thief who knows the password could otherwise redirect the mails that protect the
     /// account, and confirm their own second factor.
     async fn check_may_move_address(&self, user: &User, session: &Session) -> Result<()> {
-        if !user.verified || session.meta().proof().exceeds_password() {
+        if !user.verified || session.meta().authentication().exceeds_password() {
             return Ok(());
         }
         if self.users.has_confirmed_device(&user.id).await? {
-            return Err(Error::ProofRequired);
+            return Err(Error::StepUpRequired);
         }
         let why = text!("refusal-email-change-needs-proof");
         Err(Error::Conflict(why))
@@ -167,9 +167,9 @@ impl Accounts {
     /// Deletes the visitor's account with all of its sessions.
     ///
     /// # Errors
-    /// As for [`Visitor::require_recent_proof`]; `Conflict` for the only admin.
+    /// As for [`Visitor::require_recent_authentication`]; `Conflict` for the only admin.
     pub async fn delete_own_account(&self, visitor: &Visitor) -> Result<()> {
-        let (user, session) = visitor.require_recent_proof(self.log.now())?;
+        let (user, session) = visitor.require_recent_authentication(self.log.now())?;
         // the next sync would add it again, without its factors and its expiry date
         self.ldap.check_is_local(&user.id).await?;
         let change = UserChange::Delete {

@@ -33,7 +33,7 @@ impl Accounts {
     /// behind. Returns new cookies for the session.
     ///
     /// # Errors
-    /// As for [`Visitor::require_account_cookie`]; `ProofRequired` if the account has a second
+    /// As for [`Visitor::require_account_cookie`]; `StepUpRequired` if the account has a second
     /// factor or no password, and the last proof is too old; `Forbidden` if `current` is wrong;
     /// `Invalid`; `RateLimited`; `Conflict` if the account was changed by another request
     /// meanwhile.
@@ -51,7 +51,7 @@ impl Accounts {
         }
         // a stranger at an open browser may know the password, but has no second factor
         if !has_password || self.sign_in.find_second_factors(&user.id).await?.is_some() {
-            visitor.require_recent_proof(self.log.now())?;
+            visitor.require_recent_authentication(self.log.now())?;
         }
         self.check_password(request.new, &user.email)?;
         let browser = Browser { visitor, client };

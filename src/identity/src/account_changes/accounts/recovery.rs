@@ -18,8 +18,8 @@ use sojourn_store::state::{AccountStatus, AuthMethods, NewUser, Profile, UserCha
 
 use super::Accounts;
 use crate::audit::security_log::event::Event;
-use crate::authentication::checked_proof::CheckedProof;
-use crate::authentication::factors::FactorProof;
+use crate::authentication::checked_authentication::CheckedAuthentication;
+use crate::authentication::factors::FactorAuthentication;
 use crate::email::mail_link_purpose::MailLinkPurpose;
 use crate::email::mail_links::OpenedLink;
 use crate::email::outbox::{MailAsker, MailKind, MailTicket};
@@ -58,7 +58,7 @@ impl Accounts {
         &self,
         token: &str,
         password: &str,
-        second: Option<FactorProof<'_>>,
+        second: Option<FactorAuthentication<'_>>,
         browser: Browser<'_>,
     ) -> Result<Option<SessionGrant>> {
         let link = self.mail_links.open_mail_link(token).await?;
@@ -69,11 +69,11 @@ impl Accounts {
         self.check_password(password, &row.user.email)?;
         let (factor, refund) = match (self.needs_factor_for_recovery(&link).await?, second) {
             (false, _) => (None, None),
-            (true, Some(proof)) => {
+            (true, Some(authentication)) => {
                 let epoch = link.content.epoch;
                 let (factor, consumed) = self
                     .sign_in
-                    .verify_second_factor(&row, epoch, proof, browser.client)
+                    .verify_second_factor(&row, epoch, authentication, browser.client)
                     .await?;
                 (Some(factor), Some(consumed.refund_on_success()))
             }
@@ -116,7 +116,7 @@ impl Accounts {
         &self,
         link: &OpenedLink,
         password_hash: String,
-        factor: Option<CheckedProof>,
+        factor: Option<CheckedAuthentication>,
         client: &Client,
     ) -> Result<String> {
         self.log.refresh().await?;
@@ -205,7 +205,7 @@ impl Accounts {
         link: &OpenedLink,
         user: &User,
         hash: String,
-        factor: Option<CheckedProof>,
+        factor: Option<CheckedAuthentication>,
         client: &Client,
     ) -> Result<String> {
         let id = user.id.clone();
@@ -284,7 +284,7 @@ fn missing_factor_error() -> Error {
 
 /// The id of the authenticator app or passkey that the user has proved. With a recovery code, it is
 /// lost.
-fn proved_device(factor: &CheckedProof) -> Option<&str> {
+fn proved_device(factor: &CheckedAuthentication) -> Option<&str> {
     match &factor.change {
         Some(UserChange::UseFactor { id, .. })
             if !factor.methods.contains(AuthMethods::RECOVERY_CODE) =>

@@ -12,12 +12,12 @@ use sojourn_base::config::MfaPolicy;
 use sojourn_base::error::{Error, ObjectKind, Result};
 
 use crate::actor::Actor;
-use crate::authentication::factors::FactorProof;
+use crate::authentication::factors::FactorAuthentication;
 use crate::authentication::factors::test_device::TestDevice;
 use crate::test_log::{InMemoryLog, client};
 use crate::{
     AddedFactor, AdminAction, Browser, Cookies, EmailChange, FactorType, Identity, MailKind,
-    MailLinkPurpose, PasswordSignIn, Profile, ReauthProof, RenderableMail, SessionGrant,
+    MailLinkPurpose, PasswordSignIn, Profile, Reauthentication, RenderableMail, SessionGrant,
     SignInStep, SignUp, User, Visitor,
 };
 
@@ -136,7 +136,7 @@ fn token(link: &str) -> String {
 async fn recover(
     identity: &Identity,
     token: &str,
-    second: Option<FactorProof<'_>>,
+    second: Option<FactorAuthentication<'_>>,
 ) -> Result<Option<SessionGrant>> {
     let visitor = Visitor::default();
     let client = client();
@@ -342,9 +342,12 @@ async fn recovery_asks_for_second_factor() {
         .expect("confirm the passkey");
     let owner = identify(&identity, &grant.expect("get new cookies")).await;
     let (_, session) = owner.require_signed_in().expect("be signed in");
-    assert!(session.meta().proof().has_two_factors());
-    let proof = ReauthProof::Factor(FactorProof::Code(code));
-    let refused = identity.sign_in.prove_again(&owner, proof, &client).await;
+    assert!(session.meta().authentication().has_two_factors());
+    let authentication = Reauthentication::Factor(FactorAuthentication::Code(code));
+    let refused = identity
+        .sign_in
+        .prove_again(&owner, authentication, &client)
+        .await;
     assert!(
         matches!(refused, Err(Error::InvalidCredentials)),
         "the link has used up the code"
@@ -375,22 +378,27 @@ async fn recovery_asks_for_second_factor() {
         matches!(refused, Err(Error::Invalid { field: "code", .. })),
         "{refused:?}"
     );
-    let refused = recover(&identity, &token, Some(FactorProof::Code("123456"))).await;
+    let refused = recover(
+        &identity,
+        &token,
+        Some(FactorAuthentication::Code("123456")),
+    )
+    .await;
     assert!(
         matches!(refused, Err(Error::InvalidCredentials)),
         "{refused:?}"
     );
     let request = identity.factors.passkey_request();
     let answer = device.answer(&request.options, &origin);
-    let proof = FactorProof::Passkey {
+    let authentication = FactorAuthentication::Passkey {
         state: &request.state,
         response: &answer,
     };
-    let grant = recover(&identity, &token, Some(proof))
+    let grant = recover(&identity, &token, Some(authentication))
         .await
         .expect("recover the account")
         .expect("get a session");
-    assert!(grant.session.meta().proof().has_two_factors());
+    assert!(grant.session.meta().authentication().has_two_factors());
     let factors = identity
         .factors
         .list_factors(&identify(&identity, &grant).await)

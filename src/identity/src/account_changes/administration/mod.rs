@@ -153,7 +153,7 @@ impl Administration {
     /// Applies an action to the account with this id. Admins cannot take away their own access.
     ///
     /// # Errors
-    /// As for [`Actor::require`] and [`Visitor::require_recent_proof`]; `NotFound`;
+    /// As for [`Actor::require`] and [`Visitor::require_recent_authentication`]; `NotFound`;
     /// `Conflict`; `Unavailable` until the cluster was upgraded.
     pub async fn change_account_as_admin<'a>(
         &self,

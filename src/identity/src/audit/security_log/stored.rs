@@ -32,7 +32,7 @@ fn name_refusal(verdict: AccessDecision) -> &'static str {
         AccessDecision::Pass
         | AccessDecision::PassAnonymous
         | AccessDecision::SignInRequired
-        | AccessDecision::ProofRequired
+        | AccessDecision::StepUpRequired
         | AccessDecision::Forbidden
         | AccessDecision::Ambiguous(_) => NOT_ALLOWED,
     }
@@ -42,7 +42,7 @@ fn name_app_refusal(access: AppAccess) -> &'static str {
     match access {
         AppAccess::Waiting => WAITS,
         AppAccess::OutsideNetworks => OUTSIDE_NETWORKS,
-        AppAccess::Allowed | AppAccess::ProofRequired(_) | AppAccess::Forbidden => NOT_ALLOWED,
+        AppAccess::Allowed | AppAccess::StepUpRequired(_) | AppAccess::Forbidden => NOT_ALLOWED,
     }
 }
 

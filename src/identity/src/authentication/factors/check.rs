@@ -18,19 +18,19 @@ use super::passkey::{Checked, PublicKey, read_credential_id};
 use super::{Factors, recovery_codes, totp};
 use crate::User;
 use crate::audit::security_log::event::Event;
-use crate::authentication::checked_proof::CheckedProof;
+use crate::authentication::checked_authentication::CheckedAuthentication;
 use crate::local::sealed::decrypt;
 
 /// What a user presents as a factor.
 #[derive(Clone, Copy)]
-pub enum FactorProof<'a> {
+pub enum FactorAuthentication<'a> {
     /// The code of an authenticator app, or a recovery code.
     Code(&'a str),
     /// The browser's response to a [`PasskeyChallenge`](super::PasskeyChallenge), with its `state`.
     Passkey { state: &'a str, response: &'a Value },
 }
 
-impl<'a> From<&'a str> for FactorProof<'a> {
+impl<'a> From<&'a str> for FactorAuthentication<'a> {
     fn from(code: &'a str) -> Self {
         Self::Code(code)
     }
@@ -49,8 +49,8 @@ pub(super) struct FactorUse {
 
 impl FactorUse {
     /// What an `Op` must contain to use up the code or challenge.
-    pub fn into_proof(self, user: &User, now: Millis) -> CheckedProof {
-        CheckedProof {
+    pub fn into_authentication(self, user: &User, now: Millis) -> CheckedAuthentication {
+        CheckedAuthentication {
             methods: self.methods,
             conditions: vec![self.unused],
             change: Some(UserChange::UseFactor {
@@ -77,12 +77,12 @@ impl Factors {
         &self,
         user: &User,
         epoch: u64,
-        proof: FactorProof<'_>,
+        authentication: FactorAuthentication<'_>,
         address: IpAddr,
-    ) -> Result<CheckedProof> {
+    ) -> Result<CheckedAuthentication> {
         let mut factors = self.users.factors_of(&user.id).await?;
         factors.retain(|factor| factor.confirmed);
-        self.check_among(&factors, user, epoch, proof, address)
+        self.check_among(&factors, user, epoch, authentication, address)
             .await
     }
 
@@ -99,11 +99,11 @@ impl Factors {
         state: &str,
         response: &Value,
         address: IpAddr,
-    ) -> Result<CheckedProof> {
+    ) -> Result<CheckedAuthentication> {
         let factors = self.users.factors_of(&user.id).await?;
-        let proof = FactorProof::Passkey { state, response };
+        let authentication = FactorAuthentication::Passkey { state, response };
         let checked = self
-            .check_among(&factors, user, epoch, proof, address)
+            .check_among(&factors, user, epoch, authentication, address)
             .await?;
         let id = read_credential_id(response).ok();
         let passkey = factors
@@ -118,7 +118,7 @@ impl Factors {
             self.log_refused_passkey(user, "the passkey is not confirmed", address);
             return Err(Error::Forbidden(text!("refusal-passkey-unconfirmed")));
         }
-        Ok(CheckedProof {
+        Ok(CheckedAuthentication {
             methods: AuthMethods::UNCONFIRMED_PASSKEY,
             ..checked
         })
@@ -129,12 +129,14 @@ impl Factors {
         factors: &[Factor],
         user: &User,
         epoch: u64,
-        proof: FactorProof<'_>,
+        authentication: FactorAuthentication<'_>,
         address: IpAddr,
-    ) -> Result<CheckedProof> {
-        let used = match proof {
-            FactorProof::Code(code) => self.check_code(factors, &normalize_code(code)).await?,
-            FactorProof::Passkey { state, response } => {
+    ) -> Result<CheckedAuthentication> {
+        let used = match authentication {
+            FactorAuthentication::Code(code) => {
+                self.check_code(factors, &normalize_code(code)).await?
+            }
+            FactorAuthentication::Passkey { state, response } => {
                 let checked = self.check_passkey(user, factors, state, response);
                 checked
                     .inspect_err(|reason| self.log_refused_passkey(user, reason, address))
@@ -142,7 +144,7 @@ impl Factors {
             }
         };
         let used = used.ok_or(Error::InvalidCredentials)?;
-        let mut checked = used.into_proof(user, self.log.now());
+        let mut checked = used.into_authentication(user, self.log.now());
         checked.conditions.push(Condition::Epoch {
             user: user.id.clone(),
             epoch,

@@ -15,10 +15,10 @@ use sojourn_store::decide::Condition;
 use sojourn_store::state::{Factor, FactorKind, UserChange, format};
 
 use super::Factors;
-use super::check::{FactorProof, FactorUse, normalize_code};
+use super::check::{FactorAuthentication, FactorUse, normalize_code};
 use super::second_step::share_demand;
 use crate::audit::security_log::event::Event;
-use crate::authentication::checked_proof::CheckedProof;
+use crate::authentication::checked_authentication::CheckedAuthentication;
 use crate::{Browser, Session, User, Visitor};
 
 /// How the reader of a link can show that a new factor is theirs. The session may be enough.
@@ -63,9 +63,9 @@ impl Factors {
     /// `Invalid` for `code`; `RateLimited` if the client has to wait.
     pub(crate) async fn check_new_factors(
         &self,
-        proof: FactorProof<'_>,
+        authentication: FactorAuthentication<'_>,
         browser: Browser<'_>,
-    ) -> Result<(UserChange, Option<CheckedProof>)> {
+    ) -> Result<(UserChange, Option<CheckedAuthentication>)> {
         let (user, session) = browser.visitor.require_account_cookie()?;
         // counted for the client, like a passkey: others must not keep the owner out
         self.rate_limits
@@ -78,13 +78,13 @@ impl Factors {
             .into_iter()
             .partition(|factor| !factor.confirmed);
         let address = browser.client.address;
-        let (shown, used) = match proof {
-            FactorProof::Code(code) if code.trim().is_empty() => {
+        let (shown, used) = match authentication {
+            FactorAuthentication::Code(code) if code.trim().is_empty() => {
                 (waiting.iter().find(|it| self.has_added(session, it)), None)
             }
-            FactorProof::Code(_) | FactorProof::Passkey { .. } => {
+            FactorAuthentication::Code(_) | FactorAuthentication::Passkey { .. } => {
                 let used = self
-                    .check_waiting_factor(user, &waiting, proof, address)
+                    .check_waiting_factor(user, &waiting, authentication, address)
                     .await?;
                 let id = used.as_ref().map(|used| &used.id);
                 (waiting.iter().find(|it| Some(&it.id) == id), used)
@@ -93,9 +93,9 @@ impl Factors {
         let Some(shown) = shown else {
             let event = Event::FactorRefused(&user.id, address);
             self.security_log.report(event);
-            return Err(mismatch_error(proof));
+            return Err(mismatch_error(authentication));
         };
-        let checked = used.map(|used| used.into_proof(user, self.log.now()));
+        let checked = used.map(|used| used.into_authentication(user, self.log.now()));
         if !self.allows_optional_passkeys() {
             let user = user.id.clone();
             return Ok((UserChange::ConfirmFactors { user }, checked));
@@ -123,12 +123,14 @@ impl Factors {
         &self,
         user: &User,
         waiting: &[Factor],
-        proof: FactorProof<'_>,
+        authentication: FactorAuthentication<'_>,
         address: IpAddr,
     ) -> Result<Option<FactorUse>> {
-        let used = match proof {
-            FactorProof::Code(code) => self.check_code(waiting, &normalize_code(code)).await?,
-            FactorProof::Passkey { state, response } => self
+        let used = match authentication {
+            FactorAuthentication::Code(code) => {
+                self.check_code(waiting, &normalize_code(code)).await?
+            }
+            FactorAuthentication::Passkey { state, response } => self
                 .check_passkey(user, waiting, state, response)
                 .inspect_err(|reason| self.log_refused_passkey(user, reason, address))
                 .ok(),
@@ -136,7 +138,7 @@ impl Factors {
         // the app may still show the code that added it. The leader would refuse that code, too,
         // but its answer would look like an invalid link.
         if let Some(Condition::Unused { key, .. }) = used.as_ref().map(|used| &used.unused)
-            && matches!(proof, FactorProof::Code(_))
+            && matches!(authentication, FactorAuthentication::Code(_))
             && self.state.live_entry(key, self.log.now()).is_some()
         {
             return Err(Error::Invalid {
@@ -178,12 +180,12 @@ fn came_together(shown: &Factor, other: &Factor, waiting: &[Factor]) -> bool {
     !other.is_optional || waiting.iter().any(|it| it.id == other.recovery_codes_id)
 }
 
-fn mismatch_error(proof: FactorProof<'_>) -> Error {
-    let message = match proof {
-        FactorProof::Code(_) => {
+fn mismatch_error(authentication: FactorAuthentication<'_>) -> Error {
+    let message = match authentication {
+        FactorAuthentication::Code(_) => {
             text!("refusal-code-not-pending")
         }
-        FactorProof::Passkey { .. } => {
+        FactorAuthentication::Passkey { .. } => {
             text!("refusal-passkey-not-pending")
         }
     };

@@ -38,7 +38,7 @@ mod totp;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 
-pub use check::FactorProof;
+pub use check::FactorAuthentication;
 pub use confirmation::ConfirmationWays;
 pub use factor_type::FactorType;
 use passkey::RelyingParty;
@@ -200,7 +200,7 @@ impl Factors {
     /// removed with the last other factor. Returns new cookies for the session.
     ///
     /// # Errors
-    /// As for [`Visitor::require_recent_proof`]; `NotFound` if no factor is theirs; `Conflict` if
+    /// As for [`Visitor::require_recent_authentication`]; `NotFound` if no factor is theirs; `Conflict` if
     /// they would have no way to sign in, or the policy `users.mfa` demands a factor.
     pub async fn remove_factors(&self, ids: &[&str], browser: Browser<'_>) -> Result<SessionGrant> {
         let owner = self.load_factor_owner(browser.visitor).await?;
@@ -335,13 +335,13 @@ impl Factors {
     /// password would be enough to get a factor that a rule accepts.
     ///
     /// # Errors
-    /// `ProofRequired` if a rule asks for a second factor, and the user has one but has not used it.
+    /// `StepUpRequired` if a rule asks for a second factor, and the user has one but has not used it.
     pub(crate) async fn check_beyond_password(&self, user: &User, session: &Session) -> Result<()> {
         if self.are_asked_for_by_rules()
-            && !session.meta().proof().recently_exceeds_password()
+            && !session.meta().authentication().recently_exceeds_password()
             && self.users.has_confirmed_device(&user.id).await?
         {
-            return Err(Error::ProofRequired);
+            return Err(Error::StepUpRequired);
         }
         Ok(())
     }
@@ -355,7 +355,7 @@ impl Factors {
 
     /// The visitor's factors, for a change.
     async fn load_factor_owner<'a>(&self, visitor: &'a Visitor) -> Result<FactorOwner<'a>> {
-        let (user, session) = visitor.require_recent_proof(self.log.now())?;
+        let (user, session) = visitor.require_recent_authentication(self.log.now())?;
         self.log.needs(format::ACCOUNTS)?;
         self.log.refresh().await?;
         let epoch = self.state.epoch(&user.id, self.log.now());
@@ -363,9 +363,9 @@ impl Factors {
         // the policy may have begun to demand the user's passkeys after this sign-in
         if self.second_step(user, &factors) == SecondStep::ByPolicy
             && !factors.iter().any(second_step::demands_second_step)
-            && !session.meta().proof().exceeds_password()
+            && !session.meta().authentication().exceeds_password()
         {
-            return Err(Error::ProofRequired);
+            return Err(Error::StepUpRequired);
         }
         self.check_beyond_password(user, session).await?;
         Ok(FactorOwner {

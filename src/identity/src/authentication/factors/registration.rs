@@ -117,7 +117,7 @@ impl Factors {
     /// Creates a seed for an authenticator app.
     ///
     /// # Errors
-    /// As for [`Visitor::require_recent_proof`].
+    /// As for [`Visitor::require_recent_authentication`].
     pub async fn begin_totp(&self, visitor: &Visitor) -> Result<TotpSetup> {
         let user = self.load_factor_owner(visitor).await?.user;
         let content = SetupContent {
@@ -146,7 +146,7 @@ impl Factors {
     /// confirms it leads to `next`.
     ///
     /// # Errors
-    /// As for [`Visitor::require_recent_proof`]; `NotFound` if `setup` is invalid or has expired;
+    /// As for [`Visitor::require_recent_authentication`]; `NotFound` if `setup` is invalid or has expired;
     /// `Invalid` for `code`; `Conflict` if the app is there already, the account has too many
     /// factors, or has changed meanwhile.
     pub async fn add_totp(
@@ -212,7 +212,7 @@ impl Factors {
     /// Creates a challenge for a new passkey.
     ///
     /// # Errors
-    /// As for [`Visitor::require_recent_proof`].
+    /// As for [`Visitor::require_recent_authentication`].
     pub async fn begin_passkey(&self, visitor: &Visitor) -> Result<PasskeyChallenge> {
         let owner = self.load_factor_owner(visitor).await?;
         let (state, challenge) = self.seal_challenge(&owner.user.id);
@@ -228,7 +228,7 @@ impl Factors {
     /// the browser.
     ///
     /// # Errors
-    /// As for [`Visitor::require_recent_proof`]; `NotFound` if `state` is invalid or has expired;
+    /// As for [`Visitor::require_recent_authentication`]; `NotFound` if `state` is invalid or has expired;
     /// `Invalid` for `name` and `response`; `Conflict` if the passkey is known, the account has too
     /// many factors, or has changed meanwhile.
     pub async fn add_passkey(
@@ -356,7 +356,7 @@ impl Factors {
     /// of an intruder.
     ///
     /// # Errors
-    /// As for [`Visitor::require_recent_proof`], also if the session has proved only the password;
+    /// As for [`Visitor::require_recent_authentication`], also if the session has proved only the password;
     /// `Conflict` if the account has no other factor that counts; `RateLimited`.
     pub async fn create_recovery_codes(
         &self,
@@ -369,7 +369,7 @@ impl Factors {
             return Err(Error::Conflict(why));
         }
         if self.has_only_password(&owner) {
-            return Err(Error::ProofRequired);
+            return Err(Error::StepUpRequired);
         }
         let (factor, codes) = self.new_code_set(&owner, true, client).await?;
         let user = owner.user;
@@ -397,7 +397,7 @@ impl Factors {
         let confirmed = !(self.outbox.is_enabled() && self.has_only_password(owner));
         // what waits for its link cannot take the place of what counts
         if !confirmed && !addition.lost.is_empty() {
-            return Err(Error::ProofRequired);
+            return Err(Error::StepUpRequired);
         }
         let mut factor = Factor {
             confirmed,
@@ -467,7 +467,7 @@ impl Factors {
 
     /// Whether an attacker with the password alone could have begun the owner's session.
     fn has_only_password(&self, owner: &FactorOwner<'_>) -> bool {
-        !owner.session.meta().proof().exceeds_password()
+        !owner.session.meta().authentication().exceeds_password()
             && !self.second_step(owner.user, &owner.factors).is_demanded()
     }
 

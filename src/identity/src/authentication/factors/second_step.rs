@@ -77,7 +77,7 @@ impl Factors {
     /// none, and new cookies for the session.
     ///
     /// # Errors
-    /// As for [`Visitor::require_recent_proof`], also if the session has not proved a factor;
+    /// As for [`Visitor::require_recent_authentication`], also if the session has not proved a factor;
     /// `Conflict` without a confirmed passkey, or if an app or the policy demands the step;
     /// `RateLimited`.
     pub async fn choose_second_step(
@@ -128,8 +128,8 @@ fn check_choice(owner: &FactorOwner<'_>, step: SecondStep) -> Result<()> {
     let why = match step {
         // with the password alone, an intruder would get the new recovery codes
         SecondStep::Optional | SecondStep::ByChoice => {
-            let has_two_factors = owner.session.meta().proof().has_two_factors();
-            return has_two_factors.then_some(()).ok_or(Error::ProofRequired);
+            let has_two_factors = owner.session.meta().authentication().has_two_factors();
+            return has_two_factors.then_some(()).ok_or(Error::StepUpRequired);
         }
         SecondStep::Impossible => text!("refusal-second-step-impossible"),
         SecondStep::ByApp => text!("refusal-second-step-by-app"),

@@ -169,7 +169,7 @@ async fn finish(identity: &Identity, code: &str) -> Result<()> {
     };
     identity
         .sign_in
-        .finish(&pending.token, FactorProof::Code(code), browser)
+        .finish(&pending.token, FactorAuthentication::Code(code), browser)
         .await
         .map(|_| ())
 }
@@ -282,7 +282,7 @@ async fn each_passkey_answer_signs_in_once() {
     };
     let (user, grant) = sign_in().await.expect("sign in with the passkey");
     assert_eq!(user.email, "ada@example.com");
-    assert!(grant.session.meta().proof().has_two_factors());
+    assert!(grant.session.meta().authentication().has_two_factors());
     assert!(
         matches!(sign_in().await, Err(Error::InvalidCredentials)),
         "the answer is used up"
@@ -315,10 +315,10 @@ async fn new_factor_ends_other_sessions() {
     );
     let visitor = browser.visitor(&identity).await;
     let (_, session) = visitor
-        .require_recent_proof(identity.now())
+        .require_recent_authentication(identity.now())
         .expect("stay signed in");
     assert!(
-        session.meta().proof().has_two_factors(),
+        session.meta().authentication().has_two_factors(),
         "the session has proved the new factor"
     );
     // a second app replaces the first, and keeps the recovery codes
@@ -358,7 +358,7 @@ async fn unconfirmed_factor_does_not_count() {
     );
     let visitor = browser.visitor(&identity).await;
     let (user, session) = visitor.require_signed_in().expect("stay signed in");
-    assert!(!session.meta().proof().has_two_factors());
+    assert!(!session.meta().authentication().has_two_factors());
     let refused = identity
         .factors
         .create_recovery_codes(&visitor, &client())
@@ -590,7 +590,7 @@ async fn session_forgets_the_last_factor() {
         );
         let visitor = browser.visitor(&identity).await;
         visitor
-            .require_recent_proof(identity.now())
+            .require_recent_authentication(identity.now())
             .expect("keep the time of the proof");
         identity.edit_config(|config| config.users.mfa = MfaPolicy::Required);
         assert!(

@@ -10,7 +10,7 @@ use sojourn_store::state::{NewUser, ProviderAccount, UserChange};
 
 use super::Providers;
 use super::groups::{ClaimedGroups, groups_from};
-use super::profile::{AddressProof, ProviderProfile};
+use super::profile::{EmailVerification, ProviderProfile};
 use super::sign_in::{ProviderOutcome, VerifiedAnswer};
 use crate::User;
 use crate::audit::security_log::event::Event;
@@ -91,14 +91,16 @@ impl Providers {
                 token,
             }
         };
-        if profile.address_proof != AddressProof::Proved {
+        if profile.email_verification != EmailVerification::Proved {
             answer.provider.log_unproved_address(&self.security_log);
         }
-        if profile.address_proof == AddressProof::Missing {
+        if profile.email_verification == EmailVerification::Missing {
             return Ok(Err(ask_for_sign_in()));
         }
         if let Some(invitation) = self.find_app_invitation(&profile.email).await? {
-            if answer.provider.config.trust_email && profile.address_proof == AddressProof::Proved {
+            if answer.provider.config.trust_email
+                && profile.email_verification == EmailVerification::Proved
+            {
                 return self
                     .accept_app_invitation(answer, &invitation)
                     .await
@@ -116,7 +118,9 @@ impl Providers {
             .map(|row| row.user.clone());
         match holder {
             // anyone at the provider may have entered this address
-            Some(_) if profile.address_proof == AddressProof::Named => Ok(Err(ask_for_sign_in())),
+            Some(_) if profile.email_verification == EmailVerification::Named => {
+                Ok(Err(ask_for_sign_in()))
+            }
             Some(user) if !is_replaceable(&user) => {
                 // a stranger may have signed up with an address that was never verified
                 let is_safe = user.verified && !is_privileged(&user) && !user.disabled;
@@ -170,7 +174,7 @@ impl Providers {
         let profile = &answer.profile;
         let client = answer.browser.client;
         self.rate_limits.consume_sign_up_attempt(client).await?;
-        let is_proved = profile.address_proof == AddressProof::Proved;
+        let is_proved = profile.email_verification == EmailVerification::Proved;
         let user = self.new_user(profile);
         let id = user.id.clone();
         let account = Framed(new_provider_account(answer, id.clone(), self.log.now()));
@@ -202,7 +206,7 @@ impl Providers {
             created_at: self.log.now(),
             admin: false,
             approved: self.config.load().users.auto_approve,
-            verified: profile.address_proof == AddressProof::Proved,
+            verified: profile.email_verification == EmailVerification::Proved,
         }
     }
 
@@ -243,7 +247,7 @@ impl Providers {
         }
         changes.extend(self.take_over_groups(provider, &user, &profile.groups));
         let proves_address = answer.provider.config.trust_email
-            && profile.address_proof == AddressProof::Proved
+            && profile.email_verification == EmailVerification::Proved
             && profile.email == user.email;
         if proves_address && !user.verified && !user.disabled {
             changes.push(UserChange::SetEmail {

@@ -12,7 +12,7 @@ use sojourn_store::state::UserEdit;
 use super::Providers;
 use super::accounts::link_change;
 use super::links::taken_account;
-use super::profile::AddressProof;
+use super::profile::EmailVerification;
 use super::sign_in::VerifiedAnswer;
 use crate::audit::security_log::event::Event;
 use crate::email::mail_link_purpose::MailLinkPurpose;
@@ -76,8 +76,8 @@ impl Providers {
         let Some(link) = self.invitations.open_invitation_for(&profile.email).await? else {
             return Ok(None);
         };
-        let is_trusted =
-            answer.provider.config.trust_email && profile.address_proof == AddressProof::Proved;
+        let is_trusted = answer.provider.config.trust_email
+            && profile.email_verification == EmailVerification::Proved;
         // as for existing accounts, a provider alone never gives access to a role
         if !is_trusted || link.content.makes_admin {
             return Err(Error::Forbidden(text!("refusal-invited-needs-link")));

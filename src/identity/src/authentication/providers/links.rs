@@ -20,7 +20,7 @@ use sojourn_store::state::codec::Framed;
 use sojourn_store::state::{AuthMethods, FactorKind, ProviderAccount, UserChange, format};
 
 use super::Providers;
-use super::profile::AddressProof;
+use super::profile::EmailVerification;
 use super::sign_in::VerifiedAnswer;
 use crate::audit::security_log::event::Event;
 use crate::email::outbox::MailKind;
@@ -92,7 +92,7 @@ impl Providers {
             subject: profile.subject.clone(),
             account: profile.account.clone(),
             user: user.to_owned(),
-            is_address_unproved: profile.address_proof != AddressProof::Proved,
+            is_address_unproved: profile.email_verification != EmailVerification::Proved,
         };
         self.sealer.seal(
             Purpose::ProviderLink,
@@ -121,7 +121,7 @@ impl Providers {
     /// for this one.
     ///
     /// # Errors
-    /// As for [`Visitor::require_recent_proof`]; `NotFound` if the token is invalid or has expired;
+    /// As for [`Visitor::require_recent_authentication`]; `NotFound` if the token is invalid or has expired;
     /// `Forbidden` if it is another user's; `Conflict` if another user has connected the account,
     /// or if the visitor has too many.
     pub async fn confirm_provider_link(
@@ -130,7 +130,7 @@ impl Providers {
         token: &str,
         client: &Client,
     ) -> Result<SessionGrant> {
-        let (user, session) = visitor.require_recent_proof(self.log.now())?;
+        let (user, session) = visitor.require_recent_authentication(self.log.now())?;
         let offer: Unsealed<LinkOffer> = self.sealer.unseal(Purpose::ProviderLink, token)?;
         let unused = offer.unused(self.log.now());
         let offer = offer.content;
@@ -235,7 +235,7 @@ impl Providers {
     /// provider and unconfirmed factors end, too. Returns new cookies for this session.
     ///
     /// # Errors
-    /// As for [`Visitor::require_recent_proof`]; `NotFound` if the account is not theirs;
+    /// As for [`Visitor::require_recent_authentication`]; `NotFound` if the account is not theirs;
     /// `Conflict` if it is their only way to sign in, or their entry in the directory.
     pub async fn unlink_provider(
         &self,
@@ -243,7 +243,7 @@ impl Providers {
         id: &str,
         client: &Client,
     ) -> Result<SessionGrant> {
-        let (user, session) = visitor.require_recent_proof(self.log.now())?;
+        let (user, session) = visitor.require_recent_authentication(self.log.now())?;
         self.log.refresh().await?;
         let epoch = self.state.epoch(&user.id, self.log.now());
         let accounts = self.users.provider_accounts_of(&user.id).await?;

@@ -16,7 +16,7 @@ use crate::users::person_name;
 
 /// How far the address of an account at a provider counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum AddressProof {
+pub enum EmailVerification {
     /// It is the user's.
     Proved,
     /// The company's own issuer names it, but says that it is not verified.
@@ -35,7 +35,7 @@ pub struct ProviderProfile {
     pub object_id: Option<String>,
     /// Normalized; empty without a valid address.
     pub email: String,
-    pub address_proof: AddressProof,
+    pub email_verification: EmailVerification,
     /// The name by which the user knows the account: its address or user name.
     pub account: String,
     /// What the provider says about the user.
@@ -62,8 +62,8 @@ impl ProviderProfile {
             return Err(ProviderFailure::Refused("the issuer is too long"));
         }
         let email = normalize_email(text_claim(claims, "email")).unwrap_or_default();
-        let address_proof = judge_address(config, claims, &email);
-        check_domain(config, claims, &email, address_proof)?;
+        let email_verification = judge_address(config, claims, &email);
+        check_domain(config, claims, &email, email_verification)?;
         // what is no valid name is left out
         let name = |claim: &str| {
             person_name::normalize("name", text_claim(claims, claim)).unwrap_or_default()
@@ -78,7 +78,7 @@ impl ProviderProfile {
             issuer: issuer.to_owned(),
             subject: subject.to_owned(),
             object_id: read_object_id(config, claims),
-            address_proof,
+            email_verification,
             account: names
                 .into_iter()
                 .find(|name| !name.is_empty())
@@ -100,9 +100,9 @@ impl ProviderProfile {
 }
 
 /// Whether the provider proves that the address is the user's.
-fn judge_address(config: &ProviderConfig, claims: &Claims, email: &str) -> AddressProof {
+fn judge_address(config: &ProviderConfig, claims: &Claims, email: &str) -> EmailVerification {
     if email.is_empty() {
-        return AddressProof::Missing;
+        return EmailVerification::Missing;
     }
     let is_verified = is_true(claims, "email_verified");
     let is_proved = match config.kind {
@@ -119,15 +119,15 @@ fn judge_address(config: &ProviderConfig, claims: &Claims, email: &str) -> Addre
     // many issuers of companies leave the claim out
     let is_denied = !is_verified && claims.contains_key("email_verified");
     if is_proved || config.trust_email && !is_denied {
-        AddressProof::Proved
+        EmailVerification::Proved
     } else if config.trust_email {
         // authentik and Keycloak say so of people whom an admin created. But people may change
         // their own address there. So every user of the issuer can pass `allowed_domains`, learn
         // whether an address has an account here, and take a free one. That account is unverified:
         // apps do not get the address, and its owner takes the account over by a recovery.
-        AddressProof::Named
+        EmailVerification::Named
     } else {
-        AddressProof::Missing
+        EmailVerification::Missing
     }
 }
 
@@ -136,7 +136,7 @@ fn check_domain(
     config: &ProviderConfig,
     claims: &Claims,
     email: &str,
-    proof: AddressProof,
+    authentication: EmailVerification,
 ) -> Result<(), ProviderFailure> {
     if config.allowed_domains.is_empty() {
         return Ok(());
@@ -145,7 +145,9 @@ fn check_domain(
         // an address proves only that its owner once received mail there; `hd` ends with the
         // account at the company
         ProviderKind::Google => text_claim(claims, "hd"),
-        _ if proof == AddressProof::Missing => return Err(ProviderFailure::AddressNotProved),
+        _ if authentication == EmailVerification::Missing => {
+            return Err(ProviderFailure::AddressNotProved);
+        }
         _ => domain_of(email),
     };
     if is_allowed_domain(config, domain) {
@@ -202,8 +204,8 @@ mod tests {
     fn is_proved(config: &ProviderConfig, claims: Value) -> bool {
         read(config, claims)
             .expect("read the profile")
-            .address_proof
-            == AddressProof::Proved
+            .email_verification
+            == EmailVerification::Proved
     }
 
     #[test]

@@ -6,7 +6,7 @@
 //!
 //! The user may be signed in at the provider since the morning, and then it asks nothing. So the
 //! answer is a proof only of the moment in which the user signed in there. If the provider does not
-//! name it, the answer proves nothing about the present, and `accounts::mailed_proof` helps.
+//! name it, the answer proves nothing about the present, and `accounts::step_up_email` helps.
 //!
 //! Some services can send no mail, and Google and GitHub never name that moment. Whoever has only
 //! an account there could change nothing, not even as an administrator. So there, but only as the
@@ -29,7 +29,7 @@ use super::provider::{Provider, ReceivedCode, SignInRequest, SignInSecrets};
 use super::token_answer::TokenAnswer;
 use super::{Providers, shorten_for_log};
 use crate::audit::security_log::event::Event;
-use crate::authentication::checked_proof::CheckedProof;
+use crate::authentication::checked_authentication::CheckedAuthentication;
 use crate::local::sealed::{Purpose, Unsealed};
 use crate::oidc::demanded_age_secs;
 use crate::permission::is_privileged;
@@ -99,7 +99,7 @@ enum Intent {
     /// To connect an account.
     Link,
     /// To prove again who they are.
-    Proof,
+    Authentication,
 }
 
 /// The content of the cookie. It is sealed as a frame: add new fields at the end.
@@ -159,7 +159,7 @@ impl Providers {
     ///
     /// # Errors
     /// `NotFound` for an unknown provider; `Unavailable` if it does not answer; with `linking` as
-    /// for [`Visitor::require_recent_proof`].
+    /// for [`Visitor::require_recent_authentication`].
     pub async fn begin_provider_sign_in(
         &self,
         name: &str,
@@ -170,7 +170,11 @@ impl Providers {
             None => (Intent::SignIn, String::new()),
             Some(visitor) => (
                 Intent::Link,
-                visitor.require_recent_proof(self.log.now())?.0.id.clone(),
+                visitor
+                    .require_recent_authentication(self.log.now())?
+                    .0
+                    .id
+                    .clone(),
             ),
         };
         self.redirect_to_provider(Departure {
@@ -223,20 +227,20 @@ impl Providers {
     /// # Errors
     /// As for [`Providers::begin_provider_sign_in`] and [`Visitor::require_account_cookie`];
     /// `Forbidden` if the user has a password or a factor.
-    pub async fn begin_provider_proof(
+    pub async fn begin_provider_step_up(
         &self,
         name: &str,
         next: &str,
         visitor: &Visitor,
     ) -> Result<ProviderRedirect> {
         let (user, _) = visitor.require_account_cookie()?;
-        if self.has_own_proof(&user.id).await? {
+        if self.has_own_authentication(&user.id).await? {
             return Err(Error::Forbidden(text!("refusal-confirm-otherwise")));
         }
         let departure = Departure {
             provider: name,
             next,
-            intent: Intent::Proof,
+            intent: Intent::Authentication,
             user: user.id.clone(),
             max_age_secs: Some(0),
             remember: None,
@@ -246,7 +250,7 @@ impl Providers {
 
     /// Whether the user must prove here who they are: by a password, or by a demanded factor. An
     /// optional passkey may be on another device.
-    pub(crate) async fn has_own_proof(&self, user: &str) -> Result<bool> {
+    pub(crate) async fn has_own_authentication(&self, user: &str) -> Result<bool> {
         let row = self
             .users
             .find_by_id(user.to_owned())
@@ -277,7 +281,7 @@ impl Providers {
             secrets: &secrets,
             redirect_uri: &self.redirect_uri(provider),
             max_age_secs,
-            may_keep_tokens: intent != Intent::Proof,
+            may_keep_tokens: intent != Intent::Authentication,
         };
         let url = provider.authorization_url(&metadata, &request);
         let state = (self.log.format() >= format::USERNAMES).then(|| secrets.state.clone());
@@ -449,7 +453,7 @@ impl Providers {
             .wall_clock()
             .saturating_sub(at_secs.saturating_mul(1_000));
         // people may stay at the provider for long, but that must not make an old proof new
-        let trip_ms_max = i64::try_from(limits::PROOF_LIFETIME.as_millis()).unwrap_or(i64::MAX);
+        let trip_ms_max = i64::try_from(limits::STEP_UP_AFTER.as_millis()).unwrap_or(i64::MAX);
         let trip_ms = match left_at {
             0 => 0,
             _ => now.saturating_sub(left_at).min(trip_ms_max),
@@ -523,12 +527,15 @@ impl Providers {
         if !self.ldap.admits(&user.id).await? {
             return Err(Error::InvalidCredentials);
         }
-        let proof = CheckedProof {
+        let authentication = CheckedAuthentication {
             methods: AuthMethods::PROVIDER,
             conditions: vec![unused],
             change: None,
         };
-        let grant = self.renewal.renew_proof(proof, browser).await?;
+        let grant = self
+            .renewal
+            .renew_authentication(authentication, browser)
+            .await?;
         let address = browser.client.address;
         Event::Reauthenticated(&user.id, address).log();
         Ok(ProviderOutcome::SignedIn(

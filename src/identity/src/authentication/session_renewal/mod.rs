@@ -17,9 +17,11 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::random;
 use sojourn_store::decide::{Op, Outcome, RefundAttempts};
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{AuthMethod, AuthMethods, Proof, State, format};
+use sojourn_store::state::{AuthMethod, AuthMethods, Authentication, State, format};
 
-use crate::authentication::checked_proof::{CheckedProof, gone_error, require_proof};
+use crate::authentication::checked_authentication::{
+    CheckedAuthentication, gone_error, require_step_up,
+};
 use crate::authentication::providers::kept_tokens::ProviderTokens;
 use crate::local::live_config::LiveConfig;
 use crate::oidc::OAuth;
@@ -49,36 +51,40 @@ impl SessionRenewal {
     /// # Errors
     /// As for [`Visitor::require_account_cookie`]; `NotSignedIn` if the session has ended;
     /// `InvalidCredentials` if the proof was used meanwhile.
-    pub(crate) async fn renew_proof(
+    pub(crate) async fn renew_authentication(
         &self,
-        proof: CheckedProof,
+        authentication: CheckedAuthentication,
         browser: Browser<'_>,
     ) -> Result<SessionGrant> {
         let session = self.reload_session(browser.visitor)?;
-        let previous = session.meta().proof();
-        let renewed = Proof {
-            methods: self.add_methods(previous.methods, proof.methods),
+        let previous = session.meta().authentication();
+        let renewed = Authentication {
+            methods: self.add_methods(previous.methods, authentication.methods),
             at: self.log.now(),
         };
         let gains_level = renewed.has_two_factors() && !previous.has_two_factors();
         // older nodes know no proofs: there, the start of the session counts as one
         if gains_level || self.log.format() < format::ACCOUNTS {
-            let proof = CheckedProof {
+            let authentication = CheckedAuthentication {
                 methods: renewed.methods,
-                ..proof
+                ..authentication
             };
             return self
-                .continue_session(&session, proof, renewed.at, browser)
+                .continue_session(&session, authentication, renewed.at, browser)
                 .await;
         }
         let account_cookie = random::token::<32>();
         let account_cookie_digest = digest_account_cookie(&account_cookie);
-        let op = Op::RenewProof {
+        let op = Op::RenewAuthentication {
             session: session.key.clone(),
-            proof: renewed,
+            authentication: renewed,
             account_cookie_digest,
         };
-        match self.log.submit(require_proof(op, &proof)).await? {
+        match self
+            .log
+            .submit(require_step_up(op, &authentication))
+            .await?
+        {
             Outcome::Session(entry) => {
                 let session = Session { entry, ..session };
                 let is_outdated = browser.visitor.is_cookie_outdated;
@@ -97,7 +103,7 @@ impl SessionRenewal {
                     session,
                 })
             }
-            Outcome::Gone => Err(gone_error(Some(&proof))),
+            Outcome::Gone => Err(gone_error(Some(&authentication))),
             // the second factor was removed or used meanwhile
             Outcome::User(_) => Err(Error::InvalidCredentials),
             Outcome::Full => Err(Error::Full),
@@ -165,24 +171,25 @@ impl SessionRenewal {
     ) -> Result<SessionGrant> {
         let (user, _) = browser.visitor.require_account_cookie()?;
         let session = self.reload_session(browser.visitor)?;
-        let previous = session.meta().proof();
+        let previous = session.meta().authentication();
         let (mut methods, at) = if proved == AuthMethods::NONE {
             (previous.methods, previous.at)
         } else {
             (self.add_methods(previous.methods, proved), self.log.now())
         };
-        if (Proof { methods, at }).has_two_factors()
+        if (Authentication { methods, at }).has_two_factors()
             && !self.users.has_confirmed_device(&user.id).await?
         {
             // the last one was removed, and a policy may demand one later
             methods = first_factors(methods);
         }
-        let proof = CheckedProof {
+        let authentication = CheckedAuthentication {
             methods,
             conditions: Vec::new(),
             change: None,
         };
-        self.continue_session(&session, proof, at, browser).await
+        self.continue_session(&session, authentication, at, browser)
+            .await
     }
 
     /// Like [`replace_cookies`](Self::replace_cookies), for a change that is complete and must not
@@ -205,7 +212,7 @@ impl SessionRenewal {
     async fn continue_session(
         &self,
         session: &Session,
-        proof: CheckedProof,
+        authentication: CheckedAuthentication,
         proved_at: Millis,
         browser: Browser<'_>,
     ) -> Result<SessionGrant> {
@@ -223,7 +230,7 @@ impl SessionRenewal {
                 user,
                 epoch,
                 auth_method: AuthMethod::Password,
-                proof,
+                authentication,
             }),
             // for leaders of an earlier version: others take the data from the old session when it
             // ends

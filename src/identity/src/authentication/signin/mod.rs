@@ -41,7 +41,7 @@ use tokio::time::Instant;
 use crate::audit::recorder::Recorder;
 use crate::audit::security_log::SecurityLog;
 use crate::audit::security_log::event::Event;
-use crate::authentication::checked_proof::CheckedProof;
+use crate::authentication::checked_authentication::CheckedAuthentication;
 use crate::authentication::factors::Factors;
 use crate::authentication::providers::kept_tokens::ProviderTokens;
 use crate::authentication::session_renewal::SessionRenewal;
@@ -285,7 +285,7 @@ impl SignIn {
             user: row.user.clone(),
             password_hash,
         };
-        let proof = CheckedProof {
+        let authentication = CheckedAuthentication {
             methods: AuthMethods::PASSWORD,
             conditions: Vec::new(),
             change: None,
@@ -294,7 +294,7 @@ impl SignIn {
             user: &row.user,
             epoch,
             auth_method: AuthMethod::Password,
-            proof,
+            authentication,
         });
         let new_session = NewSession {
             user,
@@ -345,13 +345,14 @@ impl SignIn {
             .begin_signed_in_session(new_session, browser)
             .await?;
         Event::SignedIn(&row.user.id, client.address).log();
-        let proof = grant.session.meta().proof();
-        count_sign_in(proof.methods);
-        self.report_recovery_code(&row.user, proof.methods).await?;
+        let authentication = grant.session.meta().authentication();
+        count_sign_in(authentication.methods);
+        self.report_recovery_code(&row.user, authentication.methods)
+            .await?;
         if !is_known_browser {
             self.report_new_device(&row.user).await?;
         }
-        let trust = if proof.has_two_factors() {
+        let trust = if authentication.has_two_factors() {
             DeviceTrust::TwoFactors
         } else {
             DeviceTrust::Password

@@ -12,7 +12,7 @@ use sojourn_store::state::AuthMethods;
 use super::second_factor::PendingContent;
 use super::{SignIn, SignInStep};
 use crate::audit::security_log::event::Event;
-use crate::authentication::checked_proof::CheckedProof;
+use crate::authentication::checked_authentication::CheckedAuthentication;
 use crate::sessions::{NewSession, ProvedUser};
 use crate::users::rate_limit::DeviceAccount;
 use crate::{AuthMethod, Browser};
@@ -86,7 +86,7 @@ impl SignIn {
                 self.seal_pending_sign_in(&content, factors),
             ));
         }
-        let proof = CheckedProof {
+        let authentication = CheckedAuthentication {
             methods: AuthMethods::PROVIDER,
             conditions: vec![unused],
             change: None,
@@ -96,7 +96,7 @@ impl SignIn {
             user: &row.user,
             epoch,
             auth_method: AuthMethod::Password,
-            proof,
+            authentication,
         });
         let new_session = NewSession {
             user,

@@ -20,8 +20,8 @@ use sojourn_store::state::{AuthMethods, UserRow};
 
 use super::{SecondFactors, SignIn};
 use crate::audit::security_log::event::Event;
-use crate::authentication::checked_proof::CheckedProof;
-use crate::authentication::factors::FactorProof;
+use crate::authentication::checked_authentication::CheckedAuthentication;
+use crate::authentication::factors::FactorAuthentication;
 use crate::local::metrics::Refusal;
 use crate::local::sealed::{Purpose, Unsealed};
 use crate::sessions::length::SessionLength;
@@ -135,21 +135,23 @@ impl SignIn {
     pub async fn finish(
         &self,
         pending: &str,
-        proof: FactorProof<'_>,
+        authentication: FactorAuthentication<'_>,
         browser: Browser<'_>,
     ) -> Result<(Arc<User>, SessionGrant)> {
         let (pending, row) = self.open_pending_sign_in(pending).await?;
         let content = &pending.content;
-        let (mut proof, consumed) = self
-            .verify_second_factor(&row, content.epoch, proof, browser.client)
+        let (mut authentication, consumed) = self
+            .verify_second_factor(&row, content.epoch, authentication, browser.client)
             .await?;
         let first = if content.is_by_provider {
             AuthMethods::PROVIDER
         } else {
             AuthMethods::PASSWORD
         };
-        proof.methods = proof.methods.with(first);
-        proof.conditions.push(pending.unused(self.log.now()));
+        authentication.methods = authentication.methods.with(first);
+        authentication
+            .conditions
+            .push(pending.unused(self.log.now()));
         let mut refund = consumed.refund_on_success();
         refund.reset.extend(content.refund.reset.iter().cloned());
         refund
@@ -160,7 +162,7 @@ impl SignIn {
                 user: &row.user,
                 epoch: content.epoch,
                 auth_method: AuthMethod::Password,
-                proof,
+                authentication,
             }),
             remember: Some(content.remember),
             refund,
@@ -214,19 +216,23 @@ impl SignIn {
         &self,
         row: &UserRow,
         epoch: u64,
-        proof: FactorProof<'_>,
+        authentication: FactorAuthentication<'_>,
         client: &Client,
-    ) -> Result<(CheckedProof, ConsumedAttempt)> {
-        let consumed = match &proof {
-            FactorProof::Code(code) if code.trim().is_empty() => {
+    ) -> Result<(CheckedAuthentication, ConsumedAttempt)> {
+        let consumed = match &authentication {
+            FactorAuthentication::Code(code) if code.trim().is_empty() => {
                 return Err(Error::BadRequest(text!("refusal-code-missing")));
             }
-            FactorProof::Code(_) => self.rate_limits.consume_factor_attempt(row, client).await?,
-            FactorProof::Passkey { .. } => self.rate_limits.consume_passkey_attempt(client).await?,
+            FactorAuthentication::Code(_) => {
+                self.rate_limits.consume_factor_attempt(row, client).await?
+            }
+            FactorAuthentication::Passkey { .. } => {
+                self.rate_limits.consume_passkey_attempt(client).await?
+            }
         };
         let result = self
             .factors
-            .check_factor(&row.user, epoch, proof, client.address)
+            .check_factor(&row.user, epoch, authentication, client.address)
             .await
             .inspect_err(|error| self.log_refused_factor(error, &row.user, client));
         Ok((

@@ -1,6 +1,6 @@
 //! Step-up: a signed-in user proves again who they are, before they change credentials or accounts.
 //!
-//! [`Visitor::require_recent_proof`] demands it. A new proof renews the account cookie, so that a
+//! [`Visitor::require_recent_authentication`] demands it. A new proof renews the account cookie, so that a
 //! stolen copy of the old one gains nothing. The session id stays, so that apps notice nothing.
 //!
 //! An account that demands a second factor must use one. The password alone proves too little: a
@@ -16,15 +16,15 @@ use tokio::time::Instant;
 
 use super::SignIn;
 use crate::audit::security_log::event::Event;
-use crate::authentication::checked_proof::CheckedProof;
-use crate::authentication::factors::FactorProof;
+use crate::authentication::checked_authentication::CheckedAuthentication;
+use crate::authentication::factors::FactorAuthentication;
 use crate::users::rate_limit::ConsumedAttempt;
 use crate::{Browser, Client, SessionGrant, Visitor};
 
 /// What a signed-in user presents to prove again who they are.
-pub enum ReauthProof<'a> {
+pub enum Reauthentication<'a> {
     Password(&'a str),
-    Factor(FactorProof<'a>),
+    Factor(FactorAuthentication<'a>),
 }
 
 impl SignIn {
@@ -37,7 +37,7 @@ impl SignIn {
     pub async fn prove_again(
         &self,
         visitor: &Visitor,
-        proof: ReauthProof<'_>,
+        authentication: Reauthentication<'_>,
         client: &Client,
     ) -> Result<SessionGrant> {
         let (user, session) = visitor.require_account_cookie()?;
@@ -46,14 +46,14 @@ impl SignIn {
             .find_by_id(user.id.clone())
             .await?
             .ok_or(Error::NotSignedIn)?;
-        let (proof, consumed) = match proof {
-            ReauthProof::Password(password) => {
+        let (authentication, consumed) = match authentication {
+            Reauthentication::Password(password) => {
                 self.verify_password_again(&row, password, client).await?
             }
-            ReauthProof::Factor(proof) => {
+            Reauthentication::Factor(authentication) => {
                 let epoch = session.meta().epoch().unwrap_or_default();
                 let verified = self
-                    .verify_second_factor(&row, epoch, proof, client)
+                    .verify_second_factor(&row, epoch, authentication, client)
                     .await?;
                 if !self.ldap.admits(&user.id).await? {
                     return Err(self.explain_refusal(&user.id).await?);
@@ -61,10 +61,10 @@ impl SignIn {
                 verified
             }
         };
-        let methods = proof.methods;
+        let methods = authentication.methods;
         let result = self
             .renewal
-            .renew_proof(proof, Browser { visitor, client })
+            .renew_authentication(authentication, Browser { visitor, client })
             .await;
         let grant = self
             .rate_limits
@@ -96,7 +96,7 @@ impl SignIn {
         row: &UserRow,
         password: &str,
         client: &Client,
-    ) -> Result<(CheckedProof, ConsumedAttempt)> {
+    ) -> Result<(CheckedAuthentication, ConsumedAttempt)> {
         if self.find_second_factors(&row.user.id).await?.is_some() {
             let message = text!("refusal-factor-missing");
             return Err(Error::Invalid {
@@ -140,7 +140,7 @@ impl SignIn {
             .refund_if_overloaded(result, consumed.keys())
             .await?;
         Ok((
-            CheckedProof {
+            CheckedAuthentication {
                 methods: AuthMethods::PASSWORD,
                 conditions: Vec::new(),
                 change: None,

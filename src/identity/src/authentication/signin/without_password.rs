@@ -3,10 +3,10 @@
 //! A link replaces the password, but never a second factor. Its user signs in as usual then.
 
 use sojourn_base::error::{Error, Result};
-use sojourn_store::state::{AuthMethods, Proof};
+use sojourn_store::state::{AuthMethods, Authentication};
 
 use super::SignIn;
-use crate::authentication::checked_proof::CheckedProof;
+use crate::authentication::checked_authentication::CheckedAuthentication;
 use crate::local::metrics::count_sign_in;
 use crate::sessions::{NewSession, ProvedUser};
 use crate::users::rate_limit::{DeviceAccount, DeviceTrust};
@@ -61,12 +61,12 @@ impl SignIn {
         let Some(row) = row else {
             return Ok(None);
         };
-        let has_two_factors = Proof { methods, at: 0 }.has_two_factors();
+        let has_two_factors = Authentication { methods, at: 0 }.has_two_factors();
         // read after the epoch, so that a factor that is added from now on ends this sign-in
         if !has_two_factors && self.find_second_factors(&user.id).await?.is_some() {
             return Ok(None);
         }
-        let proof = CheckedProof {
+        let authentication = CheckedAuthentication {
             methods,
             conditions: Vec::new(),
             change: None,
@@ -75,7 +75,7 @@ impl SignIn {
             user,
             epoch,
             auth_method,
-            proof,
+            authentication,
         });
         match self
             .renewal

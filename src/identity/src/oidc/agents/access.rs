@@ -80,7 +80,7 @@ impl ValidAgent {
 
 impl Grant {
     fn agent_credential(&self) -> Credential<'static> {
-        let has_two_factors = self.proof.has_two_factors();
+        let has_two_factors = self.authentication.has_two_factors();
         Credential::Agent { has_two_factors }
     }
 }
@@ -108,7 +108,7 @@ impl Agents {
             return Ok(None);
         };
         let user = grant
-            .find_user(&self.users, &self.config, grant.proof)
+            .find_user(&self.users, &self.config, grant.authentication)
             .await?;
         Ok(user.map(|user| ValidAgent {
             user,

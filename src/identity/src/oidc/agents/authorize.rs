@@ -120,7 +120,7 @@ impl OAuth {
         let Ok((user, session)) = visitor.require_account_cookie() else {
             return self.ask_to_sign_in(&authorization, resource.host());
         };
-        if authorization.needs_new_proof(&session.meta(), self.log.now()) {
+        if authorization.needs_reauthentication(&session.meta(), self.log.now()) {
             let next = self.next_page(&authorization)?;
             return Ok(AuthorizationStep::ProveAgain { next });
         }
@@ -129,7 +129,11 @@ impl OAuth {
         }
         // like a key, an agent outlasts the session
         let is_refused = answer.as_ref().is_some_and(|answer| !answer.is_allowed);
-        if !is_refused && visitor.require_recent_proof(self.log.now()).is_err() {
+        if !is_refused
+            && visitor
+                .require_recent_authentication(self.log.now())
+                .is_err()
+        {
             let next = self.next_page(&authorization)?;
             return Ok(AuthorizationStep::ProveAgain { next });
         }
@@ -168,7 +172,7 @@ impl OAuth {
         let subject = Subject {
             user: Some(user),
             credential: Credential::Session,
-            authentication: Some(session.meta().proof()),
+            authentication: Some(session.meta().authentication()),
             address: visitor.address_for_rules,
             now: self.log.now(),
         };
@@ -176,7 +180,7 @@ impl OAuth {
         let ruling = settings.access_rules.rule_on(request).for_people();
         let access = match ruling.decide(&subject) {
             AccessDecision::Pass => return Ok(None),
-            AccessDecision::ProofRequired => {
+            AccessDecision::StepUpRequired => {
                 let next = self.next_page(authorization)?;
                 let demand = ruling.demand();
                 return Ok(Some(AuthorizationStep::MeetRule { next, demand }));

@@ -28,7 +28,7 @@ impl ValidDevice {
     fn of(live: LiveGrant) -> Option<Self> {
         let grant = live.stored.grant;
         // a second factor that the browser uses later gives the device nothing
-        let has_two_factors = grant.proof.has_two_factors();
+        let has_two_factors = grant.authentication.has_two_factors();
         Some(Self {
             user: live.user,
             credential: Credential::Device { has_two_factors },
@@ -78,7 +78,7 @@ impl LiveGrant {
         let grant = &self.stored.grant;
         let subject = Subject {
             credential: Credential::Grant,
-            authentication: Some(grant.proof),
+            authentication: Some(grant.authentication),
             ..Subject::assumed(Some(&*self.user))
         };
         grant.host.as_deref().is_none_or(|host| {

@@ -177,8 +177,8 @@ impl DeviceFlow {
         let meta = session.meta();
         let started_at = Some(stored.started_at());
         if request
-            .proof
-            .needs_new_proof(&meta, started_at, self.log.now())
+            .authentication
+            .needs_reauthentication(&meta, started_at, self.log.now())
         {
             return Ok(Some(DeviceStep::ProveAgain));
         }
@@ -191,7 +191,9 @@ impl DeviceFlow {
             let at_host = |subject: Subject<'_>| decide_host_access(&self.config, subject, host);
             step = self.refuse_device(request, host, at_host, visitor)?;
         }
-        let missing = request.proof.find_missing_factor(meta.proof());
+        let missing = request
+            .authentication
+            .find_missing_factor(meta.authentication());
         Ok(step.or(missing.map(DeviceStep::MeetRule)))
     }
 
@@ -209,7 +211,7 @@ impl DeviceFlow {
             let subject = Subject {
                 user: Some(user),
                 credential: Credential::Session,
-                authentication: Some(session.meta().proof()),
+                authentication: Some(session.meta().authentication()),
                 address,
                 now: self.log.now(),
             };
@@ -237,7 +239,7 @@ impl DeviceFlow {
                 access,
                 Some(request.address),
             ),
-            (AppAccess::ProofRequired(demand), _) | (_, AppAccess::ProofRequired(demand)) => {
+            (AppAccess::StepUpRequired(demand), _) | (_, AppAccess::StepUpRequired(demand)) => {
                 return Ok(Some(DeviceStep::MeetRule(demand)));
             }
         };

@@ -117,7 +117,7 @@ impl DeviceFlow {
             address_for_rules,
             answer: None,
             nonce: asked.nonce,
-            proof: Framed(asked.proof),
+            authentication: Framed(asked.authentication),
             host,
         };
         let _adding = self.adding.lock().await;

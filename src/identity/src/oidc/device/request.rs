@@ -19,7 +19,7 @@ use sojourn_store::state::{Entry, Key, State};
 use super::codes::UserCode;
 use crate::oidc::OauthScopes;
 use crate::oidc::client::OauthApp;
-use crate::oidc::wanted_proof::WantedProof;
+use crate::oidc::wanted_authentication::WantedAuthentication;
 
 /// The beginning of the ids, before the user code. Grants of apps have no space.
 const ID_START: &str = "device ";
@@ -41,7 +41,7 @@ pub(super) struct DeviceRequest {
     pub address_for_rules: Option<IpAddr>,
     pub answer: Option<Framed<DeviceAnswer>>,
     pub nonce: String,
-    pub proof: Framed<WantedProof>,
+    pub authentication: Framed<WantedAuthentication>,
     /// The host that the device wants to call.
     pub host: Option<String>,
 }

@@ -54,7 +54,7 @@ async fn long_stay_at_provider_renews_no_proof() {
         panic!("not signed in: {outcome:?}")
     };
     assert_eq!(
-        grant.session.meta().proof().at,
+        grant.session.meta().authentication().at,
         site.identity.now() - 50 * 60_000
     );
 }

@@ -85,7 +85,7 @@ async fn provider_proves_nothing_beside_other_credentials() {
     let begin = async |visitor: &Visitor| {
         identity
             .providers
-            .begin_provider_proof("corp", "", visitor)
+            .begin_provider_step_up("corp", "", visitor)
             .await
             .map(|_| ())
     };

@@ -154,9 +154,12 @@ impl Keys {
         self.log.needs(format::CONDITIONS)?;
         match maker {
             Maker::Owner(visitor, client) => {
-                let (user, session) = visitor.require_recent_proof(self.log.now())?;
+                let (user, session) = visitor.require_recent_authentication(self.log.now())?;
                 self.rate_limits.try_add_token(&user.id, client).await?;
-                Ok((user.clone(), session.meta().proof().has_two_factors()))
+                Ok((
+                    user.clone(),
+                    session.meta().authentication().has_two_factors(),
+                ))
             }
             Maker::Operator(email) => {
                 let user = self.users.require_account(email).await?.user.clone();
@@ -241,7 +244,7 @@ fn obstacle_error(
         }
         Obstacle::NotAccepted => text!("refusal-guest-link-not-accepted", own = is_own),
         Obstacle::NoAccess => text!("refusal-key-no-access"),
-        Obstacle::NeedsRecentProof => text!("refusal-key-needs-recent-proof"),
+        Obstacle::NeedsRecentAuthentication => text!("refusal-key-needs-recent-proof"),
         Obstacle::NeedsSecondFactor => text!("refusal-key-needs-factor", own = is_own),
     };
     invalid_field(field, message)

@@ -88,7 +88,7 @@ impl Coverage {
 pub(crate) enum Obstacle {
     NeedsSecondFactor,
     /// The rule has `max_age`, which no key meets.
-    NeedsRecentProof,
+    NeedsRecentAuthentication,
     /// The maker may not open it.
     NoAccess,
     /// The rule lacks `keys`, `passes` or `agents`.
@@ -120,7 +120,7 @@ pub(crate) fn find_obstacle(
     } else if ruling.decide(&assumed) != AccessDecision::Pass {
         Some(Obstacle::NoAccess)
     } else if ruling.demand().max_age_secs.is_some() {
-        Some(Obstacle::NeedsRecentProof)
+        Some(Obstacle::NeedsRecentAuthentication)
     } else {
         (!holder.meets(ruling.demand())).then_some(Obstacle::NeedsSecondFactor)
     }

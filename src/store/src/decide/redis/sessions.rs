@@ -307,7 +307,7 @@ fn new_session_meta(
             .app
             .as_ref()
             .map_or_else(|| "an app".to_owned(), |app| app.name.clone()),
-        proof: None,
+        authentication: None,
     }
 }
 

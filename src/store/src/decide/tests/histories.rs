@@ -38,7 +38,7 @@ pub enum RandomOp {
     },
     ConsumeAttempt(u8),
     RefundAttempts(u8),
-    RenewProof {
+    RenewAuthentication {
         session: u8,
         code: u8,
     },
@@ -59,7 +59,7 @@ pub fn any_step() -> impl Strategy<Value = HistoryStep> {
         1 => (user(), prop::option::of(session())).prop_map(|(user, keep)| RandomOp::EndUser { user, keep }),
         1 => user().prop_map(RandomOp::ConsumeAttempt),
         1 => user().prop_map(RandomOp::RefundAttempts),
-        2 => (session(), 0..3u8).prop_map(|(session, code)| RandomOp::RenewProof { session, code }),
+        2 => (session(), 0..3u8).prop_map(|(session, code)| RandomOp::RenewAuthentication { session, code }),
     ];
     let wait = prop_oneof![Just(0), 0..MINUTE, 0..IDLE * 2, Just(IDLE), Just(LIFETIME)];
     (wait, op).prop_map(|(wait_ms, op)| HistoryStep { wait_ms, op })
@@ -101,8 +101,8 @@ impl RandomOp {
                 reset: vec![budget(&user_id(user)).key],
                 decrement: Vec::new(),
             }),
-            Self::RenewProof { session, code } => {
-                once(*code, renew_proof(&session.to_string(), *code))
+            Self::RenewAuthentication { session, code } => {
+                once(*code, renew_authentication(&session.to_string(), *code))
             }
         }
     }

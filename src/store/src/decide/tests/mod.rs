@@ -3,6 +3,7 @@
 mod app_usage;
 mod apps;
 mod attempts;
+mod authentications;
 mod collections;
 mod conditions;
 mod epochs;
@@ -17,7 +18,6 @@ mod mails;
 mod memory;
 mod ops;
 mod passports;
-mod proofs;
 mod redis_compatibility;
 mod replication;
 mod run_modes;
@@ -37,8 +37,8 @@ use crate::decide::{
     EndUserSessions, Op, Outcome, RefundAttempts, Reply, Scope,
 };
 use crate::state::{
-    AppRecord, AuthMethod, AuthMethods, Change, Effect, Entries, Entry, Key, Proof, SignedIn,
-    read_epoch,
+    AppRecord, AuthMethod, AuthMethods, Authentication, Change, Effect, Entries, Entry, Key,
+    SignedIn, read_epoch,
 };
 
 const NOW: Millis = 1_800_000_000_000;
@@ -111,14 +111,14 @@ fn once(code: u8, op: Op) -> Op {
 }
 
 /// A new proof by passkey, and a new account cookie.
-fn renew_proof(name: &str, cookie: u8) -> Op {
-    let proof = Proof {
+fn renew_authentication(name: &str, cookie: u8) -> Op {
+    let authentication = Authentication {
         methods: AuthMethods::PASSKEY,
         at: NOW,
     };
-    Op::RenewProof {
+    Op::RenewAuthentication {
         session: key(name),
-        proof,
+        authentication,
         account_cookie_digest: [cookie; 16],
     }
 }

@@ -639,7 +639,7 @@ mod tests {
             remember: false,
             address: String::new(),
             client_label: String::new(),
-            proof: None,
+            authentication: None,
         };
         let kept_ms = |entry: &Entry| expiry.remaining(entry).map(|time| time.as_millis() as i64);
         assert_eq!(
@@ -670,7 +670,7 @@ mod tests {
             remember: false,
             address: String::new(),
             client_label: String::new(),
-            proof: None,
+            authentication: None,
         };
         let entries = Entries::new();
         entries.advance_log_time(1_000 + LATE_SAVE_MS);

@@ -42,18 +42,18 @@ fn any_session_meta() -> impl Strategy<Value = SessionMeta> {
         ".{0,40}"
     ];
     let numbers = (any::<i64>(), any::<i64>(), any::<i64>());
-    let proof = (1..u8::MAX, any::<i64>()).prop_map(|(bits, at)| Proof {
+    let authentication = (1..u8::MAX, any::<i64>()).prop_map(|(bits, at)| Authentication {
         methods: AuthMethods::from_bits(bits),
         at,
     });
-    let proof = proptest::option::of(proof);
+    let authentication = proptest::option::of(authentication);
     (
         proptest::option::of(signed_in),
         numbers,
         any::<bool>(),
         address,
         ".{0,40}",
-        proof,
+        authentication,
     )
         .prop_map(
             |(
@@ -62,7 +62,7 @@ fn any_session_meta() -> impl Strategy<Value = SessionMeta> {
                 remember,
                 address,
                 client_label,
-                proof,
+                authentication,
             )| {
                 SessionMeta {
                     signed_in,
@@ -72,7 +72,7 @@ fn any_session_meta() -> impl Strategy<Value = SessionMeta> {
                     remember,
                     address,
                     client_label,
-                    proof,
+                    authentication,
                 }
             },
         )
@@ -104,8 +104,8 @@ proptest! {
         let packed = packed(&meta);
         let short = &packed[..packed.len().saturating_sub(cut)];
         // sessions without a proof end earlier
-        let without_proof = SessionMeta { proof: None, ..meta.clone() };
-        prop_assert!(read(short).is_none_or(|read| meta.proof.is_some() && read == without_proof));
+        let without_authentication = SessionMeta { authentication: None, ..meta.clone() };
+        prop_assert!(read(short).is_none_or(|read| meta.authentication.is_some() && read == without_authentication));
     }
 }
 
@@ -119,7 +119,7 @@ fn metadata_of_newer_versions_is_ignored() {
         remember: false,
         address: String::new(),
         client_label: "shop".into(),
-        proof: Some(Proof {
+        authentication: Some(Authentication {
             methods: AuthMethods::PASSKEY,
             at: 7,
         }),
@@ -148,7 +148,8 @@ fn metadata_of_newer_versions_is_ignored() {
 
 #[test]
 fn sessions_without_proof_have_that_of_sign_in() {
-    let proof = |auth_method: Option<AuthMethod>, proof: Option<Proof>| {
+    let authentication = |auth_method: Option<AuthMethod>,
+                          authentication: Option<Authentication>| {
         let signed_in = auth_method.map(|auth_method| SignedIn {
             user: USER.into(),
             epoch: 0,
@@ -163,13 +164,13 @@ fn sessions_without_proof_have_that_of_sign_in() {
             remember: false,
             address: "::1".into(),
             client_label: String::new(),
-            proof,
+            authentication,
         };
         SessionMetaRef::parse(&packed(&meta))
             .expect("parse packed metadata")
-            .proof()
+            .authentication()
     };
-    let password = Proof {
+    let password = Authentication {
         methods: AuthMethods::PASSWORD,
         at: 5,
     };
@@ -178,28 +179,38 @@ fn sessions_without_proof_have_that_of_sign_in() {
         AuthMethod::SignUp,
         AuthMethod::Unapproved,
     ] {
-        assert_eq!(proof(Some(method), None), password, "{method:?}");
+        assert_eq!(authentication(Some(method), None), password, "{method:?}");
     }
     assert_eq!(
-        proof(Some(AuthMethod::Link), None),
-        Proof {
+        authentication(Some(AuthMethod::Link), None),
+        Authentication {
             methods: AuthMethods::LINK,
             at: 5
         }
     );
-    let passkey = Proof {
+    let passkey = Authentication {
         methods: AuthMethods::PASSKEY,
         at: 3,
     };
-    assert_eq!(proof(Some(AuthMethod::Password), Some(passkey)), passkey);
+    assert_eq!(
+        authentication(Some(AuthMethod::Password), Some(passkey)),
+        passkey
+    );
     for method in [
         None,
         Some(AuthMethod::TrustedApp),
         Some(AuthMethod::UntrustedApp),
     ] {
-        assert_eq!(proof(method, Some(passkey)), Proof::default(), "{method:?}");
+        assert_eq!(
+            authentication(method, Some(passkey)),
+            Authentication::default(),
+            "{method:?}"
+        );
     }
-    assert_eq!(SessionMetaRef::EMPTY.proof(), Proof::default());
+    assert_eq!(
+        SessionMetaRef::EMPTY.authentication(),
+        Authentication::default()
+    );
 }
 
 #[test]
@@ -218,7 +229,7 @@ fn typical_metadata_has_69_bytes() {
         remember: false,
         address: "203.0.113.7".into(),
         client_label: "Firefox on Linux".into(),
-        proof: None,
+        authentication: None,
     };
     assert_eq!(packed(&typical).len(), 69);
     assert_eq!(

@@ -1,12 +1,14 @@
 //! Optional passkeys: what the owner gains by one, and that someone who has only the password gains
 //! nothing.
 
-use sojourn_store::state::Proof;
+use sojourn_store::state::Authentication;
 
 use super::*;
 use crate::test_log::InMemoryLog;
 use crate::wiring::Identity;
-use crate::{AccessTokenRequest, AdminAction, MailKind, PasswordChange, ReauthProof, SecondStep};
+use crate::{
+    AccessTokenRequest, AdminAction, MailKind, PasswordChange, Reauthentication, SecondStep,
+};
 
 const ADA: &str = "ada@example.com";
 const NEW_PASSWORD: &str = "another horse battery";
@@ -98,7 +100,9 @@ impl Site {
     /// Ada's confirmed passkey, and a session that has proved it.
     async fn add_confirmed(&self) -> Added {
         let mut added = self.add_with_password().await;
-        let confirmed = self.confirm(FactorProof::Code(""), &added.visitor).await;
+        let confirmed = self
+            .confirm(FactorAuthentication::Code(""), &added.visitor)
+            .await;
         confirmed.expect("confirm the passkey");
         let visitor = self.with_passkey(&mut added.device).await;
         Added {
@@ -115,13 +119,17 @@ impl Site {
         link.rsplit('/').next().expect("find the token").to_owned()
     }
 
-    async fn confirm(&self, proof: FactorProof<'_>, visitor: &Visitor) -> Result<()> {
+    async fn confirm(
+        &self,
+        authentication: FactorAuthentication<'_>,
+        visitor: &Visitor,
+    ) -> Result<()> {
         let token = self.link(MailKind::ConfirmFactor).await;
         let browser = self.browser(visitor);
         let confirmed = self
             .identity
             .accounts
-            .confirm_mail_link(&token, proof, browser);
+            .confirm_mail_link(&token, authentication, browser);
         confirmed.await.map(|_| ())
     }
 
@@ -140,24 +148,24 @@ impl Site {
     }
 
     async fn gives_two_factors(&self, device: &mut TestDevice) -> bool {
-        proof_of(&self.with_passkey(device).await.expect("sign in")).has_two_factors()
+        authentication_of(&self.with_passkey(device).await.expect("sign in")).has_two_factors()
     }
 }
 
-fn proof_of(visitor: &Visitor) -> Proof {
+fn authentication_of(visitor: &Visitor) -> Authentication {
     let (_, session) = visitor.require_signed_in().expect("be signed in");
-    session.meta().proof()
+    session.meta().authentication()
 }
 
-fn needs_proof<T>(result: Result<T>) -> bool {
-    matches!(result, Err(Error::ProofRequired))
+fn needs_step_up<T>(result: Result<T>) -> bool {
+    matches!(result, Err(Error::StepUpRequired))
 }
 
 #[tokio::test]
 async fn unconfirmed_passkey_signs_in_as_one_factor() {
     let site = Site::start().await;
     let mut added = site.add_with_password().await;
-    assert!(!proof_of(&added.visitor).has_two_factors());
+    assert!(!authentication_of(&added.visitor).has_two_factors());
     assert!(!site.gives_two_factors(&mut added.device).await);
     assert!(site.is_password_enough().await);
     site.identity
@@ -175,58 +183,63 @@ async fn unconfirmed_passkey_changes_no_credentials() {
     let visitor = &site.with_passkey(&mut added.device).await.expect("sign in");
     let id = &passkeys(identity, visitor).await[0];
     let token = AccessTokenRequest::default();
-    assert!(needs_proof(identity.factors.begin_passkey(visitor).await));
-    assert!(needs_proof(identity.factors.begin_totp(visitor).await));
-    assert!(needs_proof(
+    assert!(needs_step_up(identity.factors.begin_passkey(visitor).await));
+    assert!(needs_step_up(identity.factors.begin_totp(visitor).await));
+    assert!(needs_step_up(
         identity.factors.remove_factor(visitor, id, client).await
     ));
-    assert!(needs_proof(
+    assert!(needs_step_up(
         identity
             .factors
             .create_recovery_codes(visitor, client)
             .await
     ));
-    assert!(needs_proof(site.choose(true, visitor).await));
-    assert!(needs_proof(
+    assert!(needs_step_up(site.choose(true, visitor).await));
+    assert!(needs_step_up(
         identity.tokens.add_token(visitor, token, client).await
     ));
-    assert!(needs_proof(
+    assert!(needs_step_up(
         identity
             .accounts
             .change_email(visitor, "eve@example.com", client, None)
             .await
     ));
-    assert!(needs_proof(
+    assert!(needs_step_up(
         identity
             .providers
             .unlink_provider(visitor, "any", client)
             .await
     ));
-    assert!(needs_proof(
+    assert!(needs_step_up(
         identity.accounts.delete_own_account(visitor).await
     ));
 
     let request = identity.factors.passkey_request();
-    let passkey = FactorProof::Passkey {
+    let passkey = FactorAuthentication::Passkey {
         state: &request.state,
         response: &added.device.answer(&request.options, ORIGIN),
     };
-    for proof in [passkey, FactorProof::Code(&added.codes[0])] {
-        let refused = identity
-            .sign_in
-            .prove_again(visitor, ReauthProof::Factor(proof), client);
+    for authentication in [passkey, FactorAuthentication::Code(&added.codes[0])] {
+        let refused =
+            identity
+                .sign_in
+                .prove_again(visitor, Reauthentication::Factor(authentication), client);
         assert!(matches!(refused.await, Err(Error::InvalidCredentials)));
     }
-    let proved = identity
-        .sign_in
-        .prove_again(visitor, ReauthProof::Password(PASSWORD), client);
-    let proof = proved
+    let proved =
+        identity
+            .sign_in
+            .prove_again(visitor, Reauthentication::Password(PASSWORD), client);
+    let authentication = proved
         .await
         .expect("prove the password")
         .session
         .meta()
-        .proof();
-    assert!(proof.methods.contains(AuthMethods::PASSWORD) && !proof.exceeds_password());
+        .authentication();
+    assert!(
+        authentication.methods.contains(AuthMethods::PASSWORD)
+            && !authentication.exceeds_password()
+    );
 }
 
 #[tokio::test]
@@ -300,19 +313,19 @@ async fn link_confirms_only_the_readers_passkey() {
         let mut own = site.add_with_password().await;
         let request = site.identity.factors.passkey_request();
         let answer = own.device.answer(&request.options, ORIGIN);
-        let proof = match way {
-            "passkey" => FactorProof::Passkey {
+        let authentication = match way {
+            "passkey" => FactorAuthentication::Passkey {
                 state: &request.state,
                 response: &answer,
             },
-            "code" => FactorProof::Code(&own.codes[0]),
-            _ => FactorProof::Code(""),
+            "code" => FactorAuthentication::Code(&own.codes[0]),
+            _ => FactorAuthentication::Code(""),
         };
         let visitor = match way {
             "session" => own.visitor,
             _ => site.with_password().await,
         };
-        site.confirm(proof, &visitor).await.expect(way);
+        site.confirm(authentication, &visitor).await.expect(way);
         assert!(site.gives_two_factors(&mut own.device).await, "{way}");
         assert!(!site.gives_two_factors(&mut earlier.device).await, "{way}");
     }
@@ -325,17 +338,19 @@ async fn click_confirms_no_passkey_of_an_intruder() {
     let mut intruder = site.add_with_password().await;
     let owner = site.with_passkey(&mut own.device).await.expect("sign in");
     for code in ["", &own.codes[0]] {
-        let refused = site.confirm(FactorProof::Code(code), &owner).await;
+        let refused = site.confirm(FactorAuthentication::Code(code), &owner).await;
         assert!(matches!(refused, Err(Error::Invalid { .. })), "{refused:?}");
     }
     let request = site.identity.factors.passkey_request();
-    let proof = FactorProof::Passkey {
+    let authentication = FactorAuthentication::Passkey {
         state: &request.state,
         response: &own.device.answer(&request.options, ORIGIN),
     };
-    site.confirm(proof, &owner).await.expect("confirm her own");
+    site.confirm(authentication, &owner)
+        .await
+        .expect("confirm her own");
     assert!(!site.gives_two_factors(&mut intruder.device).await);
-    let code = ReauthProof::Factor(FactorProof::Code(&intruder.codes[0]));
+    let code = Reauthentication::Factor(FactorAuthentication::Code(&intruder.codes[0]));
     let visitor = site.with_password().await;
     let refused = site
         .identity
@@ -354,26 +369,28 @@ async fn password_gains_nothing_beside_confirmed_passkey() {
     assert!(intruder.codes.is_empty(), "the owner's codes stay");
     assert!(!site.gives_two_factors(&mut intruder.device).await);
     let client = &site.client;
-    assert!(needs_proof(
+    assert!(needs_step_up(
         site.identity
             .factors
             .create_recovery_codes(visitor, client)
             .await
     ));
-    assert!(needs_proof(
+    assert!(needs_step_up(
         site.identity
             .accounts
             .change_email(visitor, "eve@example.com", client, None)
             .await
     ));
-    assert!(needs_proof(site.choose(true, visitor).await));
+    assert!(needs_step_up(site.choose(true, visitor).await));
     let id = &passkeys(&site.identity, visitor).await[0];
     let replacement = PasskeyOccasion::Replacement { lost: &[id] };
-    assert!(needs_proof(site.add_on(replacement, visitor).await));
+    assert!(needs_step_up(site.add_on(replacement, visitor).await));
 
     site.identity
         .edit_config(|config| config.users.mfa = MfaPolicy::Required);
-    assert!(needs_proof(site.identity.factors.begin_totp(visitor).await));
+    assert!(needs_step_up(
+        site.identity.factors.begin_totp(visitor).await
+    ));
     assert!(!site.is_password_enough().await);
     let refused = site.with_passkey(&mut intruder.device).await;
     assert!(matches!(refused, Err(Error::Forbidden(_))));
@@ -463,9 +480,11 @@ async fn passkeys_of_older_format_stay_as_they_were() {
         assert!(matches!(refused, Err(Error::Forbidden(_))), "{number}");
     }
     site.log.set_format(format::USERNAMES);
-    let refused = site.confirm(FactorProof::Code(""), &old.visitor).await;
+    let refused = site
+        .confirm(FactorAuthentication::Code(""), &old.visitor)
+        .await;
     assert!(matches!(refused, Err(Error::Invalid { .. })), "{refused:?}");
-    let confirmed = site.confirm(FactorProof::Code(&old.codes[0]), &old.visitor);
+    let confirmed = site.confirm(FactorAuthentication::Code(&old.codes[0]), &old.visitor);
     confirmed.await.expect("confirm the passkey");
     let owner = site.with_passkey(&mut old.device).await.expect("sign in");
     assert!(site.choose(false, &owner).await.is_err());

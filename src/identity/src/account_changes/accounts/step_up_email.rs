@@ -10,7 +10,7 @@ use sojourn_store::state::{AccountStatus, AuthMethods, UserChange};
 
 use super::Accounts;
 use crate::audit::security_log::event::Event;
-use crate::authentication::checked_proof::CheckedProof;
+use crate::authentication::checked_authentication::CheckedAuthentication;
 use crate::email::mail_link_purpose::MailLinkPurpose;
 use crate::email::outbox::{MailAsker, MailKind, MailTicket};
 use crate::{Browser, SessionGrant, Visitor};
@@ -21,14 +21,14 @@ impl Accounts {
     /// # Errors
     /// As for [`Visitor::require_account_cookie`]; `Forbidden` if mail is off, or if the user has a
     /// password or a factor; `RateLimited`; `Full`.
-    pub async fn request_mailed_proof(
+    pub async fn request_step_up_email(
         &self,
         visitor: &Visitor,
         asker: Option<MailAsker<'_>>,
     ) -> Result<Option<MailTicket>> {
         let (user, _) = visitor.require_account_cookie()?;
         self.outbox.check_is_enabled()?;
-        if self.providers.has_own_proof(&user.id).await? {
+        if self.providers.has_own_authentication(&user.id).await? {
             return Err(Error::Forbidden(text!("refusal-confirm-otherwise")));
         }
         self.outbox
@@ -50,7 +50,7 @@ impl Accounts {
         let link = self.mail_links.open_mail_link(token).await?;
         let (user, _) = browser.visitor.require_account_cookie()?;
         let is_own = link.purpose == MailLinkPurpose::VerifyEmail && link.content.user == user.id;
-        if !is_own || self.providers.has_own_proof(&user.id).await? {
+        if !is_own || self.providers.has_own_authentication(&user.id).await? {
             return Ok(None);
         }
         let status = AccountStatus {
@@ -61,12 +61,16 @@ impl Accounts {
             user: user.id.clone(),
             status,
         });
-        let proof = CheckedProof {
+        let authentication = CheckedAuthentication {
             methods: AuthMethods::LINK,
             conditions: link.conditions(),
             change,
         };
-        match self.renewal.renew_proof(proof, browser).await {
+        match self
+            .renewal
+            .renew_authentication(authentication, browser)
+            .await
+        {
             Ok(grant) => {
                 let address = browser.client.address;
                 Event::ReauthenticatedByEmail(&user.id, address).log();

@@ -9,28 +9,28 @@ use sojourn_store::state::{AuthMethods, UserChange};
 
 /// A correct proof, and what the `Op` that relies on it must contain.
 #[derive(Debug)]
-pub(crate) struct CheckedProof {
+pub(crate) struct CheckedAuthentication {
     pub methods: AuthMethods,
     pub conditions: Vec<Condition>,
     pub change: Option<UserChange>,
 }
 
 /// `op`, refused if the proof was used meanwhile, together with what the use of the proof changes.
-pub(crate) fn require_proof(op: Op, proof: &CheckedProof) -> Op {
-    if proof.conditions.is_empty() && proof.change.is_none() {
+pub(crate) fn require_step_up(op: Op, authentication: &CheckedAuthentication) -> Op {
+    if authentication.conditions.is_empty() && authentication.change.is_none() {
         return op;
     }
     Op::When {
-        conditions: proof.conditions.clone(),
+        conditions: authentication.conditions.clone(),
         op: Box::new(op),
-        change: proof.change.clone(),
+        change: authentication.change.clone(),
     }
 }
 
 /// Why the leader answered `Gone` to an `Op` with this proof: the proof was used meanwhile, or the
 /// session has ended.
-pub(crate) fn gone_error(proof: Option<&CheckedProof>) -> Error {
-    if proof.is_some_and(|proof| !proof.conditions.is_empty()) {
+pub(crate) fn gone_error(authentication: Option<&CheckedAuthentication>) -> Error {
+    if authentication.is_some_and(|authentication| !authentication.conditions.is_empty()) {
         Error::InvalidCredentials
     } else {
         Error::NotSignedIn

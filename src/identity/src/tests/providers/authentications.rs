@@ -2,7 +2,7 @@
 
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Error;
-use sojourn_store::state::Proof;
+use sojourn_store::state::Authentication;
 
 use super::*;
 use crate::apps::OauthDetails;
@@ -18,13 +18,13 @@ fn bob_since(at: impl Into<Value>) -> Value {
     claims
 }
 
-fn proof_of(visitor: &Visitor) -> Proof {
+fn authentication_of(visitor: &Visitor) -> Authentication {
     visitor
         .session
         .as_ref()
         .expect("get the session")
         .meta()
-        .proof()
+        .authentication()
 }
 
 #[tokio::test]
@@ -48,18 +48,18 @@ async fn proof_is_as_old_as_sign_in_there() {
     ] {
         let bob = site.visit(bob_since(auth_time.clone())).await;
         assert_eq!(
-            proof_of(&bob),
-            Proof {
+            authentication_of(&bob),
+            Authentication {
                 methods: AuthMethods::PROVIDER,
                 at: proved_at
             },
             "{auth_time}"
         );
-        let accepted = bob.require_recent_proof(now);
+        let accepted = bob.require_recent_authentication(now);
         match accepted {
             Ok(_) => assert_eq!(proved_at, now, "{auth_time}"),
             Err(error) => assert!(
-                matches!(error, Error::ProofRequired) && proved_at < now,
+                matches!(error, Error::StepUpRequired) && proved_at < now,
                 "{auth_time}: {error:?}"
             ),
         }
@@ -105,7 +105,7 @@ async fn provider_asks_again_if_an_app_wants_it() {
     let redirect = site
         .identity
         .providers
-        .begin_provider_proof("corp", "", &bob)
+        .begin_provider_step_up("corp", "", &bob)
         .await
         .expect("begin a proof");
     assert!(
@@ -140,7 +140,7 @@ async fn answer_without_time_counts_only_if_nothing_is_better() {
         let redirect = site
             .identity
             .providers
-            .begin_provider_proof("corp", "", &bob)
+            .begin_provider_step_up("corp", "", &bob)
             .await
             .expect("begin a proof");
         let answer = site.finish(&redirect, bob_since(json!(null)), &bob).await;
@@ -148,7 +148,7 @@ async fn answer_without_time_counts_only_if_nothing_is_better() {
         match answer {
             Ok(ProviderOutcome::SignedIn(SignInStep::SignedIn(_, grant), _)) => {
                 assert!(
-                    is_accepted && grant.session.meta().proof().at == site.identity.now(),
+                    is_accepted && grant.session.meta().authentication().at == site.identity.now(),
                     "{case}"
                 );
             }
@@ -252,7 +252,7 @@ async fn mailed_link_proves_what_provider_cannot() {
     let bob = site.visit(bob_since(json!(null))).await;
     assert!(
         matches!(
-            identity.accounts.request_mailed_proof(&bob, None).await,
+            identity.accounts.request_step_up_email(&bob, None).await,
             Err(Error::Forbidden(_))
         ),
         "mail is off"
@@ -261,14 +261,14 @@ async fn mailed_link_proves_what_provider_cannot() {
     let ada = ada(identity).await;
     assert!(
         matches!(
-            identity.accounts.request_mailed_proof(&ada, None).await,
+            identity.accounts.request_step_up_email(&ada, None).await,
             Err(Error::Forbidden(_))
         ),
         "Ada has a password"
     );
     identity
         .accounts
-        .request_mailed_proof(&bob, None)
+        .request_step_up_email(&bob, None)
         .await
         .expect("ask for a mail");
     let mails = identity.outbox.due_mails().await;
@@ -307,7 +307,7 @@ async fn mailed_link_proves_what_provider_cannot() {
     let cookie = identity.config.load().signer.sign(&grant.session.sid);
     let proved = identify(identity, &cookie, &grant.account_cookie).await;
     proved
-        .require_recent_proof(identity.now())
+        .require_recent_authentication(identity.now())
         .expect("have proved it");
     assert!(
         matches!(open(&proved).await, Err(Error::NotFound(ObjectKind::Link))),

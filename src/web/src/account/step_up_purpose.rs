@@ -44,7 +44,7 @@ pub(super) fn needs_factor(
     step: &NextStep,
 ) -> Result<bool> {
     let (user, session) = visitor.require_account_cookie()?;
-    let proof = session.meta().proof();
+    let authentication = session.meta().authentication();
     let path = if step.action.is_empty() {
         &step.next
     } else {
@@ -66,10 +66,12 @@ pub(super) fn needs_factor(
         return Ok(true);
     }
     Ok(match step.action.as_str() {
-        SECOND_STEP_PATH => !proof.has_two_factors(),
-        CODES_PATH => !proof.exceeds_password(),
+        SECOND_STEP_PATH => !authentication.has_two_factors(),
+        CODES_PATH => !authentication.exceeds_password(),
         EMAIL_PATH => {
-            context.identity.outbox.is_enabled() && user.verified && !proof.exceeds_password()
+            context.identity.outbox.is_enabled()
+                && user.verified
+                && !authentication.exceeds_password()
         }
         _ => step.needs_factor,
     })

@@ -78,14 +78,14 @@ impl AuthMethods {
 ///
 /// Ops contain it without a frame of its own, so it cannot grow.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Proof {
+pub struct Authentication {
     /// Empty if the user has proved nothing to this cluster.
     pub methods: AuthMethods,
     /// In cluster time.
     pub at: Millis,
 }
 
-impl Proof {
+impl Authentication {
     /// Whether the methods are two factors. A passkey alone is enough: it is something that the
     /// user has, and it asks for something that they know or are.
     pub fn has_two_factors(&self) -> bool {
@@ -122,7 +122,7 @@ mod tests {
     #[test]
     fn two_factors_are_different_kinds_of_proof() {
         use AuthMethods as Methods;
-        let has_two_factors = |methods| Proof { methods, at: 1 }.has_two_factors();
+        let has_two_factors = |methods| Authentication { methods, at: 1 }.has_two_factors();
         for methods in [
             Methods::PASSKEY,
             Methods::PASSWORD.with(Methods::TOTP),

@@ -7,26 +7,26 @@ use crate::decide::ProvedSession;
 use crate::state::NEVER;
 use crate::state::codec::Framed;
 
-const PROOF: Proof = Proof {
+const AUTHENTICATION: Authentication = Authentication {
     methods: AuthMethods::PASSWORD.with(AuthMethods::TOTP),
     at: NOW - 5,
 };
 
-/// Begins a session of ada with [`PROOF`].
+/// Begins a session of ada with [`AUTHENTICATION`].
 fn begin_proved(world: &World, name: &str) {
     let op = Op::BeginProvedSession(Box::new(Framed(ProvedSession {
         begin: begin(name, "ada"),
-        proof: PROOF,
+        authentication: AUTHENTICATION,
     })));
     assert!(matches!(world.run(&op), Outcome::Session(_)));
 }
 
-fn proof(world: &World, name: &str) -> Proof {
+fn authentication(world: &World, name: &str) -> Authentication {
     world
         .get(name)
         .expect("find the session")
         .session_meta_or_empty()
-        .proof()
+        .authentication()
 }
 
 #[test]
@@ -38,7 +38,7 @@ fn rewritten_session_keeps_its_proof() {
         world.call_as(&scope(true), &["SET", "sess:a", value, "EX", "600"]),
         Reply::OK
     );
-    assert_eq!(proof(&world, "a"), PROOF);
+    assert_eq!(authentication(&world, "a"), AUTHENTICATION);
     world.now += 5 * MINUTE;
     for op in [
         Op::TouchSessions(vec![key("a")]),
@@ -48,7 +48,7 @@ fn rewritten_session_keeps_its_proof() {
     ] {
         assert!(!world.decide(&op).0.is_empty(), "{op:?} changes nothing");
         world.run(&op);
-        assert_eq!(proof(&world, "a"), PROOF, "{op:?}");
+        assert_eq!(authentication(&world, "a"), AUTHENTICATION, "{op:?}");
     }
 }
 
@@ -61,7 +61,11 @@ fn app_cannot_pass_a_proof_to_another_user() {
             let value = format!(r#"{{"cookie":{{"path":"/"}},"passport":{{"user":"{user}"}}}}"#);
             world.call_as(&scope(may_sign_in), &["SET", "sess:a", &value]);
             assert!(world.get("a").is_some_and(|entry| entry.is_of_user(user)));
-            assert_eq!(proof(&world, "a"), Proof::default(), "{user}");
+            assert_eq!(
+                authentication(&world, "a"),
+                Authentication::default(),
+                "{user}"
+            );
         }
     }
 }
@@ -71,13 +75,13 @@ fn new_proof_changes_only_proof_and_cookie() {
     let world = World::new();
     let before = world.begin("a", "ada");
     assert_eq!(
-        proof(&world, "a"),
-        Proof {
+        authentication(&world, "a"),
+        Authentication {
             methods: AuthMethods::PASSWORD,
             at: NOW
         }
     );
-    let Outcome::Session(after) = world.run(&renew_proof("a", 7)) else {
+    let Outcome::Session(after) = world.run(&renew_authentication("a", 7)) else {
         panic!("the proof was refused")
     };
     assert_eq!(
@@ -85,7 +89,7 @@ fn new_proof_changes_only_proof_and_cookie() {
         (before.value(), before.deadline())
     );
     let mut expected = before.session_meta().expect("read the session metadata");
-    expected.proof = Some(Proof {
+    expected.authentication = Some(Authentication {
         methods: AuthMethods::PASSKEY,
         at: NOW,
     });
@@ -236,7 +240,7 @@ fn only_own_sign_ins_accept_a_new_proof() {
     world.call_as(&scope(true), &["SET", "sess:app", value, "EX", "600"]);
     for name in ["ended", "old", "anonymous", "app", "unknown"] {
         assert_eq!(
-            refused(&world, &renew_proof(name, 7)),
+            refused(&world, &renew_authentication(name, 7)),
             Outcome::Gone,
             "{name}"
         );

@@ -5,11 +5,11 @@
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::config::Demand;
-use sojourn_store::state::{Proof, SessionMetaRef};
+use sojourn_store::state::{Authentication, SessionMetaRef};
 
 /// The request of a device stores it as a frame: add new fields at the end.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct WantedProof {
+pub(super) struct WantedAuthentication {
     /// Whether the user must authenticate for this request (`prompt=login`).
     pub is_new: bool,
     /// The oldest authentication that the app accepts.
@@ -18,19 +18,19 @@ pub(super) struct WantedProof {
     pub needs_two_factors: bool,
 }
 
-impl WantedProof {
+impl WantedAuthentication {
     /// Whether the app wants a newer proof. A proof since the request began is always enough, however
     /// long the person needed for it.
     ///
     /// Some providers do not tell when the person signed in there. Then a new session is the answer
     /// to `prompt=login`, and the app gets no `auth_time`. With `max_age`, it must get one.
-    pub fn needs_new_proof(
+    pub fn needs_reauthentication(
         &self,
         session: &SessionMetaRef<'_>,
         started_at: Option<Millis>,
         now: Millis,
     ) -> bool {
-        let proved_at = session.proof().at;
+        let proved_at = session.authentication().at;
         let is_since_start = |at: Millis| started_at.is_some_and(|started_at| at >= started_at);
         let is_old = self
             .max_age_ms
@@ -44,10 +44,10 @@ impl WantedProof {
     ///
     /// An app that also wants a recent sign-in reads `acr` and `auth_time` as one event. So a new
     /// password does not renew an older second factor, as for a rule with `factor` and `max_age`.
-    pub fn find_missing_factor(&self, proof: Proof) -> Option<Demand> {
+    pub fn find_missing_factor(&self, authentication: Authentication) -> Option<Demand> {
         let wants_recent = self.is_new || self.max_age_ms.is_some();
-        let is_outdated = wants_recent && proof.is_second_factor_older();
-        let is_missing = !proof.has_two_factors() || is_outdated;
+        let is_outdated = wants_recent && authentication.is_second_factor_older();
+        let is_missing = !authentication.has_two_factors() || is_outdated;
         (self.needs_two_factors && is_missing).then_some(Demand {
             second_factor: true,
             // only a demand with an age rejects the older factor
