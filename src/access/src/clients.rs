@@ -9,7 +9,7 @@ use smallvec::smallvec;
 use sojourn_base::config::{AccessRule, AppConfig, Demand, is_local_url};
 
 use super::ruling::{RuleMatch, Ruling};
-use super::site_rules::{PathMatch, SiteRules};
+use super::scope_rules::{PathMatch, ScopeRules};
 use super::{AccessRules, AccessTarget, path_variants};
 
 /// Stands for the callback in a sign-in by the device flow. Grants store it.
@@ -103,7 +103,7 @@ impl AccessRules {
         };
         let mut matches = vec![RuleMatch::NoRuleForHost];
         let lists = self.lists_for(target.host());
-        let matching = lists.flat_map(|rules| SiteRules::matching(rules, path, &folded));
+        let matching = lists.flat_map(|rules| ScopeRules::matching(rules, path, &folded));
         for (rule, fit) in matching.filter(|(rule, _)| applies(rule)) {
             matches.push(RuleMatch::Rule(rule));
             if fit == PathMatch::Covered {

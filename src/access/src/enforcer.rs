@@ -74,10 +74,10 @@ impl Closeness {
     fn between(url: &str, app_url: &str) -> Option<Self> {
         let (authority, path) = split_web_uri(url)?;
         let (app_authority, app_path) = split_web_uri(app_url)?;
-        let site = AccessTarget::parse(authority, "/", None).ok()?;
+        let scope = AccessTarget::parse(authority, "/", None).ok()?;
         let app_site = AccessTarget::parse(app_authority, "/", None).ok()?;
         let app_path = app_path.trim_end_matches('/');
-        (site.host() == app_site.host()).then(|| Self {
+        (scope.host() == app_site.host()).then(|| Self {
             has_same_port: authority.eq_ignore_ascii_case(app_authority),
             path_bytes: is_at_or_below(path, app_path).then_some(app_path.len()),
         })

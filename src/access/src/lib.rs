@@ -19,7 +19,7 @@
 //!
 //! `decision` decides about a `request` and its caller, for every credential.
 //! The rules that match a request are its `ruling`. It decides for one user, and gives the `audience`: all
-//! who pass. `clients` finds the ruling for a sign-in to an OIDC client, and `site_rules` keeps the rules
+//! who pass. `clients` finds the ruling for a sign-in to an OIDC client, and `scope_rules` keeps the rules
 //! of one host. `machines` finds the hosts for which a machine gets tokens.
 //! `permits` applies one rule's conditions to a `subject`. `stored_rule` is how the cluster keeps a rule.
 //! `table` computes the rules from what admins have set, `edit` stores that, and `entries` says who enters an app.
@@ -40,7 +40,7 @@ mod path_variants;
 mod permits;
 mod request;
 pub(crate) mod ruling;
-mod site_rules;
+mod scope_rules;
 pub mod stored_rule;
 mod stripped;
 mod subject;
@@ -60,8 +60,8 @@ use percent_encoding::percent_decode_str;
 pub use request::{ClientHeaders, ServiceRequest, encode_typed_url};
 pub use ruling::Ruling;
 use ruling::{RuleMatch, RuleMatches};
-use site_rules::{PathMatch, SiteRules};
-use sojourn_base::config::{AccessRule, SettingsProblem, Site, Who};
+use scope_rules::{PathMatch, ScopeRules};
+use sojourn_base::config::{AccessRule, RuleScope, SettingsProblem, Who};
 use sojourn_base::error::Error;
 use sojourn_base::limits;
 use sojourn_store::state::User;
@@ -126,9 +126,9 @@ pub enum AccessDecision {
 /// All rules, prepared for decisions.
 #[derive(Debug, Default)]
 pub struct AccessRules {
-    by_host: HashMap<String, SiteRules>,
+    by_host: HashMap<String, ScopeRules>,
     /// By `.domain`.
-    by_domain: HashMap<String, SiteRules>,
+    by_domain: HashMap<String, ScopeRules>,
     /// The rules of OIDC clients, by their names.
     by_app: HashMap<String, AccessRule>,
     /// Whether any rule has `send_groups`. Otherwise a check does not look for one.
@@ -348,27 +348,29 @@ fn is_normalized(path: &str) -> bool {
 impl AccessRules {
     /// Prepares checked rules; their order does not matter.
     pub fn new(rules: &[AccessRule]) -> Self {
-        let mut by_site: HashMap<&Site, Vec<AccessRule>> = HashMap::new();
+        let mut by_scope: HashMap<&RuleScope, Vec<AccessRule>> = HashMap::new();
         for rule in rules {
-            by_site
-                .entry(&rule.target.site)
+            by_scope
+                .entry(&rule.target.scope)
                 .or_default()
                 .push(rule.clone());
         }
         let mut prepared = Self {
             chooses_groups: rules.iter().any(|rule| rule.policy.send_groups.is_some()),
             signed_hosts: (rules.iter().filter(|rule| rule.policy.signs))
-                .map(|rule| rule.target.site.to_string())
+                .map(|rule| rule.target.scope.to_string())
                 .collect(),
             ..Self::default()
         };
-        for (site, mut rules) in by_site {
-            match site.clone() {
-                Site::Host(host) => _ = prepared.by_host.insert(host, SiteRules::new(rules)),
-                Site::Subdomains(domain) => {
-                    _ = prepared.by_domain.insert(domain, SiteRules::new(rules))
+        for (scope, mut rules) in by_scope {
+            match scope.clone() {
+                RuleScope::Host(host) => _ = prepared.by_host.insert(host, ScopeRules::new(rules)),
+                RuleScope::Subdomains(domain) => {
+                    _ = prepared.by_domain.insert(domain, ScopeRules::new(rules))
                 }
-                Site::App(name) => prepared.by_app.extend(rules.pop().map(|rule| (name, rule))),
+                RuleScope::App(name) => {
+                    prepared.by_app.extend(rules.pop().map(|rule| (name, rule)))
+                }
             }
         }
         prepared
@@ -411,14 +413,14 @@ impl AccessRules {
         paths: &mut BTreeSet<&'r str>,
         methods: &mut BTreeSet<&'r str>,
     ) {
-        for rule in self.lists_for(host).flat_map(SiteRules::all) {
+        for rule in self.lists_for(host).flat_map(ScopeRules::all) {
             paths.insert(&rule.target.path);
             methods.extend(rule.target.methods.iter().map(String::as_str));
         }
     }
 
     /// The rules for each pattern that covers a host: its name, and then the longest domain first.
-    fn lists_for(&self, host: &str) -> impl Iterator<Item = &SiteRules> {
+    fn lists_for(&self, host: &str) -> impl Iterator<Item = &ScopeRules> {
         let domains = host
             .match_indices('.')
             .filter_map(|(at, _)| self.by_domain.get(&host[at..]));
@@ -432,7 +434,7 @@ impl AccessRules {
             return None;
         }
         let host = parse_host(host)?;
-        let mut rules = self.lists_for(&host).flat_map(SiteRules::all);
+        let mut rules = self.lists_for(&host).flat_map(ScopeRules::all);
         let chosen = rules.find_map(|rule| rule.policy.send_groups.as_ref())?;
         let is_chosen = |group: &&String| {
             chosen.iter().any(|name| match name.strip_suffix('*') {
@@ -457,7 +459,7 @@ impl AccessRules {
                 || method
                     .is_none_or(|method| rule.target.methods.iter().any(|named| named == method))
         };
-        let mut rules = self.lists_for(host).flat_map(SiteRules::all);
+        let mut rules = self.lists_for(host).flat_map(ScopeRules::all);
         match rules.find(may_apply) {
             Some(rule) if !rule.target.path.is_empty() => Err(Ambiguity::Path),
             _ => Ok(self.match_path(host, "/", method)),

@@ -5,10 +5,10 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_base::config::{AccessRule, Site, Who};
+use sojourn_base::config::{AccessRule, RuleScope, Who};
 
 use super::ruling::Ruling;
-use super::site_rules::SiteRules;
+use super::scope_rules::ScopeRules;
 use super::{AccessRules, AccessTarget, OTHER_METHOD};
 
 impl AccessRules {
@@ -28,7 +28,7 @@ impl AccessRules {
 
     fn list_accepting(&self, who: &Who, host: &str) -> Vec<Ruling<'_>> {
         let mut rulings = Vec::new();
-        let rules = self.lists_for(host).flat_map(SiteRules::all);
+        let rules = self.lists_for(host).flat_map(ScopeRules::all);
         for rule in rules.filter(|rule| rule.policy.admits(who)) {
             let methods = rule.target.methods.iter().map(String::as_str);
             for method in methods.chain([OTHER_METHOD]) {
@@ -41,20 +41,20 @@ impl AccessRules {
 
     /// The host for a machine that names none: the only one whose rules name it.
     pub fn find_only_host_of(&self, name: &str) -> Option<&str> {
-        let mut sites = self.list_sites_of_machine(name);
-        match sites.pop_first()? {
-            Site::Host(host) => sites.is_empty().then_some(host.as_str()),
-            Site::Subdomains(_) | Site::App(_) => None,
+        let mut scopes = self.list_scopes_of_machine(name);
+        match scopes.pop_first()? {
+            RuleScope::Host(host) => scopes.is_empty().then_some(host.as_str()),
+            RuleScope::Subdomains(_) | RuleScope::App(_) => None,
         }
     }
 
     /// The hosts and wildcards whose rules name the machine.
-    pub fn list_sites_of_machine(&self, name: &str) -> BTreeSet<&Site> {
+    pub fn list_scopes_of_machine(&self, name: &str) -> BTreeSet<&RuleScope> {
         let lists = self.by_host.values().chain(self.by_domain.values());
         let naming = lists
-            .flat_map(SiteRules::all)
+            .flat_map(ScopeRules::all)
             .filter(|rule| names(rule, name));
-        naming.map(|rule| &rule.target.site).collect()
+        naming.map(|rule| &rule.target.scope).collect()
     }
 }
 

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use serde_json::Value as Json;
 use sojourn_base::config::{
-    AppConfig, Aspect, Member, OwnAccess, Setting, SettingValues, Site, Target, Value, ValueKey,
-    WholeHost,
+    AppConfig, Aspect, Member, OwnAccess, RuleScope, Setting, SettingValues, Target, Value,
+    ValueKey, WholeHost,
 };
 use sojourn_store::state::format;
 
@@ -33,8 +33,8 @@ impl Reach {
     fn includes(self, rule: &Target) -> bool {
         match self {
             Self::HostAndPath | Self::Nothing => true,
-            Self::Host => rule.is_whole_site(),
-            Self::Path => !rule.is_whole_site() || matches!(rule.site, Site::App(_)),
+            Self::Host => rule.is_whole_scope(),
+            Self::Path => !rule.is_whole_scope() || matches!(rule.scope, RuleScope::App(_)),
         }
     }
 }
@@ -54,11 +54,11 @@ struct Candidate<'a> {
 
 impl Candidate<'_> {
     /// Its hosts and its sign-in.
-    fn sites(&self) -> impl Iterator<Item = Site> {
+    fn scopes(&self) -> impl Iterator<Item = RuleScope> {
         self.app
-            .sites()
+            .scopes()
             .into_iter()
-            .chain(Site::of_app(&self.app.name))
+            .chain(RuleScope::of_app(&self.app.name))
     }
 }
 
@@ -66,7 +66,7 @@ impl Candidate<'_> {
 struct Attempt {
     values: SettingValues,
     /// The attempt is kept only if there are none.
-    failed_sites: BTreeSet<Site>,
+    failed_scopes: BTreeSet<RuleScope>,
 }
 
 struct Adoption<'a> {
@@ -97,7 +97,7 @@ pub(super) fn adopt(
     }
     let hosts = waiting
         .iter()
-        .flat_map(|candidate| candidate.app.sites())
+        .flat_map(|candidate| candidate.app.scopes())
         .collect();
     let mut values = old_values.clone();
     for reach in [Reach::HostAndPath, Reach::Host, Reach::Path, Reach::Nothing] {
@@ -153,19 +153,19 @@ impl<'a> Adoption<'a> {
     fn has_host(&self, app: &AppConfig, at_host: &AppAtHost) -> bool {
         // an app with groups has chosen its place
         let wants_host = app.wanted.is_none() || at_host.has_whole_host();
-        wants_host && !self.old_table.is_shared(&at_host.url.site)
+        wants_host && !self.old_table.is_shared(&at_host.url.scope)
     }
 
     /// The removable rules that format 10 may have stored for an app.
     fn list_old_rules(&self, app: &AppConfig) -> Vec<Target> {
-        let mut rules = vec![Target::from(Site::App(app.name.clone()))];
+        let mut rules = vec![Target::from(RuleScope::App(app.name.clone()))];
         for at_host in self.old_table.hosts_of(&app.name) {
             let has_pages = !at_host.access.is_client;
             let covers_host_by_file = has_pages && !self.intent.is_command();
             if self.has_host(app, at_host) || covers_host_by_file {
-                rules.push(at_host.url.site.clone().into());
+                rules.push(at_host.url.scope.clone().into());
             }
-            if has_pages && !at_host.url.is_whole_site() {
+            if has_pages && !at_host.url.is_whole_scope() {
                 rules.push(at_host.url.clone());
             }
         }
@@ -177,9 +177,9 @@ impl<'a> Adoption<'a> {
     fn access_in_effect(&self, app: &AppConfig) -> OwnAccess {
         let table = self.old_table;
         let place = table.hosts_of(&app.name).into_iter().find_map(|at_host| {
-            let site = &at_host.url.site;
-            if self.has_host(app, at_host) && !site.is_loopback() {
-                Some(site.clone().into())
+            let scope = &at_host.url.scope;
+            if self.has_host(app, at_host) && !scope.is_loopback() {
+                Some(scope.clone().into())
             } else {
                 at_host.place.clone()
             }
@@ -202,15 +202,15 @@ impl<'a> Adoption<'a> {
         let mut postponed = Vec::new();
         while !candidates.is_empty() {
             let attempt = self.attempt(values, &candidates, reach);
-            if attempt.failed_sites.is_empty() {
+            if attempt.failed_scopes.is_empty() {
                 *values = attempt.values;
                 break;
             }
             let (failed, others): (Vec<_>, Vec<_>) =
                 candidates.into_iter().partition(|candidate| {
                     candidate
-                        .sites()
-                        .any(|site| attempt.failed_sites.contains(&site))
+                        .scopes()
+                        .any(|scope| attempt.failed_scopes.contains(&scope))
                 });
             if failed.is_empty() {
                 // any of them may be the cause
@@ -231,7 +231,7 @@ impl<'a> Adoption<'a> {
     ) -> Attempt {
         let mut attempt = Attempt {
             values: values.clone(),
-            failed_sites: BTreeSet::new(),
+            failed_scopes: BTreeSet::new(),
         };
         for candidate in candidates {
             self.adopt_groups(candidate, reach, &mut attempt);
@@ -246,8 +246,8 @@ impl<'a> Adoption<'a> {
             self.keep_whole_host(candidate, &mut attempt.values);
         }
         self.exempt_pages(candidates, &mut attempt.values);
-        let changed_sites = self.list_changed_sites(values, &attempt.values, candidates);
-        attempt.failed_sites.extend(changed_sites);
+        let changed_scopes = self.list_changed_scopes(values, &attempt.values, candidates);
+        attempt.failed_scopes.extend(changed_scopes);
         attempt
     }
 
@@ -255,7 +255,7 @@ impl<'a> Adoption<'a> {
     fn adopt_groups(&self, candidate: &Candidate<'_>, reach: Reach, attempt: &mut Attempt) {
         let Candidate { app, rules, .. } = candidate;
         if !rules.iter().any(|rule| reach.includes(rule)) {
-            attempt.failed_sites.extend(candidate.sites());
+            attempt.failed_scopes.extend(candidate.scopes());
         }
         let values = &mut attempt.values;
         for rule in rules.iter().filter(|rule| reach.includes(rule)) {
@@ -271,8 +271,8 @@ impl<'a> Adoption<'a> {
     /// Gives an app its whole host if the host's rule stays, which would otherwise confine the app to its path.
     fn keep_whole_host(&self, candidate: &Candidate<'_>, values: &mut SettingValues) {
         let keeps_host_rule = candidate.rules.iter().any(|rule| {
-            rule.is_whole_site()
-                && self.old_table.apps_at(&rule.site).len() == 1
+            rule.is_whole_scope()
+                && self.old_table.apps_at(&rule.scope).len() == 1
                 && values.policy_at(rule).is_some()
         });
         if keeps_host_rule && !self.old_table.shares_a_host(candidate.app) {
@@ -288,7 +288,7 @@ impl<'a> Adoption<'a> {
         let table = self.intent.table(values);
         let hosts = candidates
             .iter()
-            .flat_map(|candidate| candidate.app.sites());
+            .flat_map(|candidate| candidate.app.scopes());
         for rule in values.rules_of(hosts) {
             if self.old_table.rows.policy_at(&rule.target) == Some(&rule.policy) {
                 let policy = with_exemptions(&rule.target, &rule.policy, &table);
@@ -298,12 +298,12 @@ impl<'a> Adoption<'a> {
     }
 
     /// The sites at which the tables of these settings differ.
-    fn list_changed_sites(
+    fn list_changed_scopes(
         &self,
         old_values: &SettingValues,
         new_values: &SettingValues,
         candidates: &[Candidate<'_>],
-    ) -> Vec<Site> {
+    ) -> Vec<RuleScope> {
         let old_rows = self.intent.table(old_values).rows;
         let new_rows = self.intent.table(new_values).rows;
         let outdated: BTreeSet<&Target> = candidates
@@ -311,24 +311,24 @@ impl<'a> Adoption<'a> {
             .filter(|candidate| candidate.changes_groups)
             .flat_map(|candidate| &candidate.rules)
             .collect();
-        let mut sites = Vec::new();
+        let mut scopes = Vec::new();
         for row in list_differences(&old_rows, &new_rows) {
             // a row that repeats its host only refuses `%2F`, and must not keep the earlier groups in
             let repeats_host = outdated.contains(&row)
-                && !row.is_whole_site()
+                && !row.is_whole_scope()
                 && list_within(&row, &old_rows) == list_within(&row, &new_rows);
             if !repeats_host {
-                sites.push(row.site);
+                scopes.push(row.scope);
             }
         }
-        sites
+        scopes
     }
 
     /// Removes the rules for pages that the table computes anyway, such as a host's copy of `*.example.com/admin`.
-    fn drop_copies(&self, values: SettingValues, hosts: &BTreeSet<Site>) -> SettingValues {
+    fn drop_copies(&self, values: SettingValues, hosts: &BTreeSet<RuleScope>) -> SettingValues {
         let wanted = self.intent.table(&values).rows;
         let mut copies = values.rules_of(hosts.iter().cloned());
-        copies.retain(|rule| !rule.target.is_whole_site() && self.may_remove(&rule.target));
+        copies.retain(|rule| !rule.target.is_whole_scope() && self.may_remove(&rule.target));
         while !copies.is_empty() {
             let mut trial = values.clone();
             for copy in &copies {
@@ -359,7 +359,7 @@ fn adopt_options(
     let misses_condition = !find_stricter(inherited, &candidate.access).is_empty();
     let needs_entered_groups = reach == Reach::Nothing || misses_condition;
     if needs_entered_groups && !candidate.enters_groups {
-        attempt.failed_sites.extend(candidate.sites());
+        attempt.failed_scopes.extend(candidate.scopes());
     }
     let mut own = candidate.access.options().conflicting_with(inherited);
     if reach == Reach::Nothing {

@@ -52,7 +52,7 @@ impl Edit<'_> {
             .map(|rule| rule.target)
             .filter(|target| target.path == url.path);
         let new_conditions = entered.conditions().restricting();
-        for (target, policy) in self.old_values.rules_at(url.site.clone()) {
+        for (target, policy) in self.old_values.rules_at(url.scope.clone()) {
             if !self.follows_app(Rule { target, policy }, app, table) {
                 continue;
             }
@@ -74,7 +74,7 @@ impl Edit<'_> {
                 OwnAccess::default()
             };
             let mut rule = edit_rule(policy, &changes);
-            if !target.is_whole_site() {
+            if !target.is_whole_scope() {
                 rule.exempt.retain(|aspect| !new_conditions.has(*aspect));
             }
             self.values.insert_rule(target.clone(), rule);
@@ -85,7 +85,7 @@ impl Edit<'_> {
     fn close_public_app(&mut self, url: &Target, entered: &OwnAccess) {
         self.values.set(&ValueKey::Rule(url.clone()), Value::UNSET);
         // a host that loses its last rule would open to every approved user
-        if !is_named(&url.site, self.values) {
+        if !is_named(&url.scope, self.values) {
             let rule = entered.only(Aspect::Groups).apply_to(&Policy::everyone());
             self.values.insert_rule(url.clone(), rule);
         }
@@ -95,7 +95,7 @@ impl Edit<'_> {
     fn follows_app(&self, rule: Rule<'_>, app: &AppAtHost, table: &Table) -> bool {
         let Rule { target, policy } = rule;
         let is_for_all_apps =
-            target.path.is_empty() && table.is_shared(&target.site) && policy.exempt.is_empty();
+            target.path.is_empty() && table.is_shared(&target.scope) && policy.exempt.is_empty();
         let mut around = table.apps_around(target).into_iter();
         !self.intent.names_rule(target)
             && around.any(|outer| outer.is_app(&app.name))
@@ -108,7 +108,7 @@ impl Edit<'_> {
     /// Otherwise the app would be exempt from MFA that a wildcard demands later.
     fn drop_needless(&mut self, app: &AppConfig, entered: &OwnAccess) {
         let mut emptied = entered.options().emptied();
-        if target_of_url(app).is_some_and(|url| !url.is_whole_site()) {
+        if target_of_url(app).is_some_and(|url| !url.is_whole_scope()) {
             // `--keys=false` must still hold when an app around it gets keys
             emptied = emptied.without(&emptied.restricting());
         }
@@ -145,7 +145,7 @@ impl Edit<'_> {
         let app = self.values.read_app(name).ok()??;
         let target = target_of_url(&app)?;
         let is_in_file = self.intent.file.policy_at(&target).is_some();
-        if app.is_client() || target.is_whole_site() || is_in_file {
+        if app.is_client() || target.is_whole_scope() || is_in_file {
             return None;
         }
         let rule = self.values.policy_at(&target)?;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use sojourn_base::config::{
-    AppConfig, Aspect, Member, OwnAccess, Policy, Setting, Site, ValueKey, WholeHost,
+    AppConfig, Aspect, Member, OwnAccess, Policy, RuleScope, Setting, ValueKey, WholeHost,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
@@ -61,8 +61,8 @@ impl Edit<'_> {
     /// A public rule for a shared host lets nobody new sign in to the OIDC clients that inherited from that host.
     pub(super) fn keep_sign_ins(&mut self) {
         for (host, rule) in self.intent.entered.rules() {
-            if rule.is_public() && host.is_whole_site() && self.old_table.is_shared(&host.site) {
-                let apps = self.old_table.apps_at(&host.site).iter();
+            if rule.is_public() && host.is_whole_scope() && self.old_table.is_shared(&host.scope) {
+                let apps = self.old_table.apps_at(&host.scope).iter();
                 let clients = apps.filter(|app| app.access.is_client && !app.is_removed);
                 self.keep_restrictions(&clients.map(|app| app.name.clone()).collect());
             }
@@ -71,7 +71,7 @@ impl Edit<'_> {
 
     /// The apps inside a removed one keep their restrictions when it is forgotten.
     pub(super) fn keep_inner_apps(&mut self, removed: &AppAtHost) {
-        let apps = self.old_table.apps_at(&removed.url.site).iter();
+        let apps = self.old_table.apps_at(&removed.url.scope).iter();
         let inner = apps.filter(|app| {
             let mut enclosing = self.old_table.enclosing_apps(&app.name);
             let is_inside =
@@ -87,9 +87,9 @@ impl Edit<'_> {
         if !is_new_in_file || app.wanted.is_some() || !table.shares_a_host(app) {
             return None;
         }
-        let sites = app.sites();
+        let scopes = app.scopes();
         let mut values = None;
-        for neighbour in sites.iter().flat_map(|site| table.apps_at(site)) {
+        for neighbour in scopes.iter().flat_map(|scope| table.apps_at(scope)) {
             let key = Member::AppWholeHost.of(&neighbour.name);
             let is_set_by_command =
                 neighbour.access.whole_host == WholeHost::No && !self.intent.file.contains(&key);
@@ -224,27 +224,31 @@ impl Edit<'_> {
         changed: &BTreeSet<&str>,
         table: &'t Table,
     ) -> Vec<&'t AppConfig> {
-        let changed_hosts: BTreeSet<Site> = changed
+        let changed_hosts: BTreeSet<RuleScope> = changed
             .iter()
             .flat_map(|name| [self.old_table.app(name), table.app(name)])
             .flatten()
-            .flat_map(AppConfig::sites)
+            .flat_map(AppConfig::scopes)
             .collect();
-        let mut named_sites = BTreeSet::new();
+        let mut named_scopes = BTreeSet::new();
         for key in self.intent.entered.keys() {
             if let ValueKey::Rule(target) = key
                 && self.intent.is_command()
             {
-                named_sites.insert(&target.site);
+                named_scopes.insert(&target.scope);
             }
         }
-        named_sites.extend(self.intent.list_claimed_hosts(table));
+        named_scopes.extend(self.intent.list_claimed_hosts(table));
         table
             .apps
             .iter()
             .filter(|app| !changed.contains(app.name.as_str()))
-            .filter(|app| app.sites().iter().any(|site| changed_hosts.contains(site)))
-            .filter(|app| !is_decided_at(app, &named_sites))
+            .filter(|app| {
+                app.scopes()
+                    .iter()
+                    .any(|scope| changed_hosts.contains(scope))
+            })
+            .filter(|app| !is_decided_at(app, &named_scopes))
             .filter(|app| {
                 let mut enclosing = table.enclosing_apps(&app.name);
                 !enclosing.any(|outer| {
@@ -289,12 +293,12 @@ fn find_successor<'t>(old: &AppConfig, table: &'t Table) -> Option<&'t AppConfig
 }
 
 /// Whether one of these sites is a host of an app, a wildcard for such a host, or its sign-in.
-fn is_decided_at(app: &AppConfig, sites: &BTreeSet<&Site>) -> bool {
-    app.sites()
+fn is_decided_at(app: &AppConfig, scopes: &BTreeSet<&RuleScope>) -> bool {
+    app.scopes()
         .iter()
-        .flat_map(Site::with_wildcards)
-        .chain(Site::of_app(&app.name))
-        .any(|site| sites.contains(&site))
+        .flat_map(RuleScope::with_wildcards)
+        .chain(RuleScope::of_app(&app.name))
+        .any(|scope| scopes.contains(&scope))
 }
 
 /// The values that an app must set itself to get from the `new` access back to the `old` one.
@@ -336,7 +340,7 @@ fn differs(app: &AppConfig, old: &AccessRules, new: &AccessRules) -> bool {
 /// Whether another app has the same pages, and sets one of this app's values differently.
 pub fn has_conflicting_app(name: &str, table: &Table) -> bool {
     table.hosts_of(name).into_iter().any(|app| {
-        let mut others = table.apps_at(&app.url.site).iter();
+        let mut others = table.apps_at(&app.url.scope).iter();
         others.any(|other| !other.is_removed && are_in_conflict(app, other))
     })
 }

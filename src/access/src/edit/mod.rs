@@ -16,7 +16,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub use keep::{has_conflicting_app, is_overridden_at_its_url, neighbour_error};
 use sojourn_base::config::{
-    Aspect, Member, OwnAccess, SettingValues, Site, Target, Value, ValueKey, ViaNodes, WholeHost,
+    Aspect, Member, OwnAccess, RuleScope, SettingValues, Target, Value, ValueKey, ViaNodes,
+    WholeHost,
 };
 use sojourn_base::error::Result;
 
@@ -74,17 +75,17 @@ impl Intent {
     /// Whether the apps inside an `outer` one are meant to change with it: it was there before, or a command adds it.
     pub fn reaches_inner_apps(&self, outer: &AppAtHost, old_table: &Table) -> bool {
         let is_added = self.is_command() && old_table.app(&outer.name).is_none();
-        let mut old_apps = old_table.apps_at(&outer.url.site).iter();
+        let mut old_apps = old_table.apps_at(&outer.url.scope).iter();
         is_added || old_apps.any(|old| old.name == outer.name && old.url == outer.url)
     }
 
     /// The hosts that a command names by setting `whole_host = true` for one of their apps.
-    pub fn list_claimed_hosts<'t>(&self, table: &'t Table) -> impl Iterator<Item = &'t Site> {
+    pub fn list_claimed_hosts<'t>(&self, table: &'t Table) -> impl Iterator<Item = &'t RuleScope> {
         let names = self.entered.names_with(Member::AppWholeHost);
         names
             .flat_map(|name| table.hosts_of(name))
             .filter(|app| self.is_command() && app.access.whole_host == WholeHost::Yes)
-            .map(|app| &app.url.site)
+            .map(|app| &app.url.scope)
     }
 
     fn is_command(&self) -> bool {

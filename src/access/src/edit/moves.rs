@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 use sojourn_base::config::{
-    AccessRule, Member, OwnAccess, Policy, RuleOptions, Setting, Site, Target, Value, ValueKey,
-    WholeHost,
+    AccessRule, Member, OwnAccess, Policy, RuleOptions, RuleScope, Setting, Target, Value,
+    ValueKey, WholeHost,
 };
 
 use super::rules::with_exemptions;
@@ -149,7 +149,7 @@ impl Edit<'_> {
         let Some(owner) = self.old_table.owner(host) else {
             return false;
         };
-        let old_apps = self.old_table.apps_at(&host.site);
+        let old_apps = self.old_table.apps_at(&host.scope);
         let was_here = old_apps.iter().any(|old| old.is_app(&app.name));
         let has_taken_over =
             !was_here && owner.is_removed && !self.values.contains(&owner.removed_key());
@@ -161,9 +161,9 @@ impl Edit<'_> {
         if !self.must_be_remembered(app) {
             return;
         }
-        let site = &app.url.site;
+        let scope = &app.url.scope;
         let mut access = app.access.clone();
-        let others = self.old_table.apps_at(site).iter();
+        let others = self.old_table.apps_at(scope).iter();
         for other in others.filter(|other| !moved.contains(&other.name)) {
             if other.covers_rest_of_host && other.access.own.people() == app.access.own.people() {
                 access.is_replaced = true;
@@ -175,7 +175,7 @@ impl Edit<'_> {
                 access.own = access.own.without(&other.access.own);
             }
         }
-        let had_host_alone = app.has_whole_host() && !self.old_table.is_shared(site);
+        let had_host_alone = app.has_whole_host() && !self.old_table.is_shared(scope);
         if app.place.is_none() {
             access.own = OwnAccess::default();
         } else if had_host_alone && !access.is_routed_by_path && access.whole_host.is_auto() {
@@ -186,9 +186,9 @@ impl Edit<'_> {
 
     /// Whether a host would decide or route differently without an app that leaves, and the admin did not ask for it.
     fn must_be_remembered(&self, app: &AppAtHost) -> bool {
-        let site = &app.url.site;
-        let affects_decisions = self.old_table.apps_at(site).iter().any(|other| {
-            let could_get_host = other.name != app.name && !site.is_loopback();
+        let scope = &app.url.scope;
+        let affects_decisions = self.old_table.apps_at(scope).iter().any(|other| {
+            let could_get_host = other.name != app.name && !scope.is_loopback();
             let could_have_pages = other.place.is_some() || could_get_host;
             could_have_pages && !other.access.own.is_empty()
         });
@@ -204,7 +204,7 @@ impl Edit<'_> {
 
     /// Lets an app take over the removed apps at its URL, or else join the host without changing the other apps.
     fn arrive(&mut self, app: &AppAtHost, table: &Table) {
-        let old_apps = self.old_table.apps_at(&app.url.site);
+        let old_apps = self.old_table.apps_at(&app.url.scope);
         let predecessors: Vec<&AppAtHost> = old_apps
             .iter()
             .filter(|old| self.can_take_over(app, old))
@@ -232,8 +232,8 @@ impl Edit<'_> {
             return false;
         }
         // a client protects pages only where it has the whole host
-        let site = &app.url.site;
-        let can_have_host = !self.old_table.is_shared(site) && !site.is_loopback();
+        let scope = &app.url.scope;
+        let can_have_host = !self.old_table.is_shared(scope) && !scope.is_loopback();
         !app.access.is_client || old.access.is_client || can_have_host
     }
 
@@ -252,7 +252,7 @@ impl Edit<'_> {
     fn must_keep_host(&self, owner: &AppAtHost, table: &Table) -> bool {
         let had_host_by_default =
             !owner.is_removed && owner.has_whole_host() && owner.access.whole_host.is_auto();
-        let new_apps = table.apps_at(&owner.url.site);
+        let new_apps = table.apps_at(&owner.url.scope);
         let stays = new_apps.iter().any(|app| app.is_app(&owner.name));
         // a file that has all the app's values must mean the same as on a new cluster
         let is_defined_by_file = !self.intent.is_command()
@@ -273,25 +273,25 @@ impl Edit<'_> {
     ///
     /// Returns the new rules for the pages that had no condition from the app.
     fn take_rules_along(&mut self, app: &AppAtHost, table: &Table) -> Vec<AccessRule> {
-        let Some(old_site) = self.find_site_to_copy(app, table) else {
+        let Some(old_scope) = self.find_scope_to_copy(app, table) else {
             return Vec::new();
         };
         let entered = self.intent.entered_for(&app.name, &app.access.own);
         let enters_conditions = !entered.conditions().is_empty();
         let mut exempt_pages = Vec::new();
-        for (old_target, rule) in self.old_values.rules_at(old_site) {
+        for (old_target, rule) in self.old_values.rules_at(old_scope) {
             if rule.is_public() {
                 continue;
             }
             let target = Target {
-                site: app.url.site.clone(),
+                scope: app.url.scope.clone(),
                 ..old_target.clone()
             };
             let options = RuleOptions {
                 public_networks: Vec::new(),
                 ..rule.options()
             };
-            if target.is_whole_site() {
+            if target.is_whole_scope() {
                 self.take_host_rule_along(app, target, rule.clone().with_options(&options));
                 continue;
             }
@@ -309,23 +309,23 @@ impl Edit<'_> {
     }
 
     /// The old host whose rules follow an app. They do so only to a host that has no other app and no rule.
-    fn find_site_to_copy(&self, app: &AppAtHost, table: &Table) -> Option<Site> {
-        let site = &app.url.site;
-        let has_rules = self.values.rules_at(site.clone()).next().is_some();
-        if app.place.is_none() || table.is_shared(site) || has_rules {
+    fn find_scope_to_copy(&self, app: &AppAtHost, table: &Table) -> Option<RuleScope> {
+        let scope = &app.url.scope;
+        let has_rules = self.values.rules_at(scope.clone()).next().is_some();
+        if app.place.is_none() || table.is_shared(scope) || has_rules {
             return None;
         }
-        let mut old_sites = self.old_table.app(&app.name)?.sites();
+        let mut old_scopes = self.old_table.app(&app.name)?.scopes();
         // the hosts that it leaves come first
-        old_sites.sort_by_key(|old| {
+        old_scopes.sort_by_key(|old| {
             table
                 .apps_at(old)
                 .iter()
                 .any(|other| other.is_app(&app.name))
         });
-        old_sites
+        old_scopes
             .into_iter()
-            .find(|old| old != site && self.old_values.rules_at(old.clone()).next().is_some())
+            .find(|old| old != scope && self.old_values.rules_at(old.clone()).next().is_some())
     }
 
     /// Gives an app the values of its old host's rule. What no app can have, such as `send_groups`, stays a rule.
@@ -345,7 +345,7 @@ impl Edit<'_> {
 
 /// Whether an app still has its pages. With a whole host, its URL is only the start page.
 fn keeps_pages(old: &AppAtHost, new: &AppAtHost) -> bool {
-    if old.url.site != new.url.site {
+    if old.url.scope != new.url.scope {
         return false;
     }
     let is_unchanged = has_same_url(old, new) && old.access.is_client == new.access.is_client;

@@ -1,8 +1,8 @@
 //! Rules: a change of a row of the table goes to the app or the rule that the row comes from.
 
 use sojourn_base::config::{
-    AccessRule, AppConfig, Aspect, Collection, Member, OwnAccess, Policy, Setting, Site, Target,
-    Value, ValueKey,
+    AccessRule, AppConfig, Aspect, Collection, Member, OwnAccess, Policy, RuleScope, Setting,
+    Target, Value, ValueKey,
 };
 use sojourn_base::error::{Error, Result};
 
@@ -99,16 +99,16 @@ impl Edit<'_> {
 
     /// Whether the first rule for a host must leave its apps the rules of the wildcards.
     fn must_inherit(&self, host: &Target) -> bool {
-        if !host.is_whole_site() {
+        if !host.is_whole_scope() {
             return false;
         }
         let mut of_wildcards = host
-            .site
+            .scope
             .wildcards()
-            .flat_map(|site| self.old_values.rules_at(site));
+            .flat_map(|scope| self.old_values.rules_at(scope));
         let would_hide =
             self.intent.keeps_wildcards && of_wildcards.any(|(_, rule)| rule.restricts());
-        let apps = self.old_table.apps_at(&host.site).iter();
+        let apps = self.old_table.apps_at(&host.scope).iter();
         apps.filter(|app| app.place.is_some() && !app.access.own.is_empty())
             .any(|app| would_hide || app.has_whole_host() || app.covers_rest_of_host)
     }
@@ -143,7 +143,7 @@ impl Edit<'_> {
         };
         let written = self.old_values.policy_at(target);
         let base = written.unwrap_or(&blank);
-        let is_shared_host = target.is_whole_site() && self.old_table.is_shared(&target.site);
+        let is_shared_host = target.is_whole_scope() && self.old_table.is_shared(&target.scope);
         let holds_groups = apps.is_empty() || written.and_then(people_of).is_some();
         let holds_options = is_shared_host || written.is_some();
         let mut rule = match destination {
@@ -174,7 +174,7 @@ impl Edit<'_> {
         let key = ValueKey::Rule(target.clone());
         let is_written = self.old_values.contains(&key);
         let mut apps = self.old_table.source_apps(target);
-        let at_host = self.old_table.apps_at(&target.site).iter();
+        let at_host = self.old_table.apps_at(&target.scope).iter();
         apps.extend(at_host.filter(|app| {
             let makes_up_row = !is_written && app.begins_at(target);
             let is_meant = app.url == *target || makes_up_row;
@@ -220,7 +220,7 @@ impl Edit<'_> {
         let mut rows = Vec::new();
         for app in apps.iter().filter(|app| !app.is_removed) {
             if let Some(client) = table.app(&app.name).filter(|app| app.is_client()) {
-                rows.extend(list_rows_elsewhere(client, &app.url.site, table));
+                rows.extend(list_rows_elsewhere(client, &app.url.scope, table));
                 rows.extend(find_sign_in_row(client, adds_sign_in, table));
             }
         }
@@ -234,7 +234,7 @@ impl Edit<'_> {
 
     /// The client whose sign-in this is, if it has values of its own and the change does not remove it.
     fn find_client<'t>(&self, target: &'t Target) -> Option<Client<'t>> {
-        let Site::App(name) = &target.site else {
+        let RuleScope::App(name) = &target.scope else {
             return None;
         };
         let own = self.old_table.app(name)?.access.for_sign_in();
@@ -355,16 +355,16 @@ fn edit_app(
 }
 
 /// The rows for the pages of a client on all its hosts but one.
-fn list_rows_elsewhere(client: &AppConfig, except: &Site, table: &Table) -> Vec<AccessRule> {
-    let sites = client.sites().into_iter().filter(|site| site != except);
-    let mut rows = table.rows.rules_of(sites);
+fn list_rows_elsewhere(client: &AppConfig, except: &RuleScope, table: &Table) -> Vec<AccessRule> {
+    let scopes = client.scopes().into_iter().filter(|scope| scope != except);
+    let mut rows = table.rows.rules_of(scopes);
     rows.retain(|row| table.is_page_of(&row.target, &client.name));
     rows
 }
 
 /// The row `app:NAME`. If the table has none, `adds_missing` builds it from the values in effect.
 fn find_sign_in_row(client: &AppConfig, adds_missing: bool, table: &Table) -> Option<AccessRule> {
-    let target = Target::from(Site::of_app(&client.name)?);
+    let target = Target::from(RuleScope::of_app(&client.name)?);
     let policy = match table.rows.policy_at(&target) {
         Some(row) => row.clone(),
         None if adds_missing => table.access_of(client).apply_to(&Policy::clients_only()),
@@ -404,7 +404,7 @@ pub(super) fn edit_rule(rule: &Policy, changes: &OwnAccess) -> Policy {
 /// The rule for a page, exempt from each condition of its app that would change it.
 pub(super) fn with_exemptions(page: &Target, rule: &Policy, table: &Table) -> Policy {
     let mut exempted = rule.clone();
-    if !page.is_whole_site() && !rule.inherits {
+    if !page.is_whole_scope() && !rule.inherits {
         let mut conditions = OwnAccess::default();
         for app in table.apps_around(page).into_iter().rev() {
             conditions.merge(app.access.own.conditions());

@@ -3,7 +3,7 @@
 //! Behind another proxy, that URL may be only the start page. The built-in proxy sends an app nothing outside it.
 
 use serde_json::json;
-use sojourn_base::config::{AppConfig, Aspect, Member, OwnAccess, Policy, Site, WholeHost};
+use sojourn_base::config::{AppConfig, Aspect, Member, OwnAccess, Policy, RuleScope, WholeHost};
 
 use super::rules::edit_rule;
 use super::{Edit, EditKind};
@@ -16,8 +16,8 @@ impl Edit<'_> {
     /// Commands store `whole_host = true` by themselves, so that value is the admin's only if a file has it.
     pub(super) fn release_hosts(&mut self) {
         let rules = self.intent.entered.rules();
-        for (host, rule) in rules.filter(|(target, _)| target.is_whole_site()) {
-            for app in self.old_table.apps_at(&host.site) {
+        for (host, rule) in rules.filter(|(target, _)| target.is_whole_scope()) {
+            for app in self.old_table.apps_at(&host.scope) {
                 if app.has_whole_host() && app.url != *host && people_of(rule).is_some() {
                     self.hand_over(
                         app,
@@ -64,7 +64,7 @@ impl Edit<'_> {
     /// Writes the `conditions` of an app into the rules for the pages that had them, and would lose them.
     fn keep_on_pages(&mut self, app: &AppAtHost, conditions: &OwnAccess) {
         let table = self.new_table();
-        for (page, old_row) in self.old_table.rows.rules_at(app.url.site.clone()) {
+        for (page, old_row) in self.old_table.rows.rules_at(app.url.scope.clone()) {
             let was_its_page = self
                 .old_table
                 .owner(page)
@@ -91,7 +91,7 @@ impl Edit<'_> {
 
     fn release_host(&mut self, app: &AppAtHost) {
         let AppAtHost { name, url, .. } = app;
-        let host = &url.site;
+        let host = &url.scope;
         let key = Member::AppWholeHost.of(name);
         if app.is_removed {
             let mut access = app.access.clone();
@@ -145,7 +145,7 @@ impl Edit<'_> {
     /// The app as it was before the change, unless it had other hosts.
     fn old_app_on_same_hosts(&self, app: &AppConfig) -> Option<&AppConfig> {
         let old = self.old_table.app(&app.name)?;
-        (old.sites() == app.sites()).then_some(old)
+        (old.scopes() == app.scopes()).then_some(old)
     }
 
     /// On a shared host, new groups apply only to the app's own pages, so that its neighbours do not change.
@@ -161,9 +161,9 @@ impl Edit<'_> {
         let old = self.old_app_on_same_hosts(app);
         let gets_first_groups = old.is_none_or(|old| old.wanted.is_none());
         let another_covers_host = app
-            .sites()
+            .scopes()
             .iter()
-            .flat_map(|site| table.apps_at(site))
+            .flat_map(|scope| table.apps_at(scope))
             .any(|other| other.covers_rest_of_host && !other.is_app(&app.name));
         if gets_first_groups || another_covers_host {
             WholeHost::No
@@ -178,15 +178,15 @@ impl Edit<'_> {
         let old = self.old_app_on_same_hosts(app).unwrap_or(app);
         let sign_in_rule = self
             .old_values
-            .policy_at(&Site::App(app.name.clone()).into());
+            .policy_at(&RuleScope::App(app.name.clone()).into());
         let app_people = old
             .wanted
             .clone()
             .or_else(|| sign_in_rule.and_then(people_of));
         let host_people: Vec<Policy> = app
-            .sites()
+            .scopes()
             .into_iter()
-            .filter_map(|site| people_of(self.values.policy_at(&site.into())?))
+            .filter_map(|scope| people_of(self.values.policy_at(&scope.into())?))
             .collect();
         let has_host_rule = !host_people.is_empty();
         let rules_agree =

@@ -37,7 +37,7 @@ pub(super) fn check_groups_apply(
         let (Some(url), Some(wanted)) = (target_of_url(app), &app.wanted) else {
             continue;
         };
-        if url.is_whole_site() || policy_for(&url, &table.rows).people() == *wanted {
+        if url.is_whole_scope() || policy_for(&url, &table.rows).people() == *wanted {
             continue;
         }
         let mut covering = list_covering(&url, values).into_iter();
@@ -113,7 +113,7 @@ fn audiences_of_methods(rules: &AccessRules, app: &AppConfig) -> Vec<Audience> {
     let Some(url) = target_of_url(app).filter(|_| !app.is_client()) else {
         return Vec::new();
     };
-    let host = url.site.to_string();
+    let host = url.scope.to_string();
     let mut methods = BTreeSet::from([OTHER_METHOD]);
     rules.list_named(&host, &mut BTreeSet::new(), &mut methods);
     let probes = methods

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_base::config::{AppConfig, Site, Target, is_at_or_below, web_origin};
+use sojourn_base::config::{AppConfig, RuleScope, Target, is_at_or_below, web_origin};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
@@ -87,12 +87,12 @@ pub(super) fn compare_pages<'a>(
     let [Some(old), Some(new)] = &[earlier, app].map(start_page) else {
         return Vec::new();
     };
-    let site = Site::Host(old.host().to_owned());
+    let scope = RuleScope::Host(old.host().to_owned());
     let was_alone = || {
         before
             .apps
             .iter()
-            .all(|other| other.name == earlier.name || !other.sites().contains(&site))
+            .all(|other| other.name == earlier.name || !other.scopes().contains(&scope))
     };
     let mut hosts = after.table.hosts_of(&app.name).into_iter();
     let gets_only_its_path = hosts.any(|app| app.access.is_routed_by_path);

@@ -33,8 +33,8 @@ use std::collections::BTreeSet;
 pub use app_options::find_options;
 pub use comparison::AccessChange;
 use sojourn_base::config::{
-    AppConfig, Collection, Member, Policy, SettingValues, SettingsProblem, Site, Target, Value,
-    ValueKey,
+    AppConfig, Collection, Member, Policy, RuleScope, SettingValues, SettingsProblem, Target,
+    Value, ValueKey,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
@@ -86,11 +86,11 @@ impl<'a> Snapshot<'a> {
     fn is_of_other(&self, name: &str, host: &str, path: &str) -> bool {
         let page = Target {
             path: path.to_owned(),
-            ..Site::Host(host.to_owned()).into()
+            ..RuleScope::Host(host.to_owned()).into()
         };
         let owner = self.table.owner(&page).and_then(|app| app.place.as_ref());
         owner.is_some_and(|place| {
-            !place.is_whole_site()
+            !place.is_whole_scope()
                 && self
                     .table
                     .hosts_of(name)
@@ -218,7 +218,7 @@ fn assess_rules(
             && intent.kind != EditKind::UndoLast
         {
             // so are new options, for the app's own rows
-            let own = Target::from(Site::App(app.name.clone()));
+            let own = Target::from(RuleScope::App(app.name.clone()));
             let places = table
                 .hosts_of(&app.name)
                 .into_iter()
@@ -287,7 +287,8 @@ fn check_apps_without_groups(
         let may_inherit = is_new || has_no_groups_in_file;
         let has_own_rule = rule_on_app(&rules[2], app).is_some_and(|ruling| {
             let mut targets = ruling.rules().map(|rule| &rule.target);
-            targets.any(|target| !target.is_whole_site() || matches!(target.site, Site::App(_)))
+            targets
+                .any(|target| !target.is_whole_scope() || matches!(target.scope, RuleScope::App(_)))
         });
         let inherits_unasked = !may_inherit && !has_own_rule;
         let is_unintended = exceeds(&now, &written) || inherits_unasked;
@@ -367,7 +368,7 @@ fn check_keeps_sign_in(before: &Table, values: &SettingValues, intent: &Intent) 
         // a machine keeps its record, so the grants of its users would return, too
         let is_guarded = |client: &AppConfig| client.connection.device || app.connection.machine;
         let client = before.app(name).filter(|client| client.is_client());
-        let own = ValueKey::Rule(Site::App(name.clone()).into());
+        let own = ValueKey::Rule(RuleScope::App(name.clone()).into());
         let loses_values = !app.access.is_empty()
             && app.url.is_empty()
             && before.rows.contains(&own)
@@ -394,7 +395,7 @@ fn drop_rules_without_client(
     let clients = apps.iter().filter(|app| app.is_client());
     let clients: BTreeSet<&String> = clients.map(|app| &app.name).collect();
     let is_orphan =
-        |target: &&Target| matches!(&target.site, Site::App(name) if !clients.contains(name));
+        |target: &&Target| matches!(&target.scope, RuleScope::App(name) if !clients.contains(name));
     let orphans: Vec<Target> = values
         .rules()
         .map(|(target, _)| target)

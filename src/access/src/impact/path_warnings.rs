@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_base::config::{AccessRule, AppConfig, SettingValues, Site, Target};
+use sojourn_base::config::{AccessRule, AppConfig, RuleScope, SettingValues, Target};
 
 use super::Snapshot;
 use super::report::{find_restriction, list};
@@ -56,7 +56,7 @@ fn list_proxied(snapshot: &Snapshot<'_>, host: &str) -> BTreeSet<String> {
 /// Browsers do not keep apps apart by their paths.
 fn warn_of_shared_origins(before: &Snapshot<'_>, after: &Snapshot<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
-    for host in after.table.hosts.keys().map(Site::to_string) {
+    for host in after.table.hosts.keys().map(RuleScope::to_string) {
         let earlier = list_proxied(before, &host);
         let apps = list_proxied(after, &host);
         if apps.len() > 1 && !apps.is_subset(&earlier) {
@@ -75,9 +75,9 @@ fn warn_of_shared_origins(before: &Snapshot<'_>, after: &Snapshot<'_>) -> Vec<St
 fn warn_of_wider_pages(app: &AppConfig, table: &Table) -> Option<String> {
     let wanted = Audience::from(app.wanted.as_ref()?);
     let rows = app
-        .sites()
+        .scopes()
         .into_iter()
-        .flat_map(|site| table.rows.rules_at(site));
+        .flat_map(|scope| table.rows.rules_at(scope));
     let wider: BTreeSet<String> = rows
         .filter(|(_, row)| Audience::from(&row.people()).exceeds(&wanted))
         .filter(|(page, _)| {
@@ -110,10 +110,10 @@ fn warn_of_missed_apps(
         .hosts
         .values()
         .flatten()
-        .filter(|app| !app.is_removed && !app.access.is_client && !app.url.is_whole_site())
+        .filter(|app| !app.is_removed && !app.access.is_client && !app.url.is_whole_scope())
     {
-        let mut sites = app.url.site.with_wildcards().map(Target::from);
-        if let Some(rule) = sites.find(|site| changed.contains(site))
+        let mut scopes = app.url.scope.with_wildcards().map(Target::from);
+        if let Some(rule) = scopes.find(|scope| changed.contains(scope))
             && table.rows.policy_at(&rule).is_some()
             && after.app(&app.name).is_some_and(|app| app.wanted.is_none())
             && Audience::from(&policy_for(&app.url, &table.rows)).exceeds(&Audience::from(
@@ -153,19 +153,19 @@ fn warn_of_first_paths(
     after: &Snapshot<'_>,
     changed: &BTreeSet<&Target>,
 ) -> Vec<String> {
-    let has_paths = |moment: &Snapshot<'_>, site: &Site| {
-        let rules = moment.values.rules_of(site.with_wildcards());
+    let has_paths = |moment: &Snapshot<'_>, scope: &RuleScope| {
+        let rules = moment.values.rules_of(scope.with_wildcards());
         rules.iter().any(|rule| !rule.target.path.is_empty())
     };
     let with_paths = changed.iter().filter(|target| !target.path.is_empty());
-    let sites: BTreeSet<&Site> = with_paths.map(|target| &target.site).collect();
-    sites
+    let scopes: BTreeSet<&RuleScope> = with_paths.map(|target| &target.scope).collect();
+    scopes
         .into_iter()
-        .filter(|site| before.table.is_shared(site))
-        .filter(|site| !has_paths(before, site) && has_paths(after, site))
-        .map(|site| {
+        .filter(|scope| before.table.is_shared(scope))
+        .filter(|scope| !has_paths(before, scope) && has_paths(after, scope))
+        .map(|scope| {
             format!(
-                "{site} now has a rule for a path, so it refuses paths with %2F or // for all its apps\n  hint: GitLab, \
+                "{scope} now has a rule for a path, so it refuses paths with %2F or // for all its apps\n  hint: GitLab, \
                  RabbitMQ and npm registries need such paths; give them a host of their own"
             )
         })

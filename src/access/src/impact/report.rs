@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sojourn_base::config::{Policy, RuleOptions, Site, Target};
+use sojourn_base::config::{Policy, RuleOptions, RuleScope, Target};
 
 use super::comparison::Comparison;
 use super::{AccessReport, Snapshot, apps};
@@ -24,8 +24,8 @@ pub(super) fn compare(
 ) -> AccessReport {
     let mut changes = Vec::new();
     let mut gains = BTreeSet::new();
-    for (site, changed_paths) in list_affected(after, changed) {
-        let host = site.to_string();
+    for (scope, changed_paths) in list_affected(after, changed) {
+        let host = scope.to_string();
         let (mut paths, mut methods) = (BTreeSet::new(), BTreeSet::new());
         before.rules.list_named(&host, &mut paths, &mut methods);
         after.rules.list_named(&host, &mut paths, &mut methods);
@@ -38,7 +38,7 @@ pub(super) fn compare(
             if probes.iter().any(Comparison::opens) {
                 gains.insert(Target {
                     path: path.to_owned(),
-                    ..site.clone().into()
+                    ..scope.clone().into()
                 });
             }
             changes.extend(probes.into_iter().filter_map(Comparison::into_change));
@@ -52,7 +52,7 @@ pub(super) fn compare(
             probes.extend(pages.into_iter().filter(Comparison::opens));
         }
         if probes.iter().any(Comparison::opens) {
-            gains.insert(Target::from(Site::App(app.name.clone())));
+            gains.insert(Target::from(RuleScope::App(app.name.clone())));
         }
         changes.extend(probes.into_iter().filter_map(Comparison::into_change));
     }
@@ -72,24 +72,27 @@ pub(super) fn compare(
 fn list_affected(
     after: &Snapshot<'_>,
     changed: &BTreeSet<&Target>,
-) -> BTreeMap<Site, BTreeSet<String>> {
-    let mut paths: BTreeMap<Site, BTreeSet<String>> = BTreeMap::new();
+) -> BTreeMap<RuleScope, BTreeSet<String>> {
+    let mut paths: BTreeMap<RuleScope, BTreeSet<String>> = BTreeMap::new();
     for target in changed
         .iter()
-        .filter(|target| !matches!(target.site, Site::App(_)))
+        .filter(|target| !matches!(target.scope, RuleScope::App(_)))
     {
-        let of_site = paths.entry(target.site.clone()).or_default();
-        of_site.insert(target.path.to_ascii_lowercase());
+        let of_scope = paths.entry(target.scope.clone()).or_default();
+        of_scope.insert(target.path.to_ascii_lowercase());
     }
-    if !paths.keys().any(|site| matches!(site, Site::Subdomains(_))) {
+    if !paths
+        .keys()
+        .any(|scope| matches!(scope, RuleScope::Subdomains(_)))
+    {
         return paths;
     }
-    let named = after.values.rules().map(|(target, _)| &target.site);
-    let sites: BTreeSet<&Site> = named.chain(paths.keys()).collect();
-    let with_paths = sites.into_iter().map(|site| {
-        let inherited = site.with_wildcards().filter_map(|site| paths.get(&site));
+    let named = after.values.rules().map(|(target, _)| &target.scope);
+    let scopes: BTreeSet<&RuleScope> = named.chain(paths.keys()).collect();
+    let with_paths = scopes.into_iter().map(|scope| {
+        let inherited = scope.with_wildcards().filter_map(|scope| paths.get(&scope));
         (
-            site.clone(),
+            scope.clone(),
             inherited.flatten().cloned().collect::<BTreeSet<_>>(),
         )
     });
@@ -133,15 +136,15 @@ fn warn_of_outranking_hosts(
     after: &Snapshot<'_>,
     changed: &BTreeSet<&Target>,
 ) -> Vec<String> {
-    let mut restrictions: BTreeMap<&Site, Vec<(&Target, Policy)>> = BTreeMap::new();
+    let mut restrictions: BTreeMap<&RuleScope, Vec<(&Target, Policy)>> = BTreeMap::new();
     for target in changed
         .iter()
-        .filter(|target| matches!(target.site, Site::Subdomains(_)))
+        .filter(|target| matches!(target.scope, RuleScope::Subdomains(_)))
     {
         let policy = after.values.policy_at(target);
         let policy = policy.filter(|policy| policy.restricts());
         restrictions
-            .entry(&target.site)
+            .entry(&target.scope)
             .or_default()
             .extend(policy.map(|policy| (*target, find_restriction(before, target, policy))));
     }
@@ -149,16 +152,16 @@ fn warn_of_outranking_hosts(
         return Vec::new();
     }
     let mut missed: BTreeMap<&Target, BTreeSet<String>> = BTreeMap::new();
-    let sites: BTreeSet<&Site> = after
+    let scopes: BTreeSet<&RuleScope> = after
         .values
         .rules()
-        .map(|(target, _)| &target.site)
+        .map(|(target, _)| &target.scope)
         .collect();
-    for site in sites {
-        let host = site.to_string();
-        for (target, policy) in site
+    for scope in scopes {
+        let host = scope.to_string();
+        for (target, policy) in scope
             .wildcards()
-            .filter_map(|site| restrictions.get(&site))
+            .filter_map(|scope| restrictions.get(&scope))
             .flatten()
         {
             let is_wider = |method: &str| {
@@ -204,7 +207,7 @@ fn warn_of_unaffected_clients(
     after: &Snapshot<'_>,
     changed: &BTreeSet<&Target>,
 ) -> Option<String> {
-    let sites: BTreeSet<&Site> = changed.iter().map(|target| &target.site).collect();
+    let scopes: BTreeSet<&RuleScope> = changed.iter().map(|target| &target.scope).collect();
     let mut names = BTreeSet::new();
     for app in after.apps {
         // the rows of its hosts move with it, and nobody means to change its sign-in
@@ -214,10 +217,11 @@ fn warn_of_unaffected_clients(
         {
             continue;
         }
-        let own = Site::App(app.name.clone());
-        let has_own = !sites.contains(&own) && after.values.policy_at(&own.into()).is_some();
-        let is_changed = |site: &Site| site.with_wildcards().any(|site| sites.contains(&site));
-        if has_own && app.wanted.is_none() && app.sites().iter().any(is_changed) {
+        let own = RuleScope::App(app.name.clone());
+        let has_own = !scopes.contains(&own) && after.values.policy_at(&own.into()).is_some();
+        let is_changed =
+            |scope: &RuleScope| scope.with_wildcards().any(|scope| scopes.contains(&scope));
+        if has_own && app.wanted.is_none() && app.scopes().iter().any(is_changed) {
             names.insert(app.name.clone());
         }
     }

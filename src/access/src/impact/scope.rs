@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use sojourn_base::config::{
-    AppConfig, Collection, Setting, SettingValues, SettingsProblem, Site, Target, ValueKey,
+    AppConfig, Collection, RuleScope, Setting, SettingValues, SettingsProblem, Target, ValueKey,
 };
 use sojourn_base::error::Result;
 
@@ -19,7 +19,7 @@ pub(super) struct Scope<'a> {
     intent: &'a Intent,
     old_table: &'a Table,
     /// Apps, and the hosts and wildcards of rules and removed apps.
-    sites: BTreeSet<Site>,
+    scopes: BTreeSet<RuleScope>,
 }
 
 impl<'a> Scope<'a> {
@@ -37,16 +37,16 @@ impl<'a> Scope<'a> {
             .keys()
             .filter(|key| is_command || !intent.entered.agrees_with(&old_table.rows, key));
         let changed = old_values.differences(asked);
-        let mut sites: BTreeSet<Site> = entered.filter_map(site_of).collect();
-        sites.extend(changed.iter().filter_map(site_of));
+        let mut scopes: BTreeSet<RuleScope> = entered.filter_map(scope_of).collect();
+        scopes.extend(changed.iter().filter_map(scope_of));
         if !is_command {
             let apps = intent.file.of_setting(Setting::Apps);
-            sites.extend(apps.filter_map(|(key, _)| site_of(key)));
+            scopes.extend(apps.filter_map(|(key, _)| scope_of(key)));
         }
         Self {
             intent,
             old_table,
-            sites,
+            scopes,
         }
     }
 
@@ -56,7 +56,7 @@ impl<'a> Scope<'a> {
         if self.intent.kind == EditKind::UndoLast {
             return Ok(());
         }
-        self.sites
+        self.scopes
             .extend(self.intent.list_claimed_hosts(table).cloned());
         let Some(gain) = gains.iter().find(|gain| !self.names(gain, table)) else {
             return Ok(());
@@ -70,36 +70,38 @@ impl<'a> Scope<'a> {
     }
 
     fn names(&self, gain: &Target, table: &Table) -> bool {
-        self.names_site(&gain.site)
-            || match &gain.site {
-                Site::App(name) => {
+        self.names_scope(&gain.scope)
+            || match &gain.scope {
+                RuleScope::App(name) => {
                     table.app(name).is_some_and(|app| self.names_host_of(app))
                         || table
                             .enclosing_apps(name)
                             .any(|outer| self.names_outer_app(outer))
                 }
-                Site::Host(_) | Site::Subdomains(_) => self.names_app_at(gain, table),
+                RuleScope::Host(_) | RuleScope::Subdomains(_) => self.names_app_at(gain, table),
             }
     }
 
     fn names_app(&self, app: &AppAtHost) -> bool {
-        self.sites.contains(&Site::App(app.name.clone()))
+        self.scopes.contains(&RuleScope::App(app.name.clone()))
     }
 
     fn names_outer_app(&self, outer: &AppAtHost) -> bool {
         self.names_app(outer) && self.intent.reaches_inner_apps(outer, self.old_table)
     }
 
-    fn names_site(&self, site: &Site) -> bool {
-        site.with_wildcards().any(|site| self.sites.contains(&site))
+    fn names_scope(&self, scope: &RuleScope) -> bool {
+        scope
+            .with_wildcards()
+            .any(|scope| self.scopes.contains(&scope))
     }
 
     fn names_host_of(&self, app: &AppConfig) -> bool {
         let urls = app.connection.callbacks.iter().chain([&app.url]);
         urls.filter_map(|url| AccessTarget::of_url(url).ok())
-            .map(|url| Site::Host(url.host().to_owned()))
-            .chain(app.sites())
-            .any(|site| self.names_site(&site))
+            .map(|url| RuleScope::Host(url.host().to_owned()))
+            .chain(app.scopes())
+            .any(|scope| self.names_scope(&scope))
     }
 
     /// Whether a page lies inside a named app, or on its host and belongs to no other.
@@ -115,7 +117,7 @@ impl<'a> Scope<'a> {
         let mut owners = tables.into_iter().filter_map(|table| table.owner(page));
         let mut at_host = tables
             .into_iter()
-            .flat_map(|table| table.apps_at(&page.site));
+            .flat_map(|table| table.apps_at(&page.scope));
         let is_free_on_named_host = at_host.any(is_named) && !owners.clone().any(protects_page);
         let is_inside_named = table
             .apps_around(page)
@@ -125,13 +127,13 @@ impl<'a> Scope<'a> {
     }
 }
 
-fn site_of(key: &ValueKey) -> Option<Site> {
+fn scope_of(key: &ValueKey) -> Option<RuleScope> {
     match key {
-        ValueKey::Rule(target) => Some(target.site.clone()),
-        ValueKey::RemovedApp(name) => Some(Target::parse(name.split_once('@')?.1).ok()?.site),
+        ValueKey::Rule(target) => Some(target.scope.clone()),
+        ValueKey::RemovedApp(name) => Some(Target::parse(name.split_once('@')?.1).ok()?.scope),
         ValueKey::Table(..) | ValueKey::Member(..) => {
             let is_app = key.table() == Collection::Apps.of(key.name());
-            is_app.then(|| Site::App(key.name().to_owned()))
+            is_app.then(|| RuleScope::App(key.name().to_owned()))
         }
         ValueKey::Setting(_) => None,
     }

@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sojourn_base::config::{
-    AppConfig, Member, Origin, ProxyRoute, SettingValues, SettingsProblem, Site, Target,
+    AppConfig, Member, Origin, ProxyRoute, RuleScope, SettingValues, SettingsProblem, Target,
     is_at_or_below,
 };
 use sojourn_base::error::{Error, Result};
@@ -89,7 +89,7 @@ pub(super) fn warn_of_released(before: &Snapshot<'_>, after: &Snapshot<'_>) -> V
     let proxied = list_proxied(after);
     let mut warnings = Vec::new();
     for (owner, old) in list_proxied(before) {
-        let Some(site) = &old.via else { continue };
+        let Some(scope) = &old.via else { continue };
         for server in &old.upstreams {
             let is_still_owned = proxied
                 .iter()
@@ -100,9 +100,9 @@ pub(super) fn warn_of_released(before: &Snapshot<'_>, after: &Snapshot<'_>) -> V
             for (app, route) in &proxied {
                 if app.name != owner.name && route.via.is_none() && may_reach(route, server) {
                     warnings.push(format!(
-                        "at {site}, users of the app {app} may now reach {server}, the former upstream of {owner}\n  \
-                         hint: stop that service, set proxy.via_only on {site}, or give {app} --via",
-                        site = site.name,
+                        "at {scope}, users of the app {app} may now reach {server}, the former upstream of {owner}\n  \
+                         hint: stop that service, set proxy.via_only on {scope}, or give {app} --via",
+                        scope = scope.name,
                         app = app.name,
                         owner = owner.name,
                     ));
@@ -267,8 +267,13 @@ fn find_laxer_place(app: &AppConfig, snapshot: &Snapshot<'_>) -> Option<Target> 
     let place = place_of(app)?;
     let own = snapshot
         .values
-        .policy_at(&Site::of_app(&app.name)?.into())?;
-    let admitted = audience_at(snapshot, &place.site.to_string(), &place.path, OTHER_METHOD);
+        .policy_at(&RuleScope::of_app(&app.name)?.into())?;
+    let admitted = audience_at(
+        snapshot,
+        &place.scope.to_string(),
+        &place.path,
+        OTHER_METHOD,
+    );
     let options = admitted.options()?;
     let lacks_conditions = with_conditions_of(options.clone(), &own.options()) != options;
     let admits_others = admitted.people().exceeds(&Audience::from(&own.people()));
@@ -355,7 +360,7 @@ fn public_path(route: &ProxyRoute, received: &str) -> String {
 fn host_of(route: &ProxyRoute) -> String {
     route
         .place()
-        .map(|place| place.site.to_string())
+        .map(|place| place.scope.to_string())
         .unwrap_or_default()
 }
 

@@ -5,7 +5,7 @@
 //! so the author of a change gets a warning.
 
 use sojourn_base::backend_rights::UsersRight;
-use sojourn_base::config::{AppConfig, Policy, SettingsProblem, Site, Target, is_at_or_below};
+use sojourn_base::config::{AppConfig, Policy, RuleScope, SettingsProblem, Target, is_at_or_below};
 use sojourn_base::error::Result;
 use sojourn_store::state::User;
 
@@ -82,10 +82,10 @@ fn find_foreign_row<'a>(
             let is_own = |other: &AppAtHost| {
                 other.name == app.name && (!other.is_removed || known.contains(group))
             };
-            let is_confined = match &target.site {
-                Site::App(name) => *name == app.name,
-                Site::Host(_) => covers_only_own_pages(target, table, is_own),
-                Site::Subdomains(_) => false,
+            let is_confined = match &target.scope {
+                RuleScope::App(name) => *name == app.name,
+                RuleScope::Host(_) => covers_only_own_pages(target, table, is_own),
+                RuleScope::Subdomains(_) => false,
             };
             if !is_confined {
                 return Some((group, format!("the rule for {target}")));
@@ -96,7 +96,7 @@ fn find_foreign_row<'a>(
 }
 
 fn covers_only_own_pages(row: &Target, table: &Table, is_own: impl Fn(&AppAtHost) -> bool) -> bool {
-    let at_host = table.apps_at(&row.site);
+    let at_host = table.apps_at(&row.scope);
     let start = match table.owner(row) {
         Some(owner) => owner.place.as_ref().filter(|_| is_own(owner)),
         // an OIDC client has no place on a host with a rule
@@ -110,7 +110,7 @@ fn covers_only_own_pages(row: &Target, table: &Table, is_own: impl Fn(&AppAtHost
     };
     let others = at_host.iter().filter(|app| !is_own(app));
     others.filter_map(|app| app.place.as_ref()).all(|place| {
-        let mut rows = table.rows.rules_at(row.site.clone());
+        let mut rows = table.rows.rules_at(row.scope.clone());
         let has_closer_row =
             rows.any(|(inner, _)| inner.path.len() > row.path.len() && inner.includes(place));
         let is_covered = is_at_or_below(&place.path, &row.path) && !has_closer_row;
@@ -145,9 +145,9 @@ fn list_receivers(app: &AppConfig, table: &Table) -> Vec<String> {
     let others = table.apps.iter().filter(|other| other.name != app.name);
     let receivers =
         others.filter(|other| other.is_client() || other.hosts().iter().any(gets_header));
-    let sites = table.rows.rules().map(|(target, _)| &target.site);
-    let hosts =
-        sites.filter(|site| !matches!(site, Site::App(_)) && table.apps_at(site).is_empty());
+    let scopes = table.rows.rules().map(|(target, _)| &target.scope);
+    let hosts = scopes
+        .filter(|scope| !matches!(scope, RuleScope::App(_)) && table.apps_at(scope).is_empty());
     let hosts = hosts.map(ToString::to_string).filter(gets_header);
     let mut names: Vec<String> = receivers
         .map(|receiver| receiver.name.clone())

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sojourn_base::config::{
-    AccessValue, AppConfig, Aspect, OwnAccess, ProxyRoute, Setting, SettingValues, Site, Target,
-    Value, ValueKey, WholeHost, is_at_or_below,
+    AccessValue, AppConfig, Aspect, OwnAccess, ProxyRoute, RuleScope, Setting, SettingValues,
+    Target, Value, ValueKey, WholeHost, is_at_or_below,
 };
 
 use super::rows::people_of;
@@ -45,19 +45,20 @@ pub struct HostAccess {
 }
 
 impl AppAtHost {
-    fn of_app(app: &AppConfig, site: &Site, has_app_rules: bool) -> Self {
-        let has_sign_in = has_app_rules && app.has_callbacks() && Site::of_app(&app.name).is_some();
+    fn of_app(app: &AppConfig, scope: &RuleScope, has_app_rules: bool) -> Self {
+        let has_sign_in =
+            has_app_rules && app.has_callbacks() && RuleScope::of_app(&app.name).is_some();
         let routed = app.route.as_ref().and_then(ProxyRoute::place);
         let url = routed
             .or_else(|| target_of_url(app))
-            .filter(|url| url.site == *site)
-            .unwrap_or_else(|| site.clone().into());
+            .filter(|url| url.scope == *scope)
+            .unwrap_or_else(|| scope.clone().into());
         let access = HostAccess {
             own: app.access.clone(),
             whole_host: app.whole_host,
-            is_client: has_sign_in && !app.is_proxied_at(site),
+            is_client: has_sign_in && !app.is_proxied_at(scope),
             is_replaced: false,
-            is_routed_by_path: !url.is_whole_site() && app.route.is_some(),
+            is_routed_by_path: !url.is_whole_scope() && app.route.is_some(),
         };
         Self {
             name: app.name.clone(),
@@ -92,12 +93,12 @@ impl AppAtHost {
     }
 
     pub fn has_whole_host(&self) -> bool {
-        self.place.as_ref().is_some_and(Target::is_whole_site)
+        self.place.as_ref().is_some_and(Target::is_whole_scope)
     }
 
     /// Whether it has pages below a path of its own, which no rule above that path opens.
     pub fn is_at_path(&self) -> bool {
-        !self.access.is_client && !self.url.is_whole_site()
+        !self.access.is_client && !self.url.is_whole_scope()
     }
 
     /// Whether an app at this URL lies inside it. `/wiki` does not enclose `/ci`, even if it has the whole host.
@@ -161,21 +162,21 @@ pub(super) fn list_by_host(
     values: &SettingValues,
     apps: &[AppConfig],
     has_app_rules: bool,
-) -> BTreeMap<Site, Vec<AppAtHost>> {
-    let mut hosts: BTreeMap<Site, Vec<AppAtHost>> = BTreeMap::new();
+) -> BTreeMap<RuleScope, Vec<AppAtHost>> {
+    let mut hosts: BTreeMap<RuleScope, Vec<AppAtHost>> = BTreeMap::new();
     for (key, value) in values.of_setting(Setting::Access) {
         if let Some(app) = AppAtHost::of_removed_app(key, value) {
-            hosts.entry(app.url.site.clone()).or_default().push(app);
+            hosts.entry(app.url.scope.clone()).or_default().push(app);
         }
     }
     for app in apps {
-        for site in app.sites() {
-            let at_host = AppAtHost::of_app(app, &site, has_app_rules);
-            hosts.entry(site).or_default().push(at_host);
+        for scope in app.scopes() {
+            let at_host = AppAtHost::of_app(app, &scope, has_app_rules);
+            hosts.entry(scope).or_default().push(at_host);
         }
     }
-    for (site, apps) in &mut hosts {
-        assign_places(&site.clone().into(), apps, values);
+    for (scope, apps) in &mut hosts {
+        assign_places(&scope.clone().into(), apps, values);
     }
     hosts
 }
@@ -239,5 +240,5 @@ fn may_have_host(app: &AppAtHost, apps: &[AppAtHost], host: &Target) -> bool {
         apps.iter()
             .any(|other| other.is_removed && other.name == app.name)
     };
-    !has_left_host && !host.site.is_loopback()
+    !has_left_host && !host.scope.is_loopback()
 }

@@ -103,12 +103,12 @@ impl Ceiling<'_> {
 
     /// Whether a rule makes a page public that is not the app's, such as `/api` above the app at `/api/users`.
     fn is_foreign_public_page(&self, rule: Rule<'_>) -> bool {
-        rule.policy.is_public() && !rule.target.is_whole_site() && !self.is_own(rule.target)
+        rule.policy.is_public() && !rule.target.is_whole_scope() && !self.is_own(rule.target)
     }
 
     /// Whether a rule names the app's host, and its path or a longer one.
     fn is_own(&self, rule: &Target) -> bool {
-        rule.site == self.url.site && self.url.includes(rule)
+        rule.scope == self.url.scope && self.url.includes(rule)
     }
 }
 
@@ -135,8 +135,8 @@ pub(super) fn limit_pages(
 fn list_pages(place: &Target, written: &SettingValues) -> Vec<Target> {
     let mut paths = vec![&place.path];
     let mut methods = BTreeSet::from([Vec::new()]);
-    for site in place.site.with_wildcards() {
-        for (target, _) in written.rules_at(site) {
+    for scope in place.scope.with_wildcards() {
+        for (target, _) in written.rules_at(scope) {
             methods.extend(target.methods.iter().map(|method| vec![method.clone()]));
             if place.includes(target) {
                 paths.push(&target.path);
@@ -147,7 +147,7 @@ fn list_pages(place: &Target, written: &SettingValues) -> Vec<Target> {
     let mut pages = Vec::new();
     for path in paths {
         pages.extend(methods.iter().map(|method| Target {
-            site: place.site.clone(),
+            scope: place.scope.clone(),
             path: path.clone(),
             methods: method.clone(),
         }));
@@ -165,7 +165,7 @@ pub(super) fn add_conditions(mut row: Policy, covering: &[Rule<'_>]) -> Policy {
             !policy.inherits || OwnAccess::named_by(policy).has(aspect)
         });
         // the conditions of a whole site are defaults, which the app can replace
-        for rule in deciding.iter().filter(|rule| !rule.target.is_whole_site()) {
+        for rule in deciding.iter().filter(|rule| !rule.target.is_whole_scope()) {
             row = tighten(&row, &OwnAccess::of(rule.policy).only(aspect));
         }
     }

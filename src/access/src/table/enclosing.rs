@@ -4,7 +4,8 @@
 //! demand two memberships, so only the groups that both name pass. If there are none, admins are told what to write.
 
 use sojourn_base::config::{
-    OwnAccess, Policy, RuleOptions, SettingValues, SettingsProblem, Site, Target, Value, ValueKey,
+    OwnAccess, Policy, RuleOptions, RuleScope, SettingValues, SettingsProblem, Target, Value,
+    ValueKey,
 };
 
 use super::app_at_host::AppAtHost;
@@ -28,7 +29,7 @@ impl<'a> Enclosing<'a> {
     ) -> Self {
         let mut rows = SettingValues::default();
         // pages inherit from this row if no rule covers them
-        if let Some(widest) = url.site.with_wildcards().last() {
+        if let Some(widest) = url.scope.with_wildcards().last() {
             rows.insert_rule(widest.into(), Policy::everyone());
         }
         let complete = complete.rules().map(Rule::from);
@@ -49,9 +50,9 @@ impl<'a> Enclosing<'a> {
     ///
     /// The `view` has a row for the whole host, so no row of a wildcard decides in it.
     pub fn confine(&self, people: &Policy, view: &mut SettingValues) {
-        let whole = Target::from(self.url.site.clone());
+        let whole = Target::from(self.url.scope.clone());
         let fallback = admit_only(people.clone(), &policy_for(&whole, view));
-        for row in view.rules_of(std::iter::once(whole.site.clone())) {
+        for row in view.rules_of(std::iter::once(whole.scope.clone())) {
             if row.target.path.len() < self.url.path.len() {
                 view.set(&ValueKey::Rule(row.target), Value::UNSET);
             }
@@ -64,8 +65,8 @@ impl<'a> Enclosing<'a> {
         view.insert_rule(whole, fallback);
         for (page, row) in list_within(&parent, &self.rows) {
             let reaches_app = find_rule(&page, &self.rows).is_some_and(|rule| {
-                let is_open_wildcard = rule.target.site != page.site && !row.restricts();
-                !rule.target.is_whole_site() && !is_open_wildcard
+                let is_open_wildcard = rule.target.scope != page.scope && !row.restricts();
+                !rule.target.is_whole_scope() && !is_open_wildcard
             });
             if reaches_app {
                 view.insert_rule(page, admit_only(common_people(people, &row.people()), &row));
@@ -75,23 +76,23 @@ impl<'a> Enclosing<'a> {
 }
 
 fn replace_defaults(target: &Target, conditions: &OwnAccess, rows: &mut SettingValues) {
-    if let Some(row) = rows.policy_at(target).filter(|_| target.is_whole_site()) {
+    if let Some(row) = rows.policy_at(target).filter(|_| target.is_whole_scope()) {
         rows.insert_rule(target.clone(), conditions.apply_to(row));
     }
 }
 
 /// Whether a rule may restrict the app at this URL from above. A public page is skipped, so that the rule around it applies.
 fn may_restrict(rule: Rule<'_>, url: &Target) -> bool {
-    let is_public_page = rule.policy.is_public() && !rule.target.is_whole_site();
+    let is_public_page = rule.policy.is_public() && !rule.target.is_whole_scope();
     rule.target.path.len() < url.path.len() && !is_public_page
 }
 
 /// The people to whom a rule limits the apps below it. The groups of a whole site are a default, and those of a
 /// host's path are about another service.
 pub(super) fn binding_people(page: &Target, rule: &Policy) -> Policy {
-    let is_service = matches!(page.site, Site::Host(_)) && page.methods.is_empty();
+    let is_service = matches!(page.scope, RuleScope::Host(_)) && page.methods.is_empty();
     let is_open_service = is_service && !rule.is_clients_only();
-    if page.is_whole_site() || is_open_service {
+    if page.is_whole_scope() || is_open_service {
         Policy::everyone()
     } else {
         rule.people()
@@ -154,7 +155,7 @@ fn describe_conflict(
     }
     let (purpose, target) = if rule.methods.is_empty() {
         let at_host = Target {
-            site: page.site.clone(),
+            scope: page.scope.clone(),
             ..rule.clone()
         };
         (

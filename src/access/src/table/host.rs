@@ -100,7 +100,7 @@ impl Host<'_> {
     /// The path above which no rule replaces the groups of a layer.
     fn find_boundary<'a>(&'a self, layer: &Layer<'a>) -> Option<&'a Target> {
         if self.nests_apps() {
-            Some(layer.place).filter(|place| !place.is_whole_site())
+            Some(layer.place).filter(|place| !place.is_whole_scope())
         } else {
             self.find_routed_app(layer.place).map(|app| &app.url)
         }
@@ -134,7 +134,7 @@ impl Host<'_> {
             return self.find_people(self.apps.iter().filter(|app| app.covers_rest_of_host));
         };
         // an app's groups keep the wildcard's public pages away, even if they only repeat the wildcard's groups
-        let outranks_rules = self.nests_apps() && is_named(&self.whole.site, &self.complete);
+        let outranks_rules = self.nests_apps() && is_named(&self.whole.scope, &self.complete);
         let needs_row = outranks_rules || self.find_boundary(layer).is_some();
         self.find_people(layer.apps.iter().copied())
             .or_else(|| layer.values.people().filter(|_| needs_row))
@@ -153,7 +153,7 @@ impl Host<'_> {
         // where apps share a host and repeat the groups of its wildcard, all rules of that wildcard apply
         let is_shared =
             self.apps.len() > 1 && apps.iter().any(|app| app.access.whole_host.is_auto());
-        let may_inherit = is_shared || !is_named(&self.whole.site, &self.complete);
+        let may_inherit = is_shared || !is_named(&self.whole.scope, &self.complete);
         let is_needless = may_inherit
             && self.inheriting.is_empty()
             && policy_for(&self.whole, &self.complete).people() == people;
@@ -223,7 +223,7 @@ impl Host<'_> {
             .filter(|_| self.nests_apps())
             .map_or(0, |url| url.path.len());
         for (target, rule) in self.complete.rules() {
-            if target.is_whole_site() {
+            if target.is_whole_scope() {
                 rows.insert_rule(target.clone(), conditions.apply_to(rule));
             } else if rule.is_public() && target.path.len() < length_min {
                 rows.set(&ValueKey::Rule(target.clone()), Value::UNSET);
@@ -267,13 +267,13 @@ impl Host<'_> {
         let Some(people) = people_of(rule.policy).filter(|people| !people.is_public()) else {
             return;
         };
-        let wildcards = self.whole.site.wildcards();
-        for (original, policy) in wildcards.flat_map(|site| self.complete.rules_at(site)) {
+        let wildcards = self.whole.scope.wildcards();
+        for (original, policy) in wildcards.flat_map(|scope| self.complete.rules_at(scope)) {
             if !rule.target.includes(original) || policy.people().restricts() {
                 continue;
             }
             let page = Target {
-                site: self.whole.site.clone(),
+                scope: self.whole.scope.clone(),
                 ..original.clone()
             };
             let is_copy = self.written.policy_at(&page).is_none()
@@ -293,7 +293,7 @@ impl Host<'_> {
     /// Gives all pages the apps' conditions. Options such as `keys` reach only the host's row and an app's start page.
     fn apply_options(&self, options: &OwnAccess, layers: &[Layer<'_>], rows: &mut SettingValues) {
         set_options(&self.whole, options, rows);
-        for rule in rows.rules_of(std::iter::once(self.whole.site.clone())) {
+        for rule in rows.rules_of(std::iter::once(self.whole.scope.clone())) {
             if rule.target != self.whole {
                 rows.insert_rule(rule.target, tighten(&rule.policy, options));
             }
@@ -325,9 +325,9 @@ impl Host<'_> {
         if is_same {
             return;
         }
-        if !is_named(&place.site, rows) {
+        if !is_named(&place.scope, rows) {
             // the first row for a path would close the rest of the host
-            rows.insert_rule(place.site.clone().into(), Policy::everyone());
+            rows.insert_rule(place.scope.clone().into(), Policy::everyone());
         }
         if !wanted.keys().any(|page| page.includes(place)) {
             wanted.insert(place.clone(), Policy::clients_only());

@@ -33,7 +33,7 @@ impl<'a> Layer<'a> {
     /// The URL of its start page.
     pub fn url(&self) -> &'a Target {
         match self.apps.first() {
-            Some(app) if self.place.is_whole_site() => &app.url,
+            Some(app) if self.place.is_whole_scope() => &app.url,
             Some(_) | None => self.place,
         }
     }
@@ -84,8 +84,8 @@ impl<'a> Layer<'a> {
             rule.target.path.len() < self.place.path.len() && !rule.policy.is_public()
         });
         nearest.is_some_and(|rule| {
-            rule.target.site == self.place.site
-                && !rule.target.is_whole_site()
+            rule.target.scope == self.place.scope
+                && !rule.target.is_whole_scope()
                 && outer.place.includes(rule.target)
                 && rule.policy.exempt.contains(&condition)
         })

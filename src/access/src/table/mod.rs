@@ -32,8 +32,8 @@ pub use app_at_host::AppAtHost;
 use host::Host;
 use rows::Rule;
 use sojourn_base::config::{
-    AccessRule, AppConfig, Aspect, Policy, SettingValues, SettingsProblem, Site, Target, Value,
-    ValueKey,
+    AccessRule, AppConfig, Aspect, Policy, RuleScope, SettingValues, SettingsProblem, Target,
+    Value, ValueKey,
 };
 use sojourn_store::state::format;
 pub use sources::describe_sources;
@@ -46,7 +46,7 @@ pub struct Table {
     pub rows: SettingValues,
     /// Sorted by name.
     pub apps: Vec<AppConfig>,
-    pub hosts: BTreeMap<Site, Vec<AppAtHost>>,
+    pub hosts: BTreeMap<RuleScope, Vec<AppAtHost>>,
     /// The storage format of the cluster that it decides for.
     pub format: u32,
 }
@@ -70,8 +70,8 @@ impl Table {
             hosts,
             format,
         };
-        for site in table.list_computed_sites(values) {
-            table.compute_site(&site, values);
+        for scope in table.list_computed_scopes(values) {
+            table.compute_scope(&scope, values);
         }
         // `inherit` and `exempt` have done their work
         let mut final_rows: Vec<AccessRule> = table
@@ -94,39 +94,39 @@ impl Table {
     }
 
     /// The sites whose rows are more than their written rules. Each comes after the wildcards that it inherits from.
-    fn list_computed_sites(&self, values: &SettingValues) -> Vec<Site> {
+    fn list_computed_scopes(&self, values: &SettingValues) -> Vec<RuleScope> {
         let apps = self.hosts.values().flatten();
         let of_apps = apps
             .filter(|app| !app.access.own.is_empty())
-            .map(|app| &app.url.site);
+            .map(|app| &app.url.scope);
         let of_rules = values
             .rules()
             .filter(|(_, rule)| rule.inherits)
-            .map(|(target, _)| &target.site);
-        let sites: BTreeSet<&Site> = of_apps.chain(of_rules).collect();
-        let mut sites: Vec<Site> = sites.into_iter().cloned().collect();
-        sites.sort_by_cached_key(|site| site.wildcards().count());
-        sites
+            .map(|(target, _)| &target.scope);
+        let scopes: BTreeSet<&RuleScope> = of_apps.chain(of_rules).collect();
+        let mut scopes: Vec<RuleScope> = scopes.into_iter().cloned().collect();
+        scopes.sort_by_cached_key(|scope| scope.wildcards().count());
+        scopes
     }
 
-    fn compute_site(&mut self, site: &Site, values: &SettingValues) {
-        let rules = self.rows.rules_of(site.with_wildcards()).into_iter();
+    fn compute_scope(&mut self, scope: &RuleScope, values: &SettingValues) {
+        let rules = self.rows.rules_of(scope.with_wildcards()).into_iter();
         let complete = rules.filter(|rule| !rule.policy.inherits);
         let host = Host {
-            whole: site.clone().into(),
+            whole: scope.clone().into(),
             complete: complete
                 .map(|rule| (ValueKey::Rule(rule.target), Value::Rule(rule.policy)))
                 .collect(),
             inheriting: values
-                .rules_at(site.clone())
+                .rules_at(scope.clone())
                 .map(Rule::from)
                 .filter(|rule| rule.policy.inherits)
                 .collect(),
             written: values,
-            apps: self.apps_at(site),
+            apps: self.apps_at(scope),
             format: self.format,
         };
-        for (target, row) in host.compute().rules_at(site.clone()) {
+        for (target, row) in host.compute().rules_at(scope.clone()) {
             self.rows.insert_rule(target.clone(), row.clone());
         }
     }
@@ -139,14 +139,14 @@ impl Table {
     }
 
     /// The apps at a host, including the removed ones.
-    pub fn apps_at(&self, site: &Site) -> &[AppAtHost] {
-        self.hosts.get(site).map_or(&[], Vec::as_slice)
+    pub fn apps_at(&self, scope: &RuleScope) -> &[AppAtHost] {
+        self.hosts.get(scope).map_or(&[], Vec::as_slice)
     }
 
     /// An app at each of its hosts.
     pub fn hosts_of(&self, name: &str) -> Vec<&AppAtHost> {
-        let sites = self.app(name).map(AppConfig::sites).unwrap_or_default();
-        let apps = sites.iter().flat_map(|site| self.apps_at(site));
+        let scopes = self.app(name).map(AppConfig::scopes).unwrap_or_default();
+        let apps = scopes.iter().flat_map(|scope| self.apps_at(scope));
         apps.filter(|app| app.is_app(name)).collect()
     }
 
@@ -158,7 +158,9 @@ impl Table {
 
     /// The groups of an app, or if it has none, those that its sign-in, the apps around it or its hosts have.
     pub fn stated_groups(&self, app: &AppConfig) -> Option<Policy> {
-        let own = self.rows.policy_at(&Site::App(app.name.clone()).into());
+        let own = self
+            .rows
+            .policy_at(&RuleScope::App(app.name.clone()).into());
         if let Some(people) = app.wanted.clone().or_else(|| own.map(Policy::people)) {
             return Some(people).filter(|people| !people.is_clients_only());
         }
@@ -166,22 +168,22 @@ impl Table {
             return self.access_at_place(app).people();
         }
         let mut hosts = app
-            .sites()
+            .scopes()
             .into_iter()
-            .map(|site| rows::policy_for(&site.into(), &self.rows).people());
+            .map(|scope| rows::policy_for(&scope.into(), &self.rows).people());
         let first = hosts.next().unwrap_or_else(Policy::everyone);
         let hosts_agree = hosts.all(|people| people == first);
         (hosts_agree && !first.is_public() && !first.is_clients_only()).then_some(first)
     }
 
     /// Whether a host has several apps, including removed ones.
-    pub fn is_shared(&self, site: &Site) -> bool {
-        self.apps_at(site).len() > 1
+    pub fn is_shared(&self, scope: &RuleScope) -> bool {
+        self.apps_at(scope).len() > 1
     }
 
     /// Whether any host of an app is shared.
     pub fn shares_a_host(&self, app: &AppConfig) -> bool {
-        app.sites().iter().any(|site| self.is_shared(site))
+        app.scopes().iter().any(|scope| self.is_shared(scope))
     }
 
     /// Whether a page belongs to the app with this name.
@@ -191,7 +193,7 @@ impl Table {
 
     /// The app or the removed app that has a page.
     pub fn owner(&self, page: &Target) -> Option<&AppAtHost> {
-        app_at_host::find_owner(self.apps_at(&page.site).iter(), &page.path)
+        app_at_host::find_owner(self.apps_at(&page.scope).iter(), &page.path)
     }
 
     /// The owner of a page, and then the apps from which it inherits, the nearest first.
@@ -201,7 +203,7 @@ impl Table {
         };
         let mut apps = vec![owner];
         if self.format >= format::NESTED_ACCESS && owner.url.includes(page) {
-            let at_host = self.apps_at(&page.site).iter();
+            let at_host = self.apps_at(&page.scope).iter();
             apps.extend(at_host.filter(|app| app.encloses(&owner.url)));
             apps.sort_by_key(|app| Reverse(app.url.path.len()));
         }
@@ -242,7 +244,7 @@ impl Table {
 
     /// The apps that an edit of a row changes: those with exactly its URL, whose own values make it up.
     pub fn source_apps(&self, row: &Target) -> Vec<&AppAtHost> {
-        let apps = self.apps_at(&row.site).iter();
+        let apps = self.apps_at(&row.scope).iter();
         apps.filter(|app| app.url == *row && app.begins_at(row) && !app.access.own.is_empty())
             .collect()
     }
@@ -262,10 +264,10 @@ impl Table {
     pub fn rules_for(&self, app: &AppConfig) -> AccessRules {
         let urls = app.connection.callbacks.iter().chain([&app.url]);
         let targets = urls.filter_map(|url| AccessTarget::of_url(url).ok());
-        let mut sites = BTreeSet::from([Site::App(app.name.clone())]);
+        let mut scopes = BTreeSet::from([RuleScope::App(app.name.clone())]);
         for target in targets {
-            sites.extend(Site::Host(target.host().to_owned()).with_wildcards());
+            scopes.extend(RuleScope::Host(target.host().to_owned()).with_wildcards());
         }
-        AccessRules::new(&self.rows.rules_of(sites.into_iter()))
+        AccessRules::new(&self.rows.rules_of(scopes.into_iter()))
     }
 }

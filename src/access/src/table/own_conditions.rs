@@ -43,7 +43,7 @@ impl OwnConditions<'_> {
             row.is_public() && naming_people.is_some_and(|rule| !self.is_inside(rule.target));
         let exempt = row.exempt.clone();
         let is_exempt = |aspect| {
-            let mut for_pages = inside.iter().filter(|rule| !rule.target.is_whole_site());
+            let mut for_pages = inside.iter().filter(|rule| !rule.target.is_whole_scope());
             exempt.contains(&aspect) && for_pages.any(|rule| rule.policy.exempt.contains(&aspect))
         };
         if is_public_from_above && self.app.has_conditions() {
@@ -51,7 +51,7 @@ impl OwnConditions<'_> {
             let signed_in = options.apply_to(&Policy::everyone());
             row = row.with_permits_of(add_conditions(signed_in, &covering));
         }
-        if self.app.place.is_whole_site() {
+        if self.app.place.is_whole_scope() {
             return row;
         }
         let binding = self.app.values.select(|aspect| !is_exempt(aspect));
@@ -74,7 +74,7 @@ impl OwnConditions<'_> {
     /// Whether a rule is for the app's URL or one of its pages. That for a whole wildcard is above every app.
     fn is_inside(&self, rule: &Target) -> bool {
         let place = self.app.place;
-        let is_whole_wildcard = rule.is_whole_site() && rule.site != place.site;
+        let is_whole_wildcard = rule.is_whole_scope() && rule.scope != place.scope;
         place.includes(rule) && !is_whole_wildcard
     }
 }

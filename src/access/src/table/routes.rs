@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use sojourn_base::config::{AppConfig, ProxyRoute, SettingValues, Site, is_at_or_below};
+use sojourn_base::config::{AppConfig, ProxyRoute, RuleScope, SettingValues, is_at_or_below};
 
 use super::app_at_host::{AppAtHost, find_owner, list_by_host};
 use crate::AccessTarget;
@@ -36,15 +36,15 @@ pub struct Routes {
 }
 
 impl Routes {
-    pub fn new(apps: &[AppConfig], hosts: &BTreeMap<Site, Vec<AppAtHost>>) -> Self {
+    pub fn new(apps: &[AppConfig], hosts: &BTreeMap<RuleScope, Vec<AppAtHost>>) -> Self {
         let mut routes = Self::default();
         for app in apps {
             if let Some(route) = app.route.clone()
                 && let Some(place) = route.place()
-                && let Some(at_host) = hosts.get(&place.site)
+                && let Some(at_host) = hosts.get(&place.scope)
             {
                 let blocking = at_host.iter().filter(|other| other.blocks_path());
-                let routed = routes.by_host.entry(place.site.to_string());
+                let routed = routes.by_host.entry(place.scope.to_string());
                 let routed = routed.or_insert_with(|| blocking.cloned().collect());
                 routed.retain(|other| !other.url.competes_with(&place));
                 routed.extend(
@@ -71,7 +71,7 @@ impl Routes {
         let at_host = self.apps_at(target.host());
         let path = match target.path() {
             Some(path) => path,
-            None if at_host.iter().all(|app| app.url.is_whole_site()) => "/",
+            None if at_host.iter().all(|app| app.url.is_whole_scope()) => "/",
             None => return Routing::Ambiguous,
         };
         let enclosing = at_host

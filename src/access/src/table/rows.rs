@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use sojourn_base::config::{
-    AccessRule, OwnAccess, Policy, RuleOptions, SettingValues, Site, Target, is_at_or_below,
+    AccessRule, OwnAccess, Policy, RuleOptions, RuleScope, SettingValues, Target, is_at_or_below,
 };
 use sojourn_store::state::format;
 
@@ -56,18 +56,19 @@ pub fn start_page(url: &Target) -> Target {
 }
 
 /// Whether any rule applies to a site.
-pub fn is_named(site: &Site, values: &SettingValues) -> bool {
-    site.with_wildcards()
-        .any(|site| values.rules_at(site).next().is_some())
+pub fn is_named(scope: &RuleScope, values: &SettingValues) -> bool {
+    scope
+        .with_wildcards()
+        .any(|scope| values.rules_at(scope).next().is_some())
 }
 
 /// The rules that include a target, the one that decides first.
 pub fn list_covering<'a>(target: &Target, rows: &'a SettingValues) -> Vec<Rule<'a>> {
     let mut covering = Vec::new();
-    for site in target.site.with_wildcards() {
+    for scope in target.scope.with_wildcards() {
         let first = covering.len();
         let above = rows
-            .rules_above(&site, &target.path)
+            .rules_above(&scope, &target.path)
             .into_iter()
             .map(Rule::from);
         covering.extend(above.filter(|rule| rule.target.includes(target)));
@@ -85,16 +86,16 @@ pub fn find_rule<'a>(target: &Target, rows: &'a SettingValues) -> Option<Rule<'a
 pub fn policy_for(target: &Target, rows: &SettingValues) -> Policy {
     match find_rule(target, rows) {
         Some(rule) => rule.policy.clone(),
-        None if is_named(&target.site, rows) => Policy::clients_only(),
+        None if is_named(&target.scope, rows) => Policy::clients_only(),
         None => Policy::everyone(),
     }
 }
 
 /// The rules that decide some request to a site.
-fn find_deciding(site: &Site, values: &SettingValues) -> Vec<AccessRule> {
+fn find_deciding(scope: &RuleScope, values: &SettingValues) -> Vec<AccessRule> {
     let mut deciding: Vec<AccessRule> = Vec::new();
-    for site in site.with_wildcards() {
-        let mut rules = values.rules_of(std::iter::once(site));
+    for scope in scope.with_wildcards() {
+        let mut rules = values.rules_of(std::iter::once(scope));
         rules.retain(|rule| {
             !deciding
                 .iter()
@@ -129,7 +130,7 @@ fn copy_wildcard_restrictions(
     format: u32,
     rows: &mut SettingValues,
 ) {
-    let Some(wildcard) = target.site.wildcards().next() else {
+    let Some(wildcard) = target.scope.wildcards().next() else {
         return;
     };
     let inherited = find_deciding(&wildcard, rows);
@@ -145,9 +146,9 @@ fn copy_wildcard_restrictions(
         let yields_to_rule = |outer: &Target| {
             let source = copied.get(outer);
             format >= format::NESTED_ACCESS
-                && source.is_some_and(|source| source.site == rule.target.site)
+                && source.is_some_and(|source| source.scope == rule.target.scope)
         };
-        let mut above = rows.rules_above(&page.site, &page.path).into_iter();
+        let mut above = rows.rules_above(&page.scope, &page.path).into_iter();
         if above.any(|(outer, _)| outer.includes(&page) && !yields_to_rule(outer)) {
             continue;
         }
@@ -185,7 +186,7 @@ fn is_in_restricted_page(target: &Target, rows: &SettingValues) -> bool {
         let is_replaced = covering[..at]
             .iter()
             .any(|nearer| nearer.target.includes(outer.target));
-        !is_replaced && !outer.target.is_whole_site() && outer.policy.restricts()
+        !is_replaced && !outer.target.is_whole_scope() && outer.policy.restricts()
     })
 }
 
@@ -228,13 +229,13 @@ pub fn resolve(rule: Rule<'_>, people: Option<Policy>, format: u32, rows: &mut S
 
 /// Rows at and below a place that would decide there as these do.
 pub fn list_within(place: &Target, rows: &SettingValues) -> BTreeMap<Target, Policy> {
-    if !is_named(&place.site, rows) {
+    if !is_named(&place.scope, rows) {
         return [(place.clone(), Policy::everyone())].into();
     }
     let mut within = BTreeMap::new();
     let mut decided = Vec::new();
-    for site in place.site.with_wildcards() {
-        let mut rules: Vec<_> = rows.rules_at(site).map(Rule::from).collect();
+    for scope in place.scope.with_wildcards() {
+        let mut rules: Vec<_> = rows.rules_at(scope).map(Rule::from).collect();
         rules.retain(|rule| restrict_to(place, rule.target).is_some());
         rules.sort_by_key(|rule| Reverse(rule.specificity()));
         for Rule { target, policy } in rules {
@@ -283,7 +284,7 @@ pub fn tighten(row: &Policy, app: &OwnAccess) -> Policy {
 /// Like a public rule, `public_networks` and `clients` never spread to a new row.
 pub fn inherited_options(target: &Target, values: &SettingValues) -> RuleOptions {
     let rules = AccessRules::new(&list_relevant(target, values));
-    let host = target.site.to_string();
+    let host = target.scope.to_string();
     let mut methods: BTreeSet<&str> = target.methods.iter().map(String::as_str).collect();
     if methods.is_empty() {
         methods.insert(OTHER_METHOD);
@@ -312,15 +313,15 @@ pub fn inherited_options(target: &Target, values: &SettingValues) -> RuleOptions
 
 /// The rules that may decide at a target. A site can have thousands of others.
 fn list_relevant(target: &Target, values: &SettingValues) -> Vec<AccessRule> {
-    let sites = target.site.with_wildcards();
+    let scopes = target.scope.with_wildcards();
     let path = &target.path;
     // a framework may serve the page `/admin` for `/admin.json`
     let may_serve_other_page =
         path.contains(['.', ':']) || !path.is_ascii() || !framework_pages(path).is_empty();
     if may_serve_other_page {
-        return values.rules_of(sites);
+        return values.rules_of(scopes);
     }
-    let above = sites.flat_map(|site| values.rules_above(&site, path));
+    let above = scopes.flat_map(|scope| values.rules_above(&scope, path));
     above.map(Rule::from).map(Rule::cloned).collect()
 }
 
@@ -330,7 +331,7 @@ fn keeps_its_methods(rule: &AccessRule, new_row: &Target) -> bool {
         && !rule.target.methods.is_empty()
         && new_row.methods.is_empty();
     // a wildcard's rule is copied to the host only if it restricts
-    let has_row_at_host = rule.target.site == new_row.site || rule.policy.restricts();
+    let has_row_at_host = rule.target.scope == new_row.scope || rule.policy.restricts();
     is_narrower && has_row_at_host
 }
 
@@ -355,7 +356,7 @@ pub fn with_conditions_of(options: RuleOptions, others: &RuleOptions) -> RuleOpt
 /// The part of `target` that a restriction is about, if that is less than all of it.
 fn find_overlap(restriction: &Target, target: &Target) -> Option<Target> {
     let mut overlap = Target {
-        site: target.site.clone(),
+        scope: target.scope.clone(),
         ..restriction.clone()
     };
     if overlap.methods.is_empty() {
@@ -377,7 +378,7 @@ fn restrict_to(area: &Target, target: &Target) -> Option<Target> {
         is_at_or_below(&area.path, &target.path).then_some(&area.path)?
     };
     Some(Target {
-        site: area.site.clone(),
+        scope: area.scope.clone(),
         path: path.clone(),
         methods: target.methods.clone(),
     })

@@ -2,7 +2,9 @@
 //!
 //! It starts from the written rule with that name, or else from the rows for the callbacks.
 
-use sojourn_base::config::{AccessRule, AppConfig, OwnAccess, Policy, RuleOptions, Site, Target};
+use sojourn_base::config::{
+    AccessRule, AppConfig, OwnAccess, Policy, RuleOptions, RuleScope, Target,
+};
 
 use super::Table;
 use super::rows::{policy_for, with_conditions_of};
@@ -12,7 +14,7 @@ use crate::{Audience, is_on_device};
 impl Table {
     /// The row for the sign-in to a client. `None` if the rows of its hosts already decide the same.
     pub(super) fn compute_sign_in(&self, app: &AppConfig) -> Option<AccessRule> {
-        let target = Target::from(Site::of_app(&app.name)?);
+        let target = Target::from(RuleScope::of_app(&app.name)?);
         let own = app.access.for_sign_in();
         if own.is_empty() {
             return None;
@@ -51,15 +53,15 @@ impl Table {
     /// Whether the rows of a client's hosts can stand for its groups. A callback on the user's device has no such host.
     fn is_identified_by_hosts(&self, app: &AppConfig, people: &Policy) -> bool {
         let has_hosts = self.hosts_of(&app.name).iter().all(|at_host| {
-            at_host.place.is_some() || self.is_dedicated_to(&at_host.url.site, people)
+            at_host.place.is_some() || self.is_dedicated_to(&at_host.url.scope, people)
         });
         let mut callbacks = app.connection.callbacks.iter();
         has_hosts && app.has_callbacks() && !callbacks.any(|callback| is_on_device(callback))
     }
 
     /// Whether a host has a single app, and admits exactly these people.
-    fn is_dedicated_to(&self, site: &Site, people: &Policy) -> bool {
-        !self.is_shared(site) && policy_for(&site.clone().into(), &self.rows).people() == *people
+    fn is_dedicated_to(&self, scope: &RuleScope, people: &Policy) -> bool {
+        !self.is_shared(scope) && policy_for(&scope.clone().into(), &self.rows).people() == *people
     }
 
     /// The values in effect where the pages of an app begin, or if it has none, at its sign-in.

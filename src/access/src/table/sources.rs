@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use sojourn_base::config::{
-    AccessRule, AccessValue, AppConfig, Aspect, OwnAccess, SettingValues, Site, Target,
+    AccessRule, AccessValue, AppConfig, Aspect, OwnAccess, RuleScope, SettingValues, Target,
 };
 
 use super::rows::{Rule, find_rule, list_covering};
@@ -54,7 +54,7 @@ impl Table {
     pub fn find_sources(&self, row: &AccessRule, url: &str, values: &SettingValues) -> Sources {
         let mut candidates = Vec::new();
         let mut pages = vec![self.narrow_to(&row.target, url)];
-        if let Site::App(name) = &row.target.site
+        if let RuleScope::App(name) = &row.target.scope
             && let Some(app) = self.app(name)
         {
             candidates.push(Candidate {
@@ -84,9 +84,9 @@ impl Table {
 
     /// What may decide a page, the nearest first: rules for pages and apps, and then rules for whole sites.
     fn list_candidates(&self, page: &Target, values: &SettingValues) -> Vec<Candidate> {
-        let (for_sites, for_pages): (Vec<_>, Vec<_>) = list_covering(page, values)
+        let (for_scopes, for_pages): (Vec<_>, Vec<_>) = list_covering(page, values)
             .into_iter()
-            .partition(|rule| rule.target.is_whole_site());
+            .partition(|rule| rule.target.is_whole_scope());
         let mut for_pages = for_pages.into_iter().peekable();
         let mut candidates = Vec::new();
         for app in self.apps_around(page) {
@@ -99,12 +99,12 @@ impl Table {
             candidates.push(Candidate::of_app(app, app.access.own.clone()));
         }
         candidates.extend(for_pages.map(Candidate::of_rule));
-        for app in self.apps_at(&page.site) {
+        for app in self.apps_at(&page.scope) {
             if app.covers_rest_of_host {
                 candidates.push(Candidate::of_app(app, app.access.own.only(Aspect::Groups)));
             }
         }
-        candidates.extend(for_sites.into_iter().map(Candidate::of_rule));
+        candidates.extend(for_scopes.into_iter().map(Candidate::of_rule));
         candidates
     }
 }

@@ -42,7 +42,7 @@ fn outer_rule() -> impl Strategy<Value = (String, Json)> {
         json!({"inherit": true, "groups": ["site"]}),
     ];
     (
-        key.prop_map(|(method, site, path)| format!("access.{method}{site}{path}")),
+        key.prop_map(|(method, scope, path)| format!("access.{method}{scope}{path}")),
         select(policies),
     )
 }
@@ -85,8 +85,8 @@ proptest! {
                 let Some(AccessRule { target, policy }) = deciding.filter(|_| is_complete) else {
                     continue;
                 };
-                let is_service = target.methods.is_empty() && target.site.to_string() == HOST;
-                let limit = if target.is_whole_site() || is_service && !policy.is_clients_only() {
+                let is_service = target.methods.is_empty() && target.scope.to_string() == HOST;
+                let limit = if target.is_whole_scope() || is_service && !policy.is_clients_only() {
                     Policy::everyone().with_options(&policy.options())
                 } else {
                     policy.clone()

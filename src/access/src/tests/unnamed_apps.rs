@@ -84,7 +84,7 @@ fn change() -> impl Strategy<Value = (EditKind, Json)> {
 }
 
 fn is_rule_of(url: &Target, rule: &Target) -> bool {
-    let is_whole_wildcard = rule.is_whole_site() && rule.site != url.site;
+    let is_whole_wildcard = rule.is_whole_scope() && rule.scope != url.scope;
     url.includes(rule) && !is_whole_wildcard
 }
 

@@ -151,7 +151,7 @@ fn sorted(items: impl IntoIterator<Item = String>) -> Vec<String> {
 
 fn describe_rule(AccessRule { target, policy }: &AccessRule) -> String {
     let Target {
-        site,
+        scope,
         path,
         methods,
     } = target;
@@ -170,7 +170,7 @@ fn describe_rule(AccessRule { target, policy }: &AccessRule) -> String {
         ""
     };
     format!(
-        "{site} {path:?} {methods:?} {groups:?} {}{sent}{options}{signs}{closed}",
+        "{scope} {path:?} {methods:?} {groups:?} {}{sent}{options}{signs}{closed}",
         policy.is_public()
     )
 }

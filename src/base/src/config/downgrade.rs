@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value as Json;
 
 use super::access::options_in;
-use super::access::target::Site;
+use super::access::target::RuleScope;
 use super::kind::Collection;
 use super::problem::SettingsProblem;
 use super::schema::{Member, Setting};
@@ -41,8 +41,8 @@ impl NamesByFormat {
             self.add(since, format!("{option} in [[access]]"));
         }
         let host = rule["host"].as_str().unwrap_or_default();
-        if let Ok(site) = Site::parse(host) {
-            let since = ValueKey::Rule(site.into()).since();
+        if let Ok(scope) = RuleScope::parse(host) {
+            let since = ValueKey::Rule(scope.into()).since();
             self.add(since, format!("[[access]] for {host}"));
         }
     }

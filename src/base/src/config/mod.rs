@@ -62,7 +62,7 @@ pub use access::policy::{
     split_groups,
 };
 pub use access::rule_options::{Demand, RuleOptions};
-pub use access::target::{Site, Target, is_at_or_below};
+pub use access::target::{RuleScope, Target, is_at_or_below};
 pub use access::{AccessRule, find_contradictions};
 pub use dev_options::{DEV_APP, DevOptions};
 pub use digests::SettingDigest;

@@ -12,7 +12,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value as Json;
 
-use super::access::target::{Site, Target};
+use super::access::target::{RuleScope, Target};
 use super::kind::{Collection, ValueKind};
 use super::load::spelling::suggest;
 use super::problem::{HIDDEN_VALUE, SettingsProblem, hide_unusual_names};
@@ -167,9 +167,9 @@ impl ValueKey {
         match self {
             Self::Setting(_) | Self::Table(..) => self.setting().since(),
             Self::Member(member, _) => member.since(),
-            Self::Rule(target) => match target.site {
-                Site::Host(_) | Site::Subdomains(_) => Setting::Access.since(),
-                Site::App(_) => 9,
+            Self::Rule(target) => match target.scope {
+                RuleScope::Host(_) | RuleScope::Subdomains(_) => Setting::Access.since(),
+                RuleScope::App(_) => 9,
             },
             Self::RemovedApp(_) => 11,
         }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::access::policy::Policy;
-use super::access::target::{Site, Target, is_at_or_below};
+use super::access::target::{RuleScope, Target, is_at_or_below};
 use super::access::{AccessRule, parse_policy};
 use super::kind::ValueKind;
 use super::parse::fingerprint::Fingerprint;
@@ -160,19 +160,20 @@ impl SettingValues {
     }
 
     /// The access rules that name this site.
-    pub fn rules_at(&self, site: Site) -> impl Iterator<Item = (&Target, &Policy)> {
-        let from_first = self.values.range(ValueKey::Rule(site.clone().into())..);
-        let is_at_site = move |key: &ValueKey| matches!(key, ValueKey::Rule(it) if it.site == site);
-        let at_site = from_first.take_while(move |(key, _)| is_at_site(key));
-        at_site.filter_map(as_rule)
+    pub fn rules_at(&self, scope: RuleScope) -> impl Iterator<Item = (&Target, &Policy)> {
+        let from_first = self.values.range(ValueKey::Rule(scope.clone().into())..);
+        let is_at_scope =
+            move |key: &ValueKey| matches!(key, ValueKey::Rule(it) if it.scope == scope);
+        let at_scope = from_first.take_while(move |(key, _)| is_at_scope(key));
+        at_scope.filter_map(as_rule)
     }
 
     /// The rules of a site for this path or a shorter one. It skips the others, of which there may be thousands.
-    pub fn rules_above(&self, site: &Site, path: &str) -> Vec<(&Target, &Policy)> {
+    pub fn rules_above(&self, scope: &RuleScope, path: &str) -> Vec<(&Target, &Policy)> {
         let seek = |path: String| {
             let first = Target {
                 path,
-                ..Target::from(site.clone())
+                ..Target::from(scope.clone())
             };
             self.values.range(ValueKey::Rule(first)..)
         };
@@ -180,7 +181,7 @@ impl SettingValues {
         let mut found = Vec::new();
         while let Some((key, value)) = rest.next()
             && let ValueKey::Rule(target) = key
-            && target.site == *site
+            && target.scope == *scope
         {
             if is_at_or_below(path, &target.path) {
                 found.extend(as_rule((key, value)));
@@ -209,8 +210,8 @@ impl SettingValues {
     }
 
     /// The access rules that name these sites, site by site.
-    pub fn rules_of(&self, sites: impl Iterator<Item = Site>) -> Vec<AccessRule> {
-        let rules = sites.flat_map(|site| self.rules_at(site));
+    pub fn rules_of(&self, scopes: impl Iterator<Item = RuleScope>) -> Vec<AccessRule> {
+        let rules = scopes.flat_map(|scope| self.rules_at(scope));
         rules.map(to_rule).collect()
     }
 

@@ -707,7 +707,7 @@ fn remove_app(common: &CommonArgs, name: &str, out: &mut dyn Write) -> Result<()
     if has_webhook {
         writeln!(out, "any webhooks that waited for it are dropped")?;
     }
-    if let Some(place) = place.filter(|it| !it.is_whole_site()) {
+    if let Some(place) = place.filter(|it| !it.is_whole_scope()) {
         writeln!(
             out,
             "{place} now answers 404; `sojourn settings unset access.{place}` gives it to the enclosing app"

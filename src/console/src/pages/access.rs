@@ -3,7 +3,7 @@
 
 use serde::Serialize;
 use sojourn_base::config::{
-    AccessRule, Config, Policy, SettingValues, Site, Target, Value, ValueKey, split_groups,
+    AccessRule, Config, Policy, RuleScope, SettingValues, Target, Value, ValueKey, split_groups,
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::Actor;
@@ -59,7 +59,7 @@ pub async fn show_rules(context: &WebContext, admin: &Admin<'_>) -> Result<HttpR
     // the rules for the host of the question come first
     found.sort_by_key(|rule| {
         (
-            !deciding.iter().any(|it| it.site == rule.target.site),
+            !deciding.iter().any(|it| it.scope == rule.target.scope),
             &rule.target,
         )
     });
@@ -187,7 +187,7 @@ impl RuleForm {
     fn of(AccessRule { target, policy }: &AccessRule) -> Self {
         Self {
             target: target.to_string(),
-            place: format!("{}{}", target.site, target.path),
+            place: format!("{}{}", target.scope, target.path),
             methods: target.methods.join(", "),
             chosen: if policy.is_public() {
                 Chosen::without_groups(Who::Public)
@@ -314,8 +314,10 @@ impl CountedRule {
         let view = RuleView::of(rule);
         Self {
             name: name_target(&rule.target, config),
-            site: match &rule.target.site {
-                Site::App(site) | Site::Host(site) | Site::Subdomains(site) => site.clone(),
+            site: match &rule.target.scope {
+                RuleScope::App(site) | RuleScope::Host(site) | RuleScope::Subdomains(site) => {
+                    site.clone()
+                }
             },
             people: if view.clients_only {
                 0

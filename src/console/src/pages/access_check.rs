@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 use sojourn_access::MACHINE_PREFIX;
-use sojourn_base::config::{Config, Site, Target};
+use sojourn_base::config::{Config, RuleScope, Target};
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::Text;
 use sojourn_identity::settings::{
@@ -167,8 +167,8 @@ impl Question {
             with: None,
             client: self.machine().map(str::to_owned),
             url: app
-                .and_then(|app| Site::of_app(&app.name))
-                .map_or_else(|| self.url.clone(), |site| site.to_string()),
+                .and_then(|app| RuleScope::of_app(&app.name))
+                .map_or_else(|| self.url.clone(), |scope| scope.to_string()),
             method: self.method.clone(),
             user: user.as_ref().map(|user| user.email.clone()),
         };
@@ -315,16 +315,17 @@ impl Person {
 }
 
 fn has_rule(config: &Config, host: &str) -> bool {
-    let site = Site::Host(host.to_owned());
-    config.access.iter().any(|rule| rule.target.site == site)
+    let scope = RuleScope::Host(host.to_owned());
+    config.access.iter().any(|rule| rule.target.scope == scope)
 }
 
 /// The title of the app for which a rule stands as a whole.
 fn find_title<'a>(config: &'a Config, door: &str) -> Option<&'a str> {
-    let target = Target::parse(door).ok().filter(Target::is_whole_site)?;
+    let target = Target::parse(door).ok().filter(Target::is_whole_scope)?;
     let mut apps = config.apps.iter();
     let app = apps.find(|app| {
-        Site::of_app(&app.name).as_ref() == Some(&target.site) || app.sites().contains(&target.site)
+        RuleScope::of_app(&app.name).as_ref() == Some(&target.scope)
+            || app.scopes().contains(&target.scope)
     })?;
     Some(app_title(config, &app.name))
 }

@@ -2,7 +2,7 @@
 
 use serde_json::Value as Json;
 use sojourn_base::config::{
-    Collection, Config, Member, RuleOptions, Site, Target, ValueKey, ValueKind,
+    Collection, Config, Member, RuleOptions, RuleScope, Target, ValueKey, ValueKind,
 };
 use sojourn_identity::settings::{OptionsView, ValueChange};
 
@@ -101,9 +101,9 @@ pub(super) fn describe_changes(values: &[ValueChange], config: &Config) -> Vec<S
 
 /// What a rule is about: its host and path, or the sign-in to an app.
 pub(super) fn name_target(target: &Target, config: &Config) -> String {
-    match &target.site {
-        Site::App(name) => format!("Sign-in to {}", app_title(config, name)),
-        Site::Host(_) | Site::Subdomains(_) => target.to_string(),
+    match &target.scope {
+        RuleScope::App(name) => format!("Sign-in to {}", app_title(config, name)),
+        RuleScope::Host(_) | RuleScope::Subdomains(_) => target.to_string(),
     }
 }
 

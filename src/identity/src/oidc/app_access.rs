@@ -116,7 +116,7 @@ pub(super) fn redirect_host(uri: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use sojourn_base::config::{AccessRule, Policy, Site};
+    use sojourn_base::config::{AccessRule, Policy, RuleScope};
     use sojourn_store::state::OauthClient;
 
     use super::*;
@@ -191,7 +191,7 @@ mod tests {
         let (identity, _) = Identity::with_in_memory_log();
         let groups = vec!["staff".to_owned()];
         let rule = AccessRule {
-            target: Site::Host("wiki.example.com".into()).into(),
+            target: RuleScope::Host("wiki.example.com".into()).into(),
             policy: Policy::for_groups(&groups),
         };
         identity.edit_config(|config| config.access = vec![rule]);

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use sojourn_access::{parse_host, split_web_uri};
-use sojourn_base::config::{AppConfig, Site};
+use sojourn_base::config::{AppConfig, RuleScope};
 
 use super::{Fields, OauthError, refuse};
 
@@ -52,7 +52,7 @@ pub(super) fn check_same_host(approved: Option<&str>, fields: &Fields) -> Result
 pub(super) fn is_for_asker(host: &str, apps: &[AppConfig], asking_app: &str, url: &str) -> bool {
     if url.is_empty() {
         let app = apps.iter().find(|app| app.name == asking_app);
-        app.is_some_and(|app| app.sites().contains(&Site::Host(host.to_owned())))
+        app.is_some_and(|app| app.scopes().contains(&RuleScope::Host(host.to_owned())))
     } else {
         read_host(url).as_deref() == Some(host)
     }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use sojourn_access::{Enforcer, Ruling};
-use sojourn_base::config::Site;
+use sojourn_base::config::RuleScope;
 use utoipa::ToSchema;
 
 use super::access_step::AccessStep;
@@ -126,9 +126,9 @@ pub(super) fn describe_match(reason: AccessReason, ruling: &Ruling<'_>) -> Acces
         let detail = "once a host has a rule, requests that match none are denied";
         return AccessStep::new(false, "no rule matches this path and method", detail);
     }
-    let targets = ruling.rules().map(|rule| match &rule.target.site {
-        Site::App(name) => format!("the app {name}"),
-        Site::Host(_) | Site::Subdomains(_) => rule.target.to_string(),
+    let targets = ruling.rules().map(|rule| match &rule.target.scope {
+        RuleScope::App(name) => format!("the app {name}"),
+        RuleScope::Host(_) | RuleScope::Subdomains(_) => rule.target.to_string(),
     });
     match targets.collect::<Vec<_>>().as_slice() {
         [] => {

@@ -6,8 +6,8 @@ use sojourn_access::edit::Intent;
 use sojourn_access::entries::entries;
 use sojourn_access::{AccessTarget, OptionsEdit};
 use sojourn_base::config::{
-    AppConfig, Collection, Member, Policy, SettingValues, SettingsProblem, Site, Target, Value,
-    ValueKey,
+    AppConfig, Collection, Member, Policy, RuleScope, SettingValues, SettingsProblem, Target,
+    Value, ValueKey,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
@@ -35,7 +35,7 @@ pub(super) fn resolve_app_names(
             return Err(error);
         }
         let is_for_users = !policy.is_public() && !policy.is_clients_only();
-        if !target.is_whole_site() || !is_for_users || policy.send_groups.is_some() {
+        if !target.is_whole_scope() || !is_for_users || policy.send_groups.is_some() {
             return Err(not_a_host_error(app));
         }
         let groups: Vec<String> = policy.groups().map(str::to_owned).collect();
@@ -72,7 +72,7 @@ pub(super) fn enter_options(
         });
     }
     let access = options.to_access();
-    let row = ValueKey::Rule(Site::App(app.name.clone()).into());
+    let row = ValueKey::Rule(RuleScope::App(app.name.clone()).into());
     check_entered_networks(
         before,
         &SettingValues::single(row, Value::Rule(access.apply_to(&Policy::everyone()))),
@@ -85,16 +85,16 @@ pub(super) fn enter_options(
 /// The app that somebody means who names it in the place of a host. A host of this name wins if a rule
 /// or an app has it.
 pub(super) fn find_named_app(target: &Target, values: &SettingValues) -> Option<AppConfig> {
-    let Site::Host(host) = &target.site else {
+    let RuleScope::Host(host) = &target.scope else {
         return None;
     };
     let mut names = values.names_in(Collection::Apps.setting());
     let name = names.find(|name| name.eq_ignore_ascii_case(host))?;
-    let is_host = values.rules_at(target.site.clone()).next().is_some()
+    let is_host = values.rules_at(target.scope.clone()).next().is_some()
         || values
             .to_apps()
             .iter()
-            .any(|app| app.sites().contains(&target.site));
+            .any(|app| app.scopes().contains(&target.scope));
     values.read_app(name).ok().flatten().filter(|_| !is_host)
 }
 

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use sojourn_access::edit::EditKind;
 use sojourn_access::entries::{find_groups, rule_on_app};
 use sojourn_base::config::{
-    AccessRule, AppConfig, AppRole, Collection, Member, OwnValues, Policy, SettingValues, Site,
-    Target, Value, ValueKey,
+    AccessRule, AppConfig, AppRole, Collection, Member, OwnValues, Policy, RuleScope,
+    SettingValues, Target, Value, ValueKey,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
@@ -186,7 +186,7 @@ fn plan_removals(
     };
     let kept_apps = || table.apps.iter().filter(is_kept);
     let kept_clients = kept_apps().filter(|app| app.is_client());
-    let closed_hosts: BTreeSet<Site> = kept_clients.flat_map(AppConfig::sites).collect();
+    let closed_hosts: BTreeSet<RuleScope> = kept_clients.flat_map(AppConfig::scopes).collect();
     // a proxy may be all that guards these apps, so they keep their URL and the rules for their pages
     let kept_backends: Vec<&AppConfig> = kept_apps().filter(has_backend).collect();
     let is_of_backend = |key: &ValueKey| {
@@ -198,13 +198,13 @@ fn plan_removals(
     let guards_backend = |target: &Target| {
         cluster.policy_at(target).is_some_and(|it| !it.is_public())
             && kept_backends.iter().any(|app| {
-                app.sites().contains(&target.site)
+                app.scopes().contains(&target.scope)
                     && table.owner(target).is_none_or(|it| it.is_app(&app.name))
             })
     };
     // the groups that a command gave to the sign-in of a client stay, like a written rule for it
     let guards_sign_in = |name: &str| {
-        let row = ValueKey::Rule(Site::App(name.to_owned()).into());
+        let row = ValueKey::Rule(RuleScope::App(name.to_owned()).into());
         table.rows.contains(&row)
             && !named.contains(&row)
             && !last.has_offered(&Member::AppGroups.of(name).to_string())
@@ -216,11 +216,11 @@ fn plan_removals(
     let stays = |key: &ValueKey| match key {
         ValueKey::Member(Member::AppGroups, name) if guards_sign_in(name) => true,
         // `impact` removes the rule of a client together with it
-        ValueKey::Rule(target) if matches!(target.site, Site::App(_)) => true,
+        ValueKey::Rule(target) if matches!(target.scope, RuleScope::App(_)) => true,
         ValueKey::Rule(target) if guards_backend(target) && !last.has_offered(&key.to_string()) => {
             true
         }
-        ValueKey::Rule(target) => target.is_whole_site() && closed_hosts.contains(&target.site),
+        ValueKey::Rule(target) => target.is_whole_scope() && closed_hosts.contains(&target.scope),
         ValueKey::Table(Collection::Apps, name) => has_own_secret(name),
         _ if key.has_role(AppRole::Webhook) => {
             is_own_secret(Member::AppWebhookSecret.of(key.name()))
@@ -235,10 +235,10 @@ fn plan_removals(
     let removed = cluster.keys().filter(|key| !stays(key));
     let mut change: SettingValues = removed.map(|key| (key.clone(), Value::UNSET)).collect();
     // an app loses its whole host beside an app of the file, so a rule keeps that host closed
-    let joined: BTreeSet<Site> = named.to_apps().iter().flat_map(AppConfig::sites).collect();
+    let joined: BTreeSet<RuleScope> = named.to_apps().iter().flat_map(AppConfig::scopes).collect();
     for app in kept_apps().flat_map(|app| table.hosts_of(&app.name)) {
-        if let Some(host) = app.place.as_ref().filter(|place| place.is_whole_site())
-            && joined.contains(&host.site)
+        if let Some(host) = app.place.as_ref().filter(|place| place.is_whole_scope())
+            && joined.contains(&host.scope)
             && cluster.policy_at(host).is_none()
             && !app.access.own.is_empty()
         {

@@ -11,7 +11,8 @@ use sojourn_access::impact::find_options;
 use sojourn_access::table::Table;
 use sojourn_access::{Enforcer, OptionsEdit, OptionsView};
 use sojourn_base::config::{
-    AppConfig, Collection, Member, ProxyRoute, SettingValues, Site, Value, ValueKey, WebhookConfig,
+    AppConfig, Collection, Member, ProxyRoute, RuleScope, SettingValues, Value, ValueKey,
+    WebhookConfig,
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
@@ -410,26 +411,28 @@ fn describe_app(app: &AppConfig, values: &SettingValues, table: &Table) -> AppVi
         .members()
         .filter(|it| !it.is_own_access() || values.contains(it));
     let show = |key: ValueKey| (key.field().to_owned(), key.show(values.get(&key)));
-    let hosts = app.sites();
-    let sites = hosts
+    let hosts = app.scopes();
+    let scopes = hosts
         .iter()
-        .flat_map(Site::with_wildcards)
-        .chain(Site::of_app(&app.name));
-    let sites: BTreeSet<Site> = sites.collect();
+        .flat_map(RuleScope::with_wildcards)
+        .chain(RuleScope::of_app(&app.name));
+    let scopes: BTreeSet<RuleScope> = scopes.collect();
     let ruling = rule_on_app(rules, app);
     let deciding: Vec<_> = ruling.iter().flat_map(|ruling| ruling.rules()).collect();
-    let rows = table.rows.rules_of(sites.into_iter());
+    let rows = table.rows.rules_of(scopes.into_iter());
     let mut rows: Vec<_> = rows
         .iter()
         .map(|row| RuleView::with_sources(row, &app.url, table, values))
         .collect();
     rows.sort_by(|one, other| one.door.cmp(&other.door));
-    let pages = hosts.iter().flat_map(|site| values.rules_at(site.clone()));
+    let pages = hosts
+        .iter()
+        .flat_map(|scope| values.rules_at(scope.clone()));
     let exempt = pages.filter(|(page, rule)| {
         rule.exempt
             .iter()
             .any(|it| it.is_condition() && app.access.has(*it))
-            && !page.is_whole_site()
+            && !page.is_whole_scope()
             && table.owner(page).is_some_and(|it| it.is_app(&app.name))
     });
     AppView {

@@ -9,7 +9,7 @@ use sojourn_access::{
     ServiceRequest, Subject, encode_typed_url, split_web_uri,
 };
 use sojourn_base::clock::Millis;
-use sojourn_base::config::{AppConfig, SettingValues, Site, Target};
+use sojourn_base::config::{AppConfig, RuleScope, SettingValues, Target};
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::state::{AuthMethods, Authentication};
@@ -241,15 +241,15 @@ fn find_asked<'a>(
     }
     let (host, _) = split_web_uri(url).ok_or_else(invalid)?;
     let uri = &url["https://".len() + host.len()..];
-    let site = AccessTarget::parse(host, "/", None).map_err(|_| invalid())?;
-    let site = Site::Host(site.host().to_owned());
+    let scope = AccessTarget::parse(host, "/", None).map_err(|_| invalid())?;
+    let scope = RuleScope::Host(scope.host().to_owned());
     let method = Some(if method.is_empty() { "GET" } else { method });
     let request = ServiceRequest::parse(host, uri, method, &ClientHeaders::default());
     let apps = values.to_apps();
     let enforcer = Enforcer::of_url(url, &apps);
     let clients = apps
         .into_iter()
-        .filter(|app| app.is_client() && app.sites().contains(&site));
+        .filter(|app| app.is_client() && app.scopes().contains(&scope));
     Ok(Asked {
         ruling: match &request {
             Ok(request) => rules.rule_on_request(request),
@@ -265,7 +265,7 @@ fn find_asked<'a>(
 fn find_app(text: &str, values: &SettingValues) -> Result<Option<AppConfig>> {
     match Target::parse(text).ok().filter(|_| !text.contains('/')) {
         Some(Target {
-            site: Site::App(name),
+            scope: RuleScope::App(name),
             ..
         }) => {
             let app = values.read_app(&name).ok().flatten();

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use sojourn_access::entries::target_of_url;
 use sojourn_base::config::{
-    Collection, Member, Policy, Setting, SettingValues, Site, Target, Value, ValueKey,
+    Collection, Member, Policy, RuleScope, Setting, SettingValues, Target, Value, ValueKey,
     group_name_error,
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
@@ -292,9 +292,9 @@ fn edit_groups(
         edit(&mut groups).map(|()| groups)
     };
     let table = before.table();
-    let app = match &target.site {
-        Site::App(name) => table.app(name).cloned(),
-        Site::Host(_) | Site::Subdomains(_) => {
+    let app = match &target.scope {
+        RuleScope::App(name) => table.app(name).cloned(),
+        RuleScope::Host(_) | RuleScope::Subdomains(_) => {
             find_named_app(&target, &table.rows).and_then(|it| table.app(&it.name).cloned())
         }
     };
@@ -312,7 +312,7 @@ fn edit_groups(
                 .clone()
                 .with_permits_of(people.with_options(&rule.options())),
             None => Policy {
-                inherits: !matches!(target.site, Site::App(_)),
+                inherits: !matches!(target.scope, RuleScope::App(_)),
                 ..people
             },
         };
@@ -326,8 +326,8 @@ fn edit_groups(
     };
     let mut values = SettingValues::default();
     let mut policy = table.stated_groups(&app);
-    if let Some(url) = target_of_url(&app).filter(|it| !app.is_client() && !it.is_whole_site()) {
-        if table.is_shared(&url.site) {
+    if let Some(url) = target_of_url(&app).filter(|it| !app.is_client() && !it.is_whole_scope()) {
+        if table.is_shared(&url.scope) {
             // the rules above an app may hide some of its groups
             let is_own = before.values.policy_at(&url).is_none();
             let own = app.wanted.clone().filter(|_| is_own);
@@ -343,7 +343,7 @@ fn edit_groups(
             values = edit_rule(url).unwrap_or(unchanged);
         }
     }
-    let policy = policy.filter(|_| target.is_whole_site());
+    let policy = policy.filter(|_| target.is_whole_scope());
     let groups = edited(Some(&policy.ok_or_else(|| not_a_host_error(&app))?))?;
     values.insert(Member::AppGroups.of(&app.name), Vec::from_iter(groups));
     Ok(values)

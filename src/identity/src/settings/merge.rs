@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sojourn_access::table::Table;
 use sojourn_access::table::rows::policy_for;
 use sojourn_base::config::{
-    AccessValue, Aspect, Collection, Member, OwnValues, Policy, Setting, SettingValues, Site,
+    AccessValue, Aspect, Collection, Member, OwnValues, Policy, RuleScope, Setting, SettingValues,
     Target, Value, ValueKey,
 };
 
@@ -53,7 +53,7 @@ impl Cluster<'_> {
                 .filter(|app| !app.is_removed)
                 .map(|app| &app.name)
                 .collect();
-            if let Site::App(name) = &target.site
+            if let RuleScope::App(name) = &target.scope
                 && self.table.rows.contains(key)
             {
                 apps.push(name);
@@ -64,8 +64,8 @@ impl Cluster<'_> {
         } else if key.is_own_access()
             && let Some(app) = self.table.app(key.name()).filter(|it| it.access.is_empty())
         {
-            let sites = app.sites().into_iter().chain(Site::of_app(&app.name));
-            keys.extend(sites.map(|site| ValueKey::Rule(site.into())));
+            let scopes = app.scopes().into_iter().chain(RuleScope::of_app(&app.name));
+            keys.extend(scopes.map(|scope| ValueKey::Rule(scope.into())));
         }
         keys
     }
@@ -371,7 +371,7 @@ impl Sides<'_> {
                     }
                     merge
                         .held
-                        .extend(Site::of_app(name).map(|it| ValueKey::Rule(it.into())));
+                        .extend(RuleScope::of_app(name).map(|it| ValueKey::Rule(it.into())));
                 }
                 _ if outlives_file(&table) && !own.values.contains(&table) => {
                     _ = merge.held.insert(table)
@@ -405,9 +405,9 @@ fn keep_hosts_closed(removed: &[(&Target, &Policy)], cluster: &SettingValues, me
     let after = Table::of(&after).rows;
     for (target, policy) in removed {
         if target
-            .site
+            .scope
             .with_wildcards()
-            .all(|site| after.rules_at(site).next().is_none())
+            .all(|scope| after.rules_at(scope).next().is_none())
         {
             let policy = (*policy).clone().with_permits_of(Policy::everyone());
             merge.change.insert_rule((*target).clone(), policy);
@@ -435,12 +435,12 @@ pub(super) fn unit_of(
     }
     let mut unit: Vec<ValueKey> = own.of_table(&table).map(|(key, _)| key.clone()).collect();
     if let (Collection::Apps, Ok(Some(app))) = (collection, own.read_app(name)) {
-        let hosts = app.sites();
-        let sites = hosts
+        let hosts = app.scopes();
+        let scopes = hosts
             .iter()
-            .flat_map(Site::with_wildcards)
-            .chain(Site::of_app(name));
-        let rules = sites.flat_map(|site| own.rules_at(site));
+            .flat_map(RuleScope::with_wildcards)
+            .chain(RuleScope::of_app(name));
+        let rules = scopes.flat_map(|scope| own.rules_at(scope));
         let keys = rules.map(|(target, _)| ValueKey::Rule(target.clone()));
         unit.extend(keys.filter(|key| !cluster.contains(key)));
     }
@@ -461,7 +461,7 @@ pub(super) fn find_replaced_rules(
     cluster: &SettingValues,
     new: &SettingValues,
 ) -> BTreeMap<Target, Option<Target>> {
-    let place = |target: &Target| (target.site.clone(), target.path.to_ascii_lowercase());
+    let place = |target: &Target| (target.scope.clone(), target.path.to_ascii_lowercase());
     let mut by_place: BTreeMap<_, Vec<&Target>> = BTreeMap::new();
     for (target, _) in new.rules() {
         by_place.entry(place(target)).or_default().push(target);

@@ -180,14 +180,14 @@ pub fn check_file_access(config: &Config) -> Result<Vec<SettingsProblem>> {
             format!("the cluster must already have it; for a new cluster, set machine = true in [apps.{name}]"),
         ));
     }
-    for (site, at_host) in &table.hosts {
-        let host = table.rows.policy_at(&site.clone().into());
+    for (scope, at_host) in &table.hosts {
+        let host = table.rows.policy_at(&scope.clone().into());
         if at_host.iter().any(|app| app.covers_rest_of_host)
             && host.is_some_and(Policy::is_clients_only)
         {
             warnings.push(SettingsProblem::new(
                 format!(
-                    "the apps on {site} name different groups, so the rest of that host is closed"
+                    "the apps on {scope} name different groups, so the rest of that host is closed"
                 ),
                 "to open it, add an [[access]] rule for the host",
             ));

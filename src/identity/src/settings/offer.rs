@@ -260,7 +260,7 @@ fn correct_drift_at_paths(own: &SettingValues, cluster: Cluster<'_>, drift: &mut
         };
         let key = Member::AppGroups.of(&app.name);
         let name = key.to_string();
-        let host = policy_for(&url.site.into(), &cluster.table.rows);
+        let host = policy_for(&url.scope.into(), &cluster.table.rows);
         if people == *wanted && host.is_clients_only() {
             drift.retain(|it| it.key != name);
         } else if Audience::from(&people).exceeds(&Audience::from(wanted))

@@ -26,10 +26,13 @@ pub(super) fn list_hidden_rules(stored: &StoredSettings, file: &SettingValues) -
     let rows = &stored.table().rows;
     let mut pages = Vec::new();
     for copy in stored.list_old_rules() {
-        if copy.is_whole_site() || file.policy_at(&copy).is_some() {
+        if copy.is_whole_scope() || file.policy_at(&copy).is_some() {
             continue;
         }
-        let rules = copy.site.wildcards().flat_map(|site| rows.rules_at(site));
+        let rules = copy
+            .scope
+            .wildcards()
+            .flat_map(|scope| rows.rules_at(scope));
         pages.extend(rules.filter_map(|rule| describe_hidden(rule.into(), &copy, rows)));
     }
     pages
@@ -40,7 +43,7 @@ fn describe_hidden(rule: Rule<'_>, copy: &Target, rows: &SettingValues) -> Optio
         return None;
     }
     let page = Target {
-        site: copy.site.clone(),
+        scope: copy.scope.clone(),
         ..rule.target.clone()
     };
     let row = find_rule(&page, rows)
@@ -59,11 +62,11 @@ fn describe_hidden(rule: Rule<'_>, copy: &Target, rows: &SettingValues) -> Optio
 fn describe(target: &Target, stored: &StoredSettings) -> Option<String> {
     let table = stored.table();
     let row = table.rows.policy_at(target)?;
-    let at_host = table.apps_at(&target.site);
-    let has_host_alone = target.is_whole_site() && at_host.len() == 1;
+    let at_host = table.apps_at(&target.scope);
+    let has_host_alone = target.is_whole_scope() && at_host.len() == 1;
     let mut present = at_host.iter().filter(|app| !app.is_removed);
     let app = present.find(|app| app.url == *target || has_host_alone);
-    let is_place = app.is_some() || target.is_whole_site();
+    let is_place = app.is_some() || target.is_whole_scope();
     let Rule {
         target: source,
         policy: original,
@@ -81,7 +84,7 @@ fn describe(target: &Target, stored: &StoredSettings) -> Option<String> {
     let inherited = if is_place || original.people() != Policy::everyone() {
         original.people()
     } else {
-        policy_for(&target.site.clone().into(), &table.rows).people()
+        policy_for(&target.scope.clone().into(), &table.rows).people()
     };
     let inherited = Audience::from(&inherited);
     let is_wider = people.exceeds(&inherited)

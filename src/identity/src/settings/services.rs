@@ -7,7 +7,7 @@ use sojourn_access::entries::rule_on_app;
 use sojourn_access::{
     AccessDecision, AccessRules, AccessTarget, AudienceView, Enforcer, Ruling, Subject,
 };
-use sojourn_base::config::{AccessRule, SettingValues, Site};
+use sojourn_base::config::{AccessRule, RuleScope, SettingValues};
 use sojourn_base::error::Result;
 
 use super::explain::{best_session, find_reason};
@@ -132,9 +132,9 @@ fn list_with_rulings<'r>(
 /// The ruling for a request to the target of this rule. Other rules may restrict it further.
 fn rule_on_target<'r>(rules: &'r AccessRules, rule: &AccessRule) -> Option<Ruling<'r>> {
     let method = rule.target.methods.first().map_or("GET", String::as_str);
-    let host = match &rule.target.site {
-        site @ (Site::Host(_) | Site::Subdomains(_)) => site.to_string(),
-        Site::App(_) => return None,
+    let host = match &rule.target.scope {
+        scope @ (RuleScope::Host(_) | RuleScope::Subdomains(_)) => scope.to_string(),
+        RuleScope::App(_) => return None,
     };
     Some(rules.rule_on(&AccessTarget::probe(&host, &rule.target.path, method)))
 }

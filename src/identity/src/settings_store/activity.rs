@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value as Json;
 use sojourn_access::edit::EditKind;
-use sojourn_base::config::{Collection, Setting, SettingValues, Site, ValueKey};
+use sojourn_base::config::{Collection, RuleScope, Setting, SettingValues, ValueKey};
 use sojourn_store::state::sqlite::activity::{Action, ActivityEvent, Detail, DetailKey};
 
 use super::record::SettingsRevision;
@@ -79,9 +79,9 @@ fn find_app(keys: &BTreeSet<ValueKey>) -> Option<String> {
     for key in keys {
         match key.table() {
             ValueKey::Table(Collection::Apps, name) => apps.insert(name),
-            ValueKey::Rule(target) => match target.site {
-                Site::App(name) => apps.insert(name),
-                site => hosts.insert(site.to_string()),
+            ValueKey::Rule(target) => match target.scope {
+                RuleScope::App(name) => apps.insert(name),
+                scope => hosts.insert(scope.to_string()),
             },
             ValueKey::Setting(_)
             | ValueKey::Table(..)

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use sojourn_access::edit::Intent;
 use sojourn_access::impact::{self, AccessChange, AccessReport};
 use sojourn_access::table::Table;
-use sojourn_base::config::{Setting, SettingValues, Site, Target, Value, ValueKey};
+use sojourn_base::config::{RuleScope, Setting, SettingValues, Target, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_store::state::{AppRecord, Key, State, codec, format};
@@ -108,7 +108,7 @@ impl StoredSettings {
         let since = self.record.own_access_since;
         let targets = self.values.rules().map(|it| it.0);
         let of_apps = targets.filter(|it| {
-            matches!(it.site, Site::App(_)) || self.table().hosts.contains_key(&it.site)
+            matches!(it.scope, RuleScope::App(_)) || self.table().hosts.contains_key(&it.scope)
         });
         of_apps
             .filter(|it| {

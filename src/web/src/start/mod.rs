@@ -13,7 +13,7 @@ use hyper::Uri;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 use sojourn_access::{AccessDecision, AccessTarget, Subject};
-use sojourn_base::config::{AccessRule, AppConfig, Config, Site, Target, web_origin};
+use sojourn_base::config::{AccessRule, AppConfig, Config, RuleScope, Target, web_origin};
 use sojourn_base::error::Result;
 use sojourn_identity::User;
 
@@ -121,7 +121,7 @@ pub fn list_services(config: &Config) -> Vec<Service> {
     let mut services: Vec<Service> = Vec::new();
     let mut by_host: HashMap<&str, usize> = HashMap::new();
     for rule in &config.access {
-        let Site::Host(host) = &rule.target.site else {
+        let RuleScope::Host(host) = &rule.target.scope else {
             continue;
         };
         if host == config.public_url.host() {

@@ -23,7 +23,7 @@ use super::value::as_texts;
 use aspect::Aspect;
 use policy::{Permit, Policy, group_name_error};
 use rule_options::{RuleOptions, read_flag};
-use target::{Site, Target, parse_methods, parse_path};
+use target::{RuleScope, Target, parse_methods, parse_path};
 
 const TARGET_KEYS: [&str; 3] = ["host", "path", "methods"];
 
@@ -38,7 +38,8 @@ pub struct AccessRule {
 
 impl fmt::Display for AccessRule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let is_root = self.target.path.is_empty() && !matches!(self.target.site, Site::App(_));
+        let is_root =
+            self.target.path.is_empty() && !matches!(self.target.scope, RuleScope::App(_));
         write!(f, "{}{}", self.target, if is_root { "/" } else { "" })
     }
 }
@@ -106,14 +107,14 @@ pub(super) fn read_rules(
 /// compared without case, because some services ignore it.
 pub fn find_contradictions(rules: &[AccessRule]) -> Vec<SettingsProblem> {
     let mut problems = Vec::new();
-    let mut firsts: HashMap<(&Site, String, Option<&String>), usize> = HashMap::new();
+    let mut firsts: HashMap<(&RuleScope, String, Option<&String>), usize> = HashMap::new();
     for (at, rule) in rules.iter().enumerate() {
         let target = &rule.target;
         // a rule without methods is less specific than those with one
         let all_methods = target.methods.is_empty().then_some(None);
         let methods = target.methods.iter().map(Some).chain(all_methods);
         let earlier: BTreeSet<usize> = methods
-            .map(|method| (&target.site, target.path.to_ascii_lowercase(), method))
+            .map(|method| (&target.scope, target.path.to_ascii_lowercase(), method))
             .map(|place| *firsts.entry(place).or_insert(at))
             .filter(|first| rules[*first].policy != rule.policy)
             .collect();
@@ -135,13 +136,14 @@ fn read_rule(row: &Json) -> Result<AccessRule, Vec<SettingsProblem>> {
     let table = expect_table(row).map_err(|problem| vec![problem])?;
     let mut problems: Vec<_> = find_unknown_keys(table).collect();
     let no_host = || SettingsProblem::new("host is missing", "host = \"app.example.com\"");
-    let site = read_text(table, "host").and_then(|host| Site::parse(host.ok_or_else(no_host)?));
+    let scope =
+        read_text(table, "host").and_then(|host| RuleScope::parse(host.ok_or_else(no_host)?));
     let path = read_text(table, "path").and_then(|path| parse_path(path.unwrap_or("/")));
     let methods = read_texts(table, "methods").and_then(parse_methods);
-    match (site, path, methods, read_policy(table)) {
-        (Ok(site), Ok(path), Ok(methods), Ok(policy)) => {
+    match (scope, path, methods, read_policy(table)) {
+        (Ok(scope), Ok(path), Ok(methods), Ok(policy)) => {
             let target = Target {
-                site,
+                scope,
                 path,
                 methods,
             };
@@ -150,8 +152,8 @@ fn read_rule(row: &Json) -> Result<AccessRule, Vec<SettingsProblem>> {
                 return Ok(AccessRule { target, policy });
             }
         }
-        (site, path, methods, policy) => {
-            let errors = [site.err(), path.err(), methods.err(), policy.err()];
+        (scope, path, methods, policy) => {
+            let errors = [scope.err(), path.err(), methods.err(), policy.err()];
             problems.extend(errors.into_iter().flatten());
         }
     }
@@ -214,7 +216,7 @@ fn check_clients_only(people: &Policy, options: &RuleOptions) -> Result<(), Sett
 }
 
 fn check_fit(target: &Target, policy: &Policy) -> Result<(), SettingsProblem> {
-    if matches!(target.site, Site::App(_)) && policy.is_public() {
+    if matches!(target.scope, RuleScope::App(_)) && policy.is_public() {
         let hint = "people always sign in to an app; without groups, every approved user may";
         return Err(SettingsProblem::new(
             format!("{target} cannot be public"),
@@ -222,29 +224,31 @@ fn check_fit(target: &Target, policy: &Policy) -> Result<(), SettingsProblem> {
         ));
     }
     let is_for_machines = policy.is_clients_only() || policy.clients().next().is_some();
-    if matches!(target.site, Site::App(_)) && is_for_machines {
+    if matches!(target.scope, RuleScope::App(_)) && is_for_machines {
         let message = format!("{target} cannot have clients or clients_only");
         let hint = "machines do not sign in: name them in the rule for the host that they call";
         return Err(SettingsProblem::new(message, hint));
     }
-    if matches!(target.site, Site::App(_)) && !policy.permits.iter().all(Permit::is_for_people) {
+    if matches!(target.scope, RuleScope::App(_))
+        && !policy.permits.iter().all(Permit::is_for_people)
+    {
         let message =
             format!("{target} cannot have public_networks, keys, passes, agents or device_tokens");
         let hint = "they apply to forward auth: move them to the rule for the app's host";
         return Err(SettingsProblem::new(message, hint));
     }
-    if matches!(target.site, Site::App(_)) && !policy.is_plain() {
+    if matches!(target.scope, RuleScope::App(_)) && !policy.is_plain() {
         let message = format!("{target} cannot have inherit or exempt");
         return Err(SettingsProblem::new(
             message,
             "set these values on the app itself",
         ));
     }
-    if policy.signs && !(matches!(target.site, Site::Host(_)) && target.is_whole_site()) {
+    if policy.signs && !(matches!(target.scope, RuleScope::Host(_)) && target.is_whole_scope()) {
         let hint = "move it to a rule for an exact host, without path and methods";
         return Err(SettingsProblem::new("sign applies to one whole host", hint));
     }
-    if policy.send_groups.is_some() && !target.is_whole_site() {
+    if policy.send_groups.is_some() && !target.is_whole_scope() {
         let hint = "move it to a rule without path and methods";
         return Err(SettingsProblem::new(
             "send_groups applies to a whole host",

@@ -12,7 +12,7 @@ use crate::config::problem::SettingsProblem;
 
 /// What a rule protects. The order is that in which rules are listed.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Site {
+pub enum RuleScope {
     /// In lower case.
     Host(String),
     /// All hosts below a domain, which has a leading dot: `.example.com`.
@@ -23,14 +23,14 @@ pub enum Site {
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Target {
-    pub site: Site,
+    pub scope: RuleScope,
     /// Path prefix, decoded and without a slash at the end; empty: all paths.
     pub path: String,
     /// In upper case, and sorted; empty: all methods.
     pub methods: Vec<String>,
 }
 
-impl Site {
+impl RuleScope {
     /// The site of a client's own rule. `None` for a name that would be read as a port of the host `app`.
     pub fn of_app(name: &str) -> Option<Self> {
         let is_allowed = |c: u8| c.is_ascii_alphanumeric() || b"._-".contains(&c);
@@ -81,11 +81,11 @@ impl Site {
     }
 }
 
-impl From<Site> for Target {
+impl From<RuleScope> for Target {
     /// All paths and methods of a site.
-    fn from(site: Site) -> Self {
+    fn from(scope: RuleScope) -> Self {
         Self {
-            site,
+            scope,
             path: String::new(),
             methods: Vec::new(),
         }
@@ -108,7 +108,7 @@ impl Target {
         let has_port = |(_, port): &(&str, &str)| port.parse::<u16>().is_ok();
         let with_port = host.rsplit_once(':').filter(has_port);
         let target = Self {
-            site: Site::parse(with_port.map_or(host, |it| it.0))?,
+            scope: RuleScope::parse(with_port.map_or(host, |it| it.0))?,
             path: parse_path(if path.is_empty() { "/" } else { path })?,
             methods: parse_methods(split_groups(methods))?,
         };
@@ -116,15 +116,15 @@ impl Target {
     }
 
     pub(crate) fn check(&self) -> Result<(), SettingsProblem> {
-        if matches!(self.site, Site::App(_)) && !self.is_whole_site() {
-            let message = format!("{} has no paths and methods", self.site);
+        if matches!(self.scope, RuleScope::App(_)) && !self.is_whole_scope() {
+            let message = format!("{} has no paths and methods", self.scope);
             let hint = "it stands for the sign-in to this app; for a path, name its host";
             return Err(SettingsProblem::new(message, hint));
         }
         Ok(())
     }
 
-    pub fn is_whole_site(&self) -> bool {
+    pub fn is_whole_scope(&self) -> bool {
         self.path.is_empty() && self.methods.is_empty()
     }
 
@@ -138,7 +138,7 @@ impl Target {
     /// Whether both are about the same path and share a method, so that only one of them can decide.
     pub fn competes_with(&self, other: &Self) -> bool {
         let shares_method = self.methods.iter().any(|it| other.methods.contains(it));
-        self.site == other.site
+        self.scope == other.scope
             && self.path.eq_ignore_ascii_case(&other.path)
             && (shares_method || self.methods.is_empty() && other.methods.is_empty())
     }
@@ -154,7 +154,7 @@ pub fn is_at_or_below(path: &str, prefix: &str) -> bool {
         && matches!(path.get(prefix.len()), None | Some(b'/'))
 }
 
-impl fmt::Display for Site {
+impl fmt::Display for RuleScope {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Host(host) => f.write_str(host),
@@ -169,7 +169,7 @@ impl fmt::Display for Target {
         if !self.methods.is_empty() {
             write!(f, "{} ", self.methods.join(","))?;
         }
-        write!(f, "{}{}", self.site, self.path)
+        write!(f, "{}{}", self.scope, self.path)
     }
 }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::read::SettingsReader;
 use super::written::WrittenSettings;
 use crate::config::access::policy::Policy;
-use crate::config::access::target::Site;
+use crate::config::access::target::RuleScope;
 use crate::config::access::{AccessRule, find_contradictions, read_rules};
 use crate::config::check;
 use crate::config::kind::Collection;
@@ -172,31 +172,31 @@ pub(super) fn read_rules_of_file(
         problems.extend(find_contradictions(&rules));
     }
     let mut closed = BTreeSet::new();
-    let sites: Vec<_> = apps.iter().flat_map(AppConfig::sites).collect();
+    let scopes: Vec<_> = apps.iter().flat_map(AppConfig::scopes).collect();
     let is_shared =
-        |rule: &AccessRule| sites.iter().filter(|it| **it == rule.target.site).count() > 1;
+        |rule: &AccessRule| scopes.iter().filter(|it| **it == rule.target.scope).count() > 1;
     for app in apps {
         let is_needed = |rule: &AccessRule| {
-            !app.has_callbacks() || !is_shared(rule) || app.is_proxied_at(&rule.target.site)
+            !app.has_callbacks() || !is_shared(rule) || app.is_proxied_at(&rule.target.scope)
         };
         rules.extend(app.implied_rules().filter(is_needed));
         if !app.access.options().is_empty() || !app.whole_host.is_auto() {
-            closed.extend(app.sites().into_iter().chain(Site::of_app(&app.name)));
+            closed.extend(app.scopes().into_iter().chain(RuleScope::of_app(&app.name)));
         }
     }
     // the groups of one app would decide about the upstream of another
     let places = apps.iter().filter_map(|app| app.route.as_ref()?.place());
-    let with_paths = places.filter(|it| !it.is_whole_site()).map(|it| it.site);
-    closed.extend(with_paths.filter(|site| sites.iter().filter(|it| *it == site).count() > 1));
+    let with_paths = places.filter(|it| !it.is_whole_scope()).map(|it| it.scope);
+    closed.extend(with_paths.filter(|scope| scopes.iter().filter(|it| *it == scope).count() > 1));
     let mut firsts = BTreeMap::new();
     for AccessRule { target, policy } in &rules {
         if policy.inherits || *firsts.entry(target).or_insert(policy) != policy {
-            closed.insert(target.site.clone());
+            closed.insert(target.scope.clone());
         }
     }
-    rules.retain(|rule| !closed.contains(&rule.target.site));
-    rules.extend(closed.into_iter().map(|site| AccessRule {
-        target: site.into(),
+    rules.retain(|rule| !closed.contains(&rule.target.scope));
+    rules.extend(closed.into_iter().map(|scope| AccessRule {
+        target: scope.into(),
         policy: Policy::clients_only(),
     }));
     rules

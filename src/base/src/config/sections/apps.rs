@@ -17,7 +17,7 @@ use crate::backend_rights::{BackendRights, UsersRight};
 use crate::config::access::AccessRule;
 use crate::config::access::own_access::{OwnAccess, read_own_access};
 use crate::config::access::policy::{Policy, group_name_error};
-use crate::config::access::target::Site;
+use crate::config::access::target::RuleScope;
 use crate::config::kind::{Collection, is_app_name};
 use crate::config::load::read::SettingsReader;
 use crate::config::load::table_reader::TableReader;
@@ -167,29 +167,29 @@ impl AppConfig {
     }
 
     /// Its [`hosts`](Self::hosts), as far as a rule can name them.
-    pub fn sites(&self) -> Vec<Site> {
+    pub fn scopes(&self) -> Vec<RuleScope> {
         let hosts = self.hosts();
-        let sites = hosts
+        let scopes = hosts
             .iter()
-            .map(|host| Site::parse(host.trim_end_matches('.')));
-        sites
+            .map(|host| RuleScope::parse(host.trim_end_matches('.')));
+        scopes
             .filter_map(Result::ok)
-            .filter(|site| matches!(site, Site::Host(_)))
+            .filter(|scope| matches!(scope, RuleScope::Host(_)))
             .collect()
     }
 
     /// Whether the built-in proxy serves it at this site. That reads only the rules of the host.
-    pub fn is_proxied_at(&self, site: &Site) -> bool {
+    pub fn is_proxied_at(&self, scope: &RuleScope) -> bool {
         let place = self.route.as_ref().and_then(ProxyRoute::place);
-        place.is_some_and(|place| place.site == *site)
+        place.is_some_and(|place| place.scope == *scope)
     }
 
     /// A rule with its `groups` for each of its hosts. The cluster knows more: which other apps are there,
     /// and which wildcard rules these would outrank.
     pub fn implied_rules(&self) -> impl Iterator<Item = AccessRule> {
-        self.sites().into_iter().filter_map(|site| {
+        self.scopes().into_iter().filter_map(|scope| {
             let policy = self.wanted.clone()?;
-            let target = site.into();
+            let target = scope.into();
             Some(AccessRule { target, policy })
         })
     }
@@ -288,7 +288,7 @@ pub(crate) fn read_app(table: &mut TableReader<'_, '_>) -> AppConfig {
     };
     if let Some(value) = app.access.values().find(|value| !value.is_empty())
         && !app.is_client()
-        && app.sites().is_empty()
+        && app.scopes().is_empty()
     {
         let hint = "set url: access rules apply to the host of the app";
         table.refuse(value.aspect().member(), "has no effect", hint);

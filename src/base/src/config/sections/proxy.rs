@@ -7,7 +7,7 @@ use hyper::http::uri::PathAndQuery;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use serde_json::Value as Json;
 
-use crate::config::access::target::{Site, Target, is_at_or_below, parse_path};
+use crate::config::access::target::{RuleScope, Target, is_at_or_below, parse_path};
 use crate::config::load::read::SettingsReader;
 use crate::config::load::table_reader::TableReader;
 use crate::config::parse::fingerprint::Fingerprint;
@@ -134,7 +134,7 @@ impl ProxyRoute {
     pub fn place(&self) -> Option<Target> {
         Some(Target {
             path: self.path.clone(),
-            ..Site::parse(self.origin.host()).ok()?.into()
+            ..RuleScope::parse(self.origin.host()).ok()?.into()
         })
     }
 }

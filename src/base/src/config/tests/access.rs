@@ -225,9 +225,9 @@ fn rules_above_a_path_are_found_in_any_letter_case() {
             }
         }
     }
-    for (Target { site, path, .. }, _) in values.rules() {
-        let all = values.rules_at(site.clone());
+    for (Target { scope, path, .. }, _) in values.rules() {
+        let all = values.rules_at(scope.clone());
         let above: Vec<_> = all.filter(|it| is_at_or_below(path, &it.0.path)).collect();
-        assert_eq!(values.rules_above(site, path), above, "{path}");
+        assert_eq!(values.rules_above(scope, path), above, "{path}");
     }
 }

@@ -25,7 +25,7 @@ fn find_only_host(name: &str, rules: &AccessRules) -> Result<String, OauthError>
     if let Some(host) = rules.find_only_host_of(name) {
         return Ok(host.to_owned());
     }
-    let sites = Vec::from_iter(rules.list_sites_of_machine(name));
+    let sites = Vec::from_iter(rules.list_scopes_of_machine(name));
     let why = match sites.as_slice() {
         [] => return Err(not_named_error(name, "HOST")),
         sites => {

@@ -10,8 +10,8 @@ use serde_json::{Value as Json, json};
 use sojourn_access::clients::DEVICE_CALLBACK;
 use sojourn_access::{AccessDecision, AccessTarget, Credential, Subject};
 use sojourn_base::config::{
-    AppConfig, Config, Policy, RuleOptions, SettingValues, SettingsFile, SettingsSources, Site,
-    Target, Value, ValueKey, is_at_or_below,
+    AppConfig, Config, Policy, RuleOptions, RuleScope, SettingValues, SettingsFile,
+    SettingsSources, Target, Value, ValueKey, is_at_or_below,
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
 
@@ -77,11 +77,11 @@ enum Step {
 }
 
 fn target() -> impl Strategy<Value = Target> {
-    let site = select([&HOSTS[..], &WILDCARDS, &WILDCARDS].concat());
+    let scope = select([&HOSTS[..], &WILDCARDS, &WILDCARDS].concat());
     let path = prop_oneof![Just(""), select(&PATHS[..])];
     let methods = select(&["", "", "", "GET", "POST", "GET,POST"][..]);
-    (methods, site, path).prop_map(|(methods, site, path)| {
-        Target::parse(&format!("{methods} {site}{path}")).expect("parse the target")
+    (methods, scope, path).prop_map(|(methods, scope, path)| {
+        Target::parse(&format!("{methods} {scope}{path}")).expect("parse the target")
     })
 }
 
@@ -174,7 +174,7 @@ impl Rule {
 
     fn to_toml(&self) -> String {
         let Target {
-            site,
+            scope,
             path,
             methods,
         } = &self.target;
@@ -183,7 +183,7 @@ impl Rule {
         let who: String = members
             .map(|(name, value)| format!("{name} = {value}\n"))
             .collect();
-        format!("[[access]]\nhost = '{site}'\npath = '{path}/'\nmethods = {methods:?}\n{who}\n")
+        format!("[[access]]\nhost = '{scope}'\npath = '{path}/'\nmethods = {methods:?}\n{who}\n")
     }
 }
 
@@ -308,9 +308,9 @@ fn list_passes(identity: &Identity) -> BTreeSet<Pass> {
 
 fn includes(target: &Target, (host, path, method, _): Pass) -> bool {
     let mut paths = [path, path.trim_end_matches(".json")].into_iter();
-    Site::Host(host.to_owned())
+    RuleScope::Host(host.to_owned())
         .with_wildcards()
-        .any(|it| it == target.site)
+        .any(|it| it == target.scope)
         && paths.any(|path| is_at_or_below(path, &target.path))
         && (target.methods.is_empty() || target.methods.iter().any(|it| it == method))
 }
@@ -510,15 +510,15 @@ fn is_named(step: &Step, gain: Pass, apps: &[AppConfig], was_refused: bool) -> b
             let app = apps.iter().filter(|app| app.name == place);
             let urls = app.flat_map(|app| app.connection.callbacks.iter().chain([&app.url]));
             let hosts = urls.filter_map(|url| {
-                Some(Site::Host(
+                Some(RuleScope::Host(
                     AccessTarget::of_url(url).ok()?.host().to_owned(),
                 ))
             });
             hosts
                 .collect::<Vec<_>>()
                 .iter()
-                .flat_map(Site::with_wildcards)
-                .any(|it| it == target.site)
+                .flat_map(RuleScope::with_wildcards)
+                .any(|it| it == target.scope)
         }
         Step::AllowGroup(_, target) => includes(target, gain),
         Step::PutApp(app) if is_entry => app.name == place && app.groups.is_some(),

@@ -387,7 +387,7 @@ async fn check_upgrade(history: &[Json]) {
             .table()
             .hosts_of(&app.name)
             .iter()
-            .all(|it| it.url.is_whole_site() || stored.table().is_shared(&it.url.site));
+            .all(|it| it.url.is_whole_scope() || stored.table().is_shared(&it.url.scope));
         if let Some(groups) = app.groups.filter(|_| has_rule && is_at_its_place) {
             office
                 .set(&of_app(&app.name, &json!({"groups": groups})))

@@ -49,7 +49,7 @@ fn rule() -> impl Strategy<Value = Json> {
         json!({"inherit": true, "groups": ["admins"]}),
     ]);
     (methods, select(&SITES[..]), select(&PATHS[..]), policy).prop_map(
-        |(methods, site, path, policy)| json!({format!("access.{methods}{site}{path}"): policy}),
+        |(methods, scope, path, policy)| json!({format!("access.{methods}{scope}{path}"): policy}),
     )
 }
 
@@ -94,8 +94,8 @@ fn check(written: &SettingValues, rules: &AccessRules) {
                     && (it.methods.is_empty() || it.methods.contains(&method.to_owned()))
             });
             covering.sort_by_key(|(it, _)| {
-                let site = it.site.to_string();
-                let rank = SITES.iter().position(|known| *known == site);
+                let scope = it.scope.to_string();
+                let rank = SITES.iter().position(|known| *known == scope);
                 (rank, Reverse(it.path.len()), it.methods.is_empty())
             });
             let url = format!("https://{HOST}{path}");
@@ -126,7 +126,7 @@ fn check(written: &SettingValues, rules: &AccessRules) {
                     "{context}"
                 );
             }
-            if let Some(&(target, rule)) = covering.first().filter(|it| !it.0.is_whole_site()) {
+            if let Some(&(target, rule)) = covering.first().filter(|it| !it.0.is_whole_scope()) {
                 assert!(
                     is_kept(target, rule, &admitted),
                     "{context}, despite {target}"
@@ -137,7 +137,7 @@ fn check(written: &SettingValues, rules: &AccessRules) {
 }
 
 fn is_at_host(target: &Target) -> bool {
-    target.site.to_string() == HOST
+    target.scope.to_string() == HOST
 }
 
 /// Whether a rule at or below the app's path may admit a group.

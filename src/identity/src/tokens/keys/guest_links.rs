@@ -309,7 +309,7 @@ impl GuestLinkRequest {
             if !path.starts_with('/') {
                 return Err(invalid_field("also", text!("refusal-guest-link-also")));
             }
-            places.push(format!("https://{}{path}", page.site));
+            places.push(format!("https://{}{path}", page.scope));
         }
         let with_methods = |target| Target {
             methods: methods.clone(),

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use sojourn_access::{
     AccessDecision, AccessRules, AccessTarget, Credential, Fit, ServiceRequest, Subject,
 };
-use sojourn_base::config::{AccessRule, Policy, Site, Target};
+use sojourn_base::config::{AccessRule, Policy, RuleScope, Target};
 use sojourn_store::state::User;
 
 /// The methods that IANA's registry lists as safe.
@@ -31,7 +31,7 @@ impl Coverage {
     pub fn of_path(host: &str, path: &str) -> Self {
         let target = Target {
             path: path.trim_end_matches('/').to_owned(),
-            ..Site::Host(host.to_owned()).into()
+            ..RuleScope::Host(host.to_owned()).into()
         };
         Self::of_targets(std::iter::once(target))
     }
@@ -42,7 +42,7 @@ impl Coverage {
             policy: Policy::public(),
         };
         let rules: Vec<AccessRule> = targets.map(open).collect();
-        let host = rules.first().map(|rule| rule.target.site.to_string());
+        let host = rules.first().map(|rule| rule.target.scope.to_string());
         Self {
             host: host.unwrap_or_default(),
             rules: AccessRules::new(&rules),
@@ -134,7 +134,7 @@ pub(super) fn find_obstacle_within(
     maker: &User,
     credential: Credential<'_>,
 ) -> Option<Obstacle> {
-    let host = target.site.to_string();
+    let host = target.scope.to_string();
     let coverage = Coverage::of(&[target.to_string()]);
     let mut paths = BTreeSet::from([target.path.as_str()]);
     let mut methods = BTreeSet::from(["GET"]);

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use percent_encoding::percent_decode_str;
 use sojourn_access::AccessTarget;
-use sojourn_base::config::{Site, Target};
+use sojourn_base::config::{RuleScope, Target};
 use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_base::text::{Text, text};
@@ -22,7 +22,7 @@ pub(super) fn parse_all(field: &'static str, texts: &[String]) -> Result<Vec<Tar
     let Some(first) = targets.first() else {
         return Err(invalid_field(field, text!("refusal-key-target")));
     };
-    if targets.len() > limits::KEY_TARGETS_MAX || targets.iter().any(|it| it.site != first.site) {
+    if targets.len() > limits::KEY_TARGETS_MAX || targets.iter().any(|it| it.scope != first.scope) {
         let message = text!("refusal-key-targets", count = limits::KEY_TARGETS_MAX);
         return Err(invalid_field(field, message));
     }
@@ -37,11 +37,11 @@ pub(super) fn parse(text: &str) -> Result<Target, Text> {
     let text = text.trim();
     let (place, ignored) = text.split_at(text.find(['?', '#']).unwrap_or(text.len()));
     let (start, path) = place.split_at(find_path(place));
-    let site = parse_site(start).filter(|_| text.len() <= limits::KEY_TARGET_BYTES_MAX);
-    let site = site.ok_or_else(|| text!("refusal-key-target"))?;
+    let scope = parse_site(start).filter(|_| text.len() <= limits::KEY_TARGET_BYTES_MAX);
+    let scope = scope.ok_or_else(|| text!("refusal-key-target"))?;
     let target = Target {
         path: decode_path(path)?,
-        ..site
+        ..scope
     };
     if only_looks_narrow(&target.path, ignored) {
         return Err(text!("refusal-guest-link-whole-app"));
@@ -65,7 +65,7 @@ fn parse_site(start: &str) -> Option<Target> {
     // a URL can spell its host in more ways than a rule can
     let of_url = || Target::parse(AccessTarget::of_url(start).ok()?.host()).ok();
     let target = Target::parse(start).ok().or_else(of_url)?;
-    matches!(target.site, Site::Host(_)).then_some(target)
+    matches!(target.scope, RuleScope::Host(_)).then_some(target)
 }
 
 /// The path as rules write it.
@@ -105,7 +105,7 @@ fn only_looks_narrow(path: &str, ignored: &str) -> bool {
 
 /// Frameworks serve other pages under some paths, such as `/_next/data/…`.
 fn covers_itself(target: &Target) -> bool {
-    let host = target.site.to_string();
+    let host = target.scope.to_string();
     let method = target.methods.first().map_or("GET", String::as_str);
     let own = AccessTarget::probe(&host, &target.path, method);
     Coverage::of(&[target.to_string()]).covers(&own)

@@ -12,7 +12,7 @@ use super::path_variants::fold_unicode;
 const UNINDEXED_MAX: usize = 16;
 
 #[derive(Debug)]
-pub(super) struct SiteRules {
+pub(super) struct ScopeRules {
     /// The more specific ones first.
     rules: Vec<PathRule>,
     /// The positions in `rules`, by the [`stem`] of their paths. Empty if there are few.
@@ -39,7 +39,7 @@ pub(super) enum PathMatch {
     Variant,
 }
 
-impl SiteRules {
+impl ScopeRules {
     pub fn new(mut rules: Vec<AccessRule>) -> Self {
         rules.sort_by_cached_key(|AccessRule { target, .. }| {
             let length = (target.path.matches('/').count(), target.path.len());
@@ -137,7 +137,7 @@ impl PathRule {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use sojourn_base::config::{Policy, Site, Target};
+    use sojourn_base::config::{Policy, RuleScope, Target};
 
     use super::*;
 
@@ -147,10 +147,10 @@ mod tests {
         #[test]
         fn index_finds_what_a_scan_finds(named in prop::collection::vec(PATH, 17..60), path in PATH) {
             let rule = |path: &String| AccessRule {
-                target: Target { path: path.clone(), ..Site::Host("a".into()).into() },
+                target: Target { path: path.clone(), ..RuleScope::Host("a".into()).into() },
                 policy: Policy::everyone(),
             };
-            let rules = SiteRules::new(named.iter().map(rule).collect());
+            let rules = ScopeRules::new(named.iter().map(rule).collect());
             for path in [format!("{path}/"), format!("{}{path}", named[0]), format!("{}.x", named[1])] {
                 let folded = fold_unicode(&path);
                 let scanned = rules.rules.iter();
